@@ -14,6 +14,7 @@ use crate::{
     shop::{BOUGHT, Shop},
 };
 
+mod channels;
 mod clients;
 mod later_replica;
 mod previous;

@@ -71,9 +71,17 @@ async fn the_warehouse_survives_restarts() {
     let (_, _, report) = trial.judge().await.expect("a cluster at rest can be read");
     let violations: Vec<String> = report.violations.iter().map(ToString::to_string).collect();
     assert!(violations.is_empty(), "promises were broken:\n{}", violations.join("\n"));
-    for check in
-        ["never_negative", "location_sums", "one_state", "shelf_count", "true_shortage", "physical_units", "net_sales"]
-    {
+    for check in [
+        "never_negative",
+        "location_sums",
+        "one_state",
+        "shelf_count",
+        "true_shortage",
+        "physical_units",
+        "true_record",
+        "who_waits",
+        "net_sales",
+    ] {
         assert!(report.selling_checked.get(check) > Some(&0), "{check} found nothing to look at");
     }
 }

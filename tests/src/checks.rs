@@ -6,6 +6,7 @@ use std::{fmt::Display, time::Duration};
 use crate::history::{Final, History, Read, Revision};
 
 pub mod all_or_none;
+pub mod channels;
 pub mod conservation;
 pub mod freshness;
 pub mod integration;

@@ -4,6 +4,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use uuid::Uuid;
 
+pub mod channels;
 pub mod kits;
 pub mod reports;
 pub mod selling;

@@ -22,6 +22,7 @@ mod customer;
 mod eraser;
 mod follow_up;
 mod kit_shop;
+mod marketplace;
 mod merchant;
 mod partner;
 pub mod restore;
@@ -99,6 +100,7 @@ impl Office {
                 checks::reports::judge(&history, &reports),
                 checks::waiting::judge(&history.sales, &reports[0].journal),
                 checks::warehouse::judge(&history, &reports),
+                checks::channels::judge(&history.market, &reports),
                 checks::kits::judge(&history.kits, &reports),
                 history
                     .integration

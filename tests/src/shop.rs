@@ -73,6 +73,12 @@ impl<'a> Shop<'a> {
         self.client.send(Request::patch(self.cluster.front() + path, body.to_string())).await
     }
 
+    /// PUT to the front end.
+    pub async fn put(&self, path: &str, body: Value) -> Answer {
+        let request = Request::new(reqwest::Method::PUT, self.cluster.front() + path);
+        self.client.send(request.header("content-type", "application/json").body(body.to_string())).await
+    }
+
     /// POST with an `Idempotency-Key` to a node.
     pub async fn post_under(&self, key: &str, node: &str, path: &str, body: Value) -> Answer {
         let request = Request::post(self.cluster.url(node) + path, body.to_string());

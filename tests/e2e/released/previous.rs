@@ -6,7 +6,10 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use tests::{Options, Request, TestCluster, archive::TestArchive, eventually, release::NEWEST, shop::Shop};
 
-use super::sha256;
+use super::{
+    channels::{LineIds, assert_old_report_continues},
+    sha256,
+};
 use crate::reports::full_scan::{assert_reports_agree, sell_beyond_the_tail};
 
 /// A release whose files lie beside this one.
@@ -211,6 +214,9 @@ async fn open_folders(release: Release) {
     assert_recorded_responses(&cluster, release, NEWEST).await;
     assert_old_holds_count(&cluster).await;
     let shop = Shop::new(&cluster);
+    if release.level >= V1_3_0.level {
+        assert_old_report_continues(&shop, LineIds::Absent).await;
+    }
     sell_beyond_the_tail(&shop).await;
     assert_reports_agree(&shop).await;
 }
@@ -231,13 +237,17 @@ async fn restore_backup(release: Release, backup: &str) {
     }
     assert_recorded_responses(&cluster, release, NEWEST).await;
     assert_old_holds_count(&cluster).await;
+    if release.level >= V1_3_0.level {
+        assert_old_report_continues(&Shop::new(&cluster), LineIds::Added).await;
+    }
 }
 
 /// A value without the members that were added since `recorded`.
 fn released_members(now: &Value, recorded: &Value) -> Value {
     match now {
         Value::Object(members) => {
-            let added = ["currency", "shipments", "revision", "order_reference", "returned_total", "refunded"];
+            let added =
+                ["currency", "shipments", "revision", "order_reference", "returned_total", "refunded", "waiting_for"];
             let is_new = |name: &str| recorded.get(name).is_none() && added.contains(&name);
             let known = members.iter().filter(|(name, _)| !is_new(name));
             known.map(|(name, value)| (name.clone(), released_members(value, &recorded[name]))).collect()

@@ -35,7 +35,8 @@ pub async fn assert_reports_agree(shop: &Shop<'_>) {
     for order in &orders {
         let customer = order["customer"].as_str().map(|customer| ("customer", customer.to_owned()));
         let others = [("state", text(&order["state"]).to_owned()), ("from", format!("{0}&to={0}", day(order)))];
-        add_matches(&mut of_orders, order, customer.into_iter().chain(others));
+        let ready = list(&order["to_ship"]).next().map(|_| ("ready", order["waiting_for"].is_null().to_string()));
+        add_matches(&mut of_orders, order, customer.into_iter().chain(ready).chain(others));
     }
     for entry in &entries {
         add_matches(&mut of_entries, entry, [("kind", text(&entry["kind"]).to_owned())].into_iter());
@@ -52,14 +53,15 @@ pub async fn assert_reports_agree(shop: &Shop<'_>) {
             let sums = ["/sold/units", "/sold/amount", "/returned/units", "/returned/amount", "/net/amount"];
             let [sold_units, sold, returned_units, returned, net] = sums.map(|at| number(row.pointer(at).expect(at)));
             let refunded = row.pointer("/refunded/amount").map_or(0, number);
-            assert_eq!(net, sold - returned - refunded, "{row}");
-            [sold_units, sold, returned_units, returned, refunded]
+            let corrected = row.pointer("/corrected/amount").map_or(0, number);
+            assert_eq!(net, sold - returned - refunded + corrected, "{row}");
+            [sold_units, sold, returned_units, returned, refunded, corrected]
         };
         let path = format!("/v1/sales?from={day}&to={day}");
         let report = when_ready(shop, &format!("{path}&by=item&limit=1000")).await;
         let found: BTreeMap<_, _> = list(&report["rows"]).map(|row| (number(&row["item_number"]), sums(row))).collect();
         assert_eq!(found, expected, "{day}");
-        let total = [0, 1, 2, 3, 4].map(|at| expected.values().map(|sums| sums[at]).sum::<i64>());
+        let total = [0, 1, 2, 3, 4, 5].map(|at| expected.values().map(|sums| sums[at]).sum::<i64>());
         assert_eq!(sums(&when_ready(shop, &path).await["rows"][0]), total, "{day}");
     }
 }
@@ -115,9 +117,9 @@ fn sample(matches: Matches) -> impl Iterator<Item = (String, Vec<Value>)> {
     })
 }
 
-/// Units and amount sold, units and amount returned, and the amount refunded, by day and item.
-fn sales(orders: &[Value], entries: &[Value]) -> BTreeMap<String, BTreeMap<i64, [i64; 5]>> {
-    let mut days = BTreeMap::<String, BTreeMap<_, [i64; 5]>>::new();
+/// Units and amount sold, units and amount returned, and the amounts refunded and corrected, by day and item.
+fn sales(orders: &[Value], entries: &[Value]) -> BTreeMap<String, BTreeMap<i64, [i64; 6]>> {
+    let mut days = BTreeMap::<String, BTreeMap<_, [i64; 6]>>::new();
     let returns: Vec<_> = entries.iter().filter(|entry| ["return", "cancel"].contains(&text(&entry["kind"]))).collect();
     // A channel's order shows only its newest version, whereas sales count what each version has changed. With
     // a basket or a refund, only the journal says what each return was worth.
@@ -127,7 +129,7 @@ fn sales(orders: &[Value], entries: &[Value]) -> BTreeMap<String, BTreeMap<i64, 
     let (journalled, own): (Vec<_>, Vec<_>) = orders.iter().partition(needs_journal);
     for entry in entries.iter().filter(|entry| journalled.iter().any(|order| order["id"] == entry["order"])) {
         let at = match text(&entry["kind"]) {
-            "order" => 0,
+            "order" | "correction" => 0,
             "return" | "cancel" | "refund" => 2,
             _ => continue,
         };
@@ -137,6 +139,7 @@ fn sales(orders: &[Value], entries: &[Value]) -> BTreeMap<String, BTreeMap<i64, 
             sums[at] += units;
             sums[at + 1] += units * number(&line["unit_cost"]);
             sums[4] += line["refunded"].as_i64().unwrap_or(0);
+            sums[5] += line["corrected"].as_i64().unwrap_or(0);
         }
     }
     for order in own {

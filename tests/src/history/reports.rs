@@ -12,6 +12,7 @@ use uuid::Uuid;
 
 use super::{
     Item, Revision,
+    channels::Market,
     kits::KitShop,
     waiting::LimitedSale,
     warehouse::{Chore, Shift},
@@ -47,18 +48,29 @@ pub struct Consumed {
 struct ConsumedLine {
     item_number: Item,
     on_hand_change: i64,
+    #[serde(default)]
+    corrected: i64,
+    warning: Option<ConsumedWarning>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+struct ConsumedWarning {
+    code: String,
 }
 
 impl From<&JournalEntry> for Consumed {
     fn from(entry: &JournalEntry) -> Self {
-        let lines = entry.lines.iter();
+        let lines = entry.lines.iter().map(|line| ConsumedLine {
+            item_number: line.item_number,
+            on_hand_change: line.on_hand_change,
+            corrected: line.corrected,
+            warning: line.warning.map(|kind| ConsumedWarning { code: kind.code().to_owned() }),
+        });
         Self {
             cursor: entry.cursor.to_string(),
             kind: entry.kind.name().to_owned(),
             order: entry.order.map(|id| Uuid::from_u128(id.0)),
-            lines: lines
-                .map(|line| ConsumedLine { item_number: line.item_number, on_hand_change: line.on_hand_change })
-                .collect(),
+            lines: lines.collect(),
         }
     }
 }
@@ -94,6 +106,7 @@ pub struct OfficeHistory {
     pub chores: Vec<Chore>,
     /// The merchant's chores.
     pub trades: Vec<Chore>,
+    pub market: Market,
     pub kits: KitShop,
     /// If another system was connected.
     pub integration: Option<Integration>,

@@ -21,7 +21,7 @@ use crate::{
     history::{
         Item,
         kits::{CAN, GIFT, KITS},
-        reports::{KEPT, Reports, STORED},
+        reports::{KEPT, Reports, STORED, TRADED},
     },
     observe, try_eventually,
     watcher::direct_client,
@@ -152,6 +152,9 @@ fn filters(orders: &[OrderDetails]) -> Vec<OrderQuery> {
         query(&|query| query.item = Some(2)),
         query(&|query| query.item = Some(CAN)),
         query(&|query| query.item = Some(GIFT)),
+        query(&|query| query.item = Some(TRADED)),
+        query(&|query| query.unmatched = true),
+        query(&|query| query.ready = Some(false)),
         query(&|query| (query.item, query.newest_first) = (Some(102), true)),
         query(&|query| query.state = Some(OrderState::Cancelled)),
         query(&|query| (query.item, query.state) = (Some(101), Some(OrderState::PartlyReturned))),

@@ -87,6 +87,7 @@ impl RestoreProbe {
         let findings = [
             checks::reports::judge(&history, &reports),
             checks::warehouse::judge(&history, &reports),
+            checks::channels::judge(&history.market, &reports),
             checks::kits::judge(&history.kits, &reports),
         ]
         .concat();

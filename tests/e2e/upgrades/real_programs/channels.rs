@@ -1,7 +1,12 @@
 //! Owed and promised units and channels' orders during an upgrade, and at a front end that was forgotten.
 
+use reqwest::Method;
 use serde_json::{Value, json};
-use tests::{Options, Request, release::binaries_of_1_2_0, shop::Shop};
+use tests::{
+    Answer, Options, Request,
+    release::{binaries_of_1_2_0, binaries_of_1_3_0},
+    shop::Shop,
+};
 
 use super::{finish, send, start_from, start_old};
 
@@ -63,5 +68,91 @@ async fn facts_wait_for_the_end_of_an_upgrade_from_1_2_0() {
     assert_eq!(stock("frontend-2").await["available"], 0);
     write("frontend-2", "bob", "POST /v1/orders", &json!({"lines": line(1)})).await.expect(409);
     assert_eq!(read("frontend-2", "/v1/orders?read=linearizable").await["orders"].as_array().map(Vec::len), Some(2));
+    read("frontend-2", "/v1/journal").await;
+}
+
+async fn put(shop: &Shop<'_>, number: &str, body: &Value) -> Answer {
+    let request = Request::new(Method::PUT, format!("{}/v1/channels/etsy/orders/{number}", shop.cluster.front()));
+    send(&request.header("content-type", "application/json").body(body.to_string())).await
+}
+
+/// A report of two mugs, with `changes` to their line.
+fn mugs(version: u64, changes: Value) -> Value {
+    let mut line = json!({"sku": "MUG", "quantity": 2, "unit_cost": 700});
+    for (name, value) in changes.as_object().expect("an object") {
+        line[name] = value.clone();
+    }
+    json!({"version": version, "lines": [line]})
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn reported_orders_continue_through_an_upgrade_from_1_3_0() {
+    let options = Options::single().frontends(2);
+    let Some((cluster, old, new, _)) = start_old(binaries_of_1_3_0(), "upgrade-reports", options).await else { return };
+    let shop = &Shop::new(&cluster);
+    let read = async |node: &str, path: &str| {
+        send(&Request::get(format!("{}{path}?read=linearizable", cluster.url(node)))).await.expect(200).json()
+    };
+    let assert_stock = async |available: u64, committed: u64| {
+        let stock = read("frontend-1", "/v1/items/901/stock").await;
+        assert_eq!([&stock["available"], &stock["committed"]], [available, committed]);
+    };
+    shop.patch("/v1/shop", json!({"shipments": true})).await.expect(200);
+    let item = json!({"item_number": 901, "sku": "MUG", "title": "Mug", "topic": "t", "cost": 700, "quantity": 30});
+    shop.post("/v1/items", item).await.expect(201);
+    for number in ["with-ids", "without-ids"] {
+        put(shop, number, &mugs(1, json!({"shipped": 2}))).await.expect(200);
+    }
+    let order = put(shop, "two-parcels", &mugs(1, json!({"shipped": 1}))).await.expect(200).json();
+    shop.post(&format!("/v1/orders/{}/shipments", order["id"].as_str().expect("an id")), json!({})).await.expect(200);
+
+    // A new front end tells this 0 from an absent figure, which 1.3.0 cannot decode.
+    let plain = mugs(1, json!({"shipped": 0}));
+    let features = [
+        ("id", mugs(1, json!({"id": "a"}))),
+        ("total", mugs(1, json!({"unit_cost": null, "total": 999}))),
+        ("location", mugs(1, json!({"location": "main"}))),
+        ("exchange", mugs(1, json!({"quantity": -1}))),
+        ("discount", json!({"version": 1, "lines": plain["lines"], "discount": 50})),
+    ];
+    for node in ["frontend-1", "order-1", "catalog-1"] {
+        cluster.stop(node).await;
+        start_from(&cluster, node, &new).await;
+        if node == "order-1" {
+            // The front end takes it for outdated for a second after its last refusal.
+            tokio::time::sleep(std::time::Duration::from_secs(1)).await;
+        }
+        put(shop, node, &plain).await.expect(200);
+        for (number, body) in &features {
+            let refusal = put(shop, number, body).await.expect(409).json();
+            assert_eq!(refusal["type"], "/problems/upgrade-required", "{node}: {number}");
+        }
+    }
+    assert_stock(18, 6).await;
+    finish(&cluster).await;
+
+    for (number, body, total, warning) in [
+        ("catalog-1", plain.clone(), 1400, None),
+        ("two-parcels", mugs(2, json!({"shipped": 1})), 1400, None),
+        ("with-ids", mugs(2, json!({"shipped": 2, "id": "a"})), 1400, None),
+        ("with-ids", mugs(3, json!({"shipped": 2, "id": "a", "sku": null, "unit_cost": 600})), 1200, None),
+        ("without-ids", mugs(2, json!({"shipped": 2, "sku": null})), 1400, Some("units-kept")),
+    ] {
+        let order = put(shop, number, &body).await.expect(200).json();
+        assert!(order["total"] == total && order["warnings"][0]["code"].as_str() == warning, "{order}");
+        assert_stock(18, 6).await;
+    }
+    for (number, body) in &features {
+        put(shop, number, body).await.expect(200);
+    }
+    assert_stock(11, 14).await;
+
+    // Servers of 1.3.0 still pass on a plain report, and read kept lines, corrections and warnings.
+    cluster.stop("order-1").await;
+    start_from(&cluster, "order-1", &old).await;
+    put(shop, "forgotten", &plain).await.expect(200);
+    assert_stock(9, 16).await;
+    assert_eq!(read("frontend-2", "/v1/channels/etsy/orders/without-ids").await["total"], 1400);
+    read("frontend-2", "/v1/orders").await;
     read("frontend-2", "/v1/journal").await;
 }

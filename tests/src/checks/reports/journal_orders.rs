@@ -1,10 +1,13 @@
 //! From its first entry on, the journal has exactly the orders of the ledger. `no_lost_ack` and `holds` show that the ledger has
 //! the acknowledged orders of the other clients.
+//!
+//! A channel's order shows its newest version, whose lines may be split or repriced. So it is compared by item, with its
+//! corrections. The merchant never changes how many units were ordered.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashMap, HashSet};
 
 use anyhow::{Context, ensure};
-use catalog_model::v2::EntryKind;
+use catalog_model::{ItemNumber, v2::EntryKind};
 
 use super::same;
 use crate::history::reports::{OfficeHistory, Reports};
@@ -16,17 +19,46 @@ pub(super) fn check(history: &OfficeHistory, reports: &Reports) -> anyhow::Resul
     for id in &history.orders {
         ensure!(ids.contains(&id.as_u128()), "the acknowledged order {id} has no entry");
     }
+    let reported = reports.orders.iter().filter(|details| details.reported.is_some());
+    let mut corrections: HashMap<_, _> = reported.map(|details| (Some(details.order.id), Vec::new())).collect();
+    for entry in reports.journal.iter().filter(|entry| entry.kind == EntryKind::Correction) {
+        let rows =
+            corrections.get_mut(&entry.order).with_context(|| format!("no channel has the order of {entry:?}"))?;
+        rows.extend(entry.lines.iter().map(|line| (line.item_number, line.quantity, i128::from(line.corrected))));
+    }
     let mut journal = Vec::new();
     for entry in entries() {
-        let lines = entry.lines.iter().map(|line| (line.item_number, line.quantity, line.unit_cost));
-        journal.push((entry.order, entry.cursor.version, lines.collect::<Vec<_>>()));
+        let rows = entry.lines.iter().map(|line| row(line.item_number, line.quantity, line.unit_cost));
+        let rows = match corrections.get(&entry.order) {
+            Some(corrections) => by_item(rows.chain(corrections.iter().copied())),
+            None => rows.collect(),
+        };
+        journal.push((entry.order, entry.cursor.version, rows));
     }
     let mut ledger = Vec::new();
-    for order in reports.orders.iter().map(|details| &details.order).filter(|order| order.version >= since) {
-        let lines = order.lines.iter().map(|line| (line.item_number, line.quantity, line.unit_cost));
-        ledger.push((Some(order.id), order.version, lines.collect()));
+    for details in reports.orders.iter().filter(|details| details.order.version >= since) {
+        let rows = details.order.lines.iter().map(|line| row(line.item_number, line.quantity, line.unit_cost));
+        let rows = if details.reported.is_some() { by_item(rows) } else { rows.collect() };
+        ledger.push((Some(details.order.id), details.order.version, rows));
     }
     same(&journal, &ledger).context("the journal has other orders than the ledger")
+}
+
+/// An item, its units and their amount.
+type Row = (ItemNumber, u64, i128);
+
+fn row(item: ItemNumber, units: u64, unit_cost: u64) -> Row {
+    (item, units, i128::from(units) * i128::from(unit_cost))
+}
+
+fn by_item(rows: impl Iterator<Item = Row>) -> Vec<Row> {
+    let mut sums = BTreeMap::new();
+    for (item, units, amount) in rows {
+        let sum = sums.entry(item).or_insert((item, 0, 0));
+        sum.1 += units;
+        sum.2 += amount;
+    }
+    sums.into_values().collect()
 }
 
 #[cfg(test)]
@@ -39,5 +71,7 @@ mod tests {
         rejects("journal_orders", |_, reports| drop(reports.journal.remove(1)));
         rejects("journal_orders", |_, reports| reports.journal.push(reports.journal[1].clone()));
         rejects("journal_orders", |_, reports| reports.journal[1].lines[0].unit_cost += 1);
+        rejects("journal_orders", |_, reports| reports.journal[4].lines[0].corrected += 1);
+        rejects("journal_orders", |_, reports| reports.orders[2].reported = None);
     }
 }

@@ -33,7 +33,7 @@ mod tests {
 
     #[test]
     fn rejects_a_missing_or_repeated_movement() {
-        rejects("journal_sums", |_, reports| drop(reports.journal.pop()));
+        rejects("journal_sums", |_, reports| drop(reports.journal.remove(2)));
         rejects("journal_sums", |_, reports| reports.journal.push(reports.journal[2].clone()));
     }
 

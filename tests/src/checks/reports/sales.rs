@@ -1,5 +1,5 @@
 //! Sales by period and by item equal the sums of a full scan. A return counts at its own time, or at its order's if it is older
-//! than the journal.
+//! than the journal. A channel's order counts at its first price, which only the journal has.
 
 use std::{
     cmp::Reverse,
@@ -7,7 +7,10 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use catalog_model::v2::{EntryKind, Sum, Totals};
+use catalog_model::{
+    ItemNumber,
+    v2::{EntryKind, OrderDetails, Sum, Totals},
+};
 
 use super::same;
 use crate::history::reports::{OfficeHistory, Reports};
@@ -28,7 +31,17 @@ pub(super) fn check(_: &OfficeHistory, reports: &Reports) -> anyhow::Result<usiz
             *dated.entry((entry.order, line.item_number)).or_insert(0) += line.quantity;
         }
     }
-    for details in &reports.orders {
+    let placed = reports.journal.iter().filter(|entry| entry.kind == EntryKind::Order);
+    let placed: HashMap<_, _> = placed.map(|entry| (entry.order, entry)).collect();
+    for details in reports.orders.iter().filter(|details| details.reported.is_some()) {
+        let id = Some(details.order.id);
+        for line in &placed.get(&id).with_context(|| format!("the journal lacks {details:?}"))?.lines {
+            add(details.order.time_ms, line.item_number, line.unit_cost, line.quantity, 0);
+            let units = dated.get(&(id, line.item_number)).copied().unwrap_or(0);
+            ensure!(units == paid_back(details, line.item_number), "the journal takes back {units} of {details:?}");
+        }
+    }
+    for details in reports.orders.iter().filter(|details| details.reported.is_none()) {
         for line in &details.order.lines {
             add(details.order.time_ms, line.item_number, line.unit_cost, line.quantity, 0);
         }
@@ -43,10 +56,40 @@ pub(super) fn check(_: &OfficeHistory, reports: &Reports) -> anyhow::Result<usiz
         }
     }
     check_refunds(reports)?;
+    check_corrections(reports)?;
     let mut items: Vec<_> = items.into_iter().collect();
-    items.sort_by_key(|(_, totals)| Reverse(totals.sold.units.saturating_sub(totals.returned.units)));
+    items.sort_by_key(|(_, totals)| Reverse(totals.sold.units.cast_signed() - totals.returned.units.cast_signed()));
     let reported: Vec<_> = reports.sales.items.iter().map(|row| (row.item_number, row.totals)).collect();
     Ok(same(&reports.sales.periods, &periods).context("by period")? + same(&reported, &items).context("by item")?)
+}
+
+/// The units for which a channel has paid money back. A cancellation also pays for those that stay with the customer.
+fn paid_back(details: &OrderDetails, item: ItemNumber) -> u64 {
+    let lines = details.reported.iter().flat_map(|order| order.all_lines());
+    let lines = lines.filter(|line| line.item.as_ref().is_some_and(|matched| matched.item_number == item));
+    let lines = lines.map(|line| &line.reported);
+    lines.map(|line| if details.cancelled { line.quantity } else { line.returned + line.taken_back }).sum()
+}
+
+fn check_corrections(reports: &Reports) -> anyhow::Result<()> {
+    let mut periods = vec![0; reports.sales.periods.len()];
+    let mut items = HashMap::new();
+    for entry in reports.journal.iter().filter(|entry| entry.kind == EntryKind::Correction) {
+        let period = reports.bounds_ms.partition_point(|bound| *bound <= entry.time_ms) - 1;
+        for line in &entry.lines {
+            periods[period] += i128::from(line.corrected);
+            *items.entry(line.item_number).or_insert(0) += i128::from(line.corrected);
+        }
+    }
+    if periods.iter().all(|amount| *amount == 0) {
+        periods.clear();
+    }
+    same(&reports.sales.corrected, &periods).context("corrections by period")?;
+    for row in &reports.sales.items {
+        let corrected = items.get(&row.item_number).copied().unwrap_or(0);
+        ensure!(row.corrected == corrected, "the journal has corrections of {corrected} for {row:?}");
+    }
+    Ok(())
 }
 
 fn check_refunds(reports: &Reports) -> anyhow::Result<()> {
@@ -80,6 +123,8 @@ mod tests {
         rejects("sales", |_, reports| reports.sales.items.clear());
         rejects("sales", |_, reports| reports.sales.items[0].refunded = 1);
         rejects("sales", |_, reports| reports.sales.refunded = vec![0, 1]);
+        rejects("sales", |_, reports| reports.sales.items[0].corrected = 0);
+        rejects("sales", |_, reports| reports.sales.corrected.reverse());
         rejects("sales", |_, reports| reports.journal[2].time_ms = reports.journal[1].time_ms);
     }
 }

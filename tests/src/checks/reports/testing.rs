@@ -4,7 +4,10 @@ use std::collections::BTreeMap;
 
 use catalog_model::{
     Buyer, CommandId, Line, Order, OrderLine, Version,
-    v2::{Cursor, EntryKind, ItemSales, JournalEntry, JournalLine, OrderDetails, OrderQuery, Sales, Sum, Totals},
+    v2::{
+        ChannelOrder, Cursor, EntryKind, ItemSales, JournalEntry, JournalLine, OrderDetails, OrderQuery, Sales, Sum,
+        Totals,
+    },
 };
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -29,14 +32,21 @@ fn order(revision: u64, id: u128) -> OrderDetails {
 }
 
 /// The first order and its return are older than the journal, and it is erased. The second is returned in the next period.
-fn correct() -> (OfficeHistory, Reports) {
-    let journal = vec![
+/// The third is a channel's, which has lowered its price from 12.
+pub fn correct() -> (OfficeHistory, Reports) {
+    let mut journal = vec![
         entry(5, EntryKind::Opening, None, 9),
         entry(6, EntryKind::Order, Some(2), -2),
         entry(12, EntryKind::Return, Some(2), 1),
+        entry(13, EntryKind::Order, Some(3), -2),
+        entry(14, EntryKind::Correction, Some(3), 0),
     ];
-    let mut orders = vec![order(2, 1), order(6, 2)];
+    journal[3].lines[0].unit_cost = 12;
+    journal[4].lines[0].corrected = -4;
+    let mut orders = vec![order(2, 1), order(6, 2), order(13, 3)];
     orders[0].erased = true;
+    orders[2].returned.clear();
+    orders[2].reported = Some(Box::new(ChannelOrder::new(2, Vec::new())));
     let erased = ErasedOrder {
         id: Uuid::from_u128(1),
         request: Value::Null,
@@ -45,15 +55,19 @@ fn correct() -> (OfficeHistory, Reports) {
     };
     let consumed = journal.iter().map(Consumed::from).collect();
     let sum = |units| Sum { units, amount: units * 10 };
-    let totals = |sold, returned| Totals { sold: sum(sold), returned: sum(returned) };
+    let totals = |units, amount, returned| Totals { sold: Sum { units, amount }, returned: sum(returned) };
+    let items = vec![ItemSales::new(1, totals(6, 64, 2))];
+    let mut sales = Sales::new(vec![totals(4, 40, 1), totals(2, 24, 1)], items, false);
+    sales.corrected = vec![0, -4];
+    sales.items[0].corrected = -4;
     let reports = Reports {
         name: "catalog".to_owned(),
         journal,
         orders,
-        on_hand: BTreeMap::from([(1, 8)]),
-        filtered: vec![(OrderQuery::new(None, 10, false), vec![CommandId(1), CommandId(2)])],
+        on_hand: BTreeMap::from([(1, 6)]),
+        filtered: vec![(OrderQuery::new(None, 10, false), vec![CommandId(1), CommandId(2), CommandId(3)])],
         bounds_ms: vec![0, 10, 20],
-        sales: Sales::new(vec![totals(4, 1), totals(0, 1)], vec![ItemSales::new(1, totals(4, 2))], false),
+        sales,
         whole_kit_sales: Sales::new(Vec::new(), Vec::new(), false),
     };
     (OfficeHistory { consumed, erased: vec![erased], ..OfficeHistory::default() }, reports)
