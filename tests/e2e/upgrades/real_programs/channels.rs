@@ -90,9 +90,7 @@ async fn reported_orders_continue_through_an_upgrade_from_1_3_0() {
     let options = Options::single().frontends(2);
     let Some((cluster, old, new, _)) = start_old(binaries_of_1_3_0(), "upgrade-reports", options).await else { return };
     let shop = &Shop::new(&cluster);
-    let read = async |node: &str, path: &str| {
-        send(&Request::get(format!("{}{path}?read=linearizable", cluster.url(node)))).await.expect(200).json()
-    };
+    let read = async |node: &str, path: &str| send(&Request::get(cluster.url(node) + path)).await.expect(200).json();
     let assert_stock = async |available: u64, committed: u64| {
         let stock = read("frontend-1", "/v1/items/901/stock").await;
         assert_eq!([&stock["available"], &stock["committed"]], [available, committed]);
@@ -153,6 +151,6 @@ async fn reported_orders_continue_through_an_upgrade_from_1_3_0() {
     put(shop, "forgotten", &plain).await.expect(200);
     assert_stock(9, 16).await;
     assert_eq!(read("frontend-2", "/v1/channels/etsy/orders/without-ids").await["total"], 1400);
-    read("frontend-2", "/v1/orders").await;
+    read("frontend-2", "/v1/orders?read=linearizable").await;
     read("frontend-2", "/v1/journal").await;
 }
