@@ -3,7 +3,7 @@
 import { createInterface } from "node:readline";
 import { inspect } from "node:util";
 
-import { signWebhook, Store, verifyWebhook } from "../../frontend/clients/javascript/index.js";
+import { sellableUnits, signWebhook, Store, verifyWebhook } from "../../frontend/clients/javascript/index.js";
 
 /** @type {any} */
 let store;
@@ -33,6 +33,7 @@ async function make([name, parameters, options]) {
     const { done, value } = await entries.next();
     return done ? [] : [value];
   }
+  if (name === "sellable_units") return sellableUnits(parameters[0], { unlimited: options.unlimited });
   if (name === "sign_webhook") return signWebhook(parameters[0], parameters[1], options);
   if (name === "verify_webhook") return verifyWebhook(parameters[0], parameters[1], parameters[2], options);
   const method = camelCase(name).split(".").reduce((owner, member) => owner[member], store);

@@ -39,7 +39,7 @@ class Driver:
             return repr(self.store) + repr(vars(self.store))
         if name == "next":
             return self.take()
-        if name.endswith("_webhook"):
+        if name in ("sellable_units", "sign_webhook", "verify_webhook"):
             return getattr(catalog_store, name)(*arguments, **options)
         store = self.store.with_timeout(options.pop("timeout")) if "timeout" in options else self.store
         method: Any = reduce(getattr, name.split("."), store)

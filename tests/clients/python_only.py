@@ -11,6 +11,7 @@ import sys
 import time
 import unittest
 import uuid
+import warnings
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timezone
 from decimal import Decimal
@@ -35,6 +36,15 @@ class Python(unittest.TestCase):
             key = new_key()
             order = self.store.orders.create([{"sku": self.sku, "quantity": 1}], key=key, note=f"{n} {key}")
             assert order.note == f"{n} {key}", "the response belongs to another request"
+
+    def test_only_a_sellable_that_was_not_fetched_warns(self) -> None:
+        self.store.items.update(self.sku, tracked=False)
+        with self.assertWarnsRegex(RuntimeWarning, "not fetched") as warned:
+            self.assertIsNone(self.store.items.get(self.sku).sellable)
+        self.assertEqual(warned.filename, __file__)
+        with warnings.catch_warnings():
+            warnings.simplefilter("error", RuntimeWarning)
+            self.assertIsNone(self.store.stock.get(self.sku).sellable)
 
     def test_members_are_attributes(self) -> None:
         order = self.store.orders.create([{"sku": self.sku, "quantity": 1}], key=new_key())

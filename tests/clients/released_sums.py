@@ -58,7 +58,8 @@ class ReleasedSums(unittest.TestCase):
 
         url = cluster.URLS[0]
         environment = {**os.environ, "PYTHONPATH": f"{folder}/frontend/clients/python:{os.environ['PYTHONPATH']}"}
-        for command in ([sys.executable, "-Bc", PYTHON], ["node", "--input-type=module", "--eval", JAVASCRIPT]):
+        commands = [[sys.executable, "-Bc", PYTHON], ["node", "--input-type=module", "--eval", JAVASCRIPT]]
+        for command in commands:
             orders, entries, net = json.loads(run(*command, url, cwd=folder, env=environment))
             self.assertEqual([order["total"] for order in orders], [2148, 2199, 1000])
             self.assertEqual([amount(order) for order in orders], [2148, 2199, 1000])
@@ -70,8 +71,17 @@ class ReleasedSums(unittest.TestCase):
             self.assertEqual(dict(sums), {"order": 5347, "return": 1799 + 315 + 314, "refund": 0, "cancel": 850})
             self.assertEqual(net, 349 + 5 * 314)
 
+        # One can is sold and two leave, which is a warning. Then its price is corrected.
+        for version, total in enumerate([349, 300]):
+            line = {"sku": "CAN", "quantity": 1, "shipped": 2, "total": total}
+            cluster.send("PUT", "/v1/channels/till/orders/1", {"version": version, "lines": [line]})
+        for command in commands:
+            _, entries, net = json.loads(run(*command, url, cwd=folder, env=environment))
+            self.assertLessEqual({"correction", "warning"}, {entry["kind"] for entry in entries})
+            self.assertEqual(net, 349 + 5 * 314 + 300)
+
         run(sys.executable, "docs/api/consumer.py", url, "copy.db", cwd=folder, env={**os.environ, "no_proxy": "*"})
         with closing(sqlite3.connect(folder / "copy.db")) as copy:
             on_hand = dict(copy.execute("SELECT item, sum(change) FROM movements GROUP BY item"))
-        self.assertEqual(on_hand[can["item_number"]], 50 - 1 - 5)
+        self.assertEqual(on_hand[can["item_number"]], 50 - 1 - 5 - 2)
         self.assertEqual(on_hand[six["item_number"]], 0)

@@ -34,6 +34,51 @@ class Channels(Scenario):
         self.assertNotIn(item["item_number"], self.numbers(owed=True))
         self.assertEqual(self.call("stock.get", item["sku"])["sellable"], 1)
 
+    def test_an_exchange_with_a_discount_and_a_corrected_price(self) -> None:
+        sold = {"id": "a", "sku": cluster.new_item()["sku"], "quantity": 3, "shipped": 3, "total": 1000}
+        back = {"id": "b", "sku": cluster.new_item()["sku"], "quantity": -1, "total": -200, "location": "main"}
+        order = self.call("channels.report", self.channel, 1, [sold, back], version=1, discount=100)
+        self.assertEqual((order["total"], order["reported"]["lines"][1]["taken_back"]), (900, 1))
+        self.assertEqual(self.call("stock.get", back["sku"])["sellable"], 11)
+        self.call("channels.report", self.channel, 1, [sold, back], version=2, discount=400)
+        [entry] = self.iterate("journal.list", channel=self.channel, kind="correction")
+        self.assertEqual([line["corrected"] for line in entry["lines"]], [-300])
+        total = self.call("sales.get", channel=self.channel)["total"]
+        self.assertEqual((total["corrected"]["amount"], total["net"]["amount"]), (-300, 400))
+
+    def test_a_warning_stays_with_its_order(self) -> None:
+        item = cluster.new_item()
+        self.call("channels.report", self.channel, 1, [{"sku": item["sku"], "quantity": 2, "shipped": 2}], version=1)
+        self.call("channels.report", self.channel, 1, [{"sku": None, "quantity": 2, "shipped": 2}], version=2)
+        order = self.call("channels.get", self.channel, 1)
+        [warning] = order["warnings"]
+        self.assertEqual((warning["code"], warning["quantity"]), ("units-kept", 2))
+        self.assertEqual([line["item_number"] for line in order["reported"]["kept"]], [item["item_number"]])
+        [entry] = self.iterate("journal.list", channel=self.channel, kind="warning")
+        self.assertEqual(entry["lines"][0]["warning"]["code"], "units-kept")
+
+    def test_the_newer_order_waits(self) -> None:
+        item = cluster.new_item(1)
+        for number in ("ada", "bob"):
+            self.call("channels.report", self.channel, number, lines(item), version=1)
+            self.addCleanup(self.call, "channels.report", self.channel, number, lines(item), version=2, cancelled=True)
+        [ready] = self.iterate("orders.list", channel=self.channel, ready=True)
+        [waiting] = self.iterate("orders.list", channel=self.channel, ready=False)
+        self.assertEqual((ready["reference"], waiting["reference"]), ("ada", "bob"))
+        missing = {"item_number": item["item_number"], "quantity": 1, "location": "main"}
+        self.assertEqual(waiting["waiting_for"], [missing])
+        [warning] = self.call("orders.ship", waiting["id"])["warnings"]
+        self.assertEqual(warning["code"], "shipped-ahead")
+
+    def test_a_figure_that_was_not_fetched_is_not_unlimited(self) -> None:
+        for item, units in [(cluster.new_item(0), 0), (cluster.new_item(0, tracked=False), 99)]:
+            [listed] = self.iterate("items.list", sku=item["sku"], stock=True)
+            for fetched in (listed, self.call("stock.get", item["sku"])):
+                self.assertEqual(self.call("sellable_units", fetched, unlimited=99), units)
+            error = self.fails("misuse", "sellable_units", self.call("items.get", item["sku"]), unlimited=99)
+            self.assertIn("not fetched", error["message"])
+            self.fails("misuse", "sellable_units", listed)
+
     def test_filters_and_erasure(self) -> None:
         item = cluster.new_item()
         own = self.call("orders.create", lines(item, 2), key=new_key(), channel=self.channel, note="private")
@@ -75,4 +120,5 @@ class Channels(Scenario):
             self.fails("misuse", "channels.get", wrong, "1")
         for method, name in [("orders", "channel"), ("orders", "unmatched"), ("items", "owed"), ("items", "promised")]:
             self.fails("misuse", f"{method}.page", **{name: None})
+        self.fails("misuse", "orders.page", ready=None)
         self.assertEqual(self.visited(), [])

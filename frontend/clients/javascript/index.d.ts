@@ -181,6 +181,9 @@ export class Store {
   request(method: string, path: string, body?: unknown, options?: Key): Promise<any>;
 }
 
+/** What a new customer could buy, or `unlimited` if the item never runs out. Throws if the figure was not fetched. */
+export function sellableUnits(item: T.Item | T.Stock, options: { unlimited: number }): number;
+
 /** An event of a delivery. `id` is the same if it is sent again. `data` is a journal entry, or an item. */
 export interface WebhookEvent {
   id: string;

@@ -6,6 +6,7 @@ import { fetchWith, Transport } from "./transport.js";
 
 export { InvalidWebhook, OutcomeUnknown, Refused, StoreError, Unavailable } from "./errors.js";
 export * from "./refusals.js";
+export { sellableUnits } from "./sellable.js";
 export { signWebhook, verifyWebhook } from "./webhooks.js";
 
 export const VERSION = "1.3.0";

@@ -251,6 +251,7 @@ export interface OrderFilter {
   shipment_reference?: string;
   channel?: string;
   unmatched?: boolean;
+  ready?: boolean;
   min_revision?: number | null;
 }
 
@@ -274,6 +275,9 @@ export interface ReportLine {
   unit_cost?: number | null;
   shipped?: number | null;
   returned?: number | null;
+  id?: string | null;
+  total?: number | null;
+  location?: string;
 }
 
 export interface ReportOptions {
@@ -283,6 +287,7 @@ export interface ReportOptions {
   locations?: Array<string>;
   sold_at?: Date | string | null;
   currency?: string | null;
+  discount?: number | null;
 }
 
 export interface ReturnLine {

@@ -158,7 +158,7 @@ export interface JournalEntry {
 }
 
 export interface JournalEvent {
-  type: "stock.opened" | "stock.adjusted" | "stock.counted" | "stock.transferred" | "item.added" | "item.priced" | "item.withdrawn" | "stock.set_aside" | "stock.put_on_sale" | "item.shipping_changed" | "stock.owed" | "stock.promised";
+  type: "stock.opened" | "stock.adjusted" | "stock.counted" | "stock.transferred" | "item.added" | "item.priced" | "item.withdrawn" | "stock.set_aside" | "stock.put_on_sale" | "item.shipping_changed" | "stock.owed" | "stock.promised" | "stock.warning";
   id: string;
   timestamp: string;
   data: JournalEntry;
@@ -182,6 +182,8 @@ export interface JournalLine {
   kit?: number;
   kit_quantity?: number;
   refunded?: number;
+  corrected?: number;
+  warning?: StockWarning;
 }
 
 export interface KitPart {
@@ -235,6 +237,7 @@ export interface Order {
   discount?: number;
   returned_total?: number;
   refunded?: number;
+  waiting_for?: Array<UnitsToShip>;
 }
 
 export interface OrderEntry {
@@ -255,7 +258,7 @@ export interface OrderEntry {
 }
 
 export interface OrderEvent {
-  type: "order.placed" | "order.returned" | "order.cancelled" | "order.shipped" | "order.shipment_changed" | "order.shipment_cancelled" | "order.reallocated" | "order.reported" | "order.refunded";
+  type: "order.placed" | "order.returned" | "order.cancelled" | "order.shipped" | "order.shipment_changed" | "order.shipment_cancelled" | "order.reallocated" | "order.reported" | "order.refunded" | "order.corrected";
   id: string;
   timestamp: string;
   data: OrderEntry;
@@ -342,6 +345,10 @@ export interface ReportedLine {
   shipped: number;
   returned: number;
   unmatched: boolean;
+  id?: string;
+  total?: number;
+  location?: string;
+  taken_back?: number;
 }
 
 export interface ReportedOrder {
@@ -350,6 +357,8 @@ export interface ReportedOrder {
   unmatched: boolean;
   locations?: Array<string>;
   sold_at?: string;
+  discount?: number;
+  kept?: Array<ReportedLine>;
 }
 
 export interface RestoreEvent {
@@ -362,6 +371,10 @@ export interface RestoreEvent {
 
 export interface RestoreNotice {
   resume_after: string;
+}
+
+export interface SalesCorrections {
+  amount: number;
 }
 
 export interface SalesRefunds {
@@ -391,6 +404,7 @@ export interface SalesRow {
   returned: SalesSum;
   net: SalesSum;
   refunded?: SalesRefunds;
+  corrected?: SalesCorrections;
 }
 
 export interface SalesSum {
@@ -403,6 +417,7 @@ export interface SalesTotals {
   returned: SalesSum;
   net: SalesSum;
   refunded?: SalesRefunds;
+  corrected?: SalesCorrections;
 }
 
 export interface Shipment {
@@ -451,6 +466,11 @@ export interface Stock {
 export interface StockWarning {
   code: string;
   detail: string;
+  item_number?: number;
+  quantity?: number;
+  time?: string;
+  line?: string;
+  location?: string;
 }
 
 export interface TopicCount {

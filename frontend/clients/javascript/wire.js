@@ -5,7 +5,8 @@ const MAX_QUERY_BYTES = 7000; // Proxies such as nginx refuse a request line of 
 // These choose what is changed or read, so a missing value must not pass for an absent argument.
 const BODY_SELECTORS = ["from", "line", "lines", "location", "locations"];
 const FILTERS = ["barcode", "currency", "customer", "fulfilment", "id_suffix", "in_stock", "item", "kind", "max_quantity",
-  "numbers", "product", "q", "reference", "shipment_reference", "sku", "state", "to", "topic", "channel", "owed", "promised", "unmatched"];
+  "numbers", "product", "q", "reference", "shipment_reference", "sku", "state", "to", "topic", "channel", "owed", "promised", "unmatched",
+  "ready"];
 
 /** Node 18 has no global `crypto`. The name is a variable, so that bundlers for other runtimes leave it alone. */
 export async function webCrypto(name = "node:crypto") {

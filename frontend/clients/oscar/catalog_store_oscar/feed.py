@@ -26,7 +26,8 @@ def is_restored() -> bool:
 
 def _for_sale(item: types.Item) -> int:
     """`quantity` includes units that another location owes. A store of an earlier release has only that."""
-    return item.quantity if item.sellable is None else item.sellable
+    sellable: int | None = item.get("sellable")
+    return item.quantity if sellable is None else sellable
 
 
 def copy(pages: Iterable[Changes]) -> None:

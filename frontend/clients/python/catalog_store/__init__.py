@@ -12,6 +12,7 @@ from ._errors import Unavailable as Unavailable
 from ._refusals import *  # noqa: F403
 from ._results import Changes as Changes
 from ._results import Page as Page
+from ._results import sellable_units as sellable_units
 from ._webhooks import sign_webhook as sign_webhook
 from ._webhooks import verify_webhook as verify_webhook
 

@@ -1,8 +1,11 @@
 """JSON objects whose members are attributes too."""
 
+import warnings
 from collections.abc import Iterable, Mapping
 from functools import cache
 from typing import TYPE_CHECKING, Any, get_args, get_origin, get_type_hints
+
+NOT_FETCHED = "sellable was not fetched: use stock.get, items.changes, or a list with stock=True"
 
 
 class Document(dict[str, Any]):
@@ -21,6 +24,9 @@ class Document(dict[str, Any]):
         def __getattr__(self, name: str) -> Any:
             member = name.removesuffix("_")
             if member in self or member in _hints(type(self)):
+                if member == "sellable" and member not in self:
+                    # Not an error, because released programs test it for None and then fall back to `quantity`.
+                    warnings.warn(f"{NOT_FETCHED}. This None does not mean unlimited", RuntimeWarning, stacklevel=2)
                 return self.get(member)
             raise AttributeError(f"{type(self).__name__} has no member {name!r}")
 

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any, Generic, TypeVar
 
+from ._document import NOT_FETCHED
 from ._errors import OutcomeUnknown, Refused, StoreError
 from .types import Item, Order
 
@@ -31,6 +32,16 @@ def item_of(members: Mapping[str, Any]) -> Item:
     # The store omits these two when they are true, and None would read as false.
     item = {"tracked": True, "on_sale": True, **members}
     return Item({**item, "in_stock": not item["tracked"] or item["quantity"] > 0})
+
+
+def sellable_units(item: Mapping[str, Any], *, unlimited: int) -> int:
+    """What a new customer could buy, or `unlimited` if the item never runs out. Takes an `Item` or a `Stock`.
+
+    Raises `ValueError` if the figure was not fetched.
+    """
+    if "sellable" not in item:
+        raise ValueError(NOT_FETCHED)
+    return unlimited if item["sellable"] is None else int(item["sellable"])
 
 
 def changes_of(page: Mapping[str, Any]) -> Changes:

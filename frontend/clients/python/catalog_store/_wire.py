@@ -19,7 +19,7 @@ MAX_QUERY_BYTES = 7000
 BODY_SELECTORS = {"from", "line", "lines", "location", "locations"}
 FILTERS = {"barcode", "currency", "customer", "fulfilment", "id_suffix", "in_stock", "item", "kind", "max_quantity"}
 FILTERS |= {"numbers", "product", "q", "reference", "shipment_reference", "sku", "state", "to", "topic"}
-FILTERS |= {"channel", "owed", "promised", "unmatched"}
+FILTERS |= {"channel", "owed", "promised", "ready", "unmatched"}
 
 
 def checked_key(key: Key) -> str:

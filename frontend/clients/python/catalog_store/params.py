@@ -261,6 +261,7 @@ class OrderFilter(TypedDict, total=False):
     shipment_reference: str
     channel: str
     unmatched: bool
+    ready: bool
     min_revision: int | None
 
 
@@ -284,6 +285,9 @@ class ReportLine(TypedDict, total=False):
     unit_cost: int | None
     shipped: int | None
     returned: int | None
+    id: str | None
+    total: int | None
+    location: str
 
 
 class ReportOptions(TypedDict, total=False):
@@ -293,6 +297,7 @@ class ReportOptions(TypedDict, total=False):
     locations: Sequence[str]
     sold_at: date | str | None
     currency: str | None
+    discount: int | None
 
 
 class ReturnLine(TypedDict, total=False):

@@ -161,7 +161,7 @@ class JournalEntry(Document):
 
 
 class JournalEvent(WebhookEvent):
-    type: Literal["stock.opened", "stock.adjusted", "stock.counted", "stock.transferred", "item.added", "item.priced", "item.withdrawn", "stock.set_aside", "stock.put_on_sale", "item.shipping_changed", "stock.owed", "stock.promised"]  # noqa: E501
+    type: Literal["stock.opened", "stock.adjusted", "stock.counted", "stock.transferred", "item.added", "item.priced", "item.withdrawn", "stock.set_aside", "stock.put_on_sale", "item.shipping_changed", "stock.owed", "stock.promised", "stock.warning"]  # noqa: E501
     id: str
     timestamp: str
     data: JournalEntry
@@ -185,6 +185,8 @@ class JournalLine(Document):
     kit: int | None
     kit_quantity: int | None
     refunded: int | None
+    corrected: int | None
+    warning: StockWarning | None
 
 
 class KitPart(Document):
@@ -238,6 +240,7 @@ class Order(Document):
     discount: int | None
     returned_total: int | None
     refunded: int | None
+    waiting_for: list[UnitsToShip] | None
 
 
 class OrderEntry(Document):
@@ -258,7 +261,7 @@ class OrderEntry(Document):
 
 
 class OrderEvent(WebhookEvent):
-    type: Literal["order.placed", "order.returned", "order.cancelled", "order.shipped", "order.shipment_changed", "order.shipment_cancelled", "order.reallocated", "order.reported", "order.refunded"]  # noqa: E501
+    type: Literal["order.placed", "order.returned", "order.cancelled", "order.shipped", "order.shipment_changed", "order.shipment_cancelled", "order.reallocated", "order.reported", "order.refunded", "order.corrected"]  # noqa: E501
     id: str
     timestamp: str
     data: OrderEntry
@@ -345,6 +348,10 @@ class ReportedLine(Document):
     shipped: int
     returned: int
     unmatched: bool
+    id: str | None
+    total: int | None
+    location: str | None
+    taken_back: int | None
 
 
 class ReportedOrder(Document):
@@ -353,6 +360,8 @@ class ReportedOrder(Document):
     unmatched: bool
     locations: list[str] | None
     sold_at: str | None
+    discount: int | None
+    kept: list[ReportedLine] | None
 
 
 class RestoreEvent(WebhookEvent):
@@ -365,6 +374,10 @@ class RestoreEvent(WebhookEvent):
 
 class RestoreNotice(Document):
     resume_after: str
+
+
+class SalesCorrections(Document):
+    amount: int
 
 
 class SalesRefunds(Document):
@@ -394,6 +407,7 @@ class SalesRow(Document):
     returned: SalesSum
     net: SalesSum
     refunded: SalesRefunds | None
+    corrected: SalesCorrections | None
 
 
 class SalesSum(Document):
@@ -406,6 +420,7 @@ class SalesTotals(Document):
     returned: SalesSum
     net: SalesSum
     refunded: SalesRefunds | None
+    corrected: SalesCorrections | None
 
 
 class Shipment(Document):
@@ -454,6 +469,11 @@ class Stock(Document):
 class StockWarning(Document):
     code: str
     detail: str
+    item_number: int | None
+    quantity: int | None
+    time: str | None
+    line: str | None
+    location: str | None
 
 
 class TopicCount(Document):

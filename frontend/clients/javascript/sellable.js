@@ -1,0 +1,12 @@
+// Reads `sellable`, where null means unlimited and undefined means not fetched. index.d.ts describes it.
+
+/** @type {typeof import("./index.js").sellableUnits} */
+export function sellableUnits({ sellable }, options) {
+  if (typeof options?.unlimited !== "number") {
+    throw new TypeError("give the number for an item that never runs out, as in { unlimited: 99 }");
+  }
+  if (sellable === undefined) {
+    throw new TypeError("sellable was not fetched: use stock.get, items.changes, or a list with { stock: true }");
+  }
+  return sellable ?? options.unlimited;
+}
