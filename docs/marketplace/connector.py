@@ -1,57 +1,77 @@
-"""Joins a marketplace to the store. Call `report` for each notification, and `sync` on a timer."""
+"""Joins a marketplace to the store. Call `sync` on a timer, and whenever the marketplace notifies you.
 
-from typing import Any, Protocol
+`path` is the file in which the connector keeps its state. Calls with the same file wait for each other.
+"""
 
-from catalog_store import CursorGone, Store, params, types
+from dataclasses import dataclass
+from pathlib import Path
 
-CHANNEL = "bazaar"
-PLENTY = 99  # Offered of an item that never runs out.
-Json = dict[str, Any]
+from intake import Intake
+from market import Market
+from publishing import follow_items, publish
+from state import State, opened
 
+from catalog_store import CursorGone, Store
 
-class Market(Protocol):
-    def order(self, number: str) -> Json: ...
-    def orders(self, changed_since: int) -> list[Json]: ...
-    def listed_skus(self) -> list[str]: ...
-    def set_quantity(self, sku: str, quantity: int) -> None: ...
-
-
-def report(store: Store, order: Json) -> None:
-    lines: list[params.ReportLine] = [
-        {"sku": line["sku"], "quantity": line["ordered"], "unit_cost": line["price"],
-         "shipped": line["sent"], "returned": line["restocked"]}
-        for line in order["lines"]
-    ]
-    store.channels.report(CHANNEL, order["number"], lines, version=order["updated"], cancelled=order["cancelled"])
+# How late the marketplace may list a change.
+OVERLAP_SECONDS = 600
 
 
-def offer(item: types.Item | None) -> int:
-    return 0 if item is None else PLENTY if item.sellable is None else item.sellable
+@dataclass(frozen=True)
+class Problems:
+    """What is still open after a run: order numbers or SKUs, each with the reason."""
+
+    set_aside: dict[str, str]
+    postponed: dict[str, str]
+    unpublished: dict[str, str]
 
 
-def sync(store: Store, market: Market, cursors: Json) -> Json:
-    """Pass {} at first, and then what the last call has returned."""
-    try:
-        # A cursor from before this run's reports, so that no restore that loses one goes unnoticed.
-        history = next(store.items.changes(after=cursors.get("history"), limit=1)).next
-        since, after = cursors.get("orders", 0), cursors.get("items")
-        # The marketplace changes the figures of what it sells, so those are set again in any case.
-        doubtful = set() if after else set(market.listed_skus())
-        for order in market.orders(changed_since=since):
-            report(store, order)
-            doubtful.update(line["sku"] for line in order["lines"] if line["sku"])
-            since = max(since, order["updated"])
-        for unmatched in list(store.orders.list(channel=CHANNEL, unmatched=True)):
-            report(store, market.order(str(unmatched.reference)))
-        for page in store.items.changes(after=after):
-            for item in page.items:
-                if item.sku:
-                    market.set_quantity(item.sku, offer(item))
-            if page.withdrawn:
-                doubtful.update(market.listed_skus())
-        known = store.items.by_sku(sorted(doubtful), stock=True, attributes=False)
-        for sku in doubtful:
-            market.set_quantity(sku, offer(known.get(sku)))
-        return {"history": history, "orders": since, "items": page.next}
-    except CursorGone:  # The store was restored: report every order again, and then publish every item.
-        return sync(store, market, {})
+def sync(store: Store, market: Market, path: Path) -> Problems:
+    """Reports the changed orders, and publishes the changed stock. Raises if the store or the marketplace is down."""
+    with opened(path) as state:
+        try:
+            _run(store, market, state)
+        except CursorGone:  # The store was restored, and may have lost reports.
+            state.start_again()
+            _run(store, market, state)
+        orders = state.unrecorded.items()
+        return Problems(
+            set_aside={name: order["reason"] for name, order in orders if not order["is_due"]},
+            postponed={name: order["reason"] for name, order in orders if order["is_due"]},
+            unpublished=state.unpublished,
+        )
+
+
+def retry(path: Path) -> None:
+    """Makes the next run try all orders that are set aside, although they have not changed."""
+    with opened(path) as state:
+        for order in state.unrecorded.values():
+            order["is_due"] = True
+
+
+def dismiss(path: Path, number: str) -> None:
+    """Forgets an order that is set aside, until it changes. The next run offers its units again."""
+    with opened(path) as state:
+        if number not in state.unrecorded:
+            raise ValueError(f"the order {number!r} is not set aside: use a number that sync has returned")
+        state.outdated += state.unrecorded.pop(number)["units"]
+
+
+def _run(store: Store, market: Market, state: State) -> None:
+    # A cursor from before this run's reports, so that no restore that loses one goes unnoticed.
+    follow_items(store, state)
+    now = market.now()
+    since = max(0, state.asked_at - OVERLAP_SECONDS)
+    intake = Intake(store, market, state)
+    intake.report_due()
+    intake.report_changed(since)
+    listings = list(market.listed_skus(changed_since=since))
+    state.outdated += set(listings) - set(state.seen_listings)
+    state.seen_listings = listings
+    state.asked_at = now
+
+    follow_items(store, state)
+    while state.new_skus:
+        intake.report_matchable()
+        follow_items(store, state)
+    publish(market, state)

@@ -1,4 +1,4 @@
-//! Runs the connector of `docs/guides/marketplace.md` through a random history, which is in `marketplace_history.py`.
+//! Runs the connector of `docs/guides/marketplace.md` against a mock marketplace. The tests are in `marketplace/`.
 
 use std::process::Stdio;
 
@@ -9,17 +9,15 @@ use crate::{file, python::python_path, read};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_connector_keeps_the_true_stock_of_every_sku() {
-    let program = format!("```python\n{}```", read("docs/marketplace/connector.py"));
-    assert!(read("docs/guides/marketplace.md").contains(&program), "the page shows another program");
     let Some(path) = python_path(&["python-clients"]) else { return };
     let cluster = TestCluster::start("marketplace", Options::new().quiet()).await;
     // So that `cluster-config` can kill and restart its servers.
     local_cluster::run_folder::remember(&cluster.cluster).expect("a file");
     let programs = std::path::absolute(tests::cluster::binaries().expect("built programs")).expect("a path");
-    let folders = ["tests/clients", "docs/marketplace"].map(|name| file(name).display().to_string()).join(":");
+    let folders = ["tests/guide/marketplace", "tests/clients", "docs/marketplace"];
+    let folders = folders.map(|name| file(name).display().to_string()).join(":");
     let status = Command::new("python3")
-        .arg("-B")
-        .arg(file("tests/guide/marketplace_history.py"))
+        .args(["-B", "-m", "unittest", "--verbose", "--buffer", "history", "listings", "outages", "odd_orders"])
         .env("PYTHONPATH", format!("{path}:{folders}"))
         .env("STORE_BIN", programs)
         .env("STORE_LAYOUT", &cluster.cluster.selector)
@@ -28,5 +26,5 @@ async fn the_connector_keeps_the_true_stock_of_every_sku() {
         .stdin(Stdio::null())
         .kill_on_drop(true)
         .status();
-    assert!(status.await.expect("Python runs").success(), "the history has failed: see its output");
+    assert!(status.await.expect("Python runs").success(), "a test has failed: see its output");
 }
