@@ -1,45 +1,103 @@
 //! The lines of an order that another sales channel reports.
 
-import { count, h } from "../dom.js";
+import { count, h, isolated, many } from "../dom.js";
 import { money } from "../settings.js";
 import { partsText } from "../sold.js";
-import { dateTime } from "./format.js";
-import { origins } from "./locations.js";
+import { balance, dateTime, signed } from "./format.js";
+import { locationName, origins } from "./locations.js";
+import { unitsIn } from "./purchases.js";
+import { amountOf, awaitsItem, awaitsItems } from "./reported.js";
 import { badge, link, muted, table, variantLink } from "./widgets.js";
 
 /** @typedef {import("./types.js").Order} Order */
 /** @typedef {import("./types.js").Report} Report */
 /** @typedef {import("./types.js").ReportedLine} ReportedLine */
+/** @typedef {import("./types.js").Location} Location */
+/** @typedef {import("./types.js").Child} Child */
 
-/** @type {(order: Order, report: Report, locations: import("./types.js").Location[]) => import("./types.js").Child[]} */
-export function reportedLines(order, { lines, unmatched }, locations) {
-  const describe = (/** @type {ReportedLine} */ line) => {
-    const kit = order.basket?.find((one) => one.parts && one.item_number === line.item_number);
-    const item = line.unmatched ? undefined : kit ?? order.lines.find((one) => one.item_number === line.item_number);
-    // What is left to ship is known for an item, and not for each of its lines.
-    const isFirst = item && line === lines.find((one) => one.item_number === line.item_number && !one.unmatched);
-    const toShip = (isFirst && order.to_ship?.filter((units) => units.item_number === line.item_number)) || [];
-    const left = toShip.reduce((sum, { quantity }) => sum + quantity, 0);
-    const remarks = [
-      item?.sku ?? line.sku ?? line.source_id,
-      left && `${count(left)} to ship${order.basket ? " in the whole order" : ""}${locations.length ? ` (${origins(locations, toShip)})` : ""}`,
-      line.shipped && `${count(line.shipped)} reported as shipped`,
-      line.returned && `${count(line.returned)} returned`,
-    ];
-    const parts = item && kit?.parts && h("div", { class: "kit-part muted" }, `Each: ${partsText(kit.parts)}`);
-    const name = item ? variantLink(item) : line.title ?? (line.item_number ? `Item #${line.item_number}` : "No title");
-    return [name, line.unmatched && " ", line.unmatched && badge("Unmatched", "warn"), h("div", { class: "muted" }, remarks.filter(Boolean).join(" · ")), parts];
-  };
-  const amount = (/** @type {ReportedLine} */ { unit_cost }, /** @type {number} */ units) => (unit_cost === undefined ? muted("–") : money(unit_cost * units, order.currency));
+const UNMATCHED = "An unmatched line has no item here, so it took no stock and is not in the total. "
+  + "Add the item, and have the channel send the order again.";
+const PERHAPS_RENAMED = "An unmatched line has no item here. If it is a kept line under a new SKU, "
+  + "give that item the SKU; otherwise add the item. Then have the channel send the order again.";
+const KEPT = "A kept line has units that the channel reported earlier, and no longer accounts for. "
+  + "They stay out of stock until it does.";
+
+/** @type {(report: Report) => ReportedLine[]} */
+const allLines = ({ lines, kept = [] }) => [...lines, ...kept];
+
+/** @type {(order: Order, report: Report, line: ReportedLine, locations: Location[]) => string} */
+function toShipRemark(order, report, line, locations) {
+  // What is left to ship is known for an item, and not for each of its lines.
+  const first = allLines(report).find((one) => one.item_number === line.item_number && !one.unmatched && one.quantity);
+  const toShip = order.to_ship?.filter((units) => units.item_number === line.item_number) ?? [];
+  if (line !== first || toShip.length === 0) return "";
+  const isShared = unitsIn(order.lines, line.item_number) > line.quantity;
+  const where = locations.length ? ` (${origins(locations, toShip)})` : "";
+  return `${count(unitsIn(toShip))} to ship${isShared ? " in the whole order" : ""}${where}`;
+}
+
+/** @type {(order: Order, report: Report, line: ReportedLine, locations: Location[]) => Child[]} */
+function itemCell(order, report, line, locations) {
+  const number = line.unmatched ? undefined : line.item_number;
+  const kit = order.basket?.find((one) => one.parts && one.item_number === number);
+  const item = kit ?? order.lines.find((one) => one.item_number === number);
+  const remarks = [
+    item?.sku ?? line.sku ?? line.source_id,
+    line.id && `line ${isolated(line.id)}`,
+    line.location && `at ${isolated(locationName(locations, line.location))}`,
+    toShipRemark(order, report, line, locations),
+    line.shipped && `${count(line.shipped)} reported as shipped`,
+    line.returned && `${count(line.returned)} returned`,
+    line.unmatched && !awaitsItem(order, line) && "no item here, so not in the total",
+  ];
+  const marks = [
+    awaitsItem(order, line) && badge("Unmatched", "warn"),
+    report.kept?.includes(line) && badge("Kept", "warn"),
+    line.taken_back && badge("Taken back", "info"),
+  ];
+  const title = line.title ?? (line.item_number ? `Item #${line.item_number}` : "No title");
   return [
-    unmatched && h("p", { class: "notice" }, "An unmatched line has no item here, so it took no stock and is not in the total. Add the item, and have the channel send the order again."),
+    number ? variantLink(item ?? { item_number: number, title }) : title,
+    ...marks.flatMap((mark) => (mark ? [" ", mark] : [])),
+    h("div", { class: "muted" }, remarks.filter(Boolean).join(" · ")),
+    kit?.parts && h("div", { class: "kit-part muted" }, `Each: ${partsText(kit.parts)}`),
+  ];
+}
+
+/** @type {(order: Order, report: Report) => Child[]} */
+function footnotes(order, { kept, discount = 0 }) {
+  const stillOut = order.state === "cancelled" ? unitsIn(order.lines) - unitsIn(order.returned) : 0;
+  const elsewhere = discount - (order.discount ?? 0);
+  return [
+    kept && KEPT,
+    elsewhere > 0 && `Of the channel’s discount of ${money(discount, order.currency)}, `
+      + `${money(elsewhere, order.currency)} is on lines without an item.`,
+    stillOut > 0 && `Shipped and not back: ${many(stillOut, "unit")}. A cancellation does not restock shipped goods.`,
+    order.state === "cancelled"
+      ? stillOut > 0 && `If they come back, record the return in ${order.channel}.`
+      : `Return or cancel this order in ${order.channel}, which reports each change.`,
+  ].map((text) => text && h("p", { class: "hint" }, text));
+}
+
+/** @type {(order: Order, report: Report, locations: Location[]) => Child[]} */
+export function reportedLines(order, report, locations) {
+  const price = (/** @type {ReportedLine} */ { total, unit_cost, quantity, taken_back }) => {
+    const each = total === undefined ? unit_cost : total / (taken_back ?? quantity);
+    return Number.isInteger(each) ? money(Number(each), order.currency) : muted("–");
+  };
+  const amount = (/** @type {ReportedLine} */ line) => {
+    const sum = amountOf(line);
+    return sum === undefined ? muted("–") : balance(line.taken_back ? 0 - sum : sum, order.currency);
+  };
+  return [
+    awaitsItems(order) && h("p", { class: "notice" }, report.kept ? PERHAPS_RENAMED : UNMATCHED),
     table("Items", [
-      ["Item", describe, "text"],
-      ["Price", (line) => amount(line, 1), "number extra"],
-      ["Units", (line) => count(line.quantity), "number"],
-      ["Amount", (line) => amount(line, line.quantity), "number"],
-    ], lines, (_, index) => index),
-    h("p", { class: "hint" }, `Return or cancel this order in ${order.channel}, which reports each change.`),
+      ["Item", (line) => itemCell(order, report, line, locations), "text"],
+      ["Price", price, "number extra"],
+      ["Units", ({ quantity, taken_back }) => (taken_back ? signed(-taken_back) : count(quantity)), "number"],
+      ["Amount", amount, "number"],
+    ], allLines(report), (_, index) => index),
+    ...footnotes(order, report),
   ];
 }
 

@@ -6,12 +6,13 @@ import { closeDialog, openDialog } from "./dialogs.js";
 import { saveCsv } from "./files.js";
 import { daysAgo, decimal, localTime } from "./format.js";
 import { pricedLinesOf, returnedTotal, unitsIn } from "./purchases.js";
+import { amountOf, takenBackLines } from "./reported.js";
 import { Problem, get, retrying } from "./requests.js";
 import { actions, button, toast } from "./widgets.js";
 
 /** Without the byte order mark, Excel does not read the file as UTF-8. */
 const HEADER = "\uFEFForder,time,state,customer,note,item_number,sku,title,quantity,returned,unit_price,amount,currency,options,day,to_ship,reference,list_price,channel"
-  + ",line,kit,kit_title,kit_quantity,discount,returned_total,refunded\r\n";
+  + ",line,kit,kit_title,kit_quantity,discount,returned_total,refunded,taken_back,taken_back_total\r\n";
 const PAGE_SIZE = 1000;
 /** Enough to outlast an election. */
 const RETRIES = 6;
@@ -22,14 +23,23 @@ const RETRIES = 6;
  */
 const textCell = (text = "") => text && `"${text.replace(/(^|[;\t\r\n])(?=[\s"]*[=+\-@＝＋－＠])/g, "$1'").replaceAll('"', '""')}"`;
 
+/** @typedef {import("./purchases.js").OrderLine & {takenBack?: number, paidBack?: number}} Row */
+
+/** @type {(line: import("./types.js").ReportedLine) => Row} It sells nothing, so it adds nothing to other columns. */
+const takenBackRow = (line) => ({
+  item_number: line.item_number ?? 0, sku: line.sku, title: line.title ?? "", line: line.id,
+  quantity: 0, returned: 0, unit_cost: 0, takenBack: line.taken_back, paidBack: amountOf(line),
+});
+
 /** @type {(order: import("./types.js").Order) => string[]} */
 function rowsOf(order) {
   const { code, decimals } = currency(order.currency);
   const day = localTime(new Date(order.time)).slice(0, 10);
-  const lines = pricedLinesOf(order);
-  const toShip = (/** @type {(typeof lines)[number]} */ line) =>
+  /** @type {Row[]} */
+  const lines = [...pricedLinesOf(order), ...takenBackLines(order).map(takenBackRow)];
+  const toShip = (/** @type {Row} */ line) =>
     (line === lines.find((one) => one.item_number === line.item_number) ? unitsIn(order.to_ship, line.item_number) : 0);
-  const kitCells = (/** @type {(typeof lines)[number]} */ row) => {
+  const kitCells = (/** @type {Row} */ row) => {
     const kit = order.basket?.find(({ id, parts }) => parts && id === row.line);
     if (!kit) return ["", "", ""];
     return [kit.item_number, textCell(kit.title), row === lines.find((one) => one.line === kit.id) ? kit.quantity : 0];
@@ -44,6 +54,7 @@ function rowsOf(order) {
     order.to_ship ? toShip(line) : "",
     textCell(order.reference), line.list_cost === undefined ? "" : decimal(line.list_cost, decimals), textCell(order.channel),
     textCell(line.line), ...kitCells(line), ...sums.map((amount) => decimal(index === 0 ? amount : 0, decimals)),
+    line.takenBack ?? 0, decimal(line.paidBack ?? 0, decimals),
   ].join(",")}\r\n`);
 }
 

@@ -37,6 +37,9 @@ export const signed = (n) => (n < 0 ? `−${count(-n)}` : `${n ? "+" : ""}${coun
 /** @type {(amount: number, currency?: string) => string} Money that may be negative. */
 export const balance = (amount, currency) => (amount < 0 ? `−${money(-amount, currency)}` : money(amount, currency));
 
+/** @type {(change: number, currency?: string) => string} "+€3.00", "−€3.00" */
+export const signedMoney = (change, currency) => `${change > 0 ? "+" : ""}${balance(change, currency)}`;
+
 /** @type {(minor: number | bigint, decimals: number) => string} "12.50" for 1250 */
 export function decimal(minor, decimals) {
   const digits = String(BigInt(minor)).padStart(decimals + 1, "0");

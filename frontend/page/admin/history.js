@@ -3,8 +3,9 @@
 import { count, h, isolated } from "../dom.js";
 import { hasShipments, money } from "../settings.js";
 import { Balances } from "./balances.js";
-import { dateTime, signed } from "./format.js";
+import { dateTime, signed, signedMoney } from "./format.js";
 import { Filters, pagedList } from "./lists.js";
+import { journalWarningText } from "./order-warnings.js";
 import { unitsIn } from "./purchases.js";
 import { getRows } from "./requests.js";
 import { card, link, muted, table } from "./widgets.js";
@@ -14,7 +15,7 @@ import { card, link, muted, table } from "./widgets.js";
 
 const ROWS = 20;
 const KINDS = [["", "Everything"], ["order", "Orders"], ["return,cancel", "Returns"], ["refund", "Refunds"], ["opening,added,adjustment,count", "Stock changes"], ["price", "Prices"],
-  ["owed,promised", "Owed and promised"]];
+  ["owed,promised", "Owed and promised"], ["correction", "Corrections"], ["warning", "Warnings"]];
 
 /** @type {Record<string, (line: Movement) => string>} */
 const EVENTS = {
@@ -23,6 +24,8 @@ const EVENTS = {
   order: ({ quantity }) => `Sold ${count(quantity)}`,
   return: ({ quantity, on_hand_change }) => `Returned ${count(quantity)}${on_hand_change ? "" : ", not restocked"}`,
   refund: ({ refunded = 0, currency }) => `Refunded ${money(refunded, currency)}`,
+  correction: ({ corrected = 0, currency }) => `Amount corrected by ${signedMoney(corrected, currency)}`,
+  warning: () => "Warning",
   cancel: () => "Order cancelled",
   adjustment: ({ quantity, on_hand_change }) => `${on_hand_change > 0 ? "Received" : on_hand_change < 0 ? "Removed" : "Adjusted by"} ${count(quantity)}`,
   count: ({ quantity, locations }) => (locations ? `Counted, ${count(quantity)} on hand in all` : `Counted ${count(quantity)}${hasShipments() ? " unsold" : ""}`),
@@ -71,7 +74,8 @@ function movementOf(entry, number) {
   const shares = rows.flatMap((row) => row.locations ?? []);
   const locations = [...new Set(shares.map(({ location }) => location))]
     .map((location) => ({ location, ...units(shares.filter((share) => share.location === location)) }));
-  return { ...rows[0], ...units(rows), refunded: sum(rows, "refunded"), ...(shares.length > 0 && { locations }) };
+  const amounts = { refunded: sum(rows, "refunded"), corrected: sum(rows, "corrected") };
+  return { ...rows[0], ...units(rows), ...amounts, ...(shares.length > 0 && { locations }) };
 }
 
 /** @type {(entry: Entry) => string | undefined} The event names the order already. */
@@ -85,7 +89,12 @@ export function historyCard(page, number) {
     const inKits = unitsIn(entry.lines.filter((row) => row.kit), number);
     const text = `${EVENTS[entry.kind]?.(line) ?? entry.kind}${inKits ? `, ${count(inKits)} in kits` : ""}${places(line)}${order && ` · ${order}`}`;
     const details = [dateTime(entry.time), entry.by, reasonOf(entry)].flatMap((part) => (part ? [isolated(part)] : [])).join(" · ");
-    return [entry.order ? link(text, `orders/${entry.order}`) : text, h("div", { class: "on-phone muted" }, details)];
+    const warnings = entry.lines.filter((row) => row.warning && row.item_number === number);
+    return [
+      entry.order ? link(text, `orders/${entry.order}`) : text,
+      ...warnings.map((row) => h("div", {}, journalWarningText(row))),
+      h("div", { class: "on-phone muted" }, details),
+    ];
   };
   const balances = new Balances(number);
   const balance = (/** @type {Entry} */ entry) => {

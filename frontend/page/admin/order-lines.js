@@ -6,6 +6,7 @@ import { partsOf, soldLines, unitPrice } from "../sold.js";
 import { balance } from "./format.js";
 import { origins } from "./locations.js";
 import { netOf, returnedTotal, unitsIn } from "./purchases.js";
+import { takenBackTotal } from "./reported.js";
 import { facts, muted, table, variantLink } from "./widgets.js";
 
 /** @typedef {import("./types.js").Order} Order */
@@ -77,12 +78,16 @@ export function soldTable(order, locations) {
 /** @type {(order: Order) => HTMLElement} */
 export function orderSums(order) {
   const { total, discount = 0, refunded = 0, currency } = order;
-  const hasReturns = Boolean(order.returned?.length);
+  // A channel's cancellation takes all money back, whatever has become of the goods.
+  const isCancelledThere = Boolean(order.reported) && order.state === "cancelled";
+  const hasReturns = isCancelledThere || Boolean(order.returned?.length);
+  const takenBack = takenBackTotal(order);
   return facts(
     ["Before the discount", discount > 0 && money(total + discount, currency)],
     ["Discount", discount > 0 && balance(-discount, currency)],
     ["Total", money(total, currency)],
-    ["Returned", hasReturns && balance(0 - returnedTotal(order), currency)],
+    [isCancelledThere ? "Cancelled" : "Returned", hasReturns && balance(0 - returnedTotal(order), currency)],
     ["Refunded", refunded > 0 && balance(-refunded, currency)],
-    ["Net", (hasReturns || refunded > 0) && money(netOf(order), currency)]);
+    ["Taken back", takenBack > 0 && balance(-takenBack, currency)],
+    ["Net", (hasReturns || refunded > 0 || takenBack > 0) && balance(netOf(order) - takenBack, currency)]);
 }

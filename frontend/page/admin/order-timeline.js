@@ -1,10 +1,11 @@
-//! When an order was placed, shipped, returned, refunded and cancelled.
+//! When an order was placed, shipped, returned, refunded, corrected and cancelled.
 
 import { count, h, isolated, many } from "../dom.js";
 import { money } from "../settings.js";
 import { lineTitle } from "../variants.js";
 import { may } from "./access.js";
-import { dateTime } from "./format.js";
+import { dateTime, signedMoney } from "./format.js";
+import { noneIfTooOld } from "./order-numbers.js";
 import { unitsIn } from "./purchases.js";
 import { Problem, get } from "./requests.js";
 import { card } from "./widgets.js";
@@ -25,33 +26,41 @@ const hasAllRefunds = ({ refunded = 0 }, entries) =>
   entries.reduce((sum, { kind, amount = 0 }) => sum + (kind === "refund" ? amount : 0), 0) >= refunded;
 
 /**
- * Its returns and refunds. Only the journal has their times, and it is indexed by item.
+ * Its returns, refunds and corrections. Only the journal has their times, and it is indexed by item.
  * @type {(order: Order, signal: AbortSignal) => Promise<Entry[]>}
  */
 async function findCredits(order, signal) {
   /** @type {Map<string, Entry>} */
   const found = new Map();
+  const channel = order.reported && order.channel;
   const from = new Date(Date.parse(order.time) - CLOCK_SKEW_MS).toISOString();
-  /** @type {(item: number, kind: string, isDone: (entries: Entry[]) => boolean) => Promise<void>} */
+  /** @type {(item: number | undefined, kind: string, isDone: (entries: Entry[]) => boolean) => Promise<void>} */
   const search = async (item, kind, isDone) => {
     let page = { entries: /** @type {Entry[]} */ ([]), next: "", more: true };
     for (let pages = 0; page.more && pages < MAX_PAGES_PER_ITEM && !isDone([...found.values()]); pages += 1) {
-      page = await get("/v1/journal", { item, kind, from, after: page.next, limit: 1000 }, signal);
+      page = await get("/v1/journal", { item, channel, kind, from, after: page.next, limit: 1000 }, signal);
       page.entries.filter((entry) => entry.order === order.id).forEach((entry) => found.set(entry.cursor, entry));
     }
   };
-  for (const { item_number: item } of order.returned ?? []) {
+  // A channel can cancel an order of which nothing is returned.
+  for (const { item_number: item } of order.returned ?? order.lines.slice(0, 1)) {
     await search(item, "return,cancel", (entries) => areAll(order, entries, item));
   }
   for (const item of new Set(order.lines.map((row) => row.item_number))) {
     await search(item, "refund", (entries) => hasAllRefunds(order, entries));
   }
+  // The order does not say how many there are.
+  if (channel) await search(undefined, "correction", () => false).catch(noneIfTooOld);
   return [...found.values()];
 }
 
 /** @type {(order: Order, entry: Entry) => string} */
 function creditText(order, { kind, lines, amount = 0 }) {
   if (kind === "refund") return `Refunded ${money(amount, order.currency)}`;
+  if (kind === "correction") {
+    const change = lines.reduce((sum, { corrected = 0 }) => sum + corrected, 0);
+    return `Amount corrected by ${signedMoney(change, order.currency)}`;
+  }
   const describe = (/** @type {number} */ number) => {
     const row = order.lines.find((line) => line.item_number === number) ?? { title: `#${number}` };
     return `${count(unitsIn(lines, number))} × ${isolated(lineTitle(row))}`;
@@ -79,7 +88,7 @@ function eventList(order, credits) {
 export function orderTimeline() {
   let last = { version: "", credits: /** @type {Entry[]} */ ([]) };
   return async (order, signal) => {
-    const version = JSON.stringify([order.state, order.returned, order.refunded]);
+    const version = JSON.stringify([order.state, order.returned, order.refunded, order.total, order.reported?.version]);
     const what = order.refunded ? "returns and refunds" : "returns";
     let gap = may("read") ? `The times of some ${what} were not found. Look under History on their items’ pages.` : `The times of ${what} need the right “read”.`;
     try {

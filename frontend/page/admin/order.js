@@ -11,6 +11,7 @@ import { Panel, patch } from "./live.js";
 import { loadLocations, locationChoices } from "./locations.js";
 import { orderSums, soldTable } from "./order-lines.js";
 import { orderTimeline } from "./order-timeline.js";
+import { newWarningRemark, warningsCard } from "./order-warnings.js";
 import { orderSearch } from "./orders.js";
 import { customerOf, netOf, orderName, orderStatus, returnedTotal, unitsIn } from "./purchases.js";
 import { refundOrder } from "./refund.js";
@@ -18,6 +19,7 @@ import { get, unlessMissing } from "./requests.js";
 import { returnChoosers } from "./return-lines.js";
 import { shipmentCards } from "./shipments.js";
 import { reallocate, shipOrder } from "./shipping.js";
+import { waitingNotice } from "./waiting-orders.js";
 import { actions, button, card, facts, link, titleBar, toast } from "./widgets.js";
 
 /** @typedef {import("./types.js").Order} Order */
@@ -56,7 +58,7 @@ function returnItems(order, locations) {
     // Only the store knows what a return is worth, after remainders and refunds.
     onDone: (after) => {
       const taken = summary(unitsKept(order) - unitsKept(after), returnedTotal(after) - returnedTotal(order), order);
-      toast(`Returned ${taken} from order ${orderName(order)}.`);
+      toast(`Returned ${taken} from order ${orderName(order)}.${newWarningRemark(order, after)}`);
     },
     explain: ({ code }) => (code === "not-bought" ? `Not saved: some of these units were returned${isMixed ? " or shipped" : ""} in the meantime. Close this form and check the order.` : undefined),
   });
@@ -79,14 +81,20 @@ async function cancelOrder(order) {
     isDestructive: true,
     write: () => ({ method: "POST", path: `/v1/orders/${order.id}/cancel`, body: { ...valuesOf([reason]), ...(out && answer()) }, done: `Cancelled order ${orderName(order)}.` }),
     explain: ({ code }) => (code === "cancellation-unclear" ? "Not saved: units were shipped in the meantime. Close this form and check the order." : undefined),
-    onDone: ({ warnings }) => warnings && !out && toast(`Cancelled order ${orderName(order)}, but units were shipped in the meantime, and count as back in stock. Count them.`),
+    onDone: (/** @type {import("./types.js").Alerts} */ after) => {
+      const wasShipped = !out && after.warnings?.some(({ code }) => code === "cancellation-unclear");
+      const but = wasShipped ? ", but units were shipped in the meantime, and count as back in stock. Count them" : "";
+      toast(`Cancelled order ${orderName(order)}${but}.${newWarningRemark(order, after)}`);
+    },
   });
 }
 
 /** @param {Order} order */
 const eraseOrder = (order) => openForm({
   title: "Erase the customer and the note?",
-  intro: `This removes both from order ${orderName(order)}, and cannot be undone. Its number, items and amounts stay, and so do the customer’s other orders.`,
+  intro: `This removes both${order.reported ? ", and the channel’s titles of its lines," : ""} from order `
+    + `${orderName(order)}, and cannot be undone. `
+    + "Its number, items and amounts stay, and so do the customer’s other orders.",
   submit: "Erase",
   isDestructive: true,
   write: () => ({ method: "POST", path: `/v1/orders/${order.id}/erase`, done: `Erased the customer and the note of order ${orderName(order)}.` }),
@@ -126,10 +134,12 @@ export function orderPage(page, id) {
     ];
     const buttons = offers.some(Boolean) && actions(...offers);
     const lines = order.reported ? reportedLines(order, order.reported, locations) : [soldTable(order, locations)];
-    const erase = may("edit") && Boolean(order.customer || order.note) && button("Erase", () => eraseOrder(order), "danger");
+    const hasPersonalText = order.customer || order.note || order.reported?.lines.some(({ title }) => title);
+    const erase = may("edit") && Boolean(hasPersonalText) && button("Erase", () => eraseOrder(order), "danger");
     return [h("div", { class: "columns" },
       h("div", { class: "stack" },
-        card("Items", buttons, ...lines, orderSums(order)),
+        warningsCard(order, locations),
+        card("Items", buttons, waitingNotice(order, locations), ...lines, orderSums(order)),
         shipmentCards(() => order, locations)),
       h("div", { class: "stack" }, card("Details", erase, facts(
         ["Status", orderStatus(order)],

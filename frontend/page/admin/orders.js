@@ -12,6 +12,7 @@ import { newOrder } from "./new-order.js";
 import { byNumber, suffixIn } from "./order-numbers.js";
 import { ORDER_STATES, contents, customerOf, orderLink, orderStatus } from "./purchases.js";
 import { get, getRows, unlessMissing } from "./requests.js";
+import { readyFilter } from "./waiting-orders.js";
 import { actions, address, button, link, muted, table, titleBar } from "./widgets.js";
 
 const FULFILMENTS = [["", "Any"], ["unshipped", "To ship"], ["partly-shipped", "Partly shipped"], ["shipped", "Shipped"]];
@@ -20,9 +21,9 @@ const FULFILMENTS = [["", "Any"], ["unshipped", "To ship"], ["partly-shipped", "
 const columnsOf = (location) => [
   ["Order", (order) => [orderLink(order, { location }), h("div", { class: "on-phone muted" }, dateTime(order.time))], "order-name"],
   ["Time", ({ time }) => muted(dateTime(time)), "extra"],
-  ["Customer", (order) => [customerOf(order), h("div", { class: "on-phone" }, orderStatus(order))], "clip"],
+  ["Customer", (order) => [customerOf(order), h("div", { class: "on-phone" }, orderStatus(order, location))], "clip"],
   ["Items", contents, "clip extra"],
-  ["Status", orderStatus, "extra"],
+  ["Status", (order) => orderStatus(order, location), "extra"],
   ["Total", ({ total, currency }) => money(total, currency), "number"],
 ];
 
@@ -63,12 +64,14 @@ export function ordersPage(page) {
   const { query } = page;
   const selection = async (/** @type {AbortSignal} */ signal) => {
     const { q, reference, shipment_reference, location, item, state, fulfilment, from, to, channel, unmatched } = query;
+    // The store refuses to ask this of shipped orders.
+    const ready = fulfilment !== "shipped" && query.ready;
     // What has waited longest is shipped first.
-    const order = fulfilment === "unshipped" ? "oldest" : "newest";
+    const order = fulfilment === "unshipped" || ready ? "oldest" : "newest";
     const found = await searchFilter(q, signal);
     return {
       reference, ...found, shipment_reference, location, item: await itemFilter(item, signal), state, fulfilment,
-      from, to, zone: (from || to) && ZONE, channel: found.channel ?? channel?.toLowerCase(), unmatched, order,
+      from, to, zone: (from || to) && ZONE, channel: found.channel ?? channel?.toLowerCase(), unmatched, ready, order,
     };
   };
   const list = pagedList(page, {
@@ -97,6 +100,7 @@ export function ordersPage(page) {
         filters.input("item", "Item", { placeholder: "SKU or #number" }),
         filters.select("state", "Status", [["", "Any"], ...Object.entries(ORDER_STATES).map(([state, { label }]) => [state, label])]),
         hasShipments() && filters.select("fulfilment", "Shipping", FULFILMENTS),
+        hasShipments() && readyFilter(filters),
         locationFilter(filters),
         filters.input("from", "From", date),
         filters.input("to", "To", date),

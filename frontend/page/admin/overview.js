@@ -5,11 +5,12 @@ import { hasShipments, lowStock, money } from "../settings.js";
 import { locked, may } from "./access.js";
 import { salesChart } from "./chart.js";
 import { firstStepsOr } from "./first-steps.js";
-import { ZONE, balance, dayName, daysAgo } from "./format.js";
+import { ZONE, balance, dayName, daysAgo, signedMoney } from "./format.js";
 import { itemSearch } from "./item-search.js";
 import { Filters } from "./lists.js";
 import { Panel } from "./live.js";
 import { owedItems } from "./owed.js";
+import { recentWarnings } from "./recent-warnings.js";
 import { get, getRows } from "./requests.js";
 import { webhookNotice } from "./webhooks.js";
 import { badge, blank, card, link, muted, stats, table, titleBar, variantLink } from "./widgets.js";
@@ -37,16 +38,19 @@ function otherCurrencies({ query }, currency, others) {
 
 /** @typedef {import("./widgets.js").Column<import("./types.js").DaySales>} DayColumn */
 
-/** @type {(hasRefunds: boolean, currency?: string, channel?: string) => DayColumn[]} */
-function dayColumns(hasRefunds, currency, channel) {
+/** @type {(total: import("./types.js").Sales, currency?: string, channel?: string) => DayColumn[]} */
+function dayColumns(total, currency, channel) {
   /** @type {DayColumn} */
   const refunds = ["Refunded", ({ refunded }) => money(refunded?.amount ?? 0, currency), "number"];
+  /** @type {DayColumn} */
+  const corrections = ["Corrected", ({ corrected }) => signedMoney(corrected?.amount ?? 0, currency), "number"];
   return [
     ["Day", ({ day }) => link(dayName(day), "orders", { from: day, to: day, channel })],
     ["Net units", ({ net }) => count(net.units), "number extra"],
     ["Sold", ({ sold }) => money(sold.amount, currency), "number"],
     ["Returned", ({ returned }) => money(returned.amount, currency), "number"],
-    ...(hasRefunds ? [refunds] : []),
+    ...(total.refunded ? [refunds] : []),
+    ...(total.corrected ? [corrections] : []),
     ["Net", ({ net }) => balance(net.amount, currency), "number"],
   ];
 }
@@ -56,10 +60,12 @@ const salesByDay = (page) => new Panel(page, async (signal) => {
   const { rows, total, currency, other_currencies } = await get("/v1/sales", { ...period(page), by: "day" }, signal);
   const totals = stats(["Net sales", balance(total.net.amount, currency)], ["Sold", money(total.sold.amount, currency)],
     ["Returned", money(total.returned.amount, currency)], ["Refunded", total.refunded && money(total.refunded.amount, currency)],
+    ["Corrected", total.corrected && signedMoney(total.corrected.amount, currency)],
     ["Net units", count(total.net.units)]);
   const others = otherCurrencies(page, currency, other_currencies);
-  if (!total.sold.units && !total.returned.units && !total.refunded) return [...others, blank("No sales in this period.")];
-  return [totals, ...others, page.query.as === "table" ? table("Sales by day", dayColumns(Boolean(total.refunded), currency, page.query.channel), rows.reverse(), ({ day }) => day) : salesChart(rows, currency)];
+  const hasSales = total.sold.units || total.returned.units || total.refunded || total.corrected;
+  if (!hasSales) return [...others, blank("No sales in this period.")];
+  return [totals, ...others, page.query.as === "table" ? table("Sales by day", dayColumns(total, currency, page.query.channel), rows.reverse(), ({ day }) => day) : salesChart(rows, currency)];
 }, INTERVAL_MS);
 
 /** @type {(page: Page) => Panel} */
@@ -72,9 +78,10 @@ const bestSellers = (page) => new Panel(page, async (signal) => {
   const columns = [
     ["Item", withSku, "text"],
     ["Units", ({ net }) => count(net.units), "number"],
-    ["Net sales", ({ net, refunded }) => [
+    ["Net sales", ({ net, refunded, corrected }) => [
       balance(net.amount, currency),
       refunded?.amount ? h("div", { class: "hint" }, `${money(refunded.amount, currency)} refunded`) : null,
+      corrected?.amount ? h("div", { class: "hint" }, `${signedMoney(corrected.amount, currency)} corrected`) : null,
     ], "number"],
   ];
   return [table("Best sellers", columns, sellers, (row) => row.item_number)];
@@ -98,6 +105,7 @@ export function overviewPage(page) {
   const top = [itemSearch(new Filters(page)), titleBar(page.title("Overview"), hasShipments() && may("read") && link("Orders to ship", "pack")), webhookNotice(page), owedItems(page)];
   const low = card("Low or sold out", link("View all", "items", { show: "low" }), lowItems(page).element);
   if (!may("read")) return [...top, ...firstStepsOr(page, locked("read", "sales"), low)];
+  top.push(recentWarnings(page));
   const [days, best] = [salesByDay(page), bestSellers(page)];
   const filters = new Filters(page, days, best);
   const controls = h("div", { class: "filters inline" },

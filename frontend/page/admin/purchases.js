@@ -3,6 +3,7 @@
 import { count, h, isolated } from "../dom.js";
 import { partsOf } from "../sold.js";
 import { fullTitle, lineTitle } from "../variants.js";
+import { awaitsItems } from "./reported.js";
 import { badge, link, muted } from "./widgets.js";
 
 /** @typedef {import("./types.js").Purchase} Purchase */
@@ -22,11 +23,27 @@ function shippingStatus({ to_ship, shipped }) {
   return shipped?.length ? badge("Shipped") : null;
 }
 
-/** @type {(order: import("./types.js").Order) => HTMLElement} */
-export const orderStatus = (order) =>
-  h("span", {}, badge(ORDER_STATES[order.state]?.label ?? order.state, ORDER_STATES[order.state]?.tone), order.fulfilment && " ", shippingStatus(order),
-    Boolean(order.refunded) && [" ", badge("Refund", "warn")],
-    order.reported?.unmatched && [" ", badge("Unmatched", "warn")]);
+/**
+ * The units that an order lacks at one location, or at all.
+ * @param {import("./types.js").Order} order
+ * @param {string} [only]
+ */
+export const waitingAt = ({ waiting_for = [] }, only = undefined) =>
+  waiting_for.filter(({ location }) => !only || location === only);
+
+/** @type {(order: import("./types.js").Order, location?: string) => import("./types.js").Child[]} */
+export const orderAlerts = (order, location = undefined) => [
+  waitingAt(order, location).length > 0 && "Waiting",
+  awaitsItems(order) && "Unmatched",
+  order.warnings?.some(({ time }) => time) && "Warning",
+].flatMap((label) => (label ? [" ", badge(label, "warn")] : []));
+
+/** @type {(order: import("./types.js").Order, location?: string) => HTMLElement} */
+export const orderStatus = (order, location = undefined) => h("span", { class: "order-status" },
+  badge(ORDER_STATES[order.state]?.label ?? order.state, ORDER_STATES[order.state]?.tone),
+  order.fulfilment && " ", shippingStatus(order),
+  Boolean(order.refunded) && [" ", badge("Refund", "warn")],
+  orderAlerts(order, location));
 
 /** @type {(lines: import("./types.js").Units[] | undefined, number?: number) => number} Those of one item, or of all. */
 export const unitsIn = (lines = [], number = undefined) =>
@@ -46,10 +63,13 @@ export const customerOf = ({ customer, erased }) => customer ?? muted(erased ? "
 
 /** @typedef {import("../variants.js").Named & {quantity: number}} NamedUnits */
 
-/** @type {(purchase: {lines: NamedUnits[], basket?: NamedUnits[]}) => string} "2 × Shirt and 3 more" */
-export function contents({ lines, basket }) {
+/**
+ * "2 × Shirt and 3 more"
+ * @type {(purchase: {lines: NamedUnits[], basket?: NamedUnits[], reported?: import("./types.js").Report}) => string}
+ */
+export function contents({ lines, basket, reported }) {
   const [first, ...others] = basket ?? lines;
-  if (!first) return "No known item";
+  if (!first) return reported?.lines.some((line) => line.taken_back) ? "Goods taken back" : "No known item";
   return `${count(first.quantity)} × ${isolated(fullTitle(first))}${others.length ? ` and ${others.length} more` : ""}`;
 }
 
@@ -89,8 +109,16 @@ const rowsOfLine = (order, line) => partsOf(line).flatMap(({ item_number, return
 /** @type {(order: import("./types.js").Order) => OrderLine[]} As `linesOf`, with a line for each price of an item. */
 export function pricedLinesOf(order) {
   if (order.basket) return order.basket.flatMap((line) => rowsOfLine(order, line));
-  return order.reported?.lines.flatMap(({ item_number, quantity, unit_cost = 0, returned, unmatched }) => {
+  if (!order.reported) return linesOf(order);
+  const left = new Map(order.returned?.map(({ item_number, quantity }) => [item_number, quantity]));
+  return order.reported.lines.flatMap(({ item_number, quantity, unit_cost = 0, shipped, returned, unmatched }) => {
     const line = quantity > 0 && !unmatched && order.lines.find((one) => one.item_number === item_number);
-    return line ? [{ ...line, quantity, unit_cost, returned: order.state === "cancelled" ? quantity : returned }] : [];
-  }) ?? linesOf(order);
+    if (!line) return [];
+    if (order.state !== "cancelled") return [{ ...line, quantity, unit_cost, returned }];
+    // Shipped units stay away, and the channel's line does not know the store's own shipments.
+    const ofItem = left.get(line.item_number) ?? 0;
+    const back = Math.min(returned + Math.max(quantity - Math.max(shipped, returned), 0), ofItem);
+    left.set(line.item_number, ofItem - back);
+    return [{ ...line, quantity, unit_cost, returned: back }];
+  });
 }

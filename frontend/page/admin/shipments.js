@@ -7,6 +7,7 @@ import { openForm } from "./dialogs.js";
 import { choiceField, reasonField, valuesOf } from "./fields.js";
 import { dateTime } from "./format.js";
 import { locationName } from "./locations.js";
+import { warningsOfWrite } from "./order-warnings.js";
 import { lineOf } from "./packing/parcels.js";
 import { orderName, unitsIn } from "./purchases.js";
 import { Problem, getRows } from "./requests.js";
@@ -69,7 +70,8 @@ async function cancel(order, shipment, locations) {
       included = counted.filter((_, index) => questions[index].read() === "yes");
       return { method: "POST", path: `/v1/orders/${order.id}/shipments/${id}/cancel`, body: valuesOf([reason]), done: `Cancelled shipment ${id} of order ${orderName(order)}.` };
     },
-    onDone: async ({ warnings = [] }) => {
+    onDone: async (after) => {
+      const warnings = warningsOfWrite(after);
       try {
         if (included.length) await removeCounted(included, id);
         // Any further warning is about a count that the form has not asked about.

@@ -9,6 +9,7 @@ import { packingState } from "./packing/parcels.js";
 import { guardQuantity, typeToTracking } from "./packing/tracking.js";
 import { linesOf, orderName, unitsIn } from "./purchases.js";
 import { get } from "./requests.js";
+import { missingUnits } from "./waiting-orders.js";
 
 /** @typedef {import("./types.js").Order} Order */
 /** @typedef {import("./types.js").Location} Location */
@@ -83,9 +84,11 @@ export function shipOrder(order, locations, packersLocation) {
   units.limitTo(origin());
   const reference = referenceField();
   const options = locations.length ? [selectField("location", "Leaves from", [["", "Where the units are"], ...locationChoices(locations)])] : [];
+  const missing = missingUnits(order, locations);
+  const caution = missing && ` This order waits for ${missing}: those units are missing, or belong to older orders.`;
   openForm({
     title: `Ship order ${orderName(order)}`,
-    intro: "Records that these units have left the shop.",
+    intro: `Records that these units have left the shop.${caution}`,
     fields: [reference, ...(isSplit ? [part] : []), ...units.fields, ...options],
     submit: "Ship",
     write: () => {

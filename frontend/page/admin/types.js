@@ -61,20 +61,32 @@
 /** @typedef {Units & {title: string, unit_cost: number, list_cost?: number, sku?: string, options?: Record<string, string>, from?: UnitsAt[], line?: string}} Line */
 /** @typedef {{basket?: import("../sold.js").SoldLine[], discount?: number}} Basket */
 /** @typedef {{returned_total?: number, refunded?: number}} Credits */
+/** @typedef {{waiting_for?: (Units & UnitsAt)[], warnings?: Warning[]}} Alerts */
+/** @typedef {{code: string, detail: string, time?: string, line?: string} & Partial<Units & UnitsAt>} Warning */
 /** @typedef {{id: string, lines: Line[], total: number, currency?: string, time: string, state: string, customer?: string, note?: string, reference?: string, channel?: string, erased?: boolean} & Basket} Purchase */
-/** @typedef {Purchase & Credits & {returned?: Units[], fulfilment?: string, shipped?: Units[], to_ship?: (Units & UnitsAt)[], references?: string[], shipments?: Shipment[], reported?: Report}} Order */
-/** @typedef {{lines: ReportedLine[], unmatched: boolean, sold_at?: string}} Report */
-/** @typedef {{item_number?: number, sku?: string, source_id?: string, title?: string, quantity: number, unit_cost?: number, shipped: number, returned: number, unmatched: boolean}} ReportedLine */
+/** @typedef {Purchase & Credits & Alerts & {returned?: Units[], fulfilment?: string, shipped?: Units[], to_ship?: (Units & UnitsAt)[], references?: string[], shipments?: Shipment[], reported?: Report}} Order */
+/**
+ * @typedef {object} Report
+ * @property {number} version
+ * @property {ReportedLine[]} lines
+ * @property {ReportedLine[]} [kept] units of earlier versions that `lines` do not account for
+ * @property {boolean} unmatched
+ * @property {number} [discount] with the share of unmatched lines
+ * @property {string} [sold_at]
+ */
+/** @typedef {{id?: string, total?: number, location?: string, taken_back?: number}} ReportedTerms */
+/** @typedef {{item_number?: number, sku?: string, source_id?: string, title?: string, quantity: number, unit_cost?: number, shipped: number, returned: number, unmatched: boolean} & ReportedTerms} ReportedLine */
 /** @typedef {{id: number, lines: (Units & UnitsAt)[], time?: string, reference?: string, cancelled?: boolean}} Shipment */
 /** @typedef {Purchase & {seconds_left: number, position?: number}} Hold */
 
 /** @typedef {{location: string, on_hand_change: number, quantity?: number}} ChangeAt */
 /** @typedef {{committed_change?: number, owed_change?: number, promised_change?: number}} Changes */
-/** @typedef {{line?: string, kit?: number, kit_quantity?: number, refunded?: number}} InBasket */
-/** @typedef {Units & Changes & InBasket & {on_hand_change: number, unit_cost: number, previous_unit_cost?: number, currency?: string, locations?: ChangeAt[], requires_shipping?: boolean}} Movement */
+/** @typedef {{line?: string, kit?: number, kit_quantity?: number, refunded?: number, corrected?: number}} InBasket */
+/** @typedef {Units & Changes & InBasket & {on_hand_change: number, unit_cost: number, previous_unit_cost?: number, currency?: string, locations?: ChangeAt[], requires_shipping?: boolean, warning?: Warning}} Movement */
 /** @typedef {{cursor: string, time: string, kind: string, order?: string, by?: string, reason?: string, reference?: string, order_reference?: string, channel?: string, currency?: string, amount?: number, lines: Movement[]}} Entry */
 
-/** @typedef {Record<"sold" | "returned" | "net", {units: number, amount: number}> & {refunded?: {amount: number}}} Sales */
+/** @typedef {{refunded?: {amount: number}, corrected?: {amount: number}}} SalesWithoutUnits */
+/** @typedef {Record<"sold" | "returned" | "net", {units: number, amount: number}> & SalesWithoutUnits} Sales */
 /** @typedef {Sales & {day: string}} DaySales */
 /** @typedef {Sales & {item_number: number, title?: string, sku?: string}} ItemSales */
 

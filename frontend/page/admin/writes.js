@@ -6,6 +6,7 @@ import { h } from "../dom.js";
 import { tokenForClick } from "../token.js";
 import { isolateQuoted } from "./format.js";
 import { patch, refreshPanels } from "./live.js";
+import { warningsOfWrite } from "./order-warnings.js";
 import { Problem, readFrom, retrying } from "./requests.js";
 import { showWarnings } from "./warnings.js";
 import { button, toast } from "./widgets.js";
@@ -83,7 +84,7 @@ export async function attempt({ method, path, body, olderBody }, key) {
       throw problem;
     }
     readFrom(answer.revision ?? 0);
-    showWarnings(answer.data?.warnings);
+    showWarnings(warningsOfWrite(answer.data));
     return answer.data;
   }
 }

@@ -1,5 +1,7 @@
 //! Owed and promised units, orders of other channels, and the questions that keep the stock right.
 
+mod record;
+
 use reqwest::Method;
 use serde_json::json;
 use tests::Options;
@@ -121,6 +123,9 @@ async fn a_channels_order_is_shown_once_under_its_number() {
     admin.visit("?channel=etsy", "Net sales €12.00").await;
     admin.visit("items/1?channel=etsy", "Sold 2 · etsy").await;
     assert!(!admin.text(HISTORY).await.contains("Sold 1"));
+    record::amounts_add_up(&admin).await;
+    record::a_cancellation_brings_no_goods_back(&admin).await;
+    record::warnings_reach_staff(&admin).await;
     admin.has_no_errors().await;
 }
 

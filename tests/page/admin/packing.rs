@@ -2,6 +2,7 @@
 
 mod paper;
 mod station;
+mod waiting;
 
 use reqwest::Method;
 use serde_json::{Value, json};

@@ -6,6 +6,7 @@ import { invalid } from "../fields.js";
 import { dateTime, parseAmount } from "../format.js";
 import { locationName } from "../locations.js";
 import { customerOf, orderStatus, unitsIn } from "../purchases.js";
+import { waitingNotice } from "../waiting-orders.js";
 import { actions, button, card, facts, link, table } from "../widgets.js";
 import { kitHeading, parcelsBefore, rowsUnderKits } from "./kit-rows.js";
 import { itemCell } from "./paper.js";
@@ -40,6 +41,10 @@ export class ParcelForm {
     const name = (/** @type {string} */ code) => isolated(locationName(locations, code));
     const describe = (/** @type {Units[]} */ lines) => lines.map(({ item_number, quantity }) => `${count(quantity)} × ${isolated(fullTitle(lineOf(order, item_number)))}`).join(", ");
     const notice = (/** @type {string} */ title, /** @type {string | undefined} */ text) => text && h("p", { class: "notice" }, h("b", {}, title), " ", h("bdi", {}, text));
+    const unmatched = (/** @type {boolean} */ canMatch) => unmatchedOf(order)
+      .filter((line) => line.canMatch === canMatch)
+      .map(({ quantity, title }) => `${count(quantity)} × ${isolated(title)}`).join(", ");
+    const extras = unmatched(false);
     let content;
     if (this.location) content = this.#table(this.location, new Shelves(items), tracking);
     else if (this.hasUnits) content = [h("p", {}, "This order is split between locations. Which part do you pack?"), actions(...sources.map((code) => button(name(code), () => onChoose(code))))];
@@ -47,11 +52,13 @@ export class ParcelForm {
     const elsewhere = this.location || !this.hasUnits ? without(dueAt(order), this.location ? dueAt(order, this.location) : []) : [];
     this.contents = card(this.location && locations.length ? `Parcel from ${name(this.location)}` : "Parcel", null,
       notice("Note:", order.note) || null,
-      notice("Unmatched, so not in the list below:", unmatchedOf(order).map(({ quantity, title }) => `${count(quantity)} × ${isolated(title)}`).join(", ")) || null,
+      waitingNotice(order, locations, this.location ?? chosen),
+      notice("Unmatched, so not in the list below:", unmatched(true)) || null,
       ...[content].flat(),
+      Boolean(extras) && h("p", {}, `Also ordered: ${extras}.`),
       elsewhere.length > 0 && h("p", { class: "hint" }, `Another location ships ${describe(elsewhere)}.`));
     this.details = card("Details", link("View order", `orders/${order.id}`, { location: chosen }),
-      facts(["Status", orderStatus(order)], ["Customer", customerOf(order)], ["Placed", dateTime(order.time)], ["Tracking", order.references?.join(", ")]));
+      facts(["Status", orderStatus(order, chosen)], ["Customer", customerOf(order)], ["Placed", dateTime(order.time)], ["Tracking", order.references?.join(", ")]));
   }
 
   /** @type {(location: string, shelves: Shelves, tracking: HTMLInputElement) => HTMLElement} */
@@ -73,7 +80,7 @@ export class ParcelForm {
     const shortage = (/** @type {Row} */ { item_number, missing }) => {
       const { on_shelf = 0, committed = 0 } = shelves.stockAt(item_number, location);
       const why = shelves.shortage(item_number, location);
-      if (missing) return h("div", { class: "missing" }, `${count(missing)} not on the shelf: ${why}`);
+      if (missing) return h("div", { class: "missing" }, count(missing), " ", shelves.whyMissing(item_number, location));
       return Boolean(why) && on_shelf < committed && h("div", { class: "missing" }, `The shelf has only ${count(on_shelf)} of the ${count(committed)} that orders wait for.`);
     };
     return table("Items to pack", [

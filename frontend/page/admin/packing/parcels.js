@@ -1,6 +1,7 @@
 //! Works out what goes into a parcel, and what follows later.
 
-import { unitsIn } from "../purchases.js";
+import { unitsIn, waitingAt } from "../purchases.js";
+import { hasIdentifier } from "../reported.js";
 
 /** @typedef {import("../types.js").Order} Order */
 /** @typedef {import("../types.js").Item} Item */
@@ -33,11 +34,23 @@ export const without = (lines, taken) =>
 /** @type {(order: Order, number: number) => Pick<import("../types.js").Line, "title" | "sku" | "options">} A channel can have dropped the line since it was shipped. */
 export const lineOf = (order, number) => order.lines.find((line) => line.item_number === number) ?? { title: `Item #${number}` };
 
-/** @type {(order: Order) => {title: string, sku?: string, quantity: number}[]} A channel's lines that have no item here, and have not left. */
-export const unmatchedOf = ({ reported, state }) => (state === "cancelled" ? [] : reported?.lines ?? [])
-  .filter((line) => line.unmatched)
-  .map((line) => ({ title: line.title ?? "No title", sku: line.sku ?? line.source_id, quantity: line.quantity - Math.max(line.shipped, line.returned) }))
-  .filter(({ quantity }) => quantity > 0);
+/**
+ * A channel's lines that have no item here, and have not left.
+ * @type {(order: Order) => {title: string, sku?: string, quantity: number, canMatch: boolean}[]}
+ */
+export function unmatchedOf({ reported, state }) {
+  if (!reported || state === "cancelled") return [];
+  const unshipped = (/** @type {import("../types.js").ReportedLine} */ line) =>
+    line.quantity - Math.max(line.shipped, line.returned);
+  // A renamed product is both a kept line and an unmatched one, and must not be packed twice.
+  const remark = reported.kept?.some((line) => unshipped(line) > 0) ? " (may also be listed under its old name)" : "";
+  return reported.lines.filter((line) => line.unmatched && unshipped(line) > 0).map((line) => ({
+    title: `${line.title ?? "No title"}${remark}`,
+    sku: line.sku ?? line.source_id,
+    quantity: unshipped(line),
+    canMatch: hasIdentifier(line),
+  }));
+}
 
 /** @type {(order: Order) => string} Differs whenever a packer would have to pack something else. */
 export const packingState = (order) => JSON.stringify([order.to_ship, order.shipments?.map(({ id, cancelled }) => [id, cancelled]), unmatchedOf(order)]);
@@ -64,6 +77,13 @@ export class Shelves {
     return [owed && "owed", promised && "promised"].filter(Boolean).join(" or ");
   }
 
+  /** @type {(number: number, location: string) => string} Why the parcels that were packed so far lack units. */
+  whyMissing(number, location) {
+    const { on_shelf = 0 } = this.stockAt(number, location);
+    if (on_shelf > (this.#taken.get(`${number} ${location}`) ?? 0)) return "missing: other orders come first";
+    return ["not on the shelf", this.shortage(number, location)].filter(Boolean).join(": ");
+  }
+
   /** @type {(order: Order, location: string) => Parcel} Takes as much of an order as the shelves there still have. */
   pack(order, location) {
     const lines = dueAt(order, location).map(({ item_number, quantity }) => {
@@ -71,7 +91,9 @@ export class Shelves {
       const taken = this.#taken.get(key) ?? 0;
       // The store limits a shipment by the same rule.
       const there = this.shortage(item_number, location) ? this.stockAt(item_number, location).on_shelf ?? 0 : Infinity;
-      const units = Math.min(quantity, there - taken);
+      // Older orders have their units even if they are not in this list. Replicas of 1.3.0 do not tell.
+      const own = quantity - unitsIn(waitingAt(order, location), item_number);
+      const units = Math.min(own, there - taken);
       this.#taken.set(key, taken + units);
       return { item_number, quantity: units };
     });

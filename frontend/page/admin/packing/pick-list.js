@@ -4,11 +4,11 @@ import { count, h, isolated, many } from "../../dom.js";
 import { shopName } from "../../settings.js";
 import { dateTime } from "../format.js";
 import { loadLocations, locationName } from "../locations.js";
-import { orderName, unitsIn } from "../purchases.js";
+import { orderName, unitsIn, waitingAt } from "../purchases.js";
 import { link } from "../widgets.js";
 import { kitsIn, parcelsBefore, rowsOfKit } from "./kit-rows.js";
 import { UNIT_COLUMNS, itemCell, paperPage, paperTable, tickBox } from "./paper.js";
-import { Shelves, dueAt, lineOf, sourcesOf, unmatchedOf } from "./parcels.js";
+import { Shelves, dueAt, lineOf, sourcesOf, unmatchedOf, without } from "./parcels.js";
 import { describeScope, itemsOf, oldestToShip, scopeOf, withRetries, withUnmatchedLines } from "./queue.js";
 
 /** @typedef {import("../types.js").Order} Order */
@@ -31,10 +31,11 @@ function picksOf(orders, shelves, only) {
         // The shelf has today's name and SKU. Only a withdrawn item goes by those in the order.
         const { title, sku, options } = shelves.items.get(item_number) ?? lineOf(order, item_number);
         const key = `${item_number} ${location}`;
-        const pick = picks.get(key) ?? { title, sku, options, location, quantity: 0, missing: 0, shortage: shelves.shortage(item_number, location), needs: [] };
+        const pick = picks.get(key) ?? { title, sku, options, location, quantity: 0, missing: 0, needs: [] };
         const missing = quantity - unitsIn(parcel.lines, item_number);
         pick.quantity += quantity - missing;
         pick.missing += missing;
+        pick.shortage = shelves.whyMissing(item_number, location);
         pick.needs.push({ order, quantity, missing });
         picks.set(key, pick);
       }
@@ -48,7 +49,8 @@ function kitRowsAt(orders, shelves, location) {
   /** @type {Map<string | number, {kit: import("./kit-rows.js").Kit, order: Order}>} */
   const sums = new Map();
   for (const order of orders.filter(({ basket }) => basket)) {
-    for (const kit of kitsIn(order, dueAt(order, location), parcelsBefore(order, location))) {
+    const units = without(dueAt(order, location), waitingAt(order, location));
+    for (const kit of kitsIn(order, units, parcelsBefore(order, location))) {
       // Orders keep the parts that they were sold with, so one kit can have several recipes.
       const recipe = kit.parts.map(({ item_number, quantity }) => [item_number, quantity / kit.complete]);
       const key = kit.complete ? JSON.stringify([kit.line.item_number, recipe]) : sums.size;
@@ -69,7 +71,7 @@ const describeNeed = ({ order, quantity, missing }) => `${orderName(order)} × $
 const COLUMNS = [
   ["Item", (pick) => [
     ...itemCell(pick),
-    Boolean(pick.missing) && h("div", { class: "missing" }, `${count(pick.missing ?? 0)} more not on the shelf: ${pick.shortage}`),
+    Boolean(pick.missing) && h("div", { class: "missing" }, `${count(pick.missing ?? 0)} more ${pick.shortage}`),
     h("div", { class: "needs", "data-long": pick.needs.length > MAX_UNBROKEN_NEEDS }, "For",
       pick.needs.flatMap((need, index) => [" ", h("span", {}, describeNeed(need), index < pick.needs.length - 1 && ",")])),
   ]],
@@ -91,7 +93,9 @@ export function pickListPage(page) {
     const picks = picksOf(orders, shelves, scope.location);
     const [units, missing] = [picks.reduce((sum, pick) => sum + pick.quantity, 0), picks.reduce((sum, pick) => sum + (pick.missing ?? 0), 0)];
     const codes = [...new Set(picks.map(({ location = "" }) => location))].sort(compare);
-    const unknown = unmatched.flatMap((order) => unmatchedOf(order).map((line) => ({ ...line, needs: [{ order, quantity: line.quantity }] })));
+    const unknown = unmatched.flatMap((order) => unmatchedOf(order)
+      .filter((line) => line.canMatch)
+      .map((line) => ({ ...line, needs: [{ order, quantity: line.quantity }] })));
     const sheet = h("article", { class: "sheet" },
       h("div", { class: "sheet-head" },
         h("div", {}, h("p", { class: "shop-name" }, h("bdi", {}, shopName())), h("h2", {}, `Pick list${describeScope(scope, locations)}`)),

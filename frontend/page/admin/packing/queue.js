@@ -5,11 +5,12 @@ import { getItems, itemFilter } from "../item-search.js";
 import { locationName } from "../locations.js";
 import { noneIfTooOld } from "../order-numbers.js";
 import { getRows, retrying } from "../requests.js";
+import { unlessReadyIsUnknown } from "../waiting-orders.js";
 import { dueAt, unmatchedOf } from "./parcels.js";
 
 /** @typedef {import("../types.js").Order} Order */
 /** @typedef {import("../types.js").Query} Query */
-/** @typedef {{location?: string, channel?: string, item?: string}} Scope The filters that go along from page to page. */
+/** @typedef {{location?: string, channel?: string, item?: string, ready?: string}} Scope All packing pages keep it. */
 
 const PAGE_SIZE = 1000;
 /** Keeps the address short enough for any proxy. */
@@ -21,15 +22,21 @@ const RETRIES = 3;
 export const withRetries = (read) => retrying(RETRIES, read);
 
 /** @type {(query: Record<string, string>) => Scope} */
-export const scopeOf = ({ location, channel, item }) => ({ location, channel, item });
+export const scopeOf = ({ location, channel, item, ready }) => ({ location, channel, item, ready });
 
 /** @type {(scope: Scope, locations: import("../types.js").Location[]) => string} " at North of the channel etsy" */
-export const describeScope = ({ location, channel, item }, locations) =>
-  [location && ` at ${isolated(locationName(locations, location))}`, channel && ` in the channel ${isolated(channel)}`, item && ` with the item ${isolated(item)}`].filter(Boolean).join("");
+export const describeScope = ({ location, channel, item, ready }, locations) => [
+  location && ` at ${isolated(locationName(locations, location))}`,
+  channel && ` in the channel ${isolated(channel)}`,
+  item && ` with the item ${isolated(item)}`,
+  ready && ` (${ready === "true" ? "ready" : "waiting"} orders only)`,
+].filter(Boolean).join("");
 
 /** @type {(scope: Scope, signal: AbortSignal) => Promise<Query>} */
-export const toShipFilter = async ({ location, channel, item }, signal) =>
-  ({ fulfilment: "unshipped", order: "oldest", location, channel: channel?.toLowerCase(), item: await itemFilter(item, signal) });
+export const toShipFilter = async ({ location, channel, item, ready }, signal) => ({
+  fulfilment: "unshipped", order: "oldest", location, ready,
+  channel: channel?.toLowerCase(), item: await itemFilter(item, signal),
+});
 
 /** @type {(scope: Scope, most: number, signal: AbortSignal) => Promise<{orders: Order[], hasMore: boolean}>} */
 export async function oldestToShip(scope, most, signal) {
@@ -47,6 +54,20 @@ export async function oldestToShip(scope, most, signal) {
     after = next;
   } while (after && orders.length <= most);
   return { orders: orders.slice(0, most), hasMore: orders.length > most };
+}
+
+/** @type {typeof oldestToShip} Without those that wait, unless the scope asks for them or the store cannot tell. */
+export async function oldestToPack(scope, most, signal) {
+  const ready = scope.ready || "true";
+  const found = await oldestToShip({ ...scope, ready }, most, signal).catch(unlessReadyIsUnknown);
+  return found ?? oldestToShip({ ...scope, ready: undefined }, most, signal);
+}
+
+/** @type {(scope: Scope, signal: AbortSignal) => Promise<boolean>} Whether `oldestToPack` leaves out any. */
+export async function skipsWaiting(scope, signal) {
+  if (scope.ready === "false") return false;
+  const found = await oldestToShip({ ...scope, ready: "false" }, 1, signal).catch(unlessReadyIsUnknown);
+  return Boolean(found?.orders.length);
 }
 
 /** @type {(scope: Scope, signal: AbortSignal) => Promise<Order[]>} The latest orders with a line that has no item. Such a line is at no location, and never to ship. */

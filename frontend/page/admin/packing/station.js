@@ -17,7 +17,7 @@ import { actions, address, button, link, titleBar } from "../widgets.js";
 import { Unconfirmed, send } from "../writes.js";
 import { ParcelForm } from "./parcel-form.js";
 import { dueAt, packingState, sourcesOf } from "./parcels.js";
-import { describeScope, itemsOf, oldestToShip, scopeOf, withRetries } from "./queue.js";
+import { describeScope, itemsOf, oldestToPack, scopeOf, skipsWaiting, withRetries } from "./queue.js";
 import { ScanField } from "./scan-field.js";
 import { identify } from "./scans.js";
 import { slip } from "./slips.js";
@@ -157,14 +157,18 @@ export class Station {
   }
 
   async #next() {
-    const { orders } = await oldestToShip(this.scope, this.#passed.size + 1, this.page.signal);
+    const { orders } = await oldestToPack(this.scope, this.#passed.size + 1, this.page.signal);
     const order = orders.find(({ id }) => !this.#passed.has(id));
     if (order) return void (await this.#open(order));
     const where = describeScope(this.scope, this.#locations);
+    const hasWaiting = await skipsWaiting(this.scope, this.page.signal);
+    const waiting = link("View waiting orders", "pack", { ...this.scope, ready: "false" });
+    const none = `No more orders ${hasWaiting ? "are ready" : "to ship"}${where}`;
     this.#show(null, h("div", { class: "card blank" },
-      h("h2", {}, orders.length ? "That was the last order" : `No more orders to ship${where}`),
+      h("h2", {}, orders.length ? "That was the last order" : none),
       this.#shipped > 0 && h("p", {}, `You shipped ${many(this.#shipped, "parcel")}.`),
-      orders.length > 0 && h("p", {}, `Still to ship${where}, because you skipped them or shipped a part: ${orders.map(orderName).join(", ")}.`)));
+      orders.length > 0 && h("p", {}, `Still to ship${where}, because you skipped them or shipped a part: ${orders.map(orderName).join(", ")}.`),
+      hasWaiting && h("p", {}, "Orders that wait for stock were left out. ", waiting)));
     // "Next order" then begins another round.
     this.#passed.clear();
   }
@@ -267,7 +271,8 @@ export class Station {
     if (sourcesOf(answer, this.scope.location).length) this.#passed.add(order.id);
     this.#show(null, h("p", { class: "card blank" }, "Looking for the next order…"));
     if (unitsIn(dueAt(answer, location)) !== unitsIn(dueAt(order, location)) - unitsIn(lines)) {
-      await this.#open(answer, location);
+      // Only a read says what the order waits for.
+      await this.#open(await this.#read(order.id).catch(() => answer), location);
       invalid(`${write.done} Somebody else changed it at the same moment, so check its shipments under “View order” before the parcel leaves.`);
     }
     this.#say(write.done, "good");

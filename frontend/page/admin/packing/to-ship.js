@@ -7,8 +7,9 @@ import { dateTime } from "../format.js";
 import { Filters, PAGE_SIZE, pagedList } from "../lists.js";
 import { Panel } from "../live.js";
 import { locationFilter } from "../locations.js";
-import { contents, customerOf, orderLink, orderStatus, unitsIn } from "../purchases.js";
+import { contents, customerOf, orderAlerts, orderLink, orderStatus, unitsIn } from "../purchases.js";
 import { getRows } from "../requests.js";
+import { readyFilter } from "../waiting-orders.js";
 import { actions, address, button, link, muted, table, titleBar } from "../widgets.js";
 import { dueAt, lineOf } from "./parcels.js";
 import { pickListPage } from "./pick-list.js";
@@ -32,8 +33,8 @@ function columnsOf(scope) {
     ["Order", (order) => [orderLink(order, may("stock") ? scope : {}, may("stock") ? "pack" : "orders"), h("div", { class: "on-phone muted" }, dateTime(order.time))], "order-name"],
     ["Time", ({ time }) => muted(dateTime(time)), "extra"],
     ["Customer", customerOf, "clip extra"],
-    ["Items", due, "clip"],
-    ["Status", orderStatus, "extra"],
+    ["Items", (order) => [due(order), h("div", { class: "on-phone" }, orderAlerts(order, scope.location))], "clip"],
+    ["Status", (order) => orderStatus(order, scope.location), "extra"],
     ["Units", (order) => count(unitsIn(dueAt(order, scope.location))), "number"],
   ];
 }
@@ -65,7 +66,8 @@ export function toShipPage(page) {
     titleBar(title, actions(button("Pick list", go("pack/pick-list")), button("Packing slips", go("pack/slips")), may("stock") && button("Start packing", go("pack/next"), "primary"))),
     h("div", { class: "aside" }, unlisted.element),
     h("div", { class: "card" },
-      filters.folded(locationFilter(filters), filters.channel(), filters.input("item", "Item", { placeholder: "SKU or #number" })),
+      filters.folded(readyFilter(filters), locationFilter(filters), filters.channel(),
+        filters.input("item", "Item", { placeholder: "SKU or #number" })),
       list.element),
   ];
 }

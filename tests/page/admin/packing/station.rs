@@ -9,7 +9,7 @@ use server_kit::security::token_file;
 use tests::{Options, TestCluster};
 use tokio::time::sleep;
 
-use super::{TITLE, units};
+use super::{TITLE, units, waiting};
 use crate::{
     admin::{Admin, ENTER, VIEW, button},
     browser::browser,
@@ -118,6 +118,7 @@ async fn a_packer_ships_order_after_order_with_a_scanner_on_a_slow_connection() 
     admin.looks_right("station-done").await;
     admin.scan("1003").await;
     admin.says("Order 1003 has nothing left to ship.").await;
+    waiting::orders_that_wait_are_marked_and_skipped(&admin).await;
     admin.has_no_errors().await;
 }
 
@@ -179,6 +180,10 @@ async fn a_packer_ships_only_what_the_screen_showed_and_only_once() {
 
     admin.sees(VIEW, "Another location ships 2 ×").await;
     admin.choose("Ship and next").await;
+    // C waits, so it opens only when it is asked for.
+    admin.says("Shipped 3 units of order B").await;
+    admin.sees(TITLE, "Pack order D").await;
+    admin.scan("C").await;
     admin.sees(VIEW, "2 not on the shelf: owed").await;
     let left = admin.get(&format!("/v1/orders/{split}")).await["to_ship"].take();
     assert_eq!(left, json!([{"item_number": 1, "location": "north", "quantity": 2}]));
@@ -190,7 +195,7 @@ async fn a_packer_ships_only_what_the_screen_showed_and_only_once() {
     admin.choose("Show what is left").await;
     admin.sees(VIEW, "This order has nothing to ship at main.").await;
     admin.choose("Skip").await;
-    admin.sees(VIEW, "because you skipped them or shipped a part: A, C.").await;
+    admin.sees(VIEW, "because you skipped them or shipped a part: A. Orders that wait for stock were left out.").await;
 
     admin.post(&format!("/v1/orders/{split}/shipments/1/cancel"), json!({})).await;
     admin.visit(&format!("pack/{split}"), "Which part do you pack?").await;

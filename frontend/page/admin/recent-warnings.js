@@ -1,0 +1,48 @@
+//! The overview's card with the warnings of the last days.
+
+import { h, isolated } from "../dom.js";
+import { ZONE, daysAgo } from "./format.js";
+import { getItems } from "./item-search.js";
+import { pagedList } from "./lists.js";
+import { journalWarningText, warningRow } from "./order-warnings.js";
+import { shortId } from "./purchases.js";
+import { getRows } from "./requests.js";
+import { card, link, variantLink } from "./widgets.js";
+
+/** @typedef {import("./types.js").Entry} Entry */
+
+const DAYS = 7;
+const ENTRIES = 4;
+const INTERVAL_MS = 5000;
+
+/** @type {(entry: Entry, items: import("./types.js").Item[]) => HTMLElement[]} */
+const rowsOf = ({ order = "", channel, order_reference, time, lines }, items) => lines.map((line) => {
+  const name = order_reference ? [channel, isolated(order_reference)].filter(Boolean).join(" ") : shortId(order);
+  const item = variantLink(items.find((one) => one.item_number === line.item_number) ?? line);
+  return warningRow([item, " · ", link(`Order ${name}`, `orders/${order}`)], journalWarningText(line), time);
+});
+
+/** @type {(page: import("./types.js").Page) => HTMLElement} Hidden until one is read: an older store refuses that. */
+export function recentWarnings(page) {
+  const frame = h("div", { hidden: true });
+  const list = pagedList({ ...page, onState: () => {} }, {
+    load: async (signal) => {
+      const { after } = page.query;
+      const query = { kind: "warning", from: daysAgo(DAYS - 1), zone: ZONE, order: "newest", after, limit: ENTRIES };
+      /** @type {{rows: Entry[], next: string | null}} */
+      const { rows, next } = await getRows("journal", query, signal);
+      const numbers = [...new Set(rows.flatMap(({ lines }) => lines.map((line) => line.item_number)))];
+      const filter = { numbers: numbers.join(","), attributes: "false", limit: numbers.length };
+      const items = numbers.length ? (await getItems(filter, signal)).rows : [];
+      frame.hidden = rows.length === 0 && !after;
+      return { rows: rows.flatMap((entry) => rowsOf(entry, items)), next };
+    },
+    draw: (rows) => h("ul", { class: "messages warn" }, rows),
+    empty: () => "There are none.",
+    noun: "warning",
+    intervalMs: INTERVAL_MS,
+  });
+  const intro = h("p", { class: "muted" }, `Each stays here for ${DAYS} days, even if somebody has dealt with it.`);
+  frame.append(card("Recent warnings", null, intro, list.element));
+  return frame;
+}

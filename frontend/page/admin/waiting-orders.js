@@ -1,0 +1,34 @@
+//! Orders that wait for units, because the shelf has too few once older orders have theirs.
+
+import { count, h, isolated } from "../dom.js";
+import { fullTitle } from "../variants.js";
+import { locationName } from "./locations.js";
+import { lineOf } from "./packing/parcels.js";
+import { waitingAt } from "./purchases.js";
+import { Problem } from "./requests.js";
+
+/** @typedef {import("./types.js").Order} Order */
+/** @typedef {import("./types.js").Location} Location */
+
+/** @type {(filters: import("./lists.js").Filters) => HTMLElement} */
+export const readyFilter = (filters) =>
+  filters.select("ready", "Stock", [["", "Any"], ["true", "Ready to ship"], ["false", "Waiting"]]);
+
+/** @type {(error: unknown) => null} For `catch`: replicas and front ends of 1.3.0 refuse the filter `ready`. */
+export function unlessReadyIsUnknown(error) {
+  if (error instanceof Problem && (error.code === "upgrade-required" || error.status === 400)) return null;
+  throw error;
+}
+
+/** @type {(order: Order, locations: Location[], only?: string) => string} "2 × Mug at North", or nothing */
+export const missingUnits = (order, locations, only = undefined) => waitingAt(order, only).map((units) => {
+  const where = locations.length && !only ? ` at ${isolated(locationName(locations, units.location))}` : "";
+  return `${count(units.quantity)} × ${isolated(fullTitle(lineOf(order, units.item_number)))}${where}`;
+}).join(", ");
+
+/** @type {(order: Order, locations: Location[], only?: string) => import("./types.js").Child} */
+export function waitingNotice(order, locations, only = undefined) {
+  const missing = missingUnits(order, locations, only);
+  return Boolean(missing) && h("p", { class: "notice" },
+    h("b", {}, "Waiting for "), `${missing}. What is on the shelf goes to the oldest orders first.`);
+}
