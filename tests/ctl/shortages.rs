@@ -130,4 +130,25 @@ async fn an_export_with_main_closed_imports_as_its_goods_alone() {
     assert_eq!(figures(copy, "1").await[0], 2);
     run(copy, "location set main --sells always").await.expect(0);
     run(copy, &format!("{import} --existing keep")).await.expect(1).says("main sells always in the store");
+    an_upload_leaves_out_what_is_kept_for_a_debt(cluster, copy).await;
+}
+
+/// Sends the requests of a preview, as the Admin view does.
+async fn an_upload_leaves_out_what_is_kept_for_a_debt(cluster: &TestCluster, copy: &TestCluster) {
+    for line in [
+        "location set main --sells always",
+        "add --title Pot --topic Home --cost 1 --quantity 0 --sku POT",
+        "channel report etsy 1 sku:POT x2 --location main --order-version 1",
+        "add-stock sku:POT 5 --location berlin",
+    ] {
+        run(cluster, line).await.expect(0);
+    }
+    let served = Shop::new(cluster).get("/v1/items:export?for=spreadsheets&prices=point").await.text();
+    let preview = Request::new(Method::POST, copy.front() + "/v1/items:preview?existing=keep").body(served);
+    let preview: Value = Client::new().send(preview).await.expect(200).json();
+    assert!(preview["warnings"].to_string().contains("2 of 5 left out, which leaves 3 to sell"), "{preview}");
+    for request in preview["requests"].as_array().expect("requests") {
+        Shop::new(copy).post(request["path"].as_str().expect("a path"), request["body"].clone()).await.expect(200);
+    }
+    assert_eq!(stock(copy, "POT").await, json!({"berlin": 3}));
 }

@@ -7,10 +7,13 @@ pub const COLUMNS: [&str; 5] = ["item_number", "title", "topic", "cost", "quanti
 pub const PROFILE_COLUMNS: [&str; 9] =
     ["sku", "barcode", "product", "options", "source_id", "attributes", "tracked", "on_sale", "opens_at"];
 
-/// The last columns of an export, if an item has such units. They are no goods, so no other column includes them.
+/// Columns of an export, if an item has such units. They are no goods, so no other column includes them.
 pub(crate) const BALANCE_COLUMNS: [&str; 2] = ["promised", "owed"];
 
-/// The last column of an export that is made to be edited: see [`StoredItem::state`](crate::StoredItem::state).
+/// See [`Field::KeptForOwed`](crate::field::Field::KeptForOwed).
+pub(crate) const KEPT_COLUMN: &str = "kept_for_owed";
+
+/// A column of an export that is made to be edited: see [`StoredItem::state`](crate::StoredItem::state).
 pub(crate) const STATE_COLUMN: &str = "exported_state";
 
 /// A column that the reader knows.

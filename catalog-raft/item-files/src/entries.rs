@@ -1,6 +1,7 @@
 //! Turns the rows of a sheet into entries: what the file says of each item.
 
 mod composites;
+mod debts;
 mod entry;
 mod kits;
 mod locations;
@@ -17,6 +18,7 @@ use std::collections::{HashMap, HashSet};
 use catalog_model::v2::{MAX_OPTION_BYTES, NewPart, Profile, Sells};
 use money::Currency;
 
+pub(crate) use self::debts::Debt;
 pub use self::entry::Entry;
 use self::{composites::Composites, locations::RowJoiner, numbers::Separators};
 use crate::{
@@ -324,6 +326,7 @@ impl Reader<'_> {
             entry.expected = self.units_in(line, mapping.cell(line, Field::Expected))?;
             if mapping.all_locations.is_some() {
                 self.read_locations(line, &mut entry)?;
+                entry.debt = self.debt(line, &entry)?;
             }
         } else if mapping.has_units(line) {
             self.notes.warn_of(KIT_QUANTITIES, line.number, mapping.label(line));

@@ -9,7 +9,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::{
     COLUMNS, For,
-    columns::{BALANCE_COLUMNS, PROFILE_COLUMNS, STATE_COLUMN},
+    columns::{BALANCE_COLUMNS, KEPT_COLUMN, PROFILE_COLUMNS, STATE_COLUMN},
     parts::{by_sku, write_parts},
     values,
     write::{use_semicolons, write_cells, write_names, write_spreadsheet_text, write_text},
@@ -95,6 +95,8 @@ pub struct ExportColumns {
     profile: [bool; PROFILE_COLUMNS.len()],
     requires_shipping: bool,
     balances: bool,
+    /// Whether an item may have both a debt and goods.
+    debts: bool,
     parts: bool,
     currency: Option<Currency>,
     locations: Vec<Location>,
@@ -114,6 +116,7 @@ impl ExportColumns {
             profile: [true; PROFILE_COLUMNS.len()],
             requires_shipping: true,
             balances: false,
+            debts: false,
             parts: false,
             currency,
             locations: Vec::new(),
@@ -127,10 +130,10 @@ impl ExportColumns {
         Self { locations: if locations.len() > 1 { locations } else { Vec::new() }, ..self }
     }
 
-    /// Adds the columns `promised` and `owed`, for a writer that cannot see the items first.
+    /// Adds the columns about promised and owed units, for a writer that cannot see the items first.
     #[must_use]
     pub fn with_balances(self, balances: bool) -> Self {
-        Self { balances, ..self }
+        Self { balances, debts: balances, ..self }
     }
 
     /// Adds the column `parts`, for a writer that cannot see the items first.
@@ -147,6 +150,7 @@ impl ExportColumns {
             Self {
                 prices,
                 balances: self.balances,
+                debts: self.debts,
                 parts: self.parts,
                 locations: self.locations,
                 ..Self::all(self.currency)
@@ -168,7 +172,9 @@ impl ExportColumns {
     }
 
     /// Adds the columns that this item needs.
-    pub fn include(&mut self, StoredItem { held, per_customer, profile, owed, promised, .. }: &StoredItem) {
+    pub fn include(&mut self, item: &StoredItem) {
+        let StoredItem { held, per_customer, profile, owed, promised, .. } = item;
+        self.debts |= *owed > 0 && item.units(None, false) > 0;
         self.balances |= *owed > 0 || *promised > 0;
         self.parts |= !profile.parts.is_empty();
         self.stock |= *held > 0 || per_customer.is_some();
@@ -201,6 +207,7 @@ impl ExportColumns {
         locations.extend(BALANCE_COLUMNS.into_iter().filter(|_| self.balances).map(Into::into));
         locations.extend(self.parts.then(|| "parts".to_owned()));
         locations.extend(self.has_state(reader).then(|| STATE_COLUMN.to_owned()));
+        locations.extend(self.has_kept_units().then(|| KEPT_COLUMN.to_owned()));
         let first = COLUMNS.map(|name| if name == "cost" && self.prices.is_some() { "price" } else { name });
         let names = first.into_iter().chain(stock).chain(self.in_use(PROFILE_COLUMNS)).chain(currency);
         let names: Vec<_> = names.chain(locations.iter().map(String::as_str)).collect();
@@ -255,6 +262,9 @@ impl ExportColumns {
         if self.has_state(reader) {
             rest.extend(format!(",{}", item.state()).bytes());
         }
+        if self.has_kept_units() {
+            rest.extend(format!(",{}", self.kept_units(item)).bytes());
+        }
         write_cells(to, reader, item.item_number, [&item.title, &item.topic], &String::from_utf8_lossy(&rest));
         self.separate(to, start);
     }
@@ -274,6 +284,26 @@ impl ExportColumns {
             held = held.saturating_sub((absent - free).min(there.held));
         }
         (quantity, held)
+    }
+
+    fn has_kept_units(&self) -> bool {
+        self.debts && self.pooled().count() > 1
+    }
+
+    /// The exported units that the debts of other locations claim. What a hold lacks claims none: no hold is imported.
+    fn kept_units(&self, item: &StoredItem) -> u64 {
+        let mut debt = 0;
+        let mut goods = 0;
+        for there in item.stock(None).iter().filter(|there| self.pooled().any(|one| one.code == there.location)) {
+            let unsold = (there.available + there.held).saturating_sub(there.promised);
+            debt += there.owed.saturating_sub(unsold);
+            goods += unsold.saturating_sub(there.owed);
+        }
+        debt.min(goods)
+    }
+
+    fn pooled(&self) -> impl Iterator<Item = &Location> {
+        self.locations.iter().filter(|one| one.sells == Sells::Always)
     }
 
     fn with_own_priority(&self) -> impl Iterator<Item = &Location> {

@@ -92,6 +92,8 @@ pub enum Field {
     Promised,
     /// Units that are sold and not there. Likewise.
     Owed,
+    /// Units in the columns of the locations that are not for sale, because another location owes them.
+    KeptForOwed,
     /// See [`StoredItem::state`](crate::StoredItem::state).
     ExportedState,
 }

@@ -35,6 +35,14 @@ impl Notes {
         }
     }
 
+    /// The same, with the figures of each row.
+    pub fn warn_with(&mut self, what: &'static str, line: u64, name: &str, figures: &str) {
+        let note = self.count(WARNING, what, line);
+        if note.count <= TOLD {
+            note.names += &format!("\n  line {line}: {name:?}: {figures}");
+        }
+    }
+
     fn count(&mut self, prefix: &'static str, what: &'static str, first_line: u64) -> &mut Note {
         let at = self.0.iter().position(|note| note.what == what).unwrap_or_else(|| {
             self.0.push(Note { prefix, what, count: 0, first_line, names: String::new() });

@@ -1,6 +1,7 @@
 //! Compares the entries of a file with a store's items, and decides what to add, change and count.
 
 mod counts;
+mod debts;
 mod delivery;
 mod doubts;
 mod keys;
@@ -106,6 +107,7 @@ impl<'a> Plan<'a> {
         kits::settle(&mut rows, store, &mut plan, &mut notes)?;
         for (mut entry, before) in rows {
             let line = entry.line;
+            debts::settle(&mut entry, before, sets_stock, &mut notes);
             if fit_attributes(&mut entry.profile, before.map_or(&Profile::default(), |item| &item.profile)) {
                 notes.add("rows with attributes that are too long, which were left out", line);
             }

@@ -4,6 +4,8 @@ use std::sync::Arc;
 
 use catalog_model::v2::{NewPart, ProfilePatch};
 
+use super::Debt;
+
 /// What a file says of one item. `None` means that it says nothing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Entry {
@@ -16,6 +18,7 @@ pub struct Entry {
     pub(crate) on_hand: Option<u64>,
     /// The parts of `on_hand` at each location, by its name, and by its code after [`Entries::place`](super::Entries::place).
     pub(crate) locations: Vec<(Arc<str>, Option<u64>)>,
+    pub(crate) debt: Option<Debt>,
     /// See [`Field::Expected`](crate::field::Field::Expected).
     pub(crate) expected: Option<u64>,
     pub(crate) in_stock: Option<bool>,
