@@ -13,6 +13,7 @@ mod import;
 mod items;
 mod lines;
 mod opening;
+mod report_lines;
 mod reports;
 mod security;
 mod values;
@@ -35,6 +36,7 @@ pub use self::{
     import::*,
     items::*,
     lines::*,
+    report_lines::*,
     reports::*,
     security::*,
     values::{CountOptions, CustomerLimit, KeyOption, ReasonOption},

@@ -19,8 +19,10 @@ pub mod limits;
 pub mod listing;
 pub mod lookup;
 pub mod operate;
+pub mod order_list;
 pub mod orders;
 pub mod refunds;
+pub mod reported;
 pub mod returns;
 pub mod sales;
 pub mod selection;
@@ -170,7 +172,7 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
             returns::cancel(&mut tools, &order, unless_bought, restock_shipped, why.reason).await
         }
         Command::Orders(Orders { id: Some(id), .. }) => orders::show(&mut tools, &id).await,
-        Command::Orders(args) => orders::list(&mut tools, &args).await,
+        Command::Orders(args) => order_list::list(&mut tools, &args).await,
         Command::Journal(args) => journal::journal(&mut tools, &args).await,
         Command::Sales(args) => sales::sales(&mut tools, &args).await,
         Command::EraseCustomer { customer } => erase::erase_customer(&mut tools, customer).await,

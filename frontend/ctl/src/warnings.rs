@@ -1,7 +1,8 @@
-//! Prints what the store has presumed about a write.
+//! Prints what the store has presumed about a write or an order.
 
 use http_api::json::StockWarning;
 use serde::Deserialize;
+use server_kit::text::shown;
 
 use crate::{http::Answer, output::warn};
 
@@ -9,12 +10,13 @@ use crate::{http::Answer, output::warn};
 const TOLD_BY_COMMANDS: [&str; 2] = ["count-unclear", "cancellation-unclear"];
 
 /// The store's advice names fields of requests.
-const OPTIONS: [(&str, &str); 5] = [
+const OPTIONS: [(&str, &str); 6] = [
     ("send arrived", "give --arrived"),
     ("send unshipped", "give --shipped or --unshipped"),
     ("send accept_shortage", "give --accept-shortage"),
     ("check returned_total, and send line", "check the returned total, and give line:ID"),
     ("with add_quantity", "with catalogctl add-stock"),
+    ("look at the orders that are not ready", "see catalogctl orders --waiting"),
 ];
 
 #[derive(Deserialize)]
@@ -25,7 +27,15 @@ struct Warned {
 pub fn print(answer: &Answer) {
     let warnings = answer.json::<Warned>().map(|body| body.warnings).unwrap_or_default();
     for warning in warnings.iter().filter(|warning| !TOLD_BY_COMMANDS.contains(&&*warning.code)) {
-        warn(with_options(&warning.detail));
+        warn(sentence(warning));
+    }
+}
+
+/// A stored warning has its time, because every later response repeats it.
+pub fn sentence(StockWarning { code, detail, time, .. }: &StockWarning) -> String {
+    match time {
+        Some(time) => format!("{} ({code}, {time})", shown(detail)),
+        None => with_options(detail),
     }
 }
 

@@ -177,14 +177,14 @@ pub struct Refund {
     pub key: KeyOption,
 }
 
-fn set_once<T>(slot: &mut Option<T>, value: T, name: &str) -> Result<(), Failure> {
+pub(super) fn set_once<T>(slot: &mut Option<T>, value: T, name: &str) -> Result<(), Failure> {
     match slot.replace(value) {
         None => Ok(()),
         Some(_) => Err(Failure::usage(format_args!("a line has only one {name}: begin a new line for the next"))),
     }
 }
 
-fn line_id(text: &str) -> Result<String, String> {
+pub(super) fn line_id(text: &str) -> Result<String, String> {
     check_length(text, MAX_LINE_ID)
 }
 

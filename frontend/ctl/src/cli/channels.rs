@@ -5,7 +5,9 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 
 use super::{
-    LineWord,
+    ReportWord,
+    baskets::amount,
+    help,
     values::{buyer_text, channel_code, count, location_code},
 };
 
@@ -13,6 +15,7 @@ use super::{
 #[derive(Debug, Subcommand)]
 pub enum ChannelAction {
     /// Record the current state of an order. Units that are not in stock are recorded as owed. Safe to run again
+    #[command(long_about = help::REPORT)]
     Report(Report),
     /// Show an order
     Show(ChannelOrder),
@@ -35,13 +38,16 @@ pub struct Report {
     /// Which order.
     #[command(flatten)]
     pub order: ChannelOrder,
-    /// All lines of the order: 4x2 or sku:TEXT x2. With 4x2@50, a unit was sold for 50
+    /// All lines of the order: 4x2 or sku:TEXT x2. With 4x2@50, a unit was sold for 50. Words such as id=a may follow
     #[arg(required_unless_present = "file", value_name = "ITEM[xQUANTITY][@COST]")]
-    pub lines: Vec<LineWord>,
+    pub lines: Vec<ReportWord>,
     /// Any integer that rises with each change of the order. A report with a lower version than the stored one is ignored
     #[arg(long, value_name = "VERSION", value_parser = count(), required_unless_present = "file")]
     pub order_version: Option<u64>,
-    /// All units of the order have been shipped
+    /// An amount off the whole order, in minor units
+    #[arg(long, value_name = "AMOUNT", value_parser = amount, conflicts_with = "file")]
+    pub discount: Option<u64>,
+    /// All units of the order have been shipped, except on lines with shipped=
     #[arg(long)]
     pub shipped: bool,
     /// The order is cancelled, which frees its unshipped units
@@ -53,7 +59,7 @@ pub struct Report {
     /// Take the units from this location. Repeat it for several, in order of preference
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     pub location: Vec<String>,
-    /// Read the order as the JSON of the HTTP interface, which also has returns, partial shipments and a currency. - reads
+    /// Read the order as the JSON of the HTTP interface, which also has titles, source ids and a currency. - reads
     /// standard input
     #[arg(long, value_name = "FILE", conflicts_with_all = ["lines", "order_version", "shipped", "cancelled", "customer", "location"])]
     pub file: Option<PathBuf>,

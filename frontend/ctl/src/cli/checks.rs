@@ -37,6 +37,11 @@ impl Cli {
             Command::Search { words, .. } if words.iter().map(|word| word.len() + 1).sum::<usize>() > MAX_TITLE => {
                 Err(format!("titles have at most {MAX_TITLE} bytes, and these words have more: give fewer words"))
             }
+            Command::Orders(Orders { ready, waiting, fulfilment, .. })
+                if (*ready || *waiting) && fulfilment.as_deref() == Some("shipped") =>
+            {
+                Err("--ready and --waiting list orders that are left to ship: leave out --fulfilment".to_owned())
+            }
             Command::Import(import) => import.check().map_err(str::to_owned),
             _ => Ok(()),
         }

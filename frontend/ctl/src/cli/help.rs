@@ -23,6 +23,22 @@ Each item begins a line, and one item may stand on several lines. These words ma
 
 A line without an amount has the item's list price. Amounts need the right price. A kit takes the stock of its parts.";
 
+pub(super) const REPORT: &str = "\
+Record the current state of an order. Units that are not in stock are recorded as owed. Safe to run again.
+
+Give all lines in every version. Each item begins a line, and these words may follow it:
+  id=TEXT         the channel's id for the line. With it, the line keeps its item when its SKU changes
+  total=1000      what all units of the line cost together, in minor units
+  unit-cost=250   what each of them costs; the same as @250
+  location=CODE   where its units come from, in place of --location
+  shipped=2       all units that have left so far
+  returned=1      all units that are back on the shelf
+
+A negative quantity, as in 4x-1, takes back units of another sale, and their amount.
+
+Shipped units stay out of stock even if a later version leaves out their line. To free them, give returned= if they \
+are back, or a lower shipped= if they never left.";
+
 pub(super) const REFUND: &str = "\
 Record money that was paid back without goods.
 

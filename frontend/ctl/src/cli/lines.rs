@@ -10,6 +10,9 @@ use http_api::json::Integer;
 
 use crate::failure::Failure;
 
+pub(super) const LONE_QUANTITY: &str =
+    "a quantity stands alone only after a SKU, and only once: write 4x2, or sku:TEXT x2";
+
 /// An item, by number or by SKU.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum ItemRef {
@@ -86,14 +89,20 @@ pub struct LineWord {
 impl FromStr for LineWord {
     type Err = String;
     fn from_str(text: &str) -> Result<Self, String> {
-        let end = text.find(['x', ':', '@']).filter(|_| !text.starts_with("sku:"));
-        let (item, units) = text.split_at(end.unwrap_or(text.len()));
-        let item = (end != Some(0)).then(|| item.parse()).transpose()?;
+        let (item, units) = split_item(text)?;
         let units = Units::parse(units).ok_or(
             "write number and quantity as in 4x2, or 4x2@50 if a unit may cost at most 50, a whole number of minor units",
         )?;
         Ok(Self { item, units })
     }
+}
+
+/// The item that a word begins with, and the rest.
+pub(super) fn split_item(text: &str) -> Result<(Option<ItemRef>, &str), String> {
+    let end = text.find(['x', ':', '@']).filter(|_| !text.starts_with("sku:"));
+    let (item, units) = text.split_at(end.unwrap_or(text.len()));
+    let item = (end != Some(0)).then(|| item.parse()).transpose()?;
+    Ok((item, units))
 }
 
 pub(super) fn returned_word(text: &str) -> Result<LineWord, String> {
@@ -106,7 +115,7 @@ pub fn lines_of(words: &[LineWord]) -> Result<Vec<(&ItemRef, Units)>, Failure> {
     let lines = words.chunk_by(|_, next| next.item.is_none()).map(|line| match line {
         [LineWord { item: Some(item), units }]
         | [LineWord { item: Some(item @ ItemRef::Sku(_)), .. }, LineWord { units, .. }] => Ok((item, *units)),
-        _ => Err(Failure::usage("a quantity stands alone only after a SKU, and only once: write 4x2, or sku:TEXT x2")),
+        _ => Err(Failure::usage(LONE_QUANTITY)),
     });
     lines.collect()
 }

@@ -48,13 +48,19 @@ pub struct Orders {
     /// Only orders that are shipped this far. unshipped lists all orders with something left to ship
     #[arg(long, value_parser = ["unshipped", "partly-shipped", "shipped"])]
     pub fulfilment: Option<String>,
+    /// Only unshipped orders whose units are all on the shelf. With --location, only the units there count
+    #[arg(long, conflicts_with_all = ["id", "waiting"])]
+    pub ready: bool,
+    /// Only unshipped orders that wait for units. The oldest orders get what is on the shelf
+    #[arg(long, conflicts_with = "id")]
+    pub waiting: bool,
     /// Only orders with units from this location
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     pub location: Option<String>,
     /// Only orders of this sales channel
     #[arg(long, value_name = "CODE", value_parser = channel_code)]
     pub channel: Option<String>,
-    /// Only orders of other channels that have a line without a known item
+    /// Only orders of other channels with a line that names an unknown item, and would change its stock
     #[arg(long)]
     pub unmatched: bool,
     /// When they were placed.

@@ -2,11 +2,11 @@
 
 use std::{fs, io, path::Path};
 
-use http_api::json::{Order, OrderReport, ReportLine};
+use http_api::json::{Order, OrderReport};
 
 use super::{Tools, body, orders};
 use crate::{
-    cli::{ChannelAction, ChannelOrder, Report, lines_of},
+    cli::{ChannelAction, ChannelOrder, Report, report_lines},
     failure::Failure,
     http::StoreRequest,
     key,
@@ -42,20 +42,10 @@ async fn report(tools: &mut Tools, args: &Report) -> Result<Order, Failure> {
 }
 
 fn of_arguments(args: &Report) -> Result<OrderReport, Failure> {
-    let lines = lines_of(&args.lines)?.into_iter().map(|(item, units)| {
-        let (item_number, sku) = item.fields();
-        ReportLine {
-            item_number,
-            sku,
-            quantity: units.quantity.into(),
-            unit_cost: units.max_unit_cost.map(Into::into),
-            shipped: args.shipped.then(|| units.quantity.into()),
-            ..ReportLine::default()
-        }
-    });
     Ok(OrderReport {
         version: args.order_version.unwrap_or_default().into(),
-        lines: lines.collect(),
+        lines: report_lines(&args.lines, args.shipped)?,
+        discount: args.discount.map(Into::into),
         cancelled: args.cancelled.then_some(true),
         customer: args.customer.clone(),
         locations: (!args.location.is_empty()).then(|| args.location.clone()),

@@ -91,7 +91,7 @@ impl Listed<9> for JournalEntry {
     const CSV_HEADER: &'static str = "cursor,time,kind,item_number,sku,quantity,on_hand_change,unit_price,previous_unit_price,currency,order,by,reason,locations,reference";
 
     const CSV_LATER: &'static str =
-        ",channel,committed_change,owed_change,promised_change,line,kit,kit_quantity,refunded";
+        ",channel,committed_change,owed_change,promised_change,line,kit,kit_quantity,refunded,corrected,warning";
 
     fn csv_later(&self, at: usize, row: CsvRow, prices: Prices) -> CsvRow {
         let row = row.text(self.channel.as_deref());
@@ -101,6 +101,8 @@ impl Listed<9> for JournalEntry {
             .optional_number(line.kit)
             .optional_number(line.kit_quantity)
             .optional_number(line.refunded.map(|amount| prices.decimal(amount)))
+            .optional_number(line.corrected.map(|amount| prices.decimal(amount)))
+            .text(line.warning.as_ref().map(|warning| &*warning.code))
     }
 
     fn time_and_currency(&self) -> (&str, Option<&str>) {
@@ -120,6 +122,7 @@ impl Listed<9> for JournalEntry {
                 line.line.as_ref().map(|id| format!("line {id}")),
                 line.kit.map(|number| format!("in kit {number}")),
                 line.refunded.map(|amount| format!("refunded {}", prices.format(amount))),
+                line.corrected.map(|amount| format!("corrected by {}", prices.format_sum(amount.into()))),
                 shipment,
                 previous,
                 setting,
@@ -127,6 +130,7 @@ impl Listed<9> for JournalEntry {
                 self.channel.as_ref().map(|code| format!("channel {code}")),
                 self.reference.clone(),
                 self.reason.clone(),
+                line.warning.as_ref().map(|warning| format!("{}: {}", warning.code, warning.detail)),
             ]
             .into_iter()
             .flatten()

@@ -1,24 +1,19 @@
-//! `buy` and `orders`.
+//! `buy`, and how one order is shown.
 
-use http_api::json::{
-    BasketLine, NewLine, NewOrder, Order, OrderLine, OrderPage, OrderState, ReportedLine, Shipment, UnitsToShip,
-};
+use http_api::json::{BasketLine, NewLine, NewOrder, Order, OrderLine, OrderState, Shipment, UnitsToShip};
 use server_kit::{
     table::{Align, Columns},
     text::shown,
 };
 
-use super::{
-    Tools, baskets, body,
-    listing::{Listed, Listing},
-    lookup::Prices,
-};
+use super::{Tools, baskets, body, lookup::Prices, reported};
 use crate::{
-    cli::{Buy, BuyerOptions, Charge, Orders, SaleLine, SaleWord, sale_lines},
+    cli::{Buy, BuyerOptions, Charge, SaleLine, SaleWord, sale_lines},
     csv::CsvRow,
     failure::Failure,
     http::{RequestError, StoreRequest, path_with},
     key::{self, Key},
+    warnings,
 };
 
 /// The lines of a request.
@@ -39,7 +34,7 @@ pub fn new_lines(words: &[SaleWord]) -> Result<Vec<NewLine>, Failure> {
 }
 
 /// The state of an order. Older servers send none, but their returned units tell all except a cancellation.
-fn state(order: &Order) -> OrderState {
+pub fn state(order: &Order) -> OrderState {
     let is_returned = |line: &OrderLine| {
         order.returned.iter().any(|units| (units.item_number, units.quantity) == (line.item_number, line.quantity))
     };
@@ -116,7 +111,7 @@ pub async fn print(tools: &mut Tools, order: &Order) -> Result<(), Failure> {
         tools.out.line(format_args!("fulfilment: {fulfilment}"))?;
     }
     let references = order.references.iter().map(|text| shown(text)).collect::<Vec<_>>().join(", ");
-    for (name, text) in [("to ship", to_ship(order)), ("references", references)] {
+    for (name, text) in [("to ship", to_ship(order)), ("waiting for", waiting_for(order)), ("references", references)] {
         if !text.is_empty() {
             tools.out.line(format_args!("{name}: {text}"))?;
         }
@@ -125,27 +120,27 @@ pub async fn print(tools: &mut Tools, order: &Order) -> Result<(), Failure> {
     if order.erased == Some(true) {
         tools.out.line("customer and note: erased")?;
     }
-    if let Some(reported) = &order.reported {
-        tools.out.line(format_args!("version: {}", reported.version))?;
+    reported::print(tools, order, prices)?;
+    print_texts(tools, [&order.channel, &order.reference, &order.customer, &order.note])?;
+    // A write has printed them on standard error already.
+    if !tools.has_written {
+        for warning in &order.warnings {
+            tools.out.line(format_args!("warning: {}", warnings::sentence(warning)))?;
+        }
     }
-    for line in unmatched(order) {
-        let number = line.item_number.map(|number| format!("item {number}"));
-        let names = [("sku:", &line.sku), ("source id ", &line.source_id), ("", &line.title), ("", &number)];
-        let names: Vec<_> =
-            names.iter().filter_map(|(kind, text)| Some(format!("{kind}{}", shown(text.as_ref()?)))).collect();
-        tools.out.line(format_args!("unmatched: {} of {}", line.quantity, names.join(", ")))?;
-    }
-    print_texts(tools, [&order.channel, &order.reference, &order.customer, &order.note])
+    Ok(())
 }
 
-/// The lines of a channel's order that have no item.
-fn unmatched(order: &Order) -> impl Iterator<Item = &ReportedLine> {
-    order.reported.iter().flat_map(|reported| &reported.lines).filter(|line| line.unmatched)
+pub fn to_ship(order: &Order) -> String {
+    units_of(order, order.to_ship.iter().flatten())
 }
 
-/// What is left to ship: `1x1 4x2`, or `1x1 at main, 4x2 at berlin` in a shop with locations.
-fn to_ship(order: &Order) -> String {
-    let units = order.to_ship.iter().flatten();
+pub fn waiting_for(order: &Order) -> String {
+    units_of(order, order.waiting_for.iter())
+}
+
+/// `1x1 4x2`, or `1x1 at main, 4x2 at berlin` in a shop with locations.
+fn units_of<'a>(order: &Order, units: impl Iterator<Item = &'a UnitsToShip>) -> String {
     if order.lines.iter().all(|line| line.from.is_empty()) {
         return in_short(units.map(|units| (units.item_number, units.quantity)));
     }
@@ -229,94 +224,6 @@ pub fn ordered_items(basket: &[BasketLine], lines: &[OrderLine]) -> String {
         return in_short(lines.iter().map(|line| (line.item_number, line.quantity)));
     }
     in_short(basket.iter().map(|line| (line.item_number, line.quantity)))
-}
-
-pub async fn list(tools: &mut Tools, args: &Orders) -> Result<(), Failure> {
-    let mut filters = vec![
-        ("order", args.newest.then(|| "newest".to_owned())),
-        ("customer", args.customer.clone()),
-        ("reference", args.reference.clone()),
-        ("shipment_reference", args.shipment_reference.clone()),
-        ("item", tools.item_filter(args.item.as_ref()).await?.map(|number| number.to_string())),
-        ("state", args.state.clone()),
-        ("fulfilment", args.fulfilment.clone()),
-        ("location", args.location.clone()),
-        ("channel", args.channel.clone()),
-        ("unmatched", args.unmatched.then(|| "true".to_owned())),
-    ];
-    filters.extend(args.period.filters()?);
-    let (mut listing, mut after) = (Listing::new(args.limit, args.period.time_zone()?), args.after.clone());
-    loop {
-        let page: OrderPage = tools.query("/v1/orders", listing.page_query(after, &filters)).await?;
-        listing.print(tools, &page.orders).await?;
-        after = page.next;
-        if after.is_none() || listing.is_full() {
-            return listing.finish(tools, "no orders");
-        }
-    }
-}
-
-impl Listed<5> for Order {
-    const COLUMNS: [(&'static str, Align); 5] = [
-        ("ORDER", Align::Left),
-        ("TIME", Align::Left),
-        ("TOTAL", Align::Right),
-        ("ITEMS", Align::Left),
-        ("STATE", Align::Left),
-    ];
-    const CSV_HEADER: &'static str = "order,time,state,customer,note,item_number,sku,title,quantity,unit_price,amount,currency,returned,options,to_ship,reference,list_price";
-
-    const CSV_LATER: &'static str = ",channel,line,kit,returned_total,refunded";
-
-    fn csv_later(&self, at: usize, row: CsvRow, prices: Prices) -> CsvRow {
-        // A sum of the column must count the amounts of the whole order once.
-        let once = |amount: Option<u64>| amount.filter(|_| at == 0).map(|amount| prices.decimal(amount));
-        baskets::with_line_and_kit(row.text(self.channel.as_deref()), &self.lines[at], &self.basket)
-            .optional_number(once(self.returned_total))
-            .optional_number(once(self.refunded))
-    }
-
-    fn time_and_currency(&self) -> (&str, Option<&str>) {
-        (&self.time, self.currency.as_deref())
-    }
-
-    fn table_rows(&self, prices: Prices) -> Vec<[String; 5]> {
-        let items = ordered_items(&self.basket, &self.lines);
-        let mut state = Some(to_ship(self))
-            .filter(|units| !units.is_empty())
-            .map_or_else(|| state(self).to_string(), |units| format!("{}; to ship: {units}", state(self)));
-        if let Some(amount @ 1..) = self.refunded {
-            state += &format!("; refunded {}", prices.format(amount));
-        }
-        if let Some(channel) = &self.channel {
-            state += format!("; {channel} {}", shown(self.reference.as_deref().unwrap_or_default())).trim_end();
-        }
-        if let lines @ 1.. = unmatched(self).count() {
-            state += &format!("; unmatched lines: {lines}");
-        }
-        vec![[self.id.clone(), self.time.clone(), prices.format(self.total), items, state]]
-    }
-
-    fn csv_rows(&self, prices: Prices) -> Vec<CsvRow> {
-        let order = CsvRow::default().text(&*self.id).text(&*self.time).text(&*state(self).to_string());
-        let order = order.text(self.customer.as_deref()).text(self.note.as_deref());
-        let row = |(at, line): (usize, &OrderLine)| {
-            // An item can stand on several rows, and a sum of the column must count its units once.
-            let is_first = self.lines[..at].iter().all(|earlier| earlier.item_number != line.item_number);
-            let returned = self.returned.iter().find(|units| is_first && units.item_number == line.item_number);
-            let of_line = |units: &UnitsToShip| {
-                if is_first && units.item_number == line.item_number { units.quantity } else { 0 }
-            };
-            let to_ship: Option<u64> = self.to_ship.as_ref().map(|all| all.iter().map(of_line).sum());
-            with_line(order.clone(), line, prices)
-                .number(baskets::returned_of_row(self, at).or(returned.map(|units| units.quantity)).unwrap_or(0))
-                .options(&line.options)
-                .number(to_ship.map_or_else(String::new, |units| units.to_string()))
-                .text(self.reference.as_deref())
-                .number(line.list_cost.map(|cost| prices.decimal(cost)).unwrap_or_default())
-        };
-        self.lines.iter().enumerate().map(row).collect()
-    }
 }
 
 /// Adds the cells from `item_number` to `currency`.

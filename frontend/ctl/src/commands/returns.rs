@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use catalog_model::CommandId;
-use http_api::json::{Cancellation, Cancelled, NewReturn, Order, ReturnLine};
+use http_api::json::{Cancellation, Cancelled, NewReturn, Order, ReturnLine, StockWarning};
 
 use super::{Tools, body, orders};
 use crate::{
@@ -76,12 +76,13 @@ pub async fn cancel(
     let request = StoreRequest::post(key::path("/v1/orders", order) + "/cancel", body, &key::fresh());
     let answer = tools.write(&request).await.map_err(|error| tools.repeatable_failed(error))?;
     let mut cancelled: Cancelled = answer.json()?;
-    cancelled.warnings.retain(|_| !is_presumed);
+    let is_unclear = |warning: &StockWarning| warning.code == "cancellation-unclear";
+    cancelled.warnings.retain(|warning| !(is_presumed && is_unclear(warning)));
     // Servers of release 1.1.0 send neither warnings nor shipments.
     let is_unrecorded =
         |order: &Order| order.shipments.is_empty() && order.shipped.as_ref().is_some_and(|lines| !lines.is_empty());
     if restock_shipped.is_none()
-        && (!cancelled.warnings.is_empty() || cancelled.order.as_ref().is_some_and(is_unrecorded))
+        && (cancelled.warnings.iter().any(is_unclear) || cancelled.order.as_ref().is_some_and(is_unrecorded))
     {
         warn(
             "shipped units of this order count as back in stock: if they are not, remove them with catalogctl add-stock",

@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use http_api::{
-    json::{SalesGrouping, SalesRefunds, SalesReport, SalesSum},
+    json::{SalesGrouping, SalesReport, SalesRow, SalesTotals},
     page::MAX_PAGE,
 };
 use jiff::{Timestamp, civil::Time, tz::TimeZone};
@@ -109,49 +109,62 @@ fn caption(report: &SalesReport) -> String {
     format!("sales from {} to {}, time zone {}", shown(&report.from, false), shown(&report.to, true), report.zone)
 }
 
-/// The column of refunds appears only if the report has any.
+/// The columns of refunds and of corrections appear only if the report has any.
 fn table(report: &SalesReport, prices: Prices) -> String {
-    let cells = |name: String, [sold, returned, net]: [SalesSum; 3], refunds: Option<SalesRefunds>, title: &str| {
-        [
-            name,
-            sold.units.to_string(),
-            prices.format_sum(sold.amount),
-            returned.units.to_string(),
-            prices.format_sum(returned.amount),
-            prices.format_sum(refunds.map_or(0, |refunds| refunds.amount)),
-            net.units.to_string(),
-            prices.format_sum(net.amount),
-            title.to_owned(),
-        ]
-    };
     let rows = report.rows.iter().map(|row| {
         let name = row.item_number.map(|number| number.to_string()).or_else(|| row.day.clone());
         let title = row.options.added_to(row.title.as_deref().unwrap_or_default());
-        cells(name.unwrap_or_default(), [row.sold, row.returned, row.net], row.refunded, &title)
+        let &SalesRow { sold, returned, net, refunded, corrected, .. } = row;
+        cells(&name.unwrap_or_default(), &SalesTotals { sold, returned, net, refunded, corrected }, &title, prices)
     });
     let remark = if report.more { "(with the items that are not listed)" } else { "" };
-    let total = &report.total;
-    let rows = rows.chain([cells("total".to_owned(), [total.sold, total.returned, total.net], total.refunded, remark)]);
-    let (name, title) = if report.by == SalesGrouping::Day { ("DAY", "") } else { ("ITEM", "TITLE") };
-    let [sold, returned, refunded, net, amount] =
-        ["SOLD", "RETURNED", "REFUNDED", "NET", "AMOUNT"].map(|heading| (heading, Align::Right));
-    let columns = [(name, Align::Left), sold, amount, returned, amount, refunded, net, amount, (title, Align::Left)];
-    if total.refunded.is_some() {
-        return Columns::new(columns).part(&rows.collect::<Vec<_>>());
+    let rows: Vec<_> = rows.chain([cells("total", &report.total, remark, prices)]).collect();
+    let texts = if report.by == SalesGrouping::Day { ["DAY", ""] } else { ["ITEM", "TITLE"] };
+    let [name, title] = texts.map(|heading| (heading, Align::Left));
+    let [sold, returned, refunded, corrected, net, amount] =
+        ["SOLD", "RETURNED", "REFUNDED", "CORRECTED", "NET", "AMOUNT"].map(|heading| (heading, Align::Right));
+    let columns = [name, sold, amount, returned, amount, refunded, corrected, net, amount, title];
+    match (report.total.refunded, report.total.corrected) {
+        (Some(_), Some(_)) => Columns::new(columns).part(&rows),
+        (Some(_), None) => table_without::<9>(&[corrected], columns, &rows),
+        (None, Some(_)) => table_without::<9>(&[refunded], columns, &rows),
+        (None, None) => table_without::<8>(&[refunded, corrected], columns, &rows),
     }
-    Columns::new(without_refunds(columns)).part(&rows.map(without_refunds).collect::<Vec<_>>())
 }
 
-fn without_refunds<T>(cells: [T; 9]) -> [T; 8] {
-    let [name, sold, sold_amount, returned, returned_amount, _, net, net_amount, title] = cells;
-    [name, sold, sold_amount, returned, returned_amount, net, net_amount, title]
+fn cells(name: &str, sums: &SalesTotals, title: &str, prices: Prices) -> [String; 10] {
+    [
+        name.to_owned(),
+        sums.sold.units.to_string(),
+        prices.format_sum(sums.sold.amount),
+        sums.returned.units.to_string(),
+        prices.format_sum(sums.returned.amount),
+        prices.format_sum(sums.refunded.map_or(0, |refunds| refunds.amount)),
+        prices.format_sum(sums.corrected.map_or(0, |corrections| corrections.amount)),
+        sums.net.units.to_string(),
+        prices.format_sum(sums.net.amount),
+        title.to_owned(),
+    ]
+}
+
+/// The table of the `N` columns that are not `hidden`.
+fn table_without<const N: usize>(
+    hidden: &[(&str, Align)],
+    columns: [(&str, Align); 10],
+    rows: &[[String; 10]],
+) -> String {
+    let shown: Vec<_> = (0..columns.len()).filter(|at| !hidden.contains(&columns[*at])).collect();
+    let shown: [usize; N] = shown.try_into().expect("N columns are left");
+    let rows: Vec<_> = rows.iter().map(|row| shown.map(|at| row[at].clone())).collect();
+    Columns::new(shown.map(|at| columns[at])).part(&rows)
 }
 
 fn csv_header(report: &SalesReport) -> CsvRow {
     let (first, last) =
         if report.by == SalesGrouping::Day { ("day", "") } else { ("item_number,sku,title", ",options") };
     CsvRow::header(&format!(
-        "{first},sold_units,sold_amount,returned_units,returned_amount,net_units,net_amount,currency{last},refunded_amount"
+        "{first},sold_units,sold_amount,returned_units,returned_amount,net_units,net_amount,currency{last},\
+         refunded_amount,corrected_amount"
     ))
 }
 
@@ -167,6 +180,8 @@ fn csv_rows(report: &SalesReport, prices: Prices) -> impl Iterator<Item = CsvRow
         }
         let cells = cells.text(prices.code());
         let cells = if row.item_number.is_some() { cells.options(&row.options) } else { cells };
-        cells.number(prices.decimal(row.refunded.map_or(0, |refunds| refunds.amount)))
+        cells
+            .number(prices.decimal(row.refunded.map_or(0, |refunds| refunds.amount)))
+            .number(prices.decimal(row.corrected.map_or(0, |corrections| corrections.amount)))
     })
 }

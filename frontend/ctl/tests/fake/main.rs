@@ -2,8 +2,10 @@
 
 mod baskets;
 mod catalogues;
+mod channels;
 mod commands;
 mod counts;
+mod debts;
 mod deliveries;
 mod edits;
 mod exports;
@@ -13,6 +15,7 @@ mod kits;
 mod order_states;
 mod prices;
 mod questions;
+mod ready_orders;
 mod reports;
 mod requests;
 mod selling;
