@@ -11,7 +11,8 @@ use money::Currency;
 use crate::{
     body::{self, MAX_BATCH_BODY, optional_text},
     json::{self, Integer},
-    locations::sourcing,
+    line_ids,
+    locations::{parse_code, sourcing},
     path,
     problem::{Problem, bad_request},
 };
@@ -48,20 +49,23 @@ pub fn parse_report(channel: Arc<str>, number: Arc<str>, body: &[u8]) -> Result<
 }
 
 fn report(channel: Arc<str>, number: Arc<str>, document: json::OrderReport) -> Result<ChannelReport, String> {
-    let json::OrderReport { version, lines, cancelled, customer, locations, sold_at, currency } = document;
+    let json::OrderReport { version, lines, cancelled, customer, locations, sold_at, currency, discount } = document;
     if lines.len() > MAX_LINES {
         return Err(format!(
             "an order has at most {MAX_LINES} lines, not {}: report the rest under another number",
             lines.len()
         ));
     }
-    if currency.is_some() && lines.iter().any(|line| line.unit_cost.is_none()) {
-        return Err("with currency, each line needs unit_cost".to_owned());
+    if currency.is_some() && lines.iter().any(|line| line.unit_cost.is_none() && line.total.is_none()) {
+        return Err("with currency, each line needs unit_cost or total".to_owned());
     }
+    line_ids::check_unique(&lines, |line| line.id.as_deref())?;
     let lines = (1..).zip(lines).map(|(position, it)| line(it).map_err(|why| format!("line {position}: {why}")));
     let mut report =
         ChannelReport::new(channel, number, in_range("version", &version, 0)?, lines.collect::<Result<_, _>>()?);
-    (report.cancelled, report.sold_at_ms) = (cancelled == Some(true), sold_at.map(|time| time.0));
+    report.cancelled = cancelled == Some(true);
+    report.sold_at_ms = sold_at.map(|time| time.0);
+    report.discount = optional("discount", discount.as_ref(), 0)?;
     report.customer = optional_text("customer", customer, MAX_BUYER_TEXT)?;
     report.locations = sourcing(locations, None)?.map(|sourcing| sourcing.locations).unwrap_or_default();
     let code = |text: String| Currency::from_code(&text).ok_or("currency must be an ISO 4217 code, such as EUR");
@@ -70,25 +74,68 @@ fn report(channel: Arc<str>, number: Arc<str>, document: json::OrderReport) -> R
 }
 
 fn line(document: json::ReportLine) -> Result<ChannelLine, String> {
-    let json::ReportLine { item_number, sku, source_id, title, quantity, unit_cost, shipped, returned } = document;
-    let number = |name, given: Option<Integer>, least| given.map(|given| in_range(name, &given, least)).transpose();
+    if document.total.is_some() && document.unit_cost.is_some() {
+        return Err("it has both total and unit_cost: give only one of the two".to_owned());
+    }
     // Marketplaces send an empty text for a listing without a SKU.
     let text = |name, given: Option<String>, most| match given.filter(|text| !text.is_empty()) {
         Some(text) if text.len() > most => Err(format!("{name} must be at most {most} bytes long")),
         text => Ok(text.map(Into::into)),
     };
-    let mut line = ChannelLine::new(in_range("quantity", &quantity, 0)?);
-    (line.item_number, line.unit_cost) = (number("item_number", item_number, 1)?, number("unit_cost", unit_cost, 0)?);
-    (line.sku, line.source_id) = (text("sku", sku, MAX_IDENTIFIER)?, text("source_id", source_id, MAX_IDENTIFIER)?);
-    line.title = text("title", title, MAX_TITLE)?;
-    (line.shipped, line.returned) =
-        (number("shipped", shipped, 0)?.unwrap_or(0), number("returned", returned, 0)?.unwrap_or(0));
+    let mut line = match signed("quantity", &document.quantity)? {
+        quantity @ 0.. => sold(quantity.unsigned_abs(), &document)?,
+        quantity => taken_back(quantity, &document)?,
+    };
+    line.id = document.id.as_deref().map(line_ids::parse).transpose()?;
+    line.item_number = optional("item_number", document.item_number.as_ref(), 1)?;
+    line.unit_cost = optional("unit_cost", document.unit_cost.as_ref(), 0)?;
+    line.location = document.location.as_deref().map(parse_code).transpose()?;
+    line.sku = text("sku", document.sku, MAX_IDENTIFIER)?;
+    line.source_id = text("source_id", document.source_id, MAX_IDENTIFIER)?;
+    line.title = text("title", document.title, MAX_TITLE)?;
+    Ok(line)
+}
+
+/// The units and the total of an ordinary line.
+fn sold(quantity: u64, document: &json::ReportLine) -> Result<ChannelLine, String> {
+    if document.total.as_ref().and_then(Integer::signed).is_some_and(i64::is_negative) {
+        return Err("total is negative, but quantity is not: send an amount off the order as its discount".to_owned());
+    }
+    let shipped = optional("shipped", document.shipped.as_ref(), 0)?;
+    let mut line = ChannelLine::new(quantity);
+    line.total = optional("total", document.total.as_ref(), 0)?;
+    line.shipped = shipped.unwrap_or(0);
+    line.none_shipped = shipped == Some(0);
+    line.returned = optional("returned", document.returned.as_ref(), 0)?.unwrap_or(0);
     if line.returned > line.quantity.max(line.shipped) {
         return Err(
             "returned is more than quantity, which includes the units that were shipped and returned".to_owned()
         );
     }
     Ok(line)
+}
+
+/// The units and the total of a line with a negative `quantity`.
+fn taken_back(quantity: i64, document: &json::ReportLine) -> Result<ChannelLine, String> {
+    // A till's connector copies each line's quantity into `shipped`.
+    if document.shipped.as_ref().is_some_and(|shipped| ![Some(0), Some(quantity)].contains(&shipped.signed())) {
+        return Err("with a negative quantity, shipped can only be 0 or that quantity: leave it out".to_owned());
+    }
+    if document.returned.as_ref().is_some_and(|returned| returned.signed() != Some(0)) {
+        return Err("a negative quantity already says that the units are back: leave returned out".to_owned());
+    }
+    let mut line = ChannelLine::new(0);
+    line.taken_back = quantity.unsigned_abs();
+    line.total = document.total.as_ref().map(|total| signed("total", total)).transpose()?.map(i64::unsigned_abs);
+    Ok(line)
+}
+
+fn signed(name: &str, number: &Integer) -> Result<i64, String> {
+    number.signed().ok_or_else(|| format!("{name} must be an integer from -{MAX_NUMBER} to {MAX_NUMBER}"))
+}
+
+fn optional(name: &str, number: Option<&Integer>, least: u64) -> Result<Option<u64>, String> {
+    number.map(|number| in_range(name, number, least)).transpose()
 }
 
 fn in_range(name: &str, number: &Integer, least: u64) -> Result<u64, String> {

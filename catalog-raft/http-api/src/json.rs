@@ -31,13 +31,15 @@ mod summary;
 mod time;
 mod waiting;
 mod warehouse;
+mod warnings;
 mod watch;
 mod webhooks;
 
 pub use self::{
     access::*, baskets::*, changes::*, channels::*, corrections::*, customers::*, holds::*, imports::*, items::*,
     journal::*, kits::*, movements::*, order_batches::*, orders::*, preview::*, problem::*, profile::Options, sales::*,
-    shipments::*, shop::*, stock::*, summary::*, time::Time, waiting::*, warehouse::*, watch::*, webhooks::*,
+    shipments::*, shop::*, stock::*, summary::*, time::Time, waiting::*, warehouse::*, warnings::*, watch::*,
+    webhooks::*,
 };
 pub use crate::number::Integer;
 

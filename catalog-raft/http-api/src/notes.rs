@@ -67,7 +67,7 @@ pub(crate) fn as_replayed(mut problem: Problem) -> Problem {
 /// The warnings that any change of the stock can have.
 pub(crate) fn warnings(decided: &Decided) -> Vec<json::StockWarning> {
     let Some(notes) = notes_of(decided) else { return Vec::new() };
-    let warning = |code: &str, detail| json::StockWarning { code: code.to_owned(), detail };
+    let warning = json::StockWarning::new;
     let arrived = notes.presumed_arrived.iter().map(|Line { item_number, quantity }| {
         let detail = format!(
             "item {item_number}: {quantity} count as promised units that have arrived, so they added nothing for sale; if the \
@@ -104,7 +104,7 @@ pub(crate) fn counted_since(Allocation { item_number, location, quantity }: &All
         "item {item_number} was counted at {location} after this shipment: if the count included its {quantity}, they are on sale \
          twice, so count it again"
     );
-    json::StockWarning { code: "counted-since".to_owned(), detail }
+    json::StockWarning::new("counted-since", detail)
 }
 
 pub(crate) fn count_warnings(decided: &Decided) -> Vec<json::StockWarning> {
@@ -114,6 +114,7 @@ pub(crate) fn count_warnings(decided: &Decided) -> Vec<json::StockWarning> {
             "item {item_number} has {quantity} sold and not shipped: if the count includes those, they are on sale again, so \
              repeat it as on_shelf"
         ),
+        ..Default::default()
     };
     committed(decided).iter().map(warning).chain(warnings(decided)).collect()
 }
@@ -126,6 +127,7 @@ pub(crate) fn cancellation_warnings(outcome: &Outcome) -> Vec<json::StockWarning
             "shipped units that count as back in stock: {units}; if they are not, remove them with add_quantity, and send \
              restock_shipped next time"
         ),
+        ..Default::default()
     };
     order.shipping.iter().map(|shipping| shipping.presumed_back).filter(|units| *units > 0).map(warning).collect()
 }

@@ -31,6 +31,14 @@ pub fn parse_order_search<'a>(parameter: impl Fn(&str) -> Option<&'a str>) -> Re
     query.item = parameter("item").map(parse_number).transpose()?;
     query.state = parameter("state").map(parse_order_state).transpose()?;
     query.fulfilment = parameter("fulfilment").map(parse_fulfilment).transpose()?;
+    let ready = parameter("ready").map(str::parse).transpose();
+    query.ready = ready.map_err(|_| bad_request("ready must be true or false"))?;
+    if query.ready.is_some() {
+        if query.fulfilment == Some(Fulfilment::Shipped) {
+            return Err(bad_request("ready is about units that are left to ship: leave out fulfilment=shipped"));
+        }
+        query.fulfilment.get_or_insert(Fulfilment::Unshipped);
+    }
     query.location = parameter("location").map(parse_code).transpose().map_err(bad_request)?;
     let Period { from, to, .. } = Period::parse(parameter("from"), parameter("to"), parameter("zone"))?;
     (query.from_ms, query.to_ms) = (from.map(to_millis), to.map(to_millis));

@@ -68,16 +68,17 @@ impl SalesRequest {
     /// The report with a replica's sums.
     pub fn report(&self, sales: &Sales, revision: Revision) -> SalesReport {
         let has_refunds = !sales.refunded.is_empty();
+        let has_corrections = !sales.corrected.is_empty();
         let day_row = |(at, (day, totals)): (usize, (&Date, &Totals))| SalesRow {
             day: Some(day.to_string()),
-            ..row(*totals, sales.refunded.get(at).copied())
+            ..row(*totals, sales.refunded.get(at).copied(), sales.corrected.get(at).copied())
         };
         let item_row = |item: &ItemSales| SalesRow {
             item_number: Some(item.item_number),
             title: item.title.as_deref().map(Into::into),
             sku: item.sku.as_deref().map(Into::into),
             options: (&item.options).into(),
-            ..row(item.totals, has_refunds.then_some(item.refunded))
+            ..row(item.totals, has_refunds.then_some(item.refunded), has_corrections.then_some(item.corrected))
         };
         let (rows, more) = match self.by {
             SalesGrouping::Day => (self.days.iter().zip(&sales.periods).enumerate().map(day_row).collect(), false),
@@ -92,7 +93,11 @@ impl SalesRequest {
             zone: self.zone.iana_name().unwrap_or("UTC").to_owned(),
             by: self.by,
             rows,
-            total: SalesTotals::new(total, has_refunds.then(|| sales.refunded.iter().sum())),
+            total: SalesTotals::new(
+                total,
+                has_refunds.then(|| sales.refunded.iter().sum()),
+                has_corrections.then(|| sales.corrected.iter().sum()),
+            ),
             more,
             revision,
             currency: sales.currency.as_deref().map(Into::into),
@@ -101,8 +106,8 @@ impl SalesRequest {
     }
 }
 
-fn row(totals: Totals, refunded: Option<u128>) -> SalesRow {
-    let SalesTotals { sold, returned, net, refunded } = SalesTotals::new(totals, refunded);
+fn row(totals: Totals, refunded: Option<u128>, corrected: Option<i128>) -> SalesRow {
+    let SalesTotals { sold, returned, net, refunded, corrected } = SalesTotals::new(totals, refunded, corrected);
     SalesRow {
         day: None,
         item_number: None,
@@ -113,6 +118,7 @@ fn row(totals: Totals, refunded: Option<u128>) -> SalesRow {
         returned,
         net,
         refunded,
+        corrected,
     }
 }
 

@@ -9,8 +9,6 @@ mod waiting;
 
 use std::sync::Arc;
 
-use catalog_model::v2::MAX_LINE_ID;
-
 pub use self::{
     documents::{
         batch_answer, cancellation_of, hold_of, hold_page, hold_refusal, order_of, order_page, refusal, return_of,
@@ -25,13 +23,10 @@ pub(crate) use self::{
     lines::unpriced_lines,
     parse::{parse_optional, parse_return_and_choice},
 };
-use crate::problem::Problem;
+use crate::{line_ids, problem::Problem};
 
 fn line_id(id: &str) -> Result<Arc<str>, Problem> {
-    if (1..=MAX_LINE_ID).contains(&id.len()) {
-        return Ok(id.into());
-    }
-    Err(invalid(format!("the id of a line must be 1 to {MAX_LINE_ID} bytes long")))
+    line_ids::parse(id).map_err(invalid)
 }
 
 fn invalid(detail: impl Into<String>) -> Problem {

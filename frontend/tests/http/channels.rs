@@ -1,5 +1,6 @@
 //! The orders that other channels report, and what a connector publishes.
 
+use catalog_model::encoding::encode;
 use catalog_rules::Level;
 use serde_json::{Value, json};
 
@@ -139,7 +140,16 @@ async fn a_malformed_report_is_refused_with_its_cause() {
         ("version", json!(-1), "version"),
         ("version", json!(1.5), "version"),
         ("lines", json!(vec![line.clone(); 101]), "at most 100 lines"),
-        ("lines", json!([line, {"sku": "B", "quantity": -1}]), "line 2: quantity"),
+        ("lines", json!([line, {"sku": "B", "quantity": -1.5}]), "line 2: quantity"),
+        ("lines", json!([{"quantity": i64::MIN}]), "line 1: quantity"),
+        ("lines", json!([{"quantity": 1, "id": "é".repeat(128)}]), "line 1: the id"),
+        ("lines", json!([{"quantity": 1, "total": 0.5}]), "line 1: total"),
+        ("lines", json!([{"quantity": -1, "total": i64::MIN}]), "line 1: total"),
+        ("lines", json!([{"quantity": -1, "unit_cost": -5}]), "line 1: unit_cost"),
+        ("lines", json!([{"quantity": 1, "shipped": -1}]), "line 1: shipped"),
+        ("lines", json!([{"quantity": 1, "location": "North"}]), "line 1: the code of a location"),
+        ("lines", json!([{"sku": "B", "quantity": -(1_i64 << 53)}]), "too-large"),
+        ("discount", json!(-1), "discount"),
         ("lines", json!([{"sku": "B", "quantity": 1, "returned": 2}]), "line 1: returned"),
         ("lines", json!([{"sku": "B".repeat(256), "quantity": 1}]), "line 1: sku"),
         ("lines", json!([{"sku": "B", "quantity": 1_u64 << 53}]), "too-large"),
@@ -162,6 +172,58 @@ async fn a_report_waits_for_the_upgrade() {
         r#"PUT /v1/channels/etsy/orders/1 {"version": 1, "lines": []} => 409 {"type": "/problems/upgrade-required"}"#,
     )
     .await;
+}
+
+#[tokio::test]
+async fn only_the_new_fields_of_a_report_wait_for_level_ten() {
+    let shop = Described::open("").await;
+    shop.frontend.catalog.with(|state| state.reset(Level::Nine, vec![book(3, "x", 5)]));
+    let line = json!({"item_number": 3, "quantity": 1, "shipped": 0});
+    let report = |line: Value| json!({"version": 1, "lines": [line]});
+    let request = "PUT /v1/channels/etsy/orders/1";
+    for body in [
+        with(report(line.clone()), "discount", json!(1)),
+        report(with(line.clone(), "id", json!("a"))),
+        report(with(line.clone(), "total", json!(1))),
+        report(with(line.clone(), "location", json!("main"))),
+        report(with(line.clone(), "quantity", json!(-1))),
+    ] {
+        shop.expect(request, body, 409, json!({"type": "/problems/upgrade-required"})).await;
+    }
+    shop.expect(request, report(line), 200, json!({"total": 50})).await;
+}
+
+#[tokio::test]
+async fn the_longest_report_is_no_heavier_than_its_weight_says() {
+    let location = "l".repeat(64);
+    let shop = play(&format!("PUT /v1/locations/{location} {{}} => 200")).await;
+    let line = |at: usize| {
+        let text = format!("{at:x>255}");
+        json!({
+            "id": text, "sku": text, "source_id": text, "item_number": 3, "title": "t".repeat(1024),
+            "location": location, "quantity": 1_u64 << 30, "shipped": 1_u64 << 31, "total": 1_u64 << 40,
+        })
+    };
+    let report = json!({"version": 1, "lines": Vec::from_iter((0..100).map(line))});
+    shop.expect("PUT /v1/channels/etsy/orders/1", report, 200, NONE).await;
+    let action = shop.frontend.catalog.with(|state| state.last_action.take()).unwrap();
+    // Batches and log entries allow for a kibibyte for each unit of weight.
+    assert!(encode(&action).len() <= 1024 * action.weight());
+}
+
+#[tokio::test]
+async fn a_shipment_stands_and_says_so_if_older_orders_cannot_be_read() {
+    let shop = play(
+        r#"
+        PATCH /v1/items/3 {"add_quantity": 1, "promised": true} => 200
+        POST /v1/orders ada {"lines": [{"sku": "B", "quantity": 5}]} => 201
+        POST /v1/orders bob {"lines": [{"sku": "B", "quantity": 1}]} => 201
+        "#,
+    )
+    .await;
+    shop.frontend.catalog.with(|state| state.hold_reads = true);
+    let order = shop.play(r#"POST /v1/orders/bob/shipments => 200 {"warnings": [{"code": "shipped-ahead"}]}"#).await;
+    assert!(order["warnings"][0]["detail"].as_str().unwrap().contains("could not be checked"), "{order}");
 }
 
 #[tokio::test]

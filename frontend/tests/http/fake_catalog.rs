@@ -40,6 +40,7 @@ use tokio::{
 #[derive(Debug)]
 pub struct CatalogState {
     pub store: MemoryStore,
+    level: Level,
     pub revision: Revision,
     /// The time of new log entries.
     pub time_ms: u64,
@@ -69,6 +70,7 @@ impl FakeCatalog {
     pub async fn start(items: Vec<Item>) -> (Self, String, String) {
         let mut state = CatalogState {
             store: MemoryStore::new(),
+            level: Level::NEWEST,
             revision: 0,
             time_ms: 0,
             events: Vec::new(),
@@ -245,6 +247,7 @@ impl CatalogState {
         let row = |item: Item| NewItem::new(Some(item.item_number), item.title, item.topic, item.cost, item.quantity);
         let load = command(Action::LoadItems { items: items.into_iter().map(row).collect() });
         self.store = MemoryStore::at_level(level);
+        self.level = level;
         for commands in [vec![], vec![load], vec![], vec![], vec![]] {
             self.apply(commands);
         }
@@ -260,7 +263,9 @@ impl CatalogState {
     }
 
     /// Applies one log entry. At time 0, its commands are numbered from 0.
-    fn apply(&mut self, commands: Vec<Command>) -> Vec<Answer> {
+    fn apply(&mut self, mut commands: Vec<Command>) -> Vec<Answer> {
+        // A leader does this before it proposes them.
+        commands.iter_mut().for_each(|command| command.action.drop_hints_above(self.level as u8));
         for command in commands.iter().filter(|command| !matches!(command.action, Action::ReportWebhook(_))) {
             self.last_action = Some(command.action.clone());
         }

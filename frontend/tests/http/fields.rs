@@ -47,7 +47,7 @@ fn the_audit_log_has_every_field_of_a_change() {
         "headers.1",
         "Erase.ids",
         "ReportOrder.customer",
-        // These are only shown to people, and change nothing.
+        // These change no stock, and a title can name a customer.
         "ReportOrder.lines.title",
         "ReportOrder.sold_at_ms",
         // The store sets these.
@@ -79,8 +79,14 @@ fn the_json_of_an_order_has_every_field() {
             "presumed_back",
             "reported.lines.item.title",
             "reported.lines.parts",
+            "reported.kept.item.title",
+            "reported.kept.item.quantity",
+            "reported.kept.parts",
             "basket.lines.parts.unit_cost",
             "line_of_row",
+            // Only the rules need these, for the next version.
+            "none_shipped",
+            "may_be_renamed",
         ],
     );
 }

@@ -150,8 +150,8 @@ async fn the_described_bodies_are_accepted() {
             // `total` stands in for `unit_cost`, `line` for an item, and `parts` for the `quantity` of a new item.
             let is_line = properties.contains_key("sku") && !properties.contains_key("title");
             let is_either = |name: &str| {
-                ["on_hand", "on_shelf", "add_quantity"].contains(&name)
-                    || is_line && ["sku", "item_number", "promised", "arrived", "total", "line"].contains(&name)
+                ["on_hand", "on_shelf", "add_quantity", "total"].contains(&name)
+                    || is_line && ["sku", "item_number", "promised", "arrived", "line"].contains(&name)
                     || path == "/v1/items" && at.is_empty() && name == "quantity"
             };
             for name in properties.keys().filter(|name| !is_either(name)) {
@@ -177,6 +177,8 @@ async fn the_schemas_of_requests_refuse_what_the_store_refuses() {
         ("ReturnLine", json!({"quantity": 1, "sku": "A", "item_number": 1}), false),
         ("NewLine", json!({"quantity": 1, "sku": "A", "unit_cost": 1, "total": 1}), false),
         ("NewLine", json!({"quantity": 1, "sku": "A", "total": 1}), true),
+        ("ReportLine", json!({"quantity": 1, "unit_cost": 1, "total": 1}), false),
+        ("ReportLine", json!({"quantity": -1, "shipped": -1, "total": -1}), true),
         ("ReturnLine", json!({"quantity": 1}), false),
         ("ReturnLine", json!({"quantity": 1, "line": "a"}), true),
         ("NewItem", json!({"title": "a", "topic": "b", "cost": 1}), false),

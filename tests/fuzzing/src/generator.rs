@@ -69,7 +69,7 @@ impl<'de> Deserializer<'de> for &mut Maker<'_> {
     numbers! {
         deserialize_i8 => visit_i8 as i8, deserialize_i16 => visit_i16 as i16, deserialize_i32 => visit_i32 as i32,
         deserialize_i64 => visit_i64 as i64, deserialize_u8 => visit_u8 as u8, deserialize_u16 => visit_u16 as u16,
-        deserialize_u32 => visit_u32 as u32, deserialize_u64 => visit_u64 as u64
+        deserialize_u32 => visit_u32 as u32, deserialize_u64 => visit_u64 as u64, deserialize_i128 => visit_i128 as i128
     }
 
     fn is_human_readable(&self) -> bool {

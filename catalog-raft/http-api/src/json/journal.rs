@@ -4,8 +4,8 @@ use catalog_model::v2;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{ChangeAt, schema};
-use crate::time::rfc3339;
+use super::{ChangeAt, StockWarning, schema};
+use crate::{order_warnings, time::rfc3339};
 
 /// A page of the journal.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -35,7 +35,7 @@ pub struct JournalEntry {
     /// What it records.
     #[schema(value_type = schema::EntryKind)]
     pub kind: String,
-    /// The order that was placed, returned, refunded or cancelled.
+    /// The order that it is about.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = "uuid", nullable = false)]
     pub order: Option<String>,
@@ -86,7 +86,8 @@ pub struct JournalLine {
     /// The item.
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: u64,
-    /// The units that were sold, returned, shipped, moved, adjusted, owed, promised or withdrawn. For other kinds, the units on hand afterwards.
+    /// The units that were sold, returned, shipped, moved, adjusted, owed, promised, withdrawn or warned about.
+    /// For other kinds, the units on hand afterwards.
     pub quantity: u64,
     /// The change of the units on hand, at all locations.
     pub on_hand_change: i64,
@@ -140,6 +141,14 @@ pub struct JournalLine {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub refunded: Option<u64>,
+    /// For `correction`: the change of the amount that this item was sold for. Its `quantity` is 0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::SignedAmount)]
+    pub corrected: Option<i64>,
+    /// For `warning`: its `code` and `detail`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub warning: Option<StockWarning>,
 }
 
 /// How far a stream of the journal has come.
@@ -153,6 +162,7 @@ pub struct JournalBookmark {
 impl From<&v2::JournalEntry> for JournalEntry {
     fn from(entry: &v2::JournalEntry) -> Self {
         let is_refund = entry.kind == v2::EntryKind::Refund;
+        let is_correction = entry.kind == v2::EntryKind::Correction;
         let line = |line: &v2::JournalLine| JournalLine {
             item_number: line.item_number,
             quantity: line.quantity,
@@ -178,6 +188,8 @@ impl From<&v2::JournalEntry> for JournalEntry {
             kit: line.kit,
             kit_quantity: (line.kit_quantity != 0).then_some(line.kit_quantity),
             refunded: (is_refund || line.refunded != 0).then_some(line.refunded),
+            corrected: (is_correction || line.corrected != 0).then_some(line.corrected),
+            warning: order_warnings::of_journal_line(line),
         };
         let is_shipment = entry.kind == v2::EntryKind::Shipment || entry.shipment.is_some();
         let order_reference = if is_shipment { &entry.order_reference } else { &entry.reference };

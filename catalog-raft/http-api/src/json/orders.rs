@@ -118,7 +118,7 @@ pub struct Order {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = OrderState, required = true)]
     pub state: Option<OrderState>,
-    /// True if its `customer` and `note` were erased.
+    /// True if its `customer`, its `note` and the titles of its reported lines were erased.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub erased: Option<bool>,
@@ -156,12 +156,14 @@ pub struct Order {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub reported: Option<Box<ReportedOrder>>,
-    /// In the response to a write: what the request left open, and the store presumed.
+    /// What the store had to presume. Those with a `time` are stored with the order, oldest first. The others are only
+    /// in the response to the write that caused them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<StockWarning>,
     /// The lines of the request, if that had an `id`, a `total`, a `discount`, an item at several prices, or a kit.
+    /// A channel's order also has its `kept` lines here.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schema(max_items = 100)]
+    #[schema(max_items = 200)]
     pub basket: Vec<BasketLine>,
     /// The amount that was taken off, if it is above 0. `total` and all lines are without it already.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -175,6 +177,9 @@ pub struct Order {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub refunded: Option<u64>,
+    /// Those of `to_ship` that are not on their shelf, once older orders have theirs. Never in the response to a write.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub waiting_for: Vec<UnitsToShip>,
 }
 
 /// A line of an order or hold.
@@ -317,7 +322,7 @@ pub struct Cancelled {
     /// The order as it is now; null if none was placed.
     #[schema(required)]
     pub order: Option<Order>,
-    /// What the request left open, and the store presumed.
+    /// The warnings of the order, and then what this request left open.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<StockWarning>,
 }

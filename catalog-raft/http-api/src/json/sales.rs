@@ -75,12 +75,16 @@ pub struct SalesRow {
     pub sold: SalesSum,
     /// Returns and cancellations.
     pub returned: SalesSum,
-    /// `sold` minus `returned` and `refunded`.
+    /// `sold` minus `returned` and `refunded`, plus `corrected`.
     pub net: SalesSum,
     /// Money that was paid back without goods. Present if the period has any refund.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub refunded: Option<SalesRefunds>,
+    /// What channels have changed about their amounts afterwards. Present if the period has any correction.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub corrected: Option<SalesCorrections>,
 }
 
 /// The sales of all rows.
@@ -90,12 +94,16 @@ pub struct SalesTotals {
     pub sold: SalesSum,
     /// Returns and cancellations.
     pub returned: SalesSum,
-    /// `sold` minus `returned` and `refunded`.
+    /// `sold` minus `returned` and `refunded`, plus `corrected`.
     pub net: SalesSum,
     /// Money that was paid back without goods. Present if the period has any refund.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub refunded: Option<SalesRefunds>,
+    /// What channels have changed about their amounts afterwards. Present if the period has any correction.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub corrected: Option<SalesCorrections>,
 }
 
 /// Units and money. Net values can be negative.
@@ -114,14 +122,22 @@ pub struct SalesRefunds {
     pub amount: i128,
 }
 
+/// The sum of corrections, which have no units.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SalesCorrections {
+    /// In minor units of the currency; negative if the amounts were lowered.
+    pub amount: i128,
+}
+
 impl SalesTotals {
-    /// `refunded` is `None` in a report without any refund.
-    pub(crate) fn new(totals: Totals, refunded: Option<u128>) -> Self {
+    /// `refunded` is `None` in a report without any refund, and `corrected` in one without any correction.
+    pub(crate) fn new(totals: Totals, refunded: Option<u128>, corrected: Option<i128>) -> Self {
         let refunded = refunded.map(|amount| SalesRefunds { amount: amount as i128 });
         let signed = |sum: Sum| SalesSum { units: sum.units as i128, amount: sum.amount as i128 };
         let (sold, returned) = (signed(totals.sold), signed(totals.returned));
         let paid_back = returned.amount + refunded.map_or(0, |refunds| refunds.amount);
-        let net = SalesSum { units: sold.units - returned.units, amount: sold.amount - paid_back };
-        Self { sold, returned, net, refunded }
+        let amount = sold.amount - paid_back + corrected.unwrap_or(0);
+        let net = SalesSum { units: sold.units - returned.units, amount };
+        Self { sold, returned, net, refunded, corrected: corrected.map(|amount| SalesCorrections { amount }) }
     }
 }

@@ -34,6 +34,8 @@ schemas! {
     Quantity = integer(1).maximum(Some(MAX_NUMBER));
     /// An amount of money, at least 1.
     Amount = integer(1).maximum(Some(MAX_NUMBER));
+    /// An amount of money that can be negative.
+    SignedAmount = integer(-(MAX_NUMBER as i64)).maximum(Some(MAX_NUMBER));
     /// A number of units to add, or to take away if negative.
     QuantityChange = integer(-(MAX_NUMBER as i64)).maximum(Some(MAX_NUMBER));
     /// The number of an item.

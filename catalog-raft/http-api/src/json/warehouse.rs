@@ -135,16 +135,6 @@ pub struct UnitsToShip {
     pub location: String,
 }
 
-/// Something that may have put units on sale which are not there, or have hidden some that are.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct StockWarning {
-    /// `count-unclear`, `cancellation-unclear`, `delivery-unclear` or `price-unclear`, which `strict_stock` refuses.
-    /// Or `return-unclear`, `counted-since` or `withdrawn-committed`.
-    pub code: String,
-    /// What was presumed, and how to correct it.
-    pub detail: String,
-}
-
 /// How much of an order was shipped.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "kebab-case")]

@@ -59,8 +59,11 @@ parameters! {
     InFulfilment = Query("fulfilment", named("Fulfilment"));
     /// Only what concerns the orders of this channel.
     OfChannel = Query("channel", named("Channel"));
-    /// Only channels' orders with a line that has no item.
+    /// Only channels' orders with a line that names an unknown item, and would change its stock.
     Unmatched = Query("unmatched", flag());
+    /// Only orders with units left to ship: `true` lists those without `waiting_for`, and `false` those with it. With
+    /// `location`, only the units there count.
+    ReadyToShip = Query("ready", flag());
     /// Only items that owe units. Such pages are not cached.
     Owing = Query("owed", flag());
     /// Only items with promised units. Such pages are not cached.
@@ -75,7 +78,7 @@ parameters! {
     Matching = Query("match", one_of(&["prefix", "fuzzy"]));
     /// What to sort by; `-` reverses it. `relevance` puts the best match first, and needs `q` and `match=fuzzy`.
     SortItems = Query("sort", one_of(&["title", "-title", "cost", "-cost", "quantity", "-quantity", "relevance"]));
-    /// Only items that have units available, or are not tracked.
+    /// Only items that are not tracked, or have units available that are not kept for what another location owes.
     InStock = Query("in_stock", flag());
     /// Only orders whose id ends in these eight hexadecimal digits. There is no index for that, so pages may be empty.
     IdSuffix = Query("id_suffix", string().pattern(Some("^[0-9a-fA-F]{8}$")));

@@ -61,7 +61,7 @@ fn rules_of(model: &str) -> Vec<Value> {
     let not_both = |fields: &[&str]| json!({"not": {"allOf": presence_of(fields)}});
     let at_least_one = |fields: &[&str]| json!({"anyOf": presence_of(fields)});
     match model {
-        "NewLine" => rules.push(not_both(&["unit_cost", "total"])),
+        "NewLine" | "ReportLine" => rules.push(not_both(&["unit_cost", "total"])),
         "ReturnLine" => rules.extend([at_least_one(&["item_number", "sku", "line"]), not_both(ITEM)]),
         "NewItem" => rules.push(at_least_one(&["quantity", "parts"])),
         _ => {}

@@ -23,6 +23,7 @@ pub(super) fn routes() -> Vec<Route> {
 ///
 /// The store makes up the difference to the version that it has. It takes the free units and owes the rest, whatever the limits and
 /// waiting lists. A lower `version` changes nothing, so reports can come in any order and any number of times.
+/// A unit that has left comes back only if a report says so. Where the store has to guess, the order gets `warnings`.
 #[utoipa::path(
     put, path = "/v1/channels/{channel}/orders/{number}", operation_id = "reportOrder", tag = "orders",
     params(ChannelCode, OrderNumber),
@@ -30,7 +31,9 @@ pub(super) fn routes() -> Vec<Route> {
         "version": 3, "cancelled": false, "customer": "ada", "locations": ["main"], "sold_at": "2026-12-01T09:00:00Z", "currency": "EUR",
         "lines": [{
             "item_number": 1, "sku": "MUG", "source_id": "4711", "title": "Mug", "quantity": 2, "unit_cost": 1200, "shipped": 1, "returned": 0,
+            "id": "a", "location": "main",
         }],
+        "discount": 100,
     })),
     responses(
         (status = 200, description = "The order as it is now.", body = Order),

@@ -26,8 +26,8 @@ pub(super) fn routes() -> Vec<Route> {
 
 /// Erases a customer from orders, holds and waiting lists
 ///
-/// Removes `customer` and `note` from up to 500 orders and 500 holds. Lines and amounts stay, and places that
-/// still wait end. Repeat the request while `more`
+/// Removes `customer`, `note` and the titles of reported lines from up to 500 orders and 500 holds. Items and amounts
+/// stay, and places that still wait end. Repeat the request while `more`
 /// is true; it is always safe to retry. Replicas then rewrite their files, even if nothing was found.
 #[utoipa::path(
     post, path = "/v1/customers:erase", operation_id = "eraseCustomer", tag = "orders",
@@ -51,12 +51,12 @@ async fn erase(mut call: Call) -> Handled {
 
 /// Erases the customer and the note of one order, or of the hold with its id
 ///
-/// This reaches a note on an order without a `customer`. It is safe to retry.
+/// This reaches a note, or the titles of reported lines, on an order without a `customer`. It is safe to retry.
 #[utoipa::path(
     post, path = "/v1/orders/{id}/erase", operation_id = "eraseOrder", tag = "orders",
     params(parameters::OrderId),
     responses(
-        (status = 200, description = "What was erased. Both numbers are 0 if it had neither.", body = Erased),
+        (status = 200, description = "What was erased. Both numbers are 0 if there was nothing.", body = Erased),
         (status = 404, description = NO_SUCH_ORDER),
         (status = 409, description = UPGRADE_REQUIRED),
     ),

@@ -44,7 +44,7 @@ pub(super) fn routes() -> Vec<Route> {
     get, path = "/v1/orders", operation_id = "listOrders", tag = "orders",
     params(
         Limit, AfterOrder, SortOrder, Consistency, MinRevision, OrderCustomer, WithItem, InState, FromTime, ToTime, Zone,
-        InFulfilment, AtLocation, WithReference, IdSuffix, ShipmentReference, OfChannel, Unmatched,
+        InFulfilment, AtLocation, WithReference, IdSuffix, ShipmentReference, OfChannel, Unmatched, ReadyToShip,
     ),
     responses(
         (status = 200, description = "The page.", body = OrderPage),
@@ -178,7 +178,7 @@ async fn return_units(mut call: Call) -> Handled {
         if is_clear {
             warnings.retain(|warning| warning.code != RETURN_UNCLEAR);
         }
-        Ok(ok(&Order { warnings, ..selling::return_of(&answer.outcome)? }))
+        Ok(ok(&selling::return_of(&answer.outcome)?.with_warnings(warnings)))
     })
     .await
 }

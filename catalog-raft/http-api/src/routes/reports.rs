@@ -69,7 +69,7 @@ async fn journal(call: Call) -> Handled {
     Ok(response)
 }
 
-/// Sums the units and money that were sold, returned and refunded
+/// Sums the units and money that were sold, returned, refunded and corrected
 ///
 /// The period has at most 1,000 days. By default it ends today and has 30. Times must be whole quarter hours. A return
 /// or cancellation counts on its own day, at the prices of its order. A report is of one currency.

@@ -19,6 +19,7 @@ use crate::{
     refusals::{absent_order, refusal},
     response::{Handled, Refused},
     shipments::{parse_cancellation, parse_change, parse_reallocation, parse_shipment},
+    shipped_ahead,
     warehouse::problem_of,
 };
 
@@ -33,8 +34,12 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 fn order(answer: &Answer) -> Draft {
+    order_with(answer, Vec::new())
+}
+
+fn order_with(answer: &Answer, warnings: Vec<StockWarning>) -> Draft {
     match &answer.outcome {
-        Outcome::Shipped(order) => Ok(ok(&Order::from(order))),
+        Outcome::Shipped(order) => Ok(ok(&Order::from(order).with_warnings(warnings))),
         outcome => Err(refusal(outcome)),
     }
 }
@@ -47,7 +52,8 @@ fn named(call: &Call) -> Result<v2::ShipmentChange, Problem> {
 
 /// Ships units of an order: all that are named or none
 ///
-/// Without `lines`, or without a body, all that are left to ship.
+/// Without `lines`, or without a body, all that are left to ship. The warning `shipped-ahead` says that an older order
+/// now waits for units that this one took.
 #[utoipa::path(
     post, path = "/v1/orders/{id}/shipments", operation_id = "shipUnits", tag = "warehouse",
     params(OrderId, IdempotencyKey),
@@ -64,7 +70,10 @@ fn named(call: &Call) -> Result<v2::ShipmentChange, Problem> {
 )]
 async fn ship(mut call: Call) -> Handled {
     let (id, key, body) = (call.id()?, call.key()?, call.body().await?);
-    call.write(parse_shipment(id, call.content_type(), &body)?, Some(&key), order).await
+    let action = parse_shipment(id, call.content_type(), &body)?;
+    let decided = call.backend.write(action, &key, call.author(), call.deadline()).await;
+    let warnings = shipped_ahead::warnings(&call, &decided).await;
+    Ok(call.write_response(decided, Some(&key), |answer| order_with(answer, warnings)))
 }
 
 /// Lists the shipments of an order, with those that were cancelled
@@ -126,10 +135,7 @@ async fn cancel(mut call: Call) -> Handled {
     {
         warnings = counted_since(&call, record, placed.answer.version.revision).await;
     }
-    Ok(call.write_response(decided, Some(&key), |answer| match &answer.outcome {
-        Outcome::Shipped(order) => Ok(ok(&Order { warnings, ..Order::from(order) })),
-        outcome => Err(refusal(outcome)),
-    }))
+    Ok(call.write_response(decided, Some(&key), |answer| order_with(answer, warnings)))
 }
 
 /// A warning for each shelf that was counted after a shipment, as far as the journal can be read.

@@ -14,24 +14,6 @@ pub(super) fn optional_amount(name: &str, amount: Option<&Integer>) -> Result<Op
     amount.map(|amount| amount.at_least(0).ok_or_else(out_of_range)).transpose()
 }
 
-/// Refuses two lines with one id. `lines` must be in the order of the request, which gives the default ids.
-pub(super) fn check_ids(lines: &[NewLine]) -> Result<(), Problem> {
-    for (at, line) in lines.iter().enumerate() {
-        let Some(id) = &line.id else { continue };
-        if lines[..at].iter().any(|earlier| earlier.id == line.id) {
-            return Err(invalid(format!("two lines have the id \"{id:.60}\": give each its own")));
-        }
-        let position = id.parse::<usize>().ok().filter(|position| position.to_string() == *id);
-        let line_there = position.and_then(|position| lines.get(position.checked_sub(1)?));
-        if line_there.is_some_and(|other| other.id.is_none()) {
-            return Err(invalid(format!(
-                "the id {id:?} is also the default id of line {id}, which has none: give every line an id"
-            )));
-        }
-    }
-    Ok(())
-}
-
 /// The lines' own prices, if any has one.
 pub(super) fn unit_costs(lines: &[NewLine]) -> Result<Vec<Option<u64>>, Problem> {
     if lines.iter().all(|line| line.unit_cost.is_none()) {

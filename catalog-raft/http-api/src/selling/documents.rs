@@ -41,7 +41,9 @@ pub fn return_of(outcome: &Outcome) -> Result<json::Order, Problem> {
 /// The result of cancelling `id`, or why that was refused.
 pub fn cancellation_of(id: OrderId, outcome: &Outcome) -> Result<json::Cancelled, Problem> {
     let order = if *outcome == Outcome::Voided { None } else { Some(return_of(outcome)?) };
-    Ok(json::Cancelled { id: id.to_string(), cancelled: true, order, warnings: cancellation_warnings(outcome) })
+    let stored = order.iter().flat_map(|order| order.warnings.iter().cloned());
+    let warnings = stored.chain(cancellation_warnings(outcome)).collect();
+    Ok(json::Cancelled { id: id.to_string(), cancelled: true, order, warnings })
 }
 
 /// The hold `id` after a command, or why that was refused.
@@ -116,7 +118,8 @@ impl From<&OrderDetails> for json::Order {
             reference: reference_of(details.terms.as_deref()),
             channel: channel_of(details.terms.as_deref()),
             reported: details.reported.as_deref().map(|order| Box::new(order.into())),
-            warnings: Vec::new(),
+            warnings: details.warnings.iter().map(Into::into).collect(),
+            waiting_for: shipping.iter().flat_map(|shipping| &shipping.waiting_for).map(Into::into).collect(),
             currency: details.currency.as_deref().map(Into::into),
             total: order.total(),
             revision: order.version.revision,

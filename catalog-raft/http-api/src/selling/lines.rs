@@ -6,13 +6,14 @@ use catalog_model::{
 };
 
 use super::{
-    amounts::{check_ids, line_terms, optional_amount, unit_costs},
+    amounts::{line_terms, optional_amount, unit_costs},
     invalid, line_id,
 };
 use crate::{
     body::{check_identifier, optional_text},
     channels::parse_channel,
     json::{Integer, NewLine, NewOrder, ReturnLine},
+    line_ids,
     locations::sourcing,
     problem::{Problem, bad_request},
 };
@@ -21,7 +22,7 @@ use crate::{
 pub(super) fn purchase(what: &str, order: NewOrder) -> Result<Purchase, Problem> {
     let NewOrder { mut lines, customer, note, locations, split, shipped, reference, channel, discount } = order;
     check_count(what, lines.len())?;
-    check_ids(&lines)?;
+    line_ids::check_unique(&lines, |line| line.id.as_deref()).map_err(invalid)?;
     let positions = put_numbers_first(&mut lines);
     let line_terms = line_terms(&lines)?;
     let unit_costs = unit_costs(&lines)?;

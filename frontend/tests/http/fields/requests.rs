@@ -34,6 +34,8 @@ const MORE_REQUESTS: &str = r#"
     PATCH /v1/items/1 {"add_quantity": -1, "promised": true, "accept_shortage": true}
     PATCH /v1/items/1 {"add_quantity": 1, "arrived": true}
     PUT /v1/channels/ebay/orders/7 {"version": 1, "lines": [{"quantity": 1}]}
+    PUT /v1/channels/till/orders/7 {"version": 1, "lines": [{"quantity": -2, "total": -9}]}
+    PUT /v1/channels/till/orders/8 {"version": 1, "lines": [{"quantity": 1, "shipped": 0}]}
     DELETE /v1/items/sku:A?end_holds=true
     POST /v1/items/sku:A/open
     DELETE /v1/locations/north

@@ -112,7 +112,7 @@ pub fn describe(action: &Action) -> Option<Value> {
         Action::ReportOrder(report) => json!({
             "channel": report.channel, "number": report.number, "version": report.version, "cancelled": report.cancelled.then_some(true),
             "lines": Value::from_iter(report.lines.iter().map(describe_reported)), "currency": report.currency,
-            "locations": (!report.locations.is_empty()).then_some(&report.locations),
+            "locations": (!report.locations.is_empty()).then_some(&report.locations), "discount": report.discount,
         }),
         Action::ChangeShipment(change) => {
             reference = change.reference.as_ref();
@@ -213,7 +213,9 @@ fn describe_returned(units: &Return) -> Value {
 fn describe_reported(line: &ChannelLine) -> Value {
     let mut fields = json!({
         "item_number": line.item_number, "sku": line.sku, "source_id": line.source_id, "quantity": line.quantity,
-        "unit_cost": line.unit_cost, "shipped": line.shipped, "returned": line.returned,
+        "unit_cost": line.unit_cost, "shipped": line.shipped, "returned": line.returned, "id": line.id,
+        "total": line.total, "location": line.location, "taken_back": (line.taken_back > 0).then_some(line.taken_back),
+        "none_shipped": line.none_shipped.then_some(true),
     });
     if let Some(fields) = fields.as_object_mut() {
         fields.retain(|_, value| !value.is_null());

@@ -1,0 +1,89 @@
+//! Finds out whether a shipment took units that an older order waits for.
+//!
+//! The rules only note which shelves are short, because a search of orders must not hold up the log. The warning names
+//! no order: the right to ship does not include the right to list orders, and an id is enough to read or cancel one.
+
+use std::time::Duration;
+
+use catalog_model::{
+    Version,
+    v2::{Allocation, Data, Fulfilment, OrderQuery, Outcome, ReadScope},
+};
+use tokio::time::Instant;
+
+use crate::{
+    backend::{Backend, Decided, ReadOptions, request::Call},
+    json::StockWarning,
+    notes::notes_of,
+};
+
+/// The most pages of orders that are read for one shipment.
+const MAX_READS: usize = 32;
+/// The longest that the response to a shipment waits for them.
+const MAX_WAIT: Duration = Duration::from_secs(2);
+
+/// A warning for each shelf at which an older order waits, or at which that could not be checked.
+pub(crate) async fn warnings(call: &Call, decided: &Decided) -> Vec<StockWarning> {
+    let (Ok(placed), Some(notes)) = (decided, notes_of(decided)) else { return Vec::new() };
+    let Outcome::Shipped(shipped) = placed.answer.outcome.plain() else { return Vec::new() };
+    let mut search = Search {
+        backend: &*call.backend,
+        before: shipped.order.version,
+        options: ReadOptions { linearizable: false, min_revision: placed.answer.version.revision },
+        deadline: call.deadline().min(Instant::now() + MAX_WAIT),
+        reads_left: MAX_READS,
+    };
+    let mut warnings = Vec::new();
+    for shelf in &notes.short_shelves {
+        let cause = match search.has_waiting_order(shelf).await {
+            Some(false) => continue,
+            Some(true) => "this shipment took units that an older order now waits for",
+            None => "too few are left for the other orders, and it could not be checked whether one of them is older",
+        };
+        warnings.push(warning(shelf, cause));
+    }
+    warnings
+}
+
+fn warning(Allocation { item_number, location, .. }: &Allocation, cause: &str) -> StockWarning {
+    let detail = format!(
+        "item {item_number} at {location}: {cause}; look at the orders that are not ready, and cancel this shipment \
+         if one of them should go first"
+    );
+    StockWarning {
+        item_number: Some(*item_number),
+        location: Some(location.to_string()),
+        ..StockWarning::new("shipped-ahead", detail)
+    }
+}
+
+/// A search among the orders that were placed `before` the shipped one.
+struct Search<'a> {
+    backend: &'a dyn Backend,
+    before: Version,
+    options: ReadOptions,
+    deadline: Instant,
+    reads_left: usize,
+}
+
+impl Search<'_> {
+    /// `None` if a read fails or none is left. A shelf serves the oldest first, so if any waits, the newest does.
+    async fn has_waiting_order(&mut self, shelf: &Allocation) -> Option<bool> {
+        let is_of_shelf =
+            |units: &Allocation| units.item_number == shelf.item_number && units.location == shelf.location;
+        let mut query = OrderQuery::new(Some(self.before), 1, true);
+        query.fulfilment = Some(Fulfilment::Unshipped);
+        query.item = Some(shelf.item_number);
+        query.location = Some(shelf.location.clone());
+        loop {
+            self.reads_left = self.reads_left.checked_sub(1)?;
+            let read = self.backend.read(ReadScope::Orders(query.clone()), self.options, self.deadline).await.ok()?;
+            let Data::Orders { orders, more, resume } = read.data else { return None };
+            match orders.first() {
+                Some(newest) => return Some(newest.shipping.as_ref()?.waiting_for.iter().any(is_of_shelf)),
+                None if more => query.after = Some(resume?),
+                None => return Some(false),
+            }
+        }
+    }
+}
