@@ -81,6 +81,7 @@ class OddOrders(ConnectorCase):
         pen = self.listing()
         order = self.market.sell(*[mug] * 200, cap, pen)
         order.discount = 1001
+        order.lines[0].sent = 1  # Mugs are in two parts, so only its id says where this line is.
         order.lines[200].sent = 1
         self.assert_syncs_to({mug: 100, cap: 9})
         self.item(sku=pen)
@@ -98,7 +99,7 @@ class OddOrders(ConnectorCase):
         self.assertIn("units-kept", "".join(logged.output))
         order.lines.append(shipped)
         order.cancelled = True
-        self.assert_syncs_to({mug: 300, cap: 9, pen: 10})
+        self.assert_syncs_to({mug: 299, cap: 9, pen: 10})
 
     def test_an_order_with_too_many_rows_is_split_too(self) -> None:
         parts = [self.item(100) for _ in range(8)]
