@@ -93,6 +93,8 @@ class OddOrders(ConnectorCase):
         order.lines.reverse()
         self.path.unlink()
         self.assert_syncs_to({mug: 299, cap: 9, pen: 9})
+        parts = [self.store.channels.get(CHANNEL, number)["reported"] for number in numbers]
+        self.assertEqual([[line.sku for line in part.lines] for part in parts], [[mug], [], [pen, cap]])
         shipped = order.lines.pop(1)
         with self.assertLogs("connector") as logged:
             self.assert_syncs_to({cap: 9})
