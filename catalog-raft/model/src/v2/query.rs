@@ -110,7 +110,7 @@ record! {
         sort: Option<Sort> = (tag 12, level 7),
         /// With `sort` and `after`: the [key](super::SortField::key) that this item had.
         after_key: Vec<u8> = (tag 13, level 7),
-        /// Only items that have units available, or are not tracked.
+        /// Only items that are not tracked, or have units available that are not kept for a debt.
         in_stock: bool = (tag 14, level 7),
         /// Makes `max_quantity` and `in_stock` about the free units at this location.
         location: Option<LocationCode> = (tag 15, level 8),
