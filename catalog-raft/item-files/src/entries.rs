@@ -18,7 +18,7 @@ use std::collections::{HashMap, HashSet};
 use catalog_model::v2::{MAX_OPTION_BYTES, NewPart, Profile, Sells};
 use money::Currency;
 
-pub(crate) use self::debts::Debt;
+pub(crate) use self::entry::Debt;
 pub use self::entry::Entry;
 use self::{composites::Composites, locations::RowJoiner, numbers::Separators};
 use crate::{

@@ -2,20 +2,8 @@
 
 use catalog_model::v2::Sells;
 
-use super::{Entry, Reader};
+use super::{Debt, Entry, Reader};
 use crate::{field::Field, table::Line};
-
-/// What the orders of the exported store claim of a row's stock.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Debt {
-    /// The row's units at the locations that sell always.
-    pub pooled: u64,
-    /// How many of those are claimed. Without `shares`, this is an upper bound.
-    pub units: u64,
-    /// The claimed units of each location that has a quantity. `None` if the file has only `owed`, which also counts
-    /// debts that claim nothing: those of holds, and of locations that do not sell always.
-    pub shares: Option<Vec<u64>>,
-}
 
 impl Reader<'_> {
     /// The entry must have its locations.

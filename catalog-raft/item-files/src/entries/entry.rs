@@ -4,7 +4,17 @@ use std::sync::Arc;
 
 use catalog_model::v2::{NewPart, ProfilePatch};
 
-use super::Debt;
+/// What the orders of the exported store claim of a row's stock.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Debt {
+    /// The row's units at the locations that sell always.
+    pub pooled: u64,
+    /// How many of those are claimed. Without `shares`, this is an upper bound.
+    pub units: u64,
+    /// The claimed units of each location that has a quantity. `None` if the file has only `owed`, which also counts
+    /// debts that claim nothing: those of holds, and of locations that do not sell always.
+    pub shares: Option<Vec<u64>>,
+}
 
 /// What a file says of one item. `None` means that it says nothing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
