@@ -5,7 +5,7 @@ use std::process::Stdio;
 use tests::{Options, TestCluster};
 use tokio::process::Command;
 
-use crate::{file, python::python_path, read};
+use crate::{file, python::python_path};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_connector_keeps_the_true_stock_of_every_sku() {

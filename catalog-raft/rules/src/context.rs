@@ -25,6 +25,7 @@ pub(super) struct Context<'a> {
 
 /// Why a rule ends early.
 #[derive(Debug)]
+#[allow(clippy::large_enum_variant, reason = "nearly every value is the large one")]
 pub(super) enum Stop {
     /// The command is refused. It must not have changed anything.
     Refused(Outcome),

@@ -148,6 +148,7 @@ enum Attempt {
     OutOfTime,
 }
 
+#[allow(clippy::large_enum_variant, reason = "nearly every value is the large one")]
 enum Next {
     Done(Result<Response, Error>),
     Now(usize),
