@@ -17,8 +17,8 @@ use crate::{
     frame::invalid,
     protocol::{self, Envelope, Refusal},
     v2::{
-        self, Answer, Data, EntryKind, FIRST_LEVEL, JournalEntry, JournalPage, Outcome, Response, Submitted,
-        UnrecognizedOutcome, WarehouseFault, WarehouseRefusal, legacy::ResponseForm,
+        self, Answer, Data, EntryKind, FIRST_LEVEL, JournalEntry, JournalPage, OrderDetails, Outcome, Response,
+        Submitted, UnrecognizedOutcome, WarehouseFault, WarehouseRefusal, legacy::ResponseForm,
     },
 };
 
@@ -32,7 +32,10 @@ pub const SIZED_RESPONSE: u8 = 42;
 const ROOM: usize = 128;
 
 /// The nearest outcome that a reader of `level` knows; `None` if each would be untrue.
-pub fn outcome_for_level(outcome: Outcome, level: u8) -> Option<Outcome> {
+pub fn outcome_for_level(mut outcome: Outcome, level: u8) -> Option<Outcome> {
+    if let Outcome::Reported(order) | Outcome::Shipped(order) = &mut outcome {
+        fit_reported_lines(order, level);
+    }
     match outcome {
         Outcome::Annotated(annotated) if level < 7 => outcome_for_level(annotated.outcome, level),
         Outcome::Unrecognized(outcome) if level < 7 => (!outcome.took_effect).then_some(Outcome::Invalid),
@@ -74,6 +77,18 @@ pub fn outcome_for_level(outcome: Outcome, level: u8) -> Option<Outcome> {
     }
 }
 
+/// A channel's order repeats the lines of its request, and a reader refuses a request with fields that it lacks.
+fn fit_reported_lines(order: &mut OrderDetails, level: u8) {
+    let Some(reported) = order.reported.as_mut().filter(|_| level < 10) else { return };
+    for line in reported.lines.iter_mut().map(|line| &mut line.reported) {
+        line.id = None;
+        line.total = None;
+        line.location = None;
+        line.taken_back = 0;
+        line.none_shipped = false;
+    }
+}
+
 /// The nearest kind that a reader of `level` knows. An adjustment keeps its sums of the stock right.
 fn kind_for_level(kind: EntryKind, level: u8) -> EntryKind {
     match kind {
@@ -95,6 +110,10 @@ fn response_for_level(mut response: Response, level: u8) -> Response {
         }
         Response::Read { data: Data::Journal(page), .. } => {
             page.entries.iter_mut().for_each(|entry| entry.kind = kind_for_level(entry.kind, level));
+        }
+        Response::Read { data: Data::Order(Ok(order)), .. } => fit_reported_lines(order, level),
+        Response::Read { data: Data::Orders { orders, .. }, .. } => {
+            orders.iter_mut().for_each(|order| fit_reported_lines(order, level));
         }
         _ => {}
     }

@@ -2,8 +2,9 @@
 
 use super::*;
 use crate::{
+    CommandId, Order,
     golden::hex,
-    v2::{Cursor, JournalLine},
+    v2::{ChannelLine, ChannelOrder, Cursor, JournalLine, MatchedLine},
 };
 
 const VERSION: Version = Version { revision: 3, n: 4 };
@@ -78,4 +79,33 @@ fn an_entry_of_a_later_kind_keeps_its_lines() {
     let response = journal([EntryKind::Order, EntryKind::Withdrawn, EntryKind::Return]);
     let expected = journal([EntryKind::Order, EntryKind::Unrecognized, EntryKind::Return]);
     assert_eq!(with_later_variant(response, &encode(&(EntryKind::Withdrawn, 1_u8, 7_u8))), expected);
+}
+
+#[test]
+fn level_9_gets_reported_lines_that_it_can_decode() {
+    let responses = |line: ChannelLine| {
+        let placed = Order { id: CommandId(9), version: VERSION, time_ms: 5, lines: Vec::new() };
+        let mut order = OrderDetails::from(std::sync::Arc::new(placed));
+        order.reported = Some(Box::new(ChannelOrder::new(1, vec![MatchedLine::new(line, None)])));
+        let read = |data| Response::Read { revision: 3, data, last: true };
+        [
+            submitted([Outcome::Reported(order.clone()), Outcome::Shipped(order.clone())]),
+            read(Data::Order(Ok(order.clone()))),
+            read(Data::Orders { orders: vec![order], more: false, resume: None }),
+        ]
+    };
+    let old = ChannelLine { sku: Some("a".into()), ..ChannelLine::new(2) };
+    let text = Some("b".into());
+    let new = ChannelLine {
+        id: text.clone(),
+        total: Some(3),
+        location: text,
+        taken_back: 1,
+        none_shipped: true,
+        ..old.clone()
+    };
+    for (sent, known) in responses(new).into_iter().zip(responses(old)) {
+        assert_eq!(received(10, sent.clone()), sent);
+        assert_eq!(received(9, sent), known);
+    }
 }

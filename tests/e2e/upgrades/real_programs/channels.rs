@@ -151,6 +151,9 @@ async fn reported_orders_continue_through_an_upgrade_from_1_3_0() {
     put(shop, "forgotten", &plain).await.expect(200);
     assert_stock(9, 16).await;
     assert_eq!(read("frontend-2", "/v1/channels/etsy/orders/without-ids").await["total"], 1400);
+    assert_eq!(read("frontend-2", "/v1/channels/etsy/orders/with-ids").await["total"], 1200);
+    // The response has the stored line, which has an id.
+    assert_eq!(put(shop, "with-ids", &plain).await.expect(200).json()["total"], 1200);
     read("frontend-2", "/v1/orders?read=linearizable").await;
     read("frontend-2", "/v1/journal").await;
 }
