@@ -1,6 +1,7 @@
 //! What an import of an item file does to a store, without I/O. item-files reads the file and compares it with the items. This
 //! package turns that plan into the documents of the API and into words, so that catalogctl and the page do and say the same.
 
+mod batch_size;
 mod comparison;
 mod deliveries;
 mod inquiry;
@@ -11,6 +12,7 @@ mod requests;
 mod shape;
 pub mod words;
 
+pub use batch_size::BatchSize;
 pub use comparison::Comparison;
 pub use deliveries::{PastDeliveries, delivery_requests};
 pub use inquiry::Inquiry;
