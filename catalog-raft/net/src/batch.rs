@@ -209,4 +209,6 @@ async fn finish<T, R, E: Clone>(
 }
 
 #[cfg(test)]
+mod slow_disk_tests;
+#[cfg(test)]
 mod tests;

@@ -4,6 +4,9 @@
 //! distance is the limit, it only adds time. As in TCP's BBR, the shortest recent call stands for distance, and the time above
 //! it for queueing. A batch waits in proportion to the queueing time, and to the share of that in the shortest call. So on one
 //! busy machine it waits for the batch in flight, and between zones it leaves at once.
+//!
+//! Slow disks look like queueing, because a call takes between one and two syncs. But one sync serves any number of batches, and a
+//! batch that waits may miss it. So the wait has a bound.
 
 use std::time::Duration;
 
@@ -15,6 +18,9 @@ use crate::round_trips::Shortest;
 pub const MAX_IN_FLIGHT: usize = 64;
 /// The wait as a multiple of the queueing time, when that is as long as the shortest call.
 const GAIN: f64 = 4.0;
+/// The longest wait for queueing. Batches that are so far apart take little processor time, and the places in flight last
+/// for the five seconds that an order waits behind a stall.
+const MAX_WAIT: Duration = Duration::from_millis(80);
 /// For how long the shortest call counts, at least. A new leader may be farther away.
 const MEMORY: Duration = Duration::from_secs(2);
 /// The share of the latest call in the average.
@@ -44,6 +50,6 @@ impl Pace {
         let Some(shortest) = self.shortest.get() else { return Duration::ZERO };
         let queueing = self.queueing.max(silence.saturating_sub(shortest));
         let share = if queueing < shortest { queueing.div_duration_f64(shortest) } else { 1.0 };
-        queueing.mul_f64(GAIN * share).max(shortest * 2 / MAX_IN_FLIGHT as u32)
+        queueing.mul_f64(GAIN * share).min(MAX_WAIT).max(shortest * 2 / MAX_IN_FLIGHT as u32)
     }
 }
