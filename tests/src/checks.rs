@@ -6,6 +6,7 @@ use std::{fmt::Display, time::Duration};
 use crate::history::{Final, History, Read, Revision};
 
 pub mod all_or_none;
+pub mod catches_up;
 pub mod channels;
 pub mod conservation;
 pub mod freshness;
@@ -53,9 +54,10 @@ pub(crate) fn finding(property: &'static str, result: anyhow::Result<usize>) -> 
 
 type Check = fn(&History, &Final) -> CheckResult;
 
-const ALL: [Check; 14] = [
+const ALL: [Check; 15] = [
     liveness::check,
     serves_during::check,
+    catches_up::check,
     no_lost_ack::check,
     no_double::check,
     all_or_none::check,

@@ -7,6 +7,7 @@
 
 pub mod backups;
 mod certificates;
+mod cuts;
 pub mod disks;
 pub mod effect;
 pub mod episode;

@@ -70,6 +70,26 @@ pub struct Visit {
     pub within: Duration,
 }
 
+/// An acknowledged batch of an import.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct ImportedBatch {
+    pub revision: Revision,
+    pub bytes: usize,
+}
+
+/// The return of a replica that has missed all imports.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct CatchUp {
+    /// The revision of the others at that time.
+    pub target: Revision,
+    /// Of its link, in bytes per second.
+    pub rate: u64,
+    /// Until it had that revision, if it got there.
+    pub took: Option<Duration>,
+    /// The additional time that real processes get.
+    pub grace: Duration,
+}
+
 /// A write that was sent again after its outcome was known.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Repeat {
@@ -156,6 +176,10 @@ pub struct History {
     /// Servers that did not serve in time after the faults, each as a sentence.
     pub unserved: Vec<String>,
     pub visits: Vec<Visit>,
+    /// The machines that belong to no healthy and connected majority, numbered from 1. It is set once, after the faults.
+    pub excused: Vec<u64>,
+    pub imports: Vec<ImportedBatch>,
+    pub catch_ups: Vec<CatchUp>,
     /// Correct answers with status 429 or 503 that promise that nothing was done.
     pub refused: u64,
     pub unknown: u64,
@@ -227,6 +251,8 @@ impl History {
         self.samples.extend(more.samples);
         self.unserved.extend(more.unserved);
         self.visits.extend(more.visits);
+        self.imports.extend(more.imports);
+        self.catch_ups.extend(more.catch_ups);
         self.unexpected.extend(more.unexpected);
         self.refused += more.refused;
         self.unknown += more.unknown;

@@ -18,8 +18,10 @@ mod link;
 mod owner;
 mod proxy;
 mod pump;
+mod uplinks;
 
-pub use link::{Cut, Link};
+pub use link::{Cut, LONGEST_QUEUE, Link, MEGABIT, machine_of, sending_time};
+use uplinks::Uplinks;
 
 /// Sender and receiver, by server name. `frontend-1/watch` as a sender means only the stream of changes of
 /// `frontend-1`. Clients that use HTTP do not name themselves and are [`ANYBODY`].
@@ -34,6 +36,9 @@ struct Rules {
     links: BTreeMap<Pair, Link>,
     /// Added to the latency between servers with different numbers.
     distance: Duration,
+    /// The rate between such servers.
+    bandwidth: Option<u64>,
+    uplinks: Arc<Uplinks>,
 }
 
 impl Rules {
@@ -53,9 +58,11 @@ impl Rules {
                 }
             }
         }
-        let machine = |name: &str| name.split('/').next()?.rsplit_once('-')?.1.parse::<u64>().ok();
-        if machine(from) != machine(to) {
+        if machine_of(from) != machine_of(to) {
             found.latency += self.distance;
+        }
+        if machine_of(from).zip(machine_of(to)).is_some_and(|(from, to)| from != to) {
+            found = found.and(Link { rate: self.bandwidth, ..Link::default() });
         }
         found
     }
@@ -107,6 +114,11 @@ impl Net {
     /// order server cannot tell front ends apart, so it delays them all.
     pub fn set_round_trip(&self, round_trip: Duration) {
         self.rules.send_modify(|rules| rules.distance = round_trip / 2);
+    }
+
+    /// Limits what each machine sends to the others, in bytes per second, whatever else happens to their links.
+    pub fn set_bandwidth(&self, rate: Option<u64>) {
+        self.rules.send_modify(|rules| rules.bandwidth = rate);
     }
 
     /// Sets the links between two servers in both directions.

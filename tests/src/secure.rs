@@ -74,6 +74,20 @@ pub fn announce(layout: &Layout, token: Option<&str>) {
     }
 }
 
+/// Issues the certificates of all hosts of `layout`, and gathers them in the folder of this machine.
+pub fn certify_in_one_folder(layout: &Layout) -> anyhow::Result<()> {
+    let authority = cluster_authority::Authority::open_or_make(layout)?;
+    authority.complete(None)?;
+    let hosts = authority.hosts();
+    for host in &hosts[1..] {
+        for file in std::fs::read_dir(&host.folder)? {
+            let file = file?;
+            std::fs::copy(file.path(), hosts[0].folder.join(file.file_name()))?;
+        }
+    }
+    Ok(())
+}
+
 /// How the operator connects, also after certificates were exchanged.
 ///
 /// # Panics

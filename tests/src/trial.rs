@@ -41,7 +41,9 @@ pub struct Trial {
     pub cluster: TestCluster,
     /// The back office, if [`Trial::start_office`] was called.
     pub office: Option<Office>,
-    load: Workload,
+    /// The machines that `serves_during` leaves out.
+    pub excused: Vec<u64>,
+    pub(crate) load: Workload,
     watchers: Watchers,
     before: BTreeMap<Item, (i64, u64)>,
     unserved: Vec<String>,
@@ -126,18 +128,22 @@ impl Trial {
         };
         let load = Workload::start(plan);
         let watchers = Watchers::start(layout, seed, load.began());
-        Ok(Self { load, watchers, before, unserved: Vec::new(), clocks: Vec::new(), office: None, cluster })
+        Ok(Self {
+            load,
+            watchers,
+            before,
+            unserved: Vec::new(),
+            clocks: Vec::new(),
+            office: None,
+            excused: Vec::new(),
+            cluster,
+        })
     }
 
     /// Adds a consumer of the journal, limited sales, kits, and up to `erasures` erasures. The trial must have
     /// customers who hold, and the group must have level 10 when it is judged.
     pub fn start_office(&mut self, seed: u64, erasures: u32) {
         self.office = Some(Office::start(&self.cluster.cluster.layout, seed, erasures, self.load.began()));
-    }
-
-    /// Checks `serves_during`. `exact` is the bound of the simulation; real processes get more time, since they share a machine.
-    pub fn demand_service(&mut self, exact: Duration) {
-        self.load.demand_service(exact + SERVES_WITHIN);
     }
 
     /// Time since the start of the load.
@@ -208,6 +214,7 @@ impl Trial {
         // unnoticed.
         history.merge(self.watchers.finish(last.max().unwrap_or(0)).await);
         history.unserved.extend(self.unserved);
+        history.excused = self.excused;
         history.selling.clocks = self.clocks;
         let mut report = judge(&self.cluster, &self.before, &history, worked).await?;
         if let Some(office) = self.office {

@@ -9,6 +9,7 @@ use std::{
     time::Duration,
 };
 
+use catalog_net::client::CatalogClient;
 use futures::future::join_all;
 use rand::{
     Rng, SeedableRng,
@@ -24,11 +25,14 @@ use uuid::Uuid;
 use crate::history::{History, Item, Operation, Outcome, Write};
 
 pub mod buyer;
+pub mod catch_up;
+pub mod importer;
 pub mod selling;
 mod skus;
 mod visitor;
 
 use buyer::Buyer;
+use importer::Importer;
 use selling::Selling;
 use visitor::Visitor;
 
@@ -42,6 +46,8 @@ const REPEAT_ONE_IN: u32 = 20;
 const REPEATED_LAST: usize = 50;
 /// Clients that settle or repeat writes at the same time.
 const SETTLERS: usize = 8;
+/// The items of an import. Few enough that one page lists all items of the store.
+const IMPORTED_ITEMS: usize = 250;
 
 /// The work of the clients.
 #[derive(Debug, Clone)]
@@ -114,6 +120,29 @@ impl Workload {
             let (buyer, enough) = (Buyer::new(self.plan.fronts.clone(), front, began), self.enough.clone());
             self.clients.push(tokio::spawn(Visitor { buyer, front, item, within, began, enough }.run()));
         }
+    }
+
+    /// Adds an import of `bytes` that begins `after` this time.
+    pub fn import(&mut self, after: Duration, bytes: usize) {
+        let importer = Importer::new(self.plan.buyer(self.plan.seed as usize, self.began), IMPORTED_ITEMS);
+        let enough = self.enough.clone();
+        self.clients.push(tokio::spawn(async move {
+            sleep(after).await;
+            importer.paced(bytes, move || enough.load(Ordering::Relaxed)).await
+        }));
+    }
+
+    /// Adds the client of `catches_up`, for a replica that returns `after` this time over a link with `rate`.
+    pub fn demand_catch_up(&mut self, catalog: CatalogClient, after: Duration, rate: u64, grace: Duration) {
+        self.clients.push(tokio::spawn(async move {
+            sleep(after).await;
+            match catch_up::measure(&catalog, rate, grace).await {
+                Ok(catch_up) => History { catch_ups: vec![catch_up], ..History::default() },
+                Err(error) => {
+                    History { unserved: vec![format!("when a replica returned: {error:#}")], ..History::default() }
+                }
+            }
+        }));
     }
 
     /// Time since the start of the history.

@@ -13,6 +13,7 @@ pub mod histogram;
 pub mod long_responses;
 mod resolver;
 pub mod round_trips;
+pub mod route;
 #[cfg_attr(feature = "simulation", path = "simulated.rs")]
 mod sockets;
 mod stream;
@@ -22,6 +23,8 @@ mod transport;
 pub mod watch;
 
 pub use resolver::resolve;
+#[cfg(feature = "simulation")]
+pub use sockets::OBSTACLES;
 pub use sockets::{TcpListener, TcpStream, connect, detect_dead_peer, resolve_ahead};
 pub use stream::{OwnedReadHalf, OwnedWriteHalf, Stream, send};
 pub use tick::next_tick;

@@ -1,12 +1,154 @@
-//! Sockets of the simulated network.
+//! Sockets of the simulated network. turmoil would carry a write of any size as one message, so these add packets and a send buffer.
 
-use std::{io, time::Duration};
-
-use tokio::time::Instant;
-pub use turmoil::net::{
-    TcpListener, TcpStream,
-    tcp::{OwnedReadHalf, OwnedWriteHalf},
+use std::{
+    cell::RefCell,
+    collections::BTreeSet,
+    io,
+    net::{IpAddr, SocketAddr},
+    ops::{Deref, DerefMut},
+    pin::Pin,
+    task::{Context, Poll, ready},
+    time::Duration,
 };
+
+use tokio::{
+    io::{AsyncRead, AsyncWrite, ReadBuf},
+    time::{Instant, sleep},
+};
+pub use turmoil::net::tcp::OwnedReadHalf;
+use turmoil::{ToSocketAddrs, net};
+
+/// The payload of a TCP segment on Ethernet.
+const PACKET_BYTES: usize = 1_448;
+/// After so many bytes, a writer waits for the simulation's next step, which may find its buffer full.
+const BURST_BYTES: usize = 64 << 10;
+const STEP: Duration = Duration::from_millis(1);
+
+thread_local! {
+    /// Set by the simulation, whose hosts all run on one thread.
+    pub static OBSTACLES: RefCell<Obstacles> = RefCell::default();
+}
+
+/// What keeps simulated sockets from sending.
+#[derive(Debug, Default)]
+pub struct Obstacles {
+    /// The sender and receiver of each connection whose send buffer is full.
+    pub full: BTreeSet<(SocketAddr, SocketAddr)>,
+    /// Hosts, each with a port whose firewall rejects it.
+    pub rejected: BTreeSet<(IpAddr, SocketAddr)>,
+}
+
+/// A simulated connection.
+pub type TcpStream = InPackets<net::TcpStream>;
+pub type OwnedWriteHalf = InPackets<net::tcp::OwnedWriteHalf>;
+
+/// A socket that writes a packet at a time.
+#[derive(Debug)]
+pub struct InPackets<S> {
+    socket: S,
+    local: SocketAddr,
+    peer: SocketAddr,
+    /// The time of the last write, and the bytes written at that time.
+    burst: (Instant, usize),
+}
+
+/// A simulated listener.
+pub struct TcpListener(net::TcpListener);
+
+impl TcpListener {
+    /// Listens on the host that runs.
+    pub async fn bind(address: impl ToSocketAddrs) -> io::Result<Self> {
+        net::TcpListener::bind(address).await.map(Self)
+    }
+
+    /// The next connection, and where it comes from.
+    pub async fn accept(&self) -> io::Result<(TcpStream, SocketAddr)> {
+        let (socket, from) = self.0.accept().await?;
+        Ok((TcpStream::new(socket)?, from))
+    }
+
+    /// Where it listens.
+    pub fn local_addr(&self) -> io::Result<SocketAddr> {
+        self.0.local_addr()
+    }
+}
+
+impl TcpStream {
+    fn new(socket: net::TcpStream) -> io::Result<Self> {
+        Ok(Self { local: socket.local_addr()?, peer: socket.peer_addr()?, burst: (Instant::now(), 0), socket })
+    }
+
+    /// Connects to `host:port`.
+    pub async fn connect(address: &str) -> io::Result<Self> {
+        let stream = Self::new(net::TcpStream::connect(address).await?)?;
+        if stream.is_rejected() { Err(io::ErrorKind::ConnectionRefused.into()) } else { Ok(stream) }
+    }
+
+    /// Splits it for two tasks.
+    pub fn into_split(self) -> (OwnedReadHalf, OwnedWriteHalf) {
+        let (reader, socket) = self.socket.into_split();
+        (reader, InPackets { socket, local: self.local, peer: self.peer, burst: self.burst })
+    }
+}
+
+impl<S> InPackets<S> {
+    fn is_rejected(&self) -> bool {
+        OBSTACLES.with_borrow(|obstacles| obstacles.rejected.contains(&(self.local.ip(), self.peer)))
+    }
+
+    fn is_full(&self) -> bool {
+        OBSTACLES.with_borrow(|obstacles| obstacles.full.contains(&(self.local, self.peer)))
+    }
+}
+
+impl<S> Deref for InPackets<S> {
+    type Target = S;
+
+    fn deref(&self) -> &S {
+        &self.socket
+    }
+}
+
+impl<S> DerefMut for InPackets<S> {
+    fn deref_mut(&mut self) -> &mut S {
+        &mut self.socket
+    }
+}
+
+impl AsyncRead for TcpStream {
+    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.socket).poll_read(cx, bytes)
+    }
+}
+
+impl<S: AsyncWrite + Unpin> AsyncWrite for InPackets<S> {
+    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        if self.is_rejected() {
+            return Poll::Ready(Err(io::ErrorKind::ConnectionReset.into()));
+        }
+        let now = Instant::now();
+        let burst = if self.burst.0 == now { self.burst.1 } else { 0 };
+        if burst >= BURST_BYTES || self.is_full() {
+            let waker = cx.waker().clone();
+            tokio::spawn(async move {
+                sleep(STEP).await;
+                waker.wake();
+            });
+            return Poll::Pending;
+        }
+        let written = ready!(Pin::new(&mut self.socket).poll_write(cx, &bytes[..bytes.len().min(PACKET_BYTES)]))?;
+        self.burst = (now, burst + written);
+        Poll::Ready(Ok(written))
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.socket).poll_flush(cx)
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.socket).poll_shutdown(cx)
+    }
+}
 
 /// Connects to `host:port`.
 pub async fn connect(address: &str) -> io::Result<TcpStream> {

@@ -57,6 +57,8 @@ pub struct SharedState {
     pub terms: BTreeSet<u64>,
     /// Replicas that the leader is yet to be asked to hand over to.
     pub successors: Vec<String>,
+    /// The machines that need not serve, according to the last fault.
+    pub excused: Vec<u64>,
     pub verdict: Option<CheckedHistory>,
 }
 
@@ -79,6 +81,7 @@ impl CheckedHistory {
             let faults: Vec<_> = plan.faults.iter().map(|planned| planned.fault.kind.name()).collect();
             report.slowest.insert(format!("{} (at most {:?})", faults.join(", then "), demands.within), slowest.took);
         }
+        report.imported_bytes = history.imports.iter().map(|batch| batch.bytes).sum();
         report.reads = checks::reads_judged(&history);
         if !violations.is_empty()
             && let Err(error) = fs::write(folder.join("history.txt"), format!("{history:#?}"))
@@ -129,9 +132,7 @@ async fn run(layout: &Layout, plan: &faults::Plan, shared: &Arc<Mutex<SharedStat
         items,
         selling: (!plan.is_quiet()).then_some((held, Selling::SIMULATED)),
     });
-    if let Some(demands) = &plan.demands {
-        load.demand_service(demands.within);
-    }
+    plan.add_clients(&mut load, layout, Duration::ZERO);
     let fronts = layout.frontends.iter().map(|node| Front(node.address.clone())).collect();
     let (replicas, noted) = (catalogs(layout), shared.clone());
     let watchers = Watchers::start_with(fronts, watcher::each_replica(layout), plan.seed, |enough| {
@@ -147,6 +148,7 @@ async fn run(layout: &Layout, plan: &faults::Plan, shared: &Arc<Mutex<SharedStat
     let unserved = serve_again(layout, &mut load).await;
     let mut history = load.finish().await;
     history.unserved.extend(unserved);
+    history.excused.clone_from(&shared.lock().expect("nobody panics with it").excused);
     let last = history.writes.iter().filter_map(|write| match write.outcome {
         Outcome::Ok(revision) => Some(revision),
         _ => None,

@@ -4,6 +4,7 @@
 //! numbers and the wall clock repeat.
 
 mod clients;
+mod configurations;
 mod deadlines;
 mod failover;
 mod links;
@@ -64,6 +65,9 @@ struct Args {
     /// Runs another test instead of random faults: the round trips of requests between three zones, and the preferred leader.
     #[arg(long, conflicts_with_all = ["old_answers", "failover", "steady", "deadlines", "sick"])]
     zones: bool,
+    /// Runs another test instead of random faults: five replicas, a cut link, narrow links or slow disks. The seed selects the case.
+    #[arg(long, conflicts_with_all = ["old_answers", "failover", "steady", "deadlines", "sick", "zones"])]
+    configurations: bool,
     /// Runs one seed in this process, with this folder.
     #[arg(long, hide = true)]
     one: Option<PathBuf>,
@@ -79,6 +83,7 @@ impl Args {
             (self.steady, "--steady"),
             (self.sick, "--sick"),
             (self.zones, "--zones"),
+            (self.configurations, "--configurations"),
         ];
         options.into_iter().find_map(|(is_set, option)| is_set.then_some(option))
     }
@@ -91,6 +96,7 @@ fn main() -> anyhow::Result<ExitCode> {
         (Some(folder), Some(seed)) if args.failover => failover::run(folder, seed),
         (Some(folder), Some(seed)) if args.deadlines => deadlines::run(folder, seed),
         (Some(folder), Some(seed)) if args.zones => zones::run(folder, seed),
+        (Some(folder), Some(seed)) if args.configurations => configurations::run(folder, seed),
         (Some(folder), Some(seed)) => one::run(folder, seed, &args),
         _ => runner::run(&args),
     }

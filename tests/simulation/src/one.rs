@@ -18,9 +18,11 @@ use tests::{
     disk::Layer,
     faults::{
         Kind, Plan,
+        effect::{Effect, Servers},
         plan::{Step, Victim},
         sickness,
     },
+    net::Link,
     trial,
 };
 use tracing_subscriber::fmt::{format::Writer, time::FormatTime};
@@ -34,7 +36,7 @@ use crate::{
 
 /// The faults that can be simulated: those that cut, delay, end or lose. Processes cannot be paused, and all share one
 /// clock.
-const KINDS: [Kind; 21] = [
+const KINDS: [Kind; 23] = [
     Kind::KillOne,
     Kind::KillTwo,
     Kind::KillAll,
@@ -43,6 +45,8 @@ const KINDS: [Kind; 21] = [
     Kind::Rolling,
     Kind::Halves,
     Kind::Ring,
+    Kind::CutLinks,
+    Kind::Narrow,
     Kind::Unheard,
     Kind::Deaf,
     Kind::CutFromClients,
@@ -83,10 +87,15 @@ pub fn run(folder: &Path, seed: u64, args: &Args) -> anyhow::Result<ExitCode> {
         Plan::draw_of(seed, lasts, false, &KINDS)
     };
     let layout = layout(plan.catalogs, plan.edges(), plan.snapshots, folder)?;
+    let layout = if plan.secure { with_tls(layout, folder)? } else { layout };
+    tracing::info!("{}", plan.configuration());
     let shared = Arc::new(Mutex::new(SharedState::default()));
     let mut report = Report::default();
     let (elapsed, verdict) = {
         let mut world = World::new(&layer, &layout, plan.seed);
+        if let Some(rate) = plan.bandwidth {
+            world.impose(Effect::links(Servers::of(&layout).between(|_, _| true), Link::narrow(rate)))?;
+        }
         clients::join(world.sim(), &layout, &plan, &shared);
         play(&mut world, &layer, &plan, &shared, &mut report);
         (world.sim().elapsed(), shared.lock().expect("nobody panics with it").verdict.take())
@@ -140,9 +149,11 @@ fn play(world: &mut World<'_>, layer: &Layer, plan: &Plan, shared: &Mutex<Shared
         if let Some(began) = began {
             while let Some((_, step, at)) = due.next_if(|(time, ..)| now >= began + *time) {
                 let changed = match step {
-                    Step::Begin => world.begin(at, &plan.faults[at], leader.clone()).map(|successor| {
+                    Step::Begin => world.begin(at, &plan.faults[at], leader.clone()).map(|effect| {
                         report.faults += 1;
-                        shared.lock().expect("nobody panics with it").successors.extend(successor);
+                        let mut shared = shared.lock().expect("nobody panics with it");
+                        shared.successors.extend(effect.successor);
+                        shared.excused = effect.excused;
                     }),
                     Step::TakeEffect => world.take_effect(at),
                     Step::End => world.end(at),
@@ -189,6 +200,13 @@ pub fn layout(catalogs: u64, edges: u64, snapshots: bool, folder: &Path) -> anyh
         }
     }
     Layout::parse(&text, &folder.join("layout.toml")).context("the layout of the simulation")
+}
+
+/// Has the servers use TLS with each other. HTTP clients stay plain, because their many handshakes would take most of a seed's time.
+pub fn with_tls(mut layout: Layout, folder: &Path) -> anyhow::Result<Layout> {
+    layout.tls = Some(cluster_config::Tls { folder: folder.join("tls"), also_plain: true });
+    tests::secure::certify_in_one_folder(&layout)?;
+    Ok(layout)
 }
 
 /// Writes the servers' logs to the trace, with simulated time and host name.

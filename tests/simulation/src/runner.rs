@@ -44,6 +44,9 @@ pub struct Report {
     pub simulated_ms: u64,
     /// For each sickness and its bound, the slowest request on a healthy machine.
     pub slowest: BTreeMap<String, Duration>,
+    pub imported_bytes: usize,
+    /// What a directed case has measured.
+    pub figure: Option<String>,
     pub violations: Vec<(String, String)>,
 }
 
@@ -98,13 +101,14 @@ pub fn run(args: &Args) -> anyhow::Result<ExitCode> {
         say!("{sickness}: the slowest request took {slowest:.2?}");
     }
     say!(
-        "{:.1} min, {:.0} seeds an hour, {:.1} h simulated; {} losses of power ({} changes lost), {} changes of leader",
+        "{:.1} min, {:.0} seeds an hour, {:.1} h simulated; {} losses of power ({} changes lost), {} changes of leader, {} MB imported",
         took.as_secs_f64() / 60.0,
         seeds as f64 * 3600.0 / took.as_secs_f64(),
         sum.simulated_ms as f64 / 3.6e6,
         sum.power_losses,
         sum.lost_changes,
         sum.elections,
+        sum.imported_bytes / 1_000_000,
     );
     say!(
         "simulation: {seeds} seeds, {} operations, {} reads checked, {} faults, {} violations",
@@ -172,6 +176,9 @@ fn last_lines(text: &str) -> String {
 
 fn tell(total: &mut Total, seed: u64, report: Report, folder: &Path, args: &Args, elapsed: Duration) {
     total.seeds += 1;
+    if let Some(figure) = &report.figure {
+        say!("seed {seed}: {figure}");
+    }
     if !report.violations.is_empty() {
         total.failed.push(seed);
         say!("seed {seed} failed:");
@@ -199,6 +206,7 @@ fn tell(total: &mut Total, seed: u64, report: Report, folder: &Path, args: &Args
         let slowest = sum.slowest.entry(sickness).or_default();
         *slowest = took.max(*slowest);
     }
+    sum.imported_bytes += report.imported_bytes;
     sum.faults += report.faults;
     sum.power_losses += report.power_losses;
     sum.lost_changes += report.lost_changes;

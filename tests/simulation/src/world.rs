@@ -9,7 +9,7 @@ use std::{
 
 use cluster_config::Layout;
 use frontend::front::Front;
-use server_kit::server;
+use server_kit::{security::Security, server};
 use tests::{
     disk::Layer,
     faults::{
@@ -74,22 +74,26 @@ impl<'a> World<'a> {
         }
         for node in &layout.orders {
             let (layout, node) = (layout.clone(), node.clone());
+            let run_dir = layer.root().to_owned();
             sim.host(node.name.clone(), move || {
+                let security = Security::start(&layout, &node.name, &run_dir);
                 let (layout, node) = (layout.clone(), node.clone());
                 async move {
                     let listener = server::bind(&layout, &node.listen).await?;
-                    order::server::run(&layout, &node.name, Default::default(), listener, server::terminated()).await;
+                    order::server::run(&layout, &node.name, security?, listener, server::terminated()).await;
                     Ok(())
                 }
             });
         }
         for node in &layout.frontends {
             let (layout, node) = (layout.clone(), node.clone());
+            let run_dir = layer.root().to_owned();
             sim.host(node.name.clone(), move || {
+                let security = Security::start(&layout, &node.name, &run_dir);
                 let (layout, node) = (layout.clone(), node.clone());
                 async move {
                     let listener = server::bind(&layout, &node.listen).await?;
-                    let front = Front::start(layout, &node.name, Default::default());
+                    let front = Front::start(layout, &node.name, security?);
                     frontend::server::run(front, listener, server::terminated()).await;
                     Ok(())
                 }
@@ -120,12 +124,17 @@ impl<'a> World<'a> {
 
     /// Advances the simulation by one step. Returns whether the clients have finished.
     pub fn step(&mut self) -> turmoil::Result<bool> {
-        self.links.deliver(&self.sim);
+        self.links.step(&self.sim);
         self.sim.step()
     }
 
-    /// Returns the replica that the leader must be asked to hand over to.
-    pub fn begin(&mut self, id: usize, planned: &Planned, leader: Option<String>) -> anyhow::Result<Option<String>> {
+    /// Sets an effect that belongs to no planned fault, in place of the last such one.
+    pub fn impose(&mut self, effect: Effect) -> anyhow::Result<()> {
+        self.active.insert(usize::MAX, effect);
+        self.settle(&[])
+    }
+
+    pub fn begin(&mut self, id: usize, planned: &Planned, leader: Option<String>) -> anyhow::Result<Effect> {
         self.servers.leader = leader;
         let effect = Effect::of(&planned.fault, &self.servers);
         let lasts = planned.end.saturating_sub(planned.start).as_millis();
@@ -138,9 +147,8 @@ impl<'a> World<'a> {
             "FAULT {id} begins: {name} ({:.2}) for {lasts} ms ({leader} leads) {down}{links}",
             planned.fault.severity
         );
-        let (powerless, successor) = (effect.powerless.clone(), effect.successor.clone());
-        self.active.insert(id, effect);
-        self.settle(&powerless).map(|()| successor)
+        self.active.insert(id, effect.clone());
+        self.settle(&effect.powerless).map(|()| effect)
     }
 
     /// Begins the second stage of a fault that has one.
@@ -245,5 +253,12 @@ impl<'a> World<'a> {
             ANYBODY => [self.servers.fronts.as_slice(), &[CLIENTS.to_owned()]].concat(),
             name => vec![name.trim_end_matches("/watch").to_owned()],
         }
+    }
+}
+
+impl Drop for World<'_> {
+    /// A TLS connection writes when it is dropped, which turmoil allows only while it runs or crashes a host.
+    fn drop(&mut self) {
+        self.hosts().into_iter().filter(|host| host != CLIENTS).for_each(|host| self.sim.crash(host));
     }
 }

@@ -33,7 +33,7 @@ struct Args {
     /// How long the load of one episode lasts, in seconds. It is part of what repeats an episode.
     #[arg(long, default_value_t = 25)]
     seconds: u64,
-    /// With TLS and tokens; certificates and their authority are exchanged meanwhile.
+    /// TLS and tokens in all episodes, not only in a quarter; certificates and their authority are exchanged meanwhile.
     #[arg(long)]
     secure: bool,
     /// Only episodes with a sick machine, whose fault lasts 30 seconds. By default one seed in seven is one.

@@ -4,13 +4,14 @@ use std::{collections::BTreeMap, time::Duration};
 
 use catalog_net::client::CatalogClient;
 use cluster_config::Layout;
+use rand::{Rng, SeedableRng, rngs::StdRng, seq::IteratorRandom};
 use tokio::time::Instant;
 
 use super::{
     Kind,
     plan::{Fault, Victim},
 };
-use crate::net::{ANYBODY, Cut, Link, Pair};
+use crate::net::{ANYBODY, Cut, Link, Pair, machine_of};
 
 /// By how much wall clocks jump, in milliseconds: an hour, as with a wrong time zone, and as little as a correction.
 const JUMPS_MS: [i64; 4] = [-3_600_000, -200, 200, 3_600_000];
@@ -65,6 +66,8 @@ pub struct Effect {
     pub links: Vec<(Pair, Link)>,
     /// The replica that the leader is asked to hand over to.
     pub successor: Option<String>,
+    /// The machines that need not serve meanwhile, in an episode that demands service.
+    pub excused: Vec<u64>,
     /// What replaces all this when the fault takes effect.
     pub then: Option<Box<Self>>,
 }
@@ -106,6 +109,17 @@ impl Servers {
         self.all().into_iter().partition(|name| name.rsplit('-').next() == replica.rsplit('-').next())
     }
 
+    /// The links between the servers of any two machines that are `chosen`, in both directions.
+    pub fn between(&self, chosen: impl Fn(u64, u64) -> bool) -> Vec<Pair> {
+        let mut pairs = one_way(&self.all(), &self.all());
+        pairs.retain(|(from, to)| {
+            machine_of(from)
+                .zip(machine_of(to))
+                .is_some_and(|(from, to)| from != to && (chosen(from, to) || chosen(to, from)))
+        });
+        pairs
+    }
+
     fn others(&self, than: &[String]) -> Vec<String> {
         self.catalogs.iter().filter(|name| !than.contains(name)).cloned().collect()
     }
@@ -131,7 +145,11 @@ impl Effect {
         let victim_alone = || servers.catalogs_from(victim, 1);
         match kind {
             Kind::Sick(sickness) => sickness.effect(servers.catalog(victim), severity, servers),
-            Kind::KillOne => Self { down: victim_alone(), ..Self::default() },
+            Kind::KillOne => Self {
+                down: victim_alone(),
+                excused: Vec::from_iter(machine_of(servers.catalog(victim))),
+                ..Self::default()
+            },
             Kind::KillTwo => Self { down: servers.catalogs_from(victim, 2), ..Self::default() },
             Kind::KillAll => Self { down: servers.catalogs.clone(), ..Self::default() },
             Kind::KillOrder => Self { down: vec![one(&servers.orders, victim)], ..Self::default() },
@@ -147,6 +165,7 @@ impl Effect {
                 Self::links(both_ways(&here, &servers.others(&here)), Link::cut(how))
             }
             Kind::Ring => Self::links(across_the_ring(&servers.catalogs), Link::cut(how)),
+            Kind::CutLinks => Self::links(any_links(servers, severity), Link::cut(how)),
             Kind::Unheard => {
                 let here = victim_alone();
                 Self::links(one_way(&here, &servers.others(&here)), Link::cut(Cut::Silent))
@@ -242,7 +261,7 @@ impl Effect {
         self.failing.iter().chain(&self.dying_in_snapshot).chain(&self.damaged).chain(&self.older)
     }
 
-    pub(super) fn links(pairs: Vec<Pair>, link: Link) -> Self {
+    pub fn links(pairs: Vec<Pair>, link: Link) -> Self {
         Self { links: pairs.into_iter().map(|pair| (pair, link)).collect(), ..Self::default() }
     }
 }
@@ -260,6 +279,21 @@ fn everywhere(servers: &Servers) -> Vec<Pair> {
     let within = one_way(&servers.catalogs, &servers.catalogs);
     let orders = both_ways(&[ANYBODY.to_owned()], &servers.orders);
     [within, both_ways(&servers.catalogs, &edges), orders].concat()
+}
+
+/// Up to half of the catalogs' links. `severity` also seeds the choice.
+fn any_links(servers: &Servers, severity: f64) -> Vec<Pair> {
+    let mut rng = StdRng::seed_from_u64(severity.to_bits());
+    let mut all = one_way(&servers.catalogs, &servers.all());
+    all.retain(|(one, other)| one < other);
+    let count = 1 + (severity * all.len() as f64 / 2.0) as usize;
+    let chosen = all.into_iter().choose_multiple(&mut rng, count);
+    let directions = |(one, other): Pair| match rng.random_range(0..4) {
+        0 => vec![(one, other)],
+        1 => vec![(other, one)],
+        _ => both_ways(&[one], &[other]),
+    };
+    chosen.into_iter().flat_map(directions).collect()
 }
 
 /// Pairs that are not neighbours. Of three, the first and the last.

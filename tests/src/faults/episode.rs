@@ -17,7 +17,7 @@ use crate::{
     checks::Violation,
     cluster::TestCluster,
     office::Partner,
-    trial::{Report, Trial},
+    trial::{Report, SERVES_WITHIN, Trial},
 };
 
 /// How long the load continues after an upgrade, so that new commands meet holds of the earlier level.
@@ -32,6 +32,8 @@ pub struct Episode {
     /// The seed. It repeats the episode.
     pub seed: u64,
     pub catalogs: u64,
+    /// The cluster in a few words.
+    pub configuration: String,
     /// How often each kind of fault was injected.
     pub faults: BTreeMap<&'static str, u64>,
     /// How often each command of `catalogctl cert` succeeded meanwhile.
@@ -43,18 +45,21 @@ pub struct Episode {
 }
 
 impl Episode {
-    /// Runs the plan of `seed` with `lasts` of load. `secure`: with TLS and tokens.
+    /// Runs the plan of `seed` with `lasts` of load. `secure`: with TLS and tokens, whatever is drawn.
     pub async fn run(seed: u64, lasts: Duration, secure: bool) -> Self {
         Self::run_plan(Plan::draw(seed, lasts, disks::skipped().is_none()), secure).await
     }
 
-    pub async fn run_plan(plan: Plan, secure: bool) -> Self {
+    pub async fn run_plan(mut plan: Plan, secure: bool) -> Self {
+        plan.secure |= secure;
+        let configuration = plan.configuration();
         let began = Instant::now();
         let (seed, catalogs) = (plan.seed, plan.catalogs);
         let folder = Arc::new(Mutex::new(None));
-        let running = tokio::spawn(run(plan, secure, folder.clone()));
+        let running = tokio::spawn(run(plan, folder.clone()));
         let mut episode = running.await.unwrap_or_else(Self::unjudged);
         (episode.seed, episode.catalogs) = (seed, catalogs);
+        episode.configuration = configuration;
         episode.took_ms = u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
         if !episode.report.violations.is_empty() {
             episode.kept = folder.lock().unwrap_or_else(PoisonError::into_inner).take();
@@ -75,17 +80,17 @@ impl Episode {
 
     pub fn line(&self) -> String {
         let Report { operations, unknowns, reads_checked, violations, .. } = &self.report;
-        let (seed, catalogs, faults, broken) = (self.seed, self.catalogs, self.faults(), violations.len());
+        let (seed, configuration, faults, broken) = (self.seed, &self.configuration, self.faults(), violations.len());
         let took = self.took_ms as f64 / 1000.0;
         format!(
-            "seed {seed}: {catalogs} catalogs, {faults} faults, {operations} operations, {unknowns} unknown, {reads_checked} reads checked, {broken} violations ({took:.0} s)"
+            "seed {seed}: {configuration}, {faults} faults, {operations} operations, {unknowns} unknown, {reads_checked} reads checked, {broken} violations ({took:.0} s)"
         )
     }
 }
 
 /// Runs a plan. Stores the cluster's folder in `folder` as soon as it exists, so that it can be examined after any
 /// failure.
-async fn run(plan: Plan, secure: bool, folder: Arc<Mutex<Option<PathBuf>>>) -> Episode {
+async fn run(plan: Plan, folder: Arc<Mutex<Option<PathBuf>>>) -> Episode {
     let name = format!("faults-{}", plan.seed);
     let prepare = |cluster: &TestCluster| {
         *folder.lock().unwrap_or_else(PoisonError::into_inner) = Some(cluster.cluster.run_dir.clone());
@@ -98,22 +103,22 @@ async fn run(plan: Plan, secure: bool, folder: Arc<Mutex<Option<PathBuf>>>) -> E
         Disks::prepare(cluster, &plan)
     };
     let partner = Partner::start(plan.seed).await;
-    let options = if secure { plan.options().secure() } else { plan.options() }.webhooks_to(partner.address());
+    let options = if plan.secure { plan.options().secure() } else { plan.options() }.webhooks_to(partner.address());
     let (cluster, disks) = TestCluster::start_after(&name, options.quiet(), prepare).await;
     let disks = match disks {
         Ok(disks) => disks,
         Err(error) => return Episode::unjudged(format_args!("{error:#}")),
     };
     cluster.net().set_round_trip(plan.round_trip);
+    cluster.net().set_bandwidth(plan.bandwidth);
     let run_dir = cluster.cluster.run_dir.clone();
     let selling = (!plan.is_quiet()).then(|| plan.selling());
     let mut trial = match Trial::begin_with(cluster, plan.seed, plan.clients, plan.fronts_may_end(), selling).await {
         Ok(trial) => trial,
         Err(error) => return Episode::unjudged(format_args!("{error:#}")),
     };
-    if let Some(demands) = &plan.demands {
-        trial.demand_service(demands.within);
-    }
+    // Real processes get more time than simulated ones, since they share a machine.
+    plan.add_clients(&mut trial.load, &trial.cluster.cluster.layout, SERVES_WITHIN);
     if !plan.is_quiet() {
         trial.start_office(plan.seed, plan.erasures);
     }
@@ -124,12 +129,14 @@ async fn run(plan: Plan, secure: bool, folder: Arc<Mutex<Option<PathBuf>>>) -> E
         office.connect(partner);
     }
     let mut made = Vec::new();
-    let exchanging = certificates::keep_exchanging(&trial.cluster, || !secure || trial.now() > plan.lasts);
-    let (FaultInjector { log, violations: exits, counts, clocks, .. }, exchanged) = tokio::select! {
+    let exchanging = certificates::keep_exchanging(&trial.cluster, || !plan.secure || trial.now() > plan.lasts);
+    let (FaultInjector { log, violations: exits, counts, clocks, excused, .. }, exchanged) = tokio::select! {
         both = futures::future::join(inject(&trial, &disks, &plan), exchanging) => both,
         () = backups::keep_making(&trial, &mut made) => unreachable!("it goes on for ever"),
     };
+    let _restarter = plan.small_disks.then(|| trial.cluster.restart_after_full_disks());
     note(&run_dir, log);
+    trial.excused = excused;
     clocks.into_iter().for_each(|(start, end, differs)| trial.clocks_were_set(start, end, differs));
     trial.faults_ended().await;
     if !exits.is_empty() && !has_majority(&trial.cluster) {

@@ -55,6 +55,8 @@ pub struct FaultInjector<'a> {
     log_length: usize,
     /// How often each kind of fault had an effect.
     pub counts: BTreeMap<&'static str, u64>,
+    /// The machines that need not serve, according to the last fault.
+    pub excused: Vec<u64>,
     /// The log: one line per step.
     pub log: String,
     /// Servers that ended by themselves, and other violations.
@@ -80,6 +82,7 @@ impl<'a> FaultInjector<'a> {
             clocks: Vec::new(),
             log_length: 0,
             counts: BTreeMap::new(),
+            excused: Vec::new(),
             log: String::new(),
             violations: Vec::new(),
         }
@@ -127,6 +130,7 @@ impl<'a> FaultInjector<'a> {
         };
         let starve = |(node, pause): &(String, _)| Some(Starvation::start(self.cluster.cluster.process(node)?, *pause));
         self.starved.insert(id, effect.starved.iter().filter_map(starve).collect());
+        self.excused.clone_from(&effect.excused);
         let successor = effect.successor.clone();
         self.active.insert(id, effect);
         self.apply(now, &hit, action);

@@ -31,6 +31,8 @@ pub enum Kind {
     Halves,
     /// Each catalog reaches only its neighbours. Of three catalogs, two do not reach each other.
     Ring,
+    /// Cuts single links to and from catalogs in any pattern, each in one direction or both.
+    CutLinks,
     /// Other catalogs receive nothing from the victim.
     Unheard,
     /// The victim receives nothing from other catalogs.
@@ -97,7 +99,7 @@ pub enum Needs {
 }
 
 impl Kind {
-    pub const ALL: [Self; 37] = [
+    pub const ALL: [Self; 38] = [
         Self::KillOne,
         Self::KillTwo,
         Self::KillAll,
@@ -109,6 +111,7 @@ impl Kind {
         Self::PauseEdge,
         Self::Halves,
         Self::Ring,
+        Self::CutLinks,
         Self::Unheard,
         Self::Deaf,
         Self::CutFromClients,
@@ -151,6 +154,7 @@ impl Kind {
             Self::PauseEdge => "pause of an order server or front end",
             Self::Halves => "partition in halves",
             Self::Ring => "partition in a ring",
+            Self::CutLinks => "single links cut",
             Self::Unheard => "one-way: a catalog is not heard",
             Self::Deaf => "one-way: a catalog does not hear",
             Self::CutFromClients => "catalog cut from clients",
@@ -226,11 +230,13 @@ impl Kind {
     }
 
     /// How long after its start the fault takes effect: time for a sync to fail and the server to end; time to fall so far
-    /// behind that a snapshot is needed; time for a copied folder to become outdated; time for a handover to begin.
+    /// behind that a snapshot is needed; time for a copied folder to become outdated; time for a handover to begin; time
+    /// for an import.
     pub const fn takes_effect_after(self) -> Duration {
         match self {
             Self::SyncFails | Self::LostSuccessor | Self::Sick(Sickness::Delay) => Duration::from_millis(300),
-            Self::SnapshotStall => Duration::from_millis(3000),
+            Self::Sick(Sickness::Behind) => Duration::from_millis(6000),
+            Self::SnapshotStall | Self::Sick(Sickness::SitesApart) => Duration::from_millis(3000),
             Self::SnapshotDeath => Duration::from_millis(1200),
             Self::OldFolder => Duration::from_millis(3500),
             _ => Duration::ZERO,

@@ -5,11 +5,18 @@
 
 use std::time::Duration;
 
+use cluster_config::Layout;
 use rand::{Rng, SeedableRng, rngs::StdRng, seq::IndexedRandom};
 use serde::Serialize;
 
 use super::{Kind, kind::Needs, sickness::Demands};
-use crate::{net::Cut, options::Options, trial, workload::selling::Selling};
+use crate::{
+    net::{Cut, MEGABIT},
+    options::Options,
+    trial,
+    watcher::direct_client,
+    workload::{Workload, selling::Selling},
+};
 
 /// Time without faults at the start and at the end.
 const CALM: Duration = Duration::from_millis(1000);
@@ -17,6 +24,11 @@ const CALM: Duration = Duration::from_millis(1000);
 const MEAN_GAP_MS: std::ops::Range<f64> = 400.0..2500.0;
 /// An episode of this length has time for many holds, and for their ends.
 const LONG: Duration = Duration::from_secs(20);
+/// The uplinks that are drawn, in megabits per second.
+const BANDWIDTHS: [u64; 4] = [10, 20, 40, 100];
+const IMPORT_BYTES: std::ops::RangeInclusive<usize> = 1_000_000..=4_000_000;
+/// When an import begins. A sickness has begun by then.
+const IMPORT_AFTER: Duration = Duration::from_millis(3500);
 /// Most faults of an episode.
 const MOST_FAULTS: usize = 100;
 
@@ -78,6 +90,12 @@ pub struct Plan {
     pub threads: u64,
     /// Between the machines, for the whole episode.
     pub round_trip: Duration,
+    /// What each machine can send to the others in bytes per second, for the whole episode.
+    pub bandwidth: Option<u64>,
+    /// The bytes that are imported beside the sales.
+    pub import: Option<usize>,
+    /// Whether it has TLS even if the run does not ask for that.
+    pub secure: bool,
     /// The faults, ordered by start.
     pub faults: Vec<Planned>,
     pub lasts: Duration,
@@ -97,7 +115,7 @@ impl Plan {
     /// When `all` has no possible kind.
     pub fn draw_of(seed: u64, lasts: Duration, small_disks: bool, all: &[Kind]) -> Self {
         let mut rng = StdRng::seed_from_u64(seed);
-        let catalogs = if rng.random_ratio(1, 8) { 5 } else { 3 };
+        let catalogs = if rng.random_ratio(1, 4) { 5 } else { 3 };
         let clients = rng.random_range(6..=24);
         let snapshots: bool = rng.random();
         let small_disks = rng.random_ratio(1, 5) && small_disks;
@@ -136,9 +154,36 @@ impl Plan {
             erasures,
             threads,
             round_trip: Duration::ZERO,
+            bandwidth: BANDWIDTHS
+                .choose(&mut rng)
+                .filter(|_| rng.random_ratio(1, 3))
+                .map(|megabits| megabits * MEGABIT),
+            import: (rng.random_ratio(1, 3) && !small_disks).then(|| rng.random_range(IMPORT_BYTES)),
+            secure: rng.random_ratio(1, 4),
             faults,
             lasts,
             demands: None,
+        }
+    }
+
+    /// The cluster in a few words.
+    pub fn configuration(&self) -> String {
+        let mut parts = vec![format!("{} catalogs", self.catalogs)];
+        parts.extend(self.secure.then(|| "TLS".to_owned()));
+        parts.extend(self.bandwidth.map(|rate| format!("{} Mbit/s", rate / MEGABIT)));
+        parts.extend(self.import.map(|bytes| format!("an import of {:.1} MB", bytes as f64 / 1e6)));
+        parts.join(", ")
+    }
+
+    /// Adds the import, and the clients that check the demands. Their bounds are longer by `grace`.
+    pub fn add_clients(&self, load: &mut Workload, layout: &Layout, grace: Duration) {
+        if let Some(bytes) = self.import {
+            load.import(IMPORT_AFTER, bytes);
+        }
+        let Some(demands) = &self.demands else { return };
+        load.demand_service(demands.within + grace);
+        if let Some((after, rate)) = demands.catch_up {
+            load.demand_catch_up(direct_client(layout), after, rate, grace);
         }
     }
 
@@ -147,7 +192,7 @@ impl Plan {
         self.faults.iter().any(|planned| planned.fault.kind == kind)
     }
 
-    /// Whether the only load is that of `serves_during`, three orders a second.
+    /// Whether the only load is that of `serves_during`, an order a second on each machine.
     pub fn is_quiet(&self) -> bool {
         self.clients == 0
     }

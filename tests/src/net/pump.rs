@@ -13,18 +13,19 @@ use tokio::{
     time::{Instant, sleep_until},
 };
 
-use super::{Link, Rules};
+use super::{LONGEST_QUEUE, Link, Rules};
 
 /// Bytes per piece, about what a network card takes at once.
 const PIECE: usize = 16 << 10;
+/// On a narrow link, a piece has the bytes of this fraction of a second, but at least a packet.
+const PIECES_PER_SECOND: usize = 200;
+const PACKET: usize = 1_448;
 /// Most pieces in flight. Beyond that the sender waits, as for a full TCP window.
 const IN_FLIGHT: usize = 64;
 
 struct Piece {
     bytes: Bytes,
     due: Instant,
-    /// Whether a narrow link has set `due`. Its queue drains at once when it widens, like a router's.
-    is_throttled: bool,
 }
 
 /// One direction of a connection.
@@ -45,11 +46,6 @@ impl Direction {
         self.open_for(0).await;
     }
 
-    async fn widened(&mut self) {
-        let (from, to) = (self.from.clone(), self.to.clone());
-        let _ = self.rules.wait_for(|rules| rules.link(&from, &to).rate.is_none()).await;
-    }
-
     async fn open_for(&mut self, bytes: usize) {
         let (from, to) = (self.from.clone(), self.to.clone());
         let _ = self.rules.wait_for(|rules| rules.link(&from, &to).carries(bytes)).await;
@@ -68,11 +64,8 @@ pub(super) async fn pump(
     let mut gate = direction.clone();
     let sending = send(direction, first, from, pieces);
     let receiving = async move {
-        while let Some(Piece { bytes, due, is_throttled }) = arriving.recv().await {
-            tokio::select! {
-                () = sleep_until(due) => {}
-                () = gate.widened(), if is_throttled => {}
-            }
+        while let Some(Piece { bytes, due }) = arriving.recv().await {
+            sleep_until(due).await;
             gate.open_for(bytes.len()).await;
             to.write_all(&bytes).await?;
             carried.fetch_add(bytes.len() as u64, Relaxed);
@@ -90,17 +83,20 @@ async fn send(
     mut from: OwnedReadHalf,
     pieces: mpsc::Sender<Piece>,
 ) -> io::Result<()> {
-    let (mut last, mut is_throttled) = (Instant::now(), false);
+    let uplinks = direction.rules.borrow().uplinks.clone();
     let mut next = first;
     loop {
-        if !next.is_empty() {
-            let (now, link) = (Instant::now(), direction.link());
-            if is_throttled && link.rate.is_none() {
-                last = now;
-            }
-            (last, is_throttled) = (now + link.transit(next.len(), last - now), link.rate.is_some());
-            if pieces.send(Piece { bytes: next.split().freeze(), due: last, is_throttled }).await.is_err() {
+        while !next.is_empty() {
+            let link = direction.link();
+            let most = link.rate.map_or(usize::MAX, |rate| PACKET.max(rate as usize / PIECES_PER_SECOND));
+            let bytes = next.split_to(most.min(next.len())).freeze();
+            let sent = link.rate.map_or_else(Instant::now, |rate| uplinks.queue(&direction.from, bytes.len(), rate));
+            if pieces.send(Piece { bytes, due: sent + link.delay() }).await.is_err() {
                 return Ok(());
+            }
+            // Each connection has one piece beyond a full queue, so they take turns.
+            if sent > Instant::now() + LONGEST_QUEUE {
+                sleep_until(sent - LONGEST_QUEUE).await;
             }
         }
         next.reserve(PIECE);
