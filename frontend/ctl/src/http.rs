@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep};
 
 use self::{
     attempt::Attempt,
-    hedge::{HEDGE_AFTER, Hedged, Hedges},
+    hedge::{Hedged, Hedges},
 };
 pub use self::{
     attempt::{Answer, distrust},
@@ -160,8 +160,9 @@ impl Store {
         let (fronts, at) = (&self.cluster.fronts, self.at.load(Relaxed));
         let front = |is_second| &fronts[(at + usize::from(is_second)) % fronts.len()];
         let send = |is_second, timeout| attempt::send(&self.http, request, front(is_second), timeout);
-        let second = (fronts.len() > 1 && timeout > HEDGE_AFTER + TO_ANSWER).then(|| send(true, timeout - HEDGE_AFTER));
-        let Hedged { attempt, is_second, other_is_open } = self.hedges.race(send(false, timeout), second).await;
+        let delay = hedge::delay(request.body_bytes(), timeout);
+        let second = (fronts.len() > 1 && timeout > delay + TO_ANSWER).then(|| send(true, timeout - delay));
+        let Hedged { attempt, is_second, other_is_open } = self.hedges.race(delay, send(false, timeout), second).await;
         if other_is_open && request.is_write() {
             *doubt = Some(format!("{}: no response came", front(!is_second)));
         }

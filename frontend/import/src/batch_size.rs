@@ -16,14 +16,16 @@ const TARGET: Duration = Duration::from_millis(250);
 const TOLERANCE: f64 = 1.5;
 /// The most growth in one step. A link may let a short burst pass faster than it can sustain.
 const MAX_GROWTH: f64 = 2.0;
+/// By how much one late batch of the smallest size raises the allowed time. A disk stays slow, while an election passes.
+const MAX_RISE: f64 = 1.125;
 
 /// The size of an import's next batch, from the times of earlier ones.
 #[derive(Debug, Clone)]
 pub struct BatchSize {
     /// The bytes that may be in flight.
     window: usize,
-    /// The shortest time since the last batch of about the smallest size.
-    shortest: Option<Duration>,
+    /// How long a batch may take.
+    allowed: Option<Duration>,
 }
 
 impl Default for BatchSize {
@@ -35,7 +37,7 @@ impl Default for BatchSize {
 impl BatchSize {
     /// Starts with the smallest size.
     pub fn new() -> Self {
-        Self { window: MIN_BYTES, shortest: None }
+        Self { window: MIN_BYTES, allowed: None }
     }
 
     /// The largest JSON body of the next batch, if no other is in flight.
@@ -53,10 +55,11 @@ impl BatchSize {
     /// Records a response. `bytes` are those of its batch, and of all that were in flight when it left.
     pub fn record(&mut self, bytes: usize, took: Duration) {
         let is_smallest = bytes <= MIN_BYTES + MIN_BYTES / 8;
-        let shortest = self.shortest.filter(|_| !is_smallest).map_or(took, |shortest| shortest.min(took));
-        let allowed = shortest.mul_f64(TOLERANCE).max(TARGET);
+        let rise = if is_smallest { MAX_RISE } else { 1.0 };
+        let longest = self.allowed.map_or(Duration::MAX, |allowed| allowed.mul_f64(rise));
+        let allowed = took.mul_f64(TOLERANCE).min(longest).max(TARGET);
         let growth = allowed.div_duration_f64(took).min(MAX_GROWTH);
-        self.shortest = Some(shortest);
+        self.allowed = Some(allowed);
         self.window = ((bytes as f64 * growth) as usize).max(MIN_BYTES);
     }
 }
@@ -102,8 +105,8 @@ mod tests {
         send(&mut size, 1, 5, NARROW);
         assert!(size.bytes() <= 250 * NARROW, "{size:?}");
         send(&mut size, 2, 3_000, NARROW);
-        assert!(send(&mut size, 100, 5, NARROW) < 500 * NARROW, "an election does not count as distance");
-        assert_eq!(send(&mut size, 8, 1_000, WIDE), BATCH_BYTES);
+        assert!(send(&mut size, 100, 5, NARROW) <= 250 * NARROW, "an election does not count as distance");
+        assert_eq!(send(&mut size, 32, 1_000, WIDE), BATCH_BYTES);
     }
 
     #[test]

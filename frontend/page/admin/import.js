@@ -2,6 +2,7 @@
 
 import { count, h, many, setAttr, setText } from "../dom.js";
 import { may } from "./access.js";
+import { BatchSize } from "./batch-size.js";
 import { transfer } from "./files.js";
 import { ImportOptions } from "./import-options.js";
 import { previewCard, questionsCard, skippedRowsButton } from "./import-preview.js";
@@ -19,9 +20,14 @@ const RETRIES = 2;
  * @param {Preview["requests"][number]} request
  * @param {string[]} remarks
  * @param {number[]} skipped the lines whose items are withdrawn
+ * @param {BatchSize} batchSize
  * @returns {import("./job.js").Step}
  */
-function stepOf({ lines, key, ...write }, remarks, skipped) {
+function stepOf({ lines, key, ...write }, remarks, skipped, batchSize) {
+  const only = (/** @type {(row: unknown, index: number) => boolean} */ isKept) => {
+    const rest = { ...write, lines: lines.filter(isKept), body: { ...write.body, items: write.body.items.filter(isKept) } };
+    return rest.lines.length ? [stepOf(rest, remarks, skipped, batchSize)] : [];
+  };
   const onRefusal = (/** @type {Problem} */ problem) => {
     /** @type {{index: number, why: string}[]} */
     const rows = problem.facts.items ?? [];
@@ -33,11 +39,15 @@ function stepOf({ lines, key, ...write }, remarks, skipped) {
       throw problem;
     }
     skipped.push(...withdrawn.map((index) => lines[index]));
-    const isKept = (/** @type {unknown} */ _, /** @type {number} */ index) => !withdrawn.includes(index);
-    const rest = { ...write, lines: lines.filter(isKept), body: { ...write.body, items: write.body.items.filter(isKept) } };
-    return rest.lines.length ? [stepOf(rest, remarks, skipped)] : [];
+    return only((_, index) => !withdrawn.includes(index));
   };
-  return { write, key, size: lines.length, onRefusal };
+  const step = { write, key, size: lines.length, onRefusal };
+  if (write.path !== "/v1/items:batch") return step;
+  const split = () => {
+    const first = batchSize.countOf(write.body.items);
+    return [...only((_, index) => index < first), ...only((_, index) => index >= first)];
+  };
+  return { ...step, split, onDone: (tookMs) => batchSize.record(write.body.items, tookMs) };
 }
 
 /** @type {(preview: Preview, isDelivery: boolean, onClose: () => void) => void} */
@@ -45,10 +55,11 @@ function carryOut({ requests, added, updated, kept, skipped_rows }, isDelivery, 
   /** @type {[string[], number[]]} */
   const [remarks, skipped] = [[], []];
   const skippedText = () => `Skipped, because their items were withdrawn: ${many(skipped.length, "row")} (line ${skipped.slice(0, 50).join(", ")}).`;
+  const batchSize = new BatchSize();
   runJob({
     title: "Import",
     noun: "rows",
-    steps: requests.map((request) => stepOf(request, remarks, skipped)),
+    steps: requests.map((request) => stepOf(request, remarks, skipped, batchSize)),
     success: () => (isDelivery ? `The delivery was added to ${many(updated, "item")}.`
       : `Imported: ${count(Math.max(added - skipped.length, 0))} new, ${count(updated)} changed, ${count(kept)} unchanged.`),
     remarks: () => [...[...remarks, ...(skipped.length ? [skippedText()] : [])].map((text) => h("p", {}, text)),

@@ -14,6 +14,8 @@ import { RETRY_WITHIN_MS, attempt, isUncertain } from "./writes.js";
  * @property {number} size its part of the work
  * @property {(problem: Problem) => Step[]} onRefusal what to send in its place. Throws the problem to stop the job
  * @property {string} [key]
+ * @property {() => Step[]} [split] smaller steps to send in its place
+ * @property {(tookMs: number) => void} [onDone]
  */
 
 export const RETRIES = 5;
@@ -43,10 +45,14 @@ export function runJob({ steps, ...report }) {
   const [total, begun] = [sizeOf(), Date.now()];
   const sendNext = async () => {
     if (Date.now() - begun > RETRY_WITHIN_MS) throw new Problem({ status: 422, data: { detail: "this was begun too long ago to continue safely" } });
+    // A step with a key may have taken effect, so it must stay as it is.
+    if (!steps[0].key && steps[0].split) steps.splice(0, 1, ...steps[0].split());
     const [step] = steps;
     const key = (step.key ??= newKey());
     try {
+      const sent = performance.now();
       await retrying(RETRIES, () => attempt(step.write, key));
+      step.onDone?.(performance.now() - sent);
       steps.shift();
     } catch (error) {
       if (!(error instanceof Problem) || isUncertain(error)) throw error;

@@ -99,6 +99,23 @@ async fn a_table_of_unknown_columns_gets_in_and_out() {
     let rows = admin.download("Export").await;
     let cells: Vec<_> = rows.iter().map(|row| ["title", "price", "quantity"].map(|name| row[name].as_str())).collect();
     assert_eq!(cells, [["Mug", "13.00", "9"], ["Pan", "0.05", "5"]]);
+
+    // Long rows go in several requests, and the one whose response is lost is repeated as it was.
+    admin.visit("import", "Choose a file").await;
+    admin.reload().await;
+    let rows: String = (11..=310).map(|n| format!("{n},{n} {},Long,1,1\n", "word ".repeat(80).trim())).collect();
+    admin.upload(&format!("item_number,title,topic,cost,quantity\n{rows}"), "Import 300 items").await;
+    let record = "const ask = window.fetch; window.sizes = [];
+        window.fetch = (url, options) => {
+          if (String(url).endsWith('items:batch')) sizes.push(JSON.parse(options.body).items.length);
+          return ask(url, options);
+        };";
+    admin.script(record).await;
+    lose_first_answers(&admin).await;
+    admin.imports("Import 300 items", "Imported: 300 new").await;
+    let sizes: Vec<u64> = serde_json::from_value(admin.value("sizes").await).unwrap();
+    assert!(matches!(sizes[..], [lost, again, rest] if lost == again && again + rest == 300), "{sizes:?}");
+    assert_eq!(admin.get("/v1/items/310").await["topic"], "Long");
     admin.has_no_errors().await;
 }
 

@@ -32,7 +32,7 @@ The store's own header is item_number,title,topic,cost,quantity, in any order an
 held is added to quantity, on_hand can replace both, and per_customer is the limit for each customer.
 
 The whole file is checked first. If a row is wrong, nothing is sent, unless you give --bad-rows skip. The rows are then sent in parts of \
-1,000, and each part is added as a whole or not at all. If a part fails, the finished parts stay.
+up to 1,000, and each part is added as a whole or not at all. If a part fails, the finished parts stay.
 
 After an interruption, run the same command again: the import continues where it stopped, and no row takes effect twice. It keeps its \
 progress in FILE.import-progress and FILE.import-plan, and removes both when it is complete.
@@ -91,7 +91,7 @@ pub struct Import {
     /// Forget an interrupted import of this file, and start with the first row
     #[arg(long)]
     pub restart: bool,
-    /// How many parts to send at the same time. New items without numbers are sent in order
+    /// The most parts to send at the same time. New items without numbers are sent in order
     #[arg(long, value_name = "COUNT", default_value_t = 4, value_parser = value_parser!(u8).range(1..=16))]
     pub in_flight: u8,
 }

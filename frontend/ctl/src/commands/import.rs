@@ -1,9 +1,11 @@
 //! `import`: checks a whole file, then sends it in batches, several at a time. An interrupted import continues when it
 //! is run again.
 
+use std::time::Instant;
+
 use futures::{StreamExt, stream::FuturesUnordered};
 use http_api::json::Imported;
-use import_plan::words;
+use import_plan::{BatchSize, words};
 use indicatif::ProgressBar;
 use item_files::BadRows;
 use serde::Serialize;
@@ -254,35 +256,43 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Sends all batches that are not done, at most `most` at a time.
+    /// Sends all batches that are not done, at most `most` at a time, and fewer while the links are narrow.
     async fn send_all(&mut self, batches: &mut Batches<'_>, most: usize, leniency: &Leniency) -> Result<(), Failure> {
         let store = &self.tools.store;
         let mut under_way = FuturesUnordered::new();
         let mut all_begun = false;
+        let mut size = BatchSize::new();
+        let mut bytes_in_flight = 0;
         loop {
             let mut begun = Vec::new();
             while under_way.len() + begun.len() < most && !all_begun && self.stopped.is_none() {
-                match batches.cut().map_err(|at| self.with_progress(self.source.changed(&at)))? {
+                let Some(bytes) = size.bytes_beside(bytes_in_flight) else { break };
+                let cut = self.tracker.cut(batches.number(), bytes);
+                match batches.cut(cut).map_err(|at| self.with_progress(self.source.changed(&at)))? {
                     None => all_begun = true,
                     Some(batch) if self.tracker.is_done(batch.number) => {
                         self.tracker.passed(batch.number, &batch.lines)
                     }
                     Some(batch) => {
-                        self.tracker.begin(batch.number);
-                        begun.push(batch);
+                        self.tracker.begin(batch.number, batch.lines.len());
+                        bytes_in_flight += batch.body.len();
+                        begun.push((batch, bytes_in_flight));
                     }
                 }
             }
             // One write covers the batches that are sent next and the answers since the last write.
             self.tracker.save().map_err(|error| self.with_progress(self.source.not_saved(&error)))?;
-            for batch in begun {
+            for (batch, bytes) in begun {
                 let (key, may_be_done) = (self.tracker.key(batch.number), self.tracker.may_be_done(batch.number));
                 under_way.push(async move {
+                    let sent = Instant::now();
                     let done = send::send(store, &batch, &key, may_be_done, leniency).await;
-                    (batch, done)
+                    (batch, done, bytes, sent.elapsed())
                 });
             }
-            let Some((batch, done)) = under_way.next().await else { break };
+            let Some((batch, done, bytes, took)) = under_way.next().await else { break };
+            bytes_in_flight -= batch.body.len();
+            size.record(bytes, took);
             self.take(&batch, done);
         }
         match self.stopped.take() {

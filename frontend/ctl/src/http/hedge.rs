@@ -11,11 +11,18 @@ use tokio::time::timeout;
 
 use super::attempt::Attempt;
 
-pub(super) const HEDGE_AFTER: Duration = Duration::from_millis(250);
+const HEDGE_AFTER: Duration = Duration::from_millis(250);
+/// A larger body may be late because the links are narrow. Its copy would cross them too, in front of the orders.
+const LARGE_BODY: usize = 16 << 10;
 /// So many requests pay for one second attempt.
 const COST: u32 = 10;
 /// The most second attempts in a row.
 const BURST: u32 = 3;
+
+/// How long an attempt with this `timeout` runs alone.
+pub(super) fn delay(body_bytes: usize, timeout: Duration) -> Duration {
+    if body_bytes > LARGE_BODY { HEDGE_AFTER.max(timeout / 2) } else { HEDGE_AFTER }
+}
 
 /// Bounds second attempts, so that they add little to an overload.
 #[derive(Debug, Default)]
@@ -34,13 +41,14 @@ impl Hedges {
     /// The first result that decides the request, or else the last one. `second` is dropped unless it is needed.
     pub async fn race(
         &self,
+        delay: Duration,
         first: impl Future<Output = Attempt>,
         second: Option<impl Future<Output = Attempt>>,
     ) -> Hedged {
         let alone = |attempt| Hedged { attempt, is_second: false, other_is_open: false };
         let _ = self.debt.fetch_update(Relaxed, Relaxed, |debt| debt.checked_sub(1));
         let mut first = pin!(first);
-        if let Ok(attempt) = timeout(HEDGE_AFTER, &mut first).await {
+        if let Ok(attempt) = timeout(delay, &mut first).await {
             return alone(attempt);
         }
         let borrow = |debt| Some(debt + COST).filter(|debt| *debt <= COST * BURST);
@@ -88,7 +96,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_silent_front_end_costs_a_quarter_of_a_second_and_leaves_doubt() {
         let began = Instant::now();
-        let hedged = Hedges::default().race(pending(), Some(responds_after(10))).await;
+        let hedged = Hedges::default().race(HEDGE_AFTER, pending(), Some(responds_after(10))).await;
         assert!(hedged.is_second && hedged.other_is_open);
         assert_eq!(began.elapsed().as_millis(), 260);
     }
@@ -96,7 +104,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_failed_second_attempt_does_not_end_the_first() {
         let refused = async { Attempt::NotDone(String::new(), Duration::ZERO) };
-        let hedged = Hedges::default().race(responds_after(900), Some(refused)).await;
+        let hedged = Hedges::default().race(HEDGE_AFTER, responds_after(900), Some(refused)).await;
         assert!(matches!(hedged, Hedged { attempt: Attempt::Answered(_), is_second: false, other_is_open: false }));
     }
 
@@ -104,8 +112,18 @@ mod tests {
     async fn a_slow_store_gets_a_tenth_more_requests() {
         let (hedges, mut doubled) = (Hedges::default(), 0);
         for _ in 0..200 {
-            doubled += u32::from(hedges.race(responds_after(900), Some(responds_after(900))).await.other_is_open);
+            doubled +=
+                u32::from(hedges.race(HEDGE_AFTER, responds_after(900), Some(responds_after(900))).await.other_is_open);
         }
         assert_eq!(doubled, 22);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_large_body_is_sent_twice_only_after_half_of_its_timeout() {
+        for (bytes, took_ms, is_doubled) in [(200, 900, true), (100_000, 900, false), (100_000, 4_000, true)] {
+            let delay = delay(bytes, Duration::from_secs(6));
+            let hedged = Hedges::default().race(delay, responds_after(took_ms), Some(responds_after(10))).await;
+            assert_eq!(hedged.is_second, is_doubled, "{bytes} bytes in {took_ms} ms");
+        }
     }
 }

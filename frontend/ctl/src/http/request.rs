@@ -57,6 +57,10 @@ impl StoreRequest {
         Self { body: Some(json.into()), ..Self::new(Method::PUT, path, Some(key)) }
     }
 
+    pub(super) fn body_bytes(&self) -> usize {
+        self.body.as_ref().map_or(0, Bytes::len)
+    }
+
     pub fn delete(path: impl Into<String>, key: &str) -> Self {
         Self::new(Method::DELETE, path, Some(key))
     }

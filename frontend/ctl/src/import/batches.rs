@@ -1,4 +1,4 @@
-//! Cuts the rows of a file into batches. The same file always gives the same batches, so a number identifies a batch.
+//! Cuts the rows of a file into batches. The same file and the same cuts always give the same batches.
 
 use std::{collections::VecDeque, io::Read};
 
@@ -17,6 +17,18 @@ pub struct Batch {
     pub lines: Vec<u64>,
     /// `{"items": […], "existing": …}`
     pub body: Vec<u8>,
+}
+
+/// Where a batch ends at the latest. It has at least one row.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Cut {
+    pub rows: usize,
+    pub bytes: usize,
+}
+
+impl Cut {
+    /// As much as the store accepts.
+    pub const FULL: Self = Self { rows: BATCH_ROWS, bytes: BATCH_BYTES };
 }
 
 pub type RowStream<'a> = Box<dyn Iterator<Item = Result<(u64, ImportRow), Unreadable>> + 'a>;
@@ -65,12 +77,17 @@ impl<'a> Batches<'a> {
         Self { streams: streams.into(), existing, number: 0, held: None }
     }
 
-    pub fn cut(&mut self) -> Result<Option<Batch>, Unreadable> {
+    /// The number of the next batch.
+    pub fn number(&self) -> u64 {
+        self.number
+    }
+
+    pub fn cut(&mut self, cut: Cut) -> Result<Option<Batch>, Unreadable> {
         let mut body = b"{\"items\":[".to_vec();
         let mut lines = Vec::new();
-        while lines.len() < BATCH_ROWS {
+        while lines.is_empty() || lines.len() < cut.rows {
             let Some((line, row)) = self.next_row()? else { break };
-            if !lines.is_empty() && body.len() + row.len() > BATCH_BYTES {
+            if !lines.is_empty() && body.len() + row.len() > cut.bytes {
                 self.held = Some((line, row));
                 break;
             }
@@ -81,7 +98,7 @@ impl<'a> Batches<'a> {
             lines.push(line);
         }
         if lines.is_empty() {
-            return if self.streams.pop_front().is_some() { self.cut() } else { Ok(None) };
+            return if self.streams.pop_front().is_some() { self.cut(cut) } else { Ok(None) };
         }
         body.extend(format!("],\"existing\":\"{}\"}}", self.existing).bytes());
         let number = self.number;
@@ -117,7 +134,7 @@ mod tests {
         let digest = crate::import::check::check(text.as_bytes(), drop).expect("a valid file").digest;
         let rows = streamed(Rows::new(text.as_bytes()).expect("a header"), Existing::Keep, &digest);
         let mut batches = Batches::new([rows], Existing::Keep);
-        std::iter::from_fn(|| batches.cut().expect("rows")).collect()
+        std::iter::from_fn(|| batches.cut(Cut::FULL).expect("rows")).collect()
     }
 
     #[test]

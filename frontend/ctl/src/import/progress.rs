@@ -1,7 +1,8 @@
 //! The progress file beside an imported file. With it, an interrupted import can continue.
 //!
 //! A batch is noted as in doubt before it is sent, and stays so until its outcome is known. So the next run knows of
-//! each batch whether it is done, not done, or possibly done.
+//! each batch whether it is done, not done, or possibly done. The sizes of batches depend on measured times, so they are noted
+//! too: a number, and the key that is made of it, must stand for the same rows in every run.
 
 use std::{
     collections::BTreeSet,
@@ -14,14 +15,14 @@ use http_api::json::Imported;
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::{check::Checked, stock_progress::StockProgress};
+use super::{batches::Cut, check::Checked, stock_progress::StockProgress};
 use crate::{
     cli::{Existing, Stock},
     key,
 };
 
-/// The version of the file format. Newer files are refused. Version 2 added stock counts.
-const VERSION: u32 = 2;
+/// The version of the file format. Newer files are refused. Version 2 added stock counts, and 3 the sizes of batches.
+const VERSION: u32 = 3;
 
 /// The content of the progress file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,6 +33,8 @@ pub struct Progress {
     /// Digest of the whole imported file.
     digest: String,
     existing: Existing,
+    /// The number of rows in each batch that was begun. An import that began before version 3 has none, and only full batches.
+    sizes: Option<Vec<usize>>,
     /// Batches that were sent and may be done.
     in_doubt: BTreeSet<u64>,
     /// All batches below this number are done.
@@ -101,6 +104,7 @@ impl Tracker {
             import: Uuid::now_v7(),
             digest: checked.digest.clone(),
             existing,
+            sizes: Some(Vec::new()),
             in_doubt: BTreeSet::new(),
             done: 0,
             done_beyond: BTreeSet::new(),
@@ -159,8 +163,17 @@ impl Tracker {
         self.progress.sum.clone()
     }
 
-    /// Marks `batch` as in doubt. Call [`Tracker::save`] before sending it.
-    pub fn begin(&mut self, batch: u64) {
+    /// Where `batch` ends: as in an earlier run, or else within `bytes`.
+    pub fn cut(&self, batch: u64, bytes: usize) -> Cut {
+        let Some(sizes) = &self.progress.sizes else { return Cut::FULL };
+        sizes.get(batch as usize).map_or(Cut { bytes, ..Cut::FULL }, |&rows| Cut { rows, ..Cut::FULL })
+    }
+
+    /// Marks `batch`, which has so many `rows`, as in doubt. Call [`Tracker::save`] before sending it.
+    pub fn begin(&mut self, batch: u64, rows: usize) {
+        if let Some(sizes) = self.progress.sizes.as_mut().filter(|sizes| sizes.len() as u64 == batch) {
+            sizes.push(rows);
+        }
         self.progress.in_doubt.insert(batch);
     }
 
@@ -248,7 +261,7 @@ mod tests {
         let mut tracker = open();
         assert!(!tracker.is_begun());
         for batch in 0..5 {
-            tracker.begin(batch);
+            tracker.begin(batch, 2);
         }
         tracker.give_back(4);
         assert!(!tracker.may_be_done(2), "this run knows what it sends");
@@ -286,7 +299,7 @@ mod tests {
         let path = folder.path().join("note");
         let mut tracker =
             Tracker::open(Some(path.clone()), &checked("d"), Existing::Refuse, Stock::Keep).expect("a note");
-        tracker.begin(0);
+        tracker.begin(0, 1);
         tracker.save().expect("a file");
         assert!(path.exists());
         tracker.give_back(0);
@@ -300,7 +313,7 @@ mod tests {
         let path = folder.path().join("note");
         let open = |digest: &str, existing| Tracker::open(Some(path.clone()), &checked(digest), existing, Stock::Keep);
         let mut tracker = open("d", Existing::Keep).expect("a note");
-        tracker.begin(0);
+        tracker.begin(0, 1);
         tracker.finish(0, &[2], Imported::default());
         tracker.save().expect("a file");
         let error = open("other", Existing::Keep).expect_err("another file");

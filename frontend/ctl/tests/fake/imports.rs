@@ -142,6 +142,40 @@ fn a_killed_import_continues() {
     assert!(!note(&file).exists());
 }
 
+/// A new run starts with small batches again, so it must take the earlier cuts from the progress file.
+#[test]
+fn long_rows_start_in_small_batches_and_continue_with_the_same_cuts() {
+    let store = FakeStore::open(0);
+    let (_folder, file) = file(&csv(1, 2000).replace("Row", &"x".repeat(400)));
+    let arguments = ["import", path(&file), "--in-flight", "1", "--timeout", "30"];
+    store.reply_with([Reply::Serve, Reply::LoseAnswer, Reply::Refuse(503, "unavailable", Some("3000"))]);
+    ctl(&store, &arguments).expect(4);
+    let run = ctl(&store, &arguments).expect(0);
+    assert!(run.out.contains("2000 added"), "{run:#?}");
+    let inside = store.state();
+    assert_eq!(inside.item_numbers(), (1..=2000).collect::<Vec<_>>());
+    let sent = inside.received.iter().filter(|request| request.path == "/v1/items:batch");
+    let bytes: Vec<_> = sent.map(|request| request.body.to_string().len()).collect();
+    assert!(bytes[0] < 101_000 && bytes[1] > 140_000 && bytes[3] == bytes[1], "{bytes:?}");
+}
+
+#[test]
+fn an_import_that_an_older_release_began_continues_in_full_batches() {
+    let store = FakeStore::open(0);
+    let (_folder, file) = file(&csv(1, 2000).replace("Row", &"x".repeat(400)));
+    let arguments = ["import", path(&file), "--timeout", "30"];
+    store.reply_with([Reply::Serve, Reply::Refuse(503, "unavailable", Some("3000"))]);
+    ctl(&store, &arguments).expect(3);
+    let mut progress: serde_json::Value =
+        serde_json::from_slice(&std::fs::read(note(&file)).expect("a file")).expect("JSON");
+    progress.as_object_mut().expect("an object").remove("sizes");
+    progress["version"] = json!(2);
+    std::fs::write(note(&file), progress.to_string()).expect("a file");
+    let empty = FakeStore::open(0);
+    ctl(&empty, &arguments).expect(0);
+    assert_eq!(empty.state().item_numbers(), (1001..=2000).collect::<Vec<_>>());
+}
+
 /// The answer is lost, and the store has forgotten the key when the batch is sent again.
 #[test]
 fn a_batch_whose_key_is_forgotten_is_recognized_by_its_items() {

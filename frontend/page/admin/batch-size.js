@@ -1,0 +1,36 @@
+//! How much an import sends at once, so that orders do not wait long behind it. `frontend/import/src/batch_size.rs` explains the rule.
+
+const MIN_BYTES = 100_000;
+const TARGET_MS = 250;
+const TOLERANCE = 1.5;
+const MAX_GROWTH = 2;
+const MAX_RISE = 1.125;
+
+const bytesOf = (/** @type {unknown} */ value) => new TextEncoder().encode(JSON.stringify(value)).length;
+
+export class BatchSize {
+  #bytes = MIN_BYTES;
+  #allowedMs = Infinity;
+
+  /**
+   * How many of `rows` to send next.
+   * @param {unknown[]} rows
+   */
+  countOf(rows) {
+    const sizes = rows.map((row) => bytesOf(row) + 1);
+    let room = this.#bytes;
+    const beyond = sizes.findIndex((size) => (room -= size) < 0);
+    return beyond < 0 ? rows.length : Math.max(beyond, 1);
+  }
+
+  /** @param {unknown[]} rows @param {number} tookMs */
+  record(rows, tookMs) {
+    const bytes = bytesOf(rows);
+    const isSmallest = bytes <= MIN_BYTES + MIN_BYTES / 8;
+    const longestMs = this.#allowedMs * (isSmallest ? MAX_RISE : 1);
+    this.#allowedMs = Math.max(Math.min(tookMs * TOLERANCE, longestMs), TARGET_MS);
+    const growth = Math.min(this.#allowedMs / tookMs, MAX_GROWTH);
+    // The remainder of a request can be small. If it is in time, it is no reason to send less.
+    this.#bytes = Math.max(bytes * growth, growth >= 1 ? this.#bytes : MIN_BYTES);
+  }
+}
