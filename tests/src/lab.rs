@@ -19,8 +19,8 @@ use std::{
 
 use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 
-use self::delay::{DEVICE, DelayedLinks};
-pub use self::guard::Guard;
+use self::delay::DelayedLinks;
+pub use self::{delay::DEVICE, guard::Guard};
 
 /// Name of the bridge's namespace.
 const SWITCH: &str = "switch";

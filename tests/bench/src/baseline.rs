@@ -22,7 +22,7 @@ use crate::{
     turns::alternate,
 };
 
-/// Where `.ci/build/released` keeps release 1.0.0. The ratio targets apply only to that baseline.
+/// Where `.ci/build/released` keeps release 1.0.0. The targets below apply only to that baseline.
 const RELEASE_FOLDER: &str = "released-819eff5-dist";
 /// The workloads, each with its minimum ratio to release 1.0.0.
 const LOADS: [(Workload, Option<f64>); 7] = [
@@ -66,11 +66,11 @@ pub async fn run(settings: &Settings, folder: &Path, driver: &Driver, report: &m
     Ok(())
 }
 
-/// Compares keyed orders from few and many clients.
+/// Compares keyed orders from few and many clients. They should be no slower than those of any baseline.
 pub async fn orders(settings: &Settings, folder: &Path, driver: &Driver, report: &mut Report) -> anyhow::Result<()> {
     let pair = Pair::start(folder, 1_000).await?;
     for clients in [1, 64, 256] {
-        pair.compare("baseline-orders", (Workload::Order, None), clients, settings, driver, report).await?;
+        pair.compare("baseline-orders", (Workload::Order, Some(1.0)), clients, settings, driver, report).await?;
     }
     Ok(())
 }
@@ -127,7 +127,7 @@ impl Pair {
         let case = Case::new(Kind::Ours, work, clients);
         let [current, baseline] =
             alternate(settings, async |side| ours(&self.stores[side], driver, case, 1).await).await?;
-        let target = |bound: Option<Bound>| bound.filter(|_| self.has_targets);
+        let target = |bound: Option<Bound>| bound.filter(|_| self.has_targets || row == "baseline-orders");
         let figure = Figure::new(row, case.to_string(), case.at(), "/s", current);
         report.add(figure.beside(&self.name, baseline, target(min_ratio.map(Bound::AtLeast))))?;
         if work == Workload::Order && row != "baseline-orders" {

@@ -21,7 +21,7 @@ use crate::{
 };
 
 /// Each of their loads has one number of connections, and one peer.
-pub const ROWS: [&str; 4] = ["item", "order", "arrivals", "checkout"];
+pub const ROWS: [&str; 5] = ["item", "stock", "order", "arrivals", "checkout"];
 /// How long an unresolved load goes on, as a multiple of `--rounds` times `--seconds`.
 const TIME_LIMIT_FACTOR: u32 = 10;
 

@@ -21,6 +21,7 @@ pub const TABLES: [(&str, &[Highlight]); 9] = [
         "headlines",
         &[
             READ,
+            ("Read its stock", "stock", ""),
             ("Read with TLS and a token", "tls", "lookup"),
             ORDER,
             (ORDER.0, "order", "256"),
@@ -108,6 +109,9 @@ pub const TABLES: [(&str, &[Highlight]); 9] = [
             ("An election while all syncs take 300 ms", "sick", "syncs"),
             ("The leader's process is killed", "sick", "killed"),
             ("The leader falls silent", "sick", "silent"),
+            ("The median order while all disks are slow", "slow-disks", "median"),
+            ("The longest order during an import", "narrow-import", "longest"),
+            ("Elections during that import", "narrow-import", "elections"),
         ],
     ),
     (
@@ -126,6 +130,9 @@ pub const TABLES: [(&str, &[Highlight]); 9] = [
         &[
             ("Buy any item", "items", "buy, any item"),
             ("Start of a replica", "items", "until it serves"),
+            ("Peak memory of a replica during an import", "import-memory", "bare items, peak"),
+            ("With SKUs and attributes", "import-memory", "text, peak"),
+            ("At rest after that import", "import-memory", "text, at rest"),
             ("Memory for a bare item", "item-memory", "bare"),
             ("With a SKU and 500 bytes of attributes", "item-memory", "attributes"),
             ("Memory of a replica with three locations", "location-memory", ""),

@@ -10,8 +10,9 @@ use crate::{
 };
 
 /// All rows, each with its groups.
-pub static ROWS: [(&str, &[&str]); 36] = [
+pub static ROWS: [(&str, &[&str]); 41] = [
     ("item", &["peers", "shop"]),
+    ("stock", &["peers", "shop"]),
     ("order", &["peers", "shop"]),
     ("arrivals", &["peers", "shop"]),
     ("checkout", &["peers", "shop"]),
@@ -29,10 +30,14 @@ pub static ROWS: [(&str, &[&str]); 36] = [
     ("failover", &["peers", "questions"]),
     ("silent", &["peers", "questions"]),
     ("sick", &["peers", "questions"]),
+    ("slow-disks", &["peers"]),
+    ("narrow-import", &["peers"]),
     ("zones", &["peers"]),
+    ("zone-reads", &[]),
     ("follower", &["questions"]),
     ("consistency", &["questions"]),
     ("items", &["growth"]),
+    ("import-memory", &["growth"]),
     ("item-memory", &["growth"]),
     ("location-memory", &["growth"]),
     ("hold-memory", &["growth"]),
@@ -62,7 +67,7 @@ pub struct Load {
     pub beside: &'static [(Kind, Workload, f64)],
 }
 
-pub static LOADS: [Load; 20] = {
+pub static LOADS: [Load; 21] = {
     use {Kind as K, Workload as W};
     const fn load(row: &'static str, work: W, connections: &'static [u32], beside: &'static [(K, W, f64)]) -> Load {
         Load { row, kind: K::Ours, work, connections, beside }
@@ -74,6 +79,7 @@ pub static LOADS: [Load; 20] = {
         &[(K::Etcd, W::Memory, 0.0), (K::Postgres, W::Memory, 0.0), (K::Redis, W::Memory, 0.0)];
     [
         load("item", W::Item, &[64], &[(K::Nginx, W::Item, 1.2)]),
+        load("stock", W::Stock, &[64], &[(K::Nginx, W::Stock, 1.2)]),
         load("order", W::Order, &[64], &[(K::Etcd, W::Buy, 2.0)]),
         load("order", W::Order, &[256], &[(K::Etcd, W::Buy, 1.5)]),
         load("order", W::Order, &[1], &[(K::Etcd, W::Buy, 1.0)]),
@@ -126,6 +132,8 @@ pub enum Workload {
     Lookup,
     /// The same item on `/v1`.
     Item,
+    /// The stock of that item.
+    Stock,
     /// Buys of one item, or a peer's closest equivalent.
     Buy,
     /// Orders of one item on `/v1`, each with a key and a customer.
@@ -144,12 +152,13 @@ pub enum Workload {
 
 impl Workload {
     /// The reads that nginx is compared on.
-    pub const CACHED: [Self; 2] = [Self::Lookup, Self::Item];
+    pub const CACHED: [Self; 3] = [Self::Lookup, Self::Item, Self::Stock];
 
     /// The path of one of [`Workload::CACHED`].
     pub fn cached_path(self) -> String {
         match self {
             Self::Item => format!("/v1/items/{CACHED}"),
+            Self::Stock => format!("/v1/items/{CACHED}/stock"),
             _ => format!("/lookup/{CACHED}"),
         }
     }
@@ -221,6 +230,7 @@ impl fmt::Display for Case {
             (_, Workload::Rest) => "CPU of all processes",
             (_, Workload::Lookup) => "cached lookup",
             (_, Workload::Item) => "GET /v1/items/{n}",
+            (_, Workload::Stock) => "GET /v1/items/{n}/stock",
             (_, Workload::Order) => "POST /v1/orders with key and customer",
             (_, Workload::Checkout) => "checkout: a hold and its purchase",
             (_, Workload::Miss) => "lookup that misses the cache",

@@ -32,7 +32,7 @@ pub struct Settings {
     /// Number of clients of /v1/watch in the row `watchers`.
     #[arg(long, default_value_t = 1_000, value_parser = value_parser!(u32).range(1..=2_000))]
     pub watchers: u32,
-    /// Only this distance of the row `zones`, in milliseconds: 2, 20 or 80.
+    /// Only this distance of the rows `zones` and `zone-reads`, in milliseconds: 2, 20 or 80.
     #[arg(long)]
     pub round_trip: Option<u64>,
     /// Use our load generator instead of wrk. It reports cache hit rates, but uses more CPU.
@@ -96,7 +96,7 @@ mod tests {
         let page = chosen("page").unwrap();
         assert!(page.contains(&"restore") && !page.contains(&"baseline"), "{page:?}");
         let error = chosen("buy,lookups").unwrap_err().to_string();
-        assert!(error.contains("unknown row or group `lookups`") && error.contains("item, order, arrivals"), "{error}");
+        assert!(error.contains("unknown row or group `lookups`") && error.contains("stock, order, arrivals"), "{error}");
         assert_eq!(Settings::parse_from(["bench"]).rows().unwrap().len(), ROWS.len());
     }
 }

@@ -219,7 +219,7 @@ impl Store {
 }
 
 /// A CSV file of `count` initial items.
-fn items_csv(count: u64) -> String {
+pub fn items_csv(count: u64) -> String {
     let mut items = "item_number,title,topic,cost,quantity\n".to_owned();
     for item in 1..=count {
         // Writing to a string cannot fail.

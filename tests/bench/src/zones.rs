@@ -10,7 +10,8 @@ use ::tests::{
 };
 use server_kit::say;
 
-use self::load::{HOSTS, System, Work};
+pub use self::load::HOSTS;
+use self::load::{System, Work};
 use crate::{
     figure::{Bound, Figure, Sample},
     machine,
@@ -24,28 +25,49 @@ use crate::{
 
 /// Round trips in milliseconds, each with its targets beside etcd, or 0 for none: the p50 and the p99 of orders, the p50 of
 /// linearizable reads, and the rate of orders.
-const DISTANCES: [(u64, [f64; 4]); 3] = [(2, [1.05, 1.0, 0.0, 1.2]), (20, [1.05, 1.0, 0.9, 1.0]), (80, [0.0; 4])];
+const DISTANCES: [(u64, [f64; 4]); 3] = [(2, [1.05, 1.0, 0.0, 1.2]), (20, [1.05, 1.0, 0.5, 1.0]), (80, [0.0; 4])];
 /// Enough for a new item in every read that is meant to miss the cache.
 const ITEMS_PER_ROUND: u64 = 1_000;
 /// Until the servers have measured their distances.
-const SETTLE: Duration = Duration::from_secs(4);
+pub const SETTLE: Duration = Duration::from_secs(4);
 
 /// For each round, a sample from each host. The leader's host comes first.
 type Rounds = Vec<Vec<Sample>>;
 
 pub async fn run(settings: &Settings, report: &mut Report) -> anyhow::Result<()> {
+    at_each_distance("zones", &[Work::Orders, Work::LinearizableReads, Work::Misses, Work::Crowd], settings, report)
+        .await
+}
+
+pub async fn reads(settings: &Settings, report: &mut Report) -> anyhow::Result<()> {
+    at_each_distance("zone-reads", &[Work::LinearizableReads], settings, report).await
+}
+
+async fn at_each_distance(
+    row: &'static str,
+    works: &[Work],
+    settings: &Settings,
+    report: &mut Report,
+) -> anyhow::Result<()> {
     if let Some(why) = lab::unavailable().or(Kind::Etcd.missing().map(|package| format!("{package} is not installed")))
     {
-        say!("zones is skipped: {why}");
+        say!("{row} is skipped: {why}");
         return Ok(());
     }
     for (ms, targets) in DISTANCES.into_iter().filter(|(ms, _)| settings.round_trip.is_none_or(|only| only == *ms)) {
-        measure(settings.rounds * settings.seconds, ms, targets, report).await?;
+        measure(row, works, settings.rounds * settings.seconds, ms, targets, report).await?;
     }
     Ok(())
 }
 
-async fn measure(rounds: u32, ms: u64, [p50, p99, read, rate]: [f64; 4], report: &mut Report) -> anyhow::Result<()> {
+async fn measure(
+    row: &'static str,
+    works: &[Work],
+    rounds: u32,
+    ms: u64,
+    [p50, p99, read, rate]: [f64; 4],
+    report: &mut Report,
+) -> anyhow::Result<()> {
     let (lab, folder) = (Lab::zones(&HOSTS, Duration::from_millis(ms))?, Folder::new()?);
     let _entered = lab.enter(HOSTS[0]);
     let items = ITEMS_PER_ROUND * u64::from(rounds + 1);
@@ -59,8 +81,8 @@ async fn measure(rounds: u32, ms: u64, [p50, p99, read, rate]: [f64; 4], report:
     let at = format!("{ms} ms apart");
     let at_most = |target: f64| (target > 0.0).then_some(Bound::AtMost(target));
     let (median, tail) = (|sample: &Sample| sample.p50_ms.unwrap_or_default(), |sample: &Sample| sample.value);
-    for work in [Work::Orders, Work::LinearizableReads, Work::Misses, Work::Crowd] {
-        report.step(&format!("zones        {work:?}, {at}"));
+    for &work in works {
+        report.step(&format!("{row:<12} {work:?}, {at}"));
         let [open, secure, etcd] = take_turns(&lab, &systems, work, rounds).await?;
         let mut add = |what: &str, unit, bound, value: &dyn Fn(&[Sample]) -> f64| {
             let values = |rounds: &Rounds| {
@@ -69,7 +91,7 @@ async fn measure(rounds: u32, ms: u64, [p50, p99, read, rate]: [f64; 4], report:
                 Vec::from_iter(rounds.iter().map(sample))
             };
             [(&open, ""), (&secure, ", with TLS")].into_iter().try_for_each(|(ours, how)| {
-                let figure = Figure::new("zones", format!("{what}{how}"), &at, unit, values(ours));
+                let figure = Figure::new(row, format!("{what}{how}"), &at, unit, values(ours));
                 report.add(if etcd.is_empty() { figure } else { figure.beside("etcd: the same", values(&etcd), bound) })
             })
         };

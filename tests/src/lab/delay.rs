@@ -20,7 +20,8 @@ use std::{
 use anyhow::Context;
 use rustix::ioctl::{Opcode, Updater, ioctl, opcode};
 
-pub(super) const DEVICE: &str = "zone";
+/// The network device of a host behind delayed links.
+pub const DEVICE: &str = "zone";
 /// Most packets in transit. Beyond that the kernel drops them, as a router does.
 const IN_TRANSIT: usize = 16_384;
 /// The device's default MTU.

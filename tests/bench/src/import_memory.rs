@@ -1,0 +1,100 @@
+//! The memory of a replica at its peak during an import, and at rest after it.
+
+use std::{fs, time::Duration};
+
+use ::tests::Options;
+use anyhow::{Context, ensure};
+use catalog_model::MAX_IMPORT;
+use server_kit::text::grouped;
+use tokio::time::sleep;
+
+use crate::{
+    figure::{Bound, Figure},
+    report::Report,
+    settings::Settings,
+    store::Store,
+};
+
+/// The bytes of all texts of a described item, with the names of its options and attributes.
+const TEXT_BYTES: usize = 420;
+/// The targets are for so many bare items, and a fifth as many described ones.
+const TARGET_ITEMS: u64 = 1_000_000;
+/// An idle replica frees its buffers within this time.
+const REST: Duration = Duration::from_secs(10);
+
+pub async fn run(settings: &Settings, report: &mut Report) -> anyhow::Result<()> {
+    let with_text = format!("items with {TEXT_BYTES} bytes of text");
+    for (kind, items, row, targets) in [
+        ("bare items", settings.items, bare as fn(u64) -> String, [Some(350.0), None]),
+        (with_text.as_str(), settings.items / 5, described, [Some(330.0), Some(230.0)]),
+    ] {
+        let at = format!("{} {kind}", grouped(items));
+        report.step(&format!("importing {at}"));
+        let store = imported(items, row).await?;
+        for ((when, field), target) in [("peak", "VmHWM:"), ("at rest", "VmRSS:")].into_iter().zip(targets) {
+            let what = format!("memory of a replica, {kind}, {when}");
+            let figure = Figure::new("import-memory", what, &at, "MB", [largest_replica(&store, field)?]);
+            report.add(match target.filter(|_| settings.items == TARGET_ITEMS) {
+                Some(most) => figure.bound(Bound::AtMost(most)),
+                None => figure,
+            })?;
+        }
+    }
+    Ok(())
+}
+
+/// A store that has come to rest after an import.
+async fn imported(items: u64, row: fn(u64) -> String) -> anyhow::Result<Store> {
+    let (store, _) = Store::start("import-memory", 1, Options::new()).await?;
+    for first in (2..=items).step_by(MAX_IMPORT) {
+        let rows: Vec<_> = (first..=items).take(MAX_IMPORT).map(row).collect();
+        let response = store.post("/v1/items:batch", &format!(r#"{{"items": [{}]}}"#, rows.join(","))).await?;
+        ensure!(response["added"] == rows.len(), "{response}");
+    }
+    store.cluster.try_equal_hashes().await?;
+    store.until_idle().await?;
+    sleep(REST).await;
+    Ok(store)
+}
+
+/// The greatest value of a field of `/proc/PID/status` among the replicas, in megabytes.
+fn largest_replica(store: &Store, field: &str) -> anyhow::Result<f64> {
+    let mut largest = 0.0_f64;
+    for node in store.cluster.cluster.nodes().iter().filter(|node| node.starts_with("catalog-")) {
+        let status = fs::read_to_string(format!("/proc/{}/status", store.pid(node)?))?;
+        let kibibytes = status.lines().find_map(|line| line.strip_prefix(field)?.trim().strip_suffix(" kB"));
+        largest = largest.max(kibibytes.with_context(|| format!("{node} has no {field}"))?.parse()?);
+    }
+    Ok(largest * 1024.0 / 1e6)
+}
+
+fn bare(item: u64) -> String {
+    let topic = item % 100;
+    format!(
+        r#"{{"item_number": {item}, "title": "A book of some length: {item}", "topic": "Topic_{topic}",
+        "cost": 50, "quantity": 1000}}"#
+    )
+}
+
+/// One of four variants of a product, with a SKU, a barcode, an option and four attributes.
+fn described(item: u64) -> String {
+    let texts = [
+        format!("A shirt of some colour: {}", item / 4),
+        format!("Topic_{}", item / 4 % 100),
+        format!("SHIRT-{item}"),
+        format!("4{item:012}"),
+        format!("shirt-{}", item / 4),
+        ["S", "M", "L", "XL"][item as usize % 4].to_owned(),
+        format!("https://shop.example/images/shirt-{item}.jpg"),
+        "cotton, summer".to_owned(),
+        format!("Vendor {}", item / 4 % 50),
+    ];
+    let names = ["Size", "description", "image", "tags", "vendor"];
+    let left = TEXT_BYTES - texts.concat().len() - names.concat().len();
+    let [title, topic, sku, barcode, product, size, image, tags, vendor] = texts;
+    format!(
+        r#"{{"item_number": {item}, "title": "{title}", "topic": "{topic}", "cost": 50, "quantity": 1000,
+        "sku": "{sku}", "barcode": "{barcode}", "product": "{product}", "options": {{"Size": "{size}"}},
+        "attributes": {{"description": "{item:x<left$}", "image": "{image}", "tags": "{tags}", "vendor": "{vendor}"}}}}"#
+    )
+}
