@@ -10,7 +10,9 @@
 //!   (`log/mark.rs`).
 //! - No election or order waits without a bound for DNS, for the server's own log output, or for another replica's
 //!   disk.
+//! - Progress is measured in bytes: no timeout ends a transfer that advances (`window.rs`).
 
+mod append_server;
 mod channel;
 mod client;
 mod elections;
@@ -29,6 +31,8 @@ mod server;
 mod silence;
 mod slowness;
 mod succession;
+mod transfers;
+mod window;
 mod wire;
 
 #[cfg(test)]

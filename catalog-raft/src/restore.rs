@@ -221,6 +221,7 @@ pub async fn begin(
             group: OnceLock::new(),
             transport: transport.clone(),
             links: Default::default(),
+            transfers: Default::default(),
         });
         let (members, level) = wait_for_others(&identity, layout).await?;
         let (db, backup, founder) = (db.clone(), backup.clone(), node.id);

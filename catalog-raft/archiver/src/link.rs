@@ -94,15 +94,12 @@ impl Link {
             Some(connected) => connected,
             None => connect(catalog, to).await?,
         };
-        let exchange = async {
-            write_frame(&mut connected.writer, REQUEST, request).await?;
-            connected
-                .reader
-                .next()
-                .await
-                .or_else(|error| if error.kind() == ErrorKind::UnexpectedEof { Ok(None) } else { Err(error) })
+        timeout(TIMEOUT, write_frame(&mut connected.writer, REQUEST, request)).await.context("no response")??;
+        let frame = match connected.reader.next_unless_silent(TIMEOUT).await {
+            Err(error) if error.kind() == ErrorKind::UnexpectedEof => None,
+            Err(error) if error.kind() == ErrorKind::TimedOut => bail!("no response"),
+            frame => frame?.filter(|frame| frame.kind == RESPONSE),
         };
-        let frame = timeout(TIMEOUT, exchange).await.context("no response")??.filter(|frame| frame.kind == RESPONSE);
         let frame = frame.context("it closed the connection: it has stopped, or runs a release without an archive")?;
         let (response, rest) = decode_first(&frame.payload)?;
         if let Response::Refused(why) = response {

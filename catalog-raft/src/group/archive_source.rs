@@ -19,7 +19,7 @@ use catalog_model::{
 };
 use catalog_net::{
     OwnedReadHalf, OwnedWriteHalf,
-    frame::{FrameReader, write_frame},
+    frame::{FrameReader, write_frame_unless_stalled},
 };
 use openraft::{EntryPayload, RaftLogReader};
 use tokio::time::{Instant, timeout};
@@ -105,7 +105,7 @@ impl ArchiveSource {
                 }
                 _ => encode(&response),
             };
-            timeout(TIMEOUT, write_frame(&mut writer, RESPONSE, &payload)).await??;
+            write_frame_unless_stalled(&mut writer, RESPONSE, &payload, TIMEOUT).await?;
             let Some(next) = timeout(TIMEOUT, reader.next()).await?? else { return Ok(()) };
             frame = next;
         }

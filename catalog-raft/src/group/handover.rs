@@ -18,6 +18,8 @@ use crate::{
 /// A voter that lacks at most this many entries can take the leadership. While a leader hands over, it takes no writes and sends
 /// no heartbeats, so a successor far behind would stop the group until the next election.
 pub const MAX_LAG_TO_LEAD: u64 = 200;
+/// The same in bytes, for a handover that can wait: what even a narrow link carries within an election timeout.
+pub const MAX_BYTES_TO_LEAD: usize = 64 << 10;
 /// How long a leader waits for its successor to stand.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(2);
 /// How much longer it waits once the successor has stood. Three syncs follow each other in an election.

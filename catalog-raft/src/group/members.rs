@@ -95,7 +95,7 @@ impl Membership {
                 return Response::Refused(self.not_leader());
             }
             let requested_ms_ago = millis(requested.elapsed());
-            let group = match self.group().await {
+            let group = match self.group_with_backlogs().await {
                 Ok(group) => Group { requested_ms_ago, ..group },
                 Err(error) => return Response::Refused(Refusal::Unavailable(error.to_string())),
             };
@@ -133,12 +133,12 @@ impl Membership {
                 return Response::Refused(self.not_leader());
             }
             let requested_ms_ago = millis(requested.elapsed());
-            let group = match self.group().await {
+            let group = match self.group_with_backlogs().await {
                 Ok(group) => Group { requested_ms_ago, ..group },
                 Err(error) => return Response::Refused(Refusal::Unavailable(error.to_string())),
             };
             match successors(&group, to) {
-                Ok(successors) => return self.hand_over(&group.members, successors).await,
+                Ok(successors) => return self.hand_over(&group.members, successors, to).await,
                 Err(rules::Refusal::NotYet(_)) if requested.elapsed() < READY_TIMEOUT => sleep(READY_CHECK).await,
                 Err(rules::Refusal::NotYet(why) | rules::Refusal::Final(why)) => {
                     tracing::info!("did not hand over to {to:?}: {why}");
@@ -149,11 +149,16 @@ impl Membership {
     }
 
     /// Hands over to the first of these with free disk space: a leader without space would hand over again at once.
-    async fn hand_over(&self, members: &Members, successors: Vec<NodeId>) -> Response {
+    async fn hand_over(&self, members: &Members, successors: Vec<NodeId>, wanted: Option<NodeId>) -> Response {
         let mut full = Vec::new();
         for successor in successors {
             if handover::has_space(&self.raft, &mut self.network.clone(), successor).await == Some(true) {
                 return match handover::transfer(&self.raft, successor).await {
+                    Some(leader) if wanted.is_some_and(|wanted| wanted != leader) => Response::NotTransferred(format!(
+                        "{} did not take over in time, and {} was elected instead: try again",
+                        rules::name(members, successor),
+                        rules::name(members, leader)
+                    )),
                     Some(leader) => Response::Transferred(leader),
                     // It may still take over, or an election may follow: the client has to look who leads.
                     None => Response::Refused(Refusal::Unknown),
@@ -163,8 +168,8 @@ impl Membership {
         }
         let full = full.join(", ");
         Response::NotTransferred(format!(
-            "{full} could lead, but does not report free space on its disk, or the disk is slow: see its log, free some space, \
-             and try again"
+            "{full} could lead, but does not report free space on its disk, or the disk is slow or damaged: see its log, \
+             free some space, and try again"
         ))
     }
 
@@ -223,6 +228,18 @@ impl Membership {
         Refusal::NotLeader { leader: leader.filter(|leader| *leader != self.identity.id) }
     }
 
+    async fn group_with_backlogs(&self) -> Result<Group, Fatal<crate::raft::TypeConfig>> {
+        let mut group = self.group().await?;
+        for (id, progress) in &group.members.progress {
+            let max_bytes =
+                if group.members.votes(*id) { handover::MAX_BYTES_TO_LEAD } else { rules::MAX_BYTES_TO_VOTE };
+            if self.network.has_backlog(*id, progress.matched, max_bytes).await {
+                group.backlogged.insert(*id);
+            }
+        }
+        Ok(group)
+    }
+
     async fn group(&self) -> Result<Group, Fatal<crate::raft::TypeConfig>> {
         let both = |state: &openraft::RaftState<_>| {
             let memberships = &state.membership_state;
@@ -256,7 +273,16 @@ impl Membership {
         let has_committed_in_term =
             metrics.cluster_committed.is_some_and(|id| id.leader_id.term == metrics.current_term);
         let configs = configs.clone();
-        Ok(Group { leader, configs, requested_ms_ago: 0, has_committed_in_term, is_committed, log_id, members })
+        Ok(Group {
+            leader,
+            configs,
+            requested_ms_ago: 0,
+            has_committed_in_term,
+            is_committed,
+            log_id,
+            members,
+            backlogged: BTreeSet::new(),
+        })
     }
 }
 

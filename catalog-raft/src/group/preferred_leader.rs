@@ -42,6 +42,10 @@ pub async fn run(is_named: bool, failover: Arc<Failover>, mut network: Network, 
         let is_good = |id| ready.contains(&id) && reads.peers().is_current(id) && failover.could_lead(id);
         let candidates = metrics.membership_config.voter_ids().filter(|id| may_hand_over && failover.is_preferred(*id));
         let Some(successor) = preference.observe_candidates(candidates.map(|id| (id, is_good(id)))) else { continue };
+        let matched = metrics.replication.as_ref().and_then(|matched| *matched.get(&successor)?);
+        if network.has_backlog(successor, matched.map_or(0, |log_id| log_id.index), handover::MAX_BYTES_TO_LEAD).await {
+            continue;
+        }
         // This also opens the connection for the handover, during which nothing is sold.
         if handover::has_space(raft, &mut network, successor).await == Some(true) {
             tracing::info!("replica {successor} is a preferred leader, and healthy");

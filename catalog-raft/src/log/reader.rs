@@ -18,7 +18,10 @@ use crate::{
         codec::decode_entry,
         keys::{CF_LOG, log_index, log_key},
     },
-    log::store::{Inner, LogStore, Memory},
+    log::{
+        store::{Inner, LogStore, Memory},
+        tail::entry_bytes,
+    },
     raft::{Entry, TypeConfig, Vote},
     threads,
 };
@@ -42,6 +45,14 @@ impl LogStore {
         }
         let inner = Arc::clone(&self.inner);
         threads::run_blocking(move || inner.read_disk(&range, max_bytes)).await?
+    }
+
+    /// Whether all entries after `index` can be read, and fit into `max_bytes`.
+    pub async fn ends_within(&self, index: u64, max_bytes: usize) -> bool {
+        let last = self.last_index().max(index);
+        self.read(index + 1..last + 1, max_bytes).await.is_ok_and(|entries| {
+            entries.len() as u64 == last - index && entries.iter().map(entry_bytes).sum::<usize>() <= max_bytes
+        })
     }
 
     /// The first entries of `range`, or `None` if its start is purged.

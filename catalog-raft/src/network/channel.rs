@@ -169,16 +169,22 @@ impl OpenConnection {
 
     /// The next answer to a request of the present call. Safe to cancel.
     pub async fn answer(&mut self, kind: u8) -> io::Result<Frame> {
+        expected(self.any_answer().await?, kind)
+    }
+
+    /// The same, of whatever kind.
+    pub async fn any_answer(&mut self) -> io::Result<Frame> {
         let frame = self.connected.reader.next().await?.ok_or_else(closed)?;
         self.unanswered -= 1;
-        expected(frame, kind)
+        Ok(frame)
     }
 
     /// The next answer if it has already arrived.
-    pub fn buffered_answer(&mut self, kind: u8) -> io::Result<Option<Frame>> {
-        let Some(frame) = self.connected.reader.next_buffered()? else { return Ok(None) };
-        self.unanswered -= 1;
-        expected(frame, kind).map(Some)
+    pub fn buffered_answer(&mut self) -> io::Result<Option<Frame>> {
+        if self.unanswered == 0 {
+            return Ok(None);
+        }
+        Ok(self.connected.reader.next_buffered()?.inspect(|_| self.unanswered -= 1))
     }
 }
 

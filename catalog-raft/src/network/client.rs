@@ -5,7 +5,7 @@ mod terms;
 
 use std::{io, sync::Arc, time::Duration};
 
-use bytes::BytesMut;
+use bytes::{Bytes, BytesMut};
 use catalog_model::{
     NodeId,
     encoding::{decode, encode},
@@ -68,6 +68,13 @@ impl Network {
         self.client(target, peer, Purpose::RaftVote)
     }
 
+    /// Whether a follower that has the log up to `matched` lacks more than `max_bytes`, and more than it has just been receiving
+    /// in a quarter of a second.
+    pub async fn has_backlog(&self, follower: NodeId, matched: u64, max_bytes: usize) -> bool {
+        let limit = max_bytes.max(self.elections.own.transfers.recent_bytes(follower) / 2);
+        !self.elections.log.ends_within(matched, limit).await
+    }
+
     fn client(&self, target: NodeId, peer: &Peer, purpose: Purpose) -> PeerClient {
         let to = Destination { own: self.elections.own.clone(), target, peer: peer.clone(), purpose };
         PeerClient {
@@ -120,6 +127,34 @@ impl PeerClient {
         decode(&frame.payload)
     }
 
+    async fn send_chunks(&self, connected: &mut frame::Connected, file: &SnapshotFile) -> io::Result<()> {
+        let transfers = &self.to.own.transfers;
+        let mut window = transfers.new_window();
+        let mut unsent = Bytes::new();
+        let mut at = 0;
+        loop {
+            if unsent.is_empty() && at < file.len() {
+                unsent = file.read_at(at, MAX_CHUNK).await.inspect_err(|_| file.suspect())?.into();
+                at += unsent.len() as u64;
+            }
+            if let Some(bytes) = window.next_part(unsent.len(), Instant::now()) {
+                let chunk = unsent.split_to(bytes);
+                frame::write_frame_unless_stalled(&mut connected.writer, kind::SNAPSHOT_CHUNK, &chunk, CHUNK_TIMEOUT)
+                    .await?;
+            } else if window.is_empty() {
+                return Ok(());
+            } else {
+                let receipt = tokio::select! {
+                    biased;
+                    receipt = timeout(CHUNK_TIMEOUT, read(connected, kind::SNAPSHOT_CHUNK_ANSWER)) => receipt,
+                    () = window.due() => continue,
+                };
+                receipt.map_err(|_| timed_out("a chunk of a snapshot"))??;
+                transfers.delivered(self.to.target, window.receipt(Instant::now()));
+            }
+        }
+    }
+
     async fn send_snapshot(&mut self, vote: Vote, snapshot: Snapshot) -> io::Result<Vote> {
         let mut connected = self.channel.connect().await?;
         let began = Instant::now();
@@ -131,18 +166,7 @@ impl PeerClient {
             length: snapshot.snapshot.len(),
         };
         frame::write_frame(&mut connected.writer, kind::SNAPSHOT_BEGIN, &encode(&begin)).await?;
-        let mut at = 0;
-        while at < snapshot.snapshot.len() {
-            let chunk = snapshot.snapshot.read_at(at, MAX_CHUNK).await.inspect_err(|_| snapshot.snapshot.suspect())?;
-            at += chunk.len() as u64;
-            timeout(CHUNK_TIMEOUT, frame::write_frame(&mut connected.writer, kind::SNAPSHOT_CHUNK, &chunk))
-                .await
-                .map_err(|_| timed_out("the sending of a chunk"))??;
-            // The next chunk waits for this one, so that neither side holds more than one.
-            timeout(CHUNK_TIMEOUT, read(&mut connected, kind::SNAPSHOT_CHUNK_ANSWER))
-                .await
-                .map_err(|_| timed_out("a chunk of a snapshot"))??;
-        }
+        self.send_chunks(&mut connected, &snapshot.snapshot).await?;
         let (bytes, sent) = (snapshot.snapshot.len(), began.elapsed());
         tracing::info!("sent a snapshot of {bytes} bytes to {} in {} ms", self.to.peer.name, sent.as_millis());
         frame::write_frame(&mut connected.writer, kind::SNAPSHOT_END, &[]).await?;
@@ -179,14 +203,13 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
             let Some(first) = input.next().await else {
                 return Ok(stream::empty().boxed());
             };
-            let carries_entries = self.to.purpose == Purpose::RaftData;
-            let timeout = if carries_entries {
+            let timeout = if self.to.purpose == Purpose::RaftData {
                 STORE_TIMEOUT
             } else {
                 self.channel.timeout(option.hard_ttl() * HEARTBEAT_INTERVALS)
             };
             let connection = self.channel.open().await.map_err(unreachable)?;
-            let session = AppendSession::new(connection, carries_entries, timeout, first, input);
+            let session = AppendSession::new(connection, &self.to, timeout, first, input);
             let answers = stream::unfold(Some(session), |session| async move { session?.next().await });
             Ok(answers.map(|answer| answer.map_err(unreachable)).boxed())
         }

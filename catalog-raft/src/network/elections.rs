@@ -31,7 +31,7 @@ impl Elections {
 
     /// How long the next step of an election may take. A vote may wait for an earlier sync, and for a new connection.
     pub(super) fn step(&self) -> Duration {
-        (self.db.syncs().recent() + self.own.links.nearest()) * 3
+        (self.db.syncs().recent() + self.own.links.to_majority()) * 3
     }
 }
 

@@ -12,9 +12,13 @@
 //! - Nothing from before a leader's election counts against it.
 //! - The election is an ordinary one and no read relies on a lease, so a false alarm costs an election and nothing
 //!   else.
+//! - A voter that has long heard no leader counts against each one. Otherwise a leader without a majority could keep its last
+//!   followers from voting for good. openraft's `quorum_loss_probe_interval` would end that too, but it silences a leader whenever
+//!   its lease runs out, which turns a short pause of the followers into an election.
 //! - A replica of 1.0.0 closes the connection when it is polled, and counts as a voter without evidence.
 
 use std::{
+    collections::{BTreeMap, BTreeSet},
     future::pending,
     io::ErrorKind,
     sync::{
@@ -26,9 +30,9 @@ use std::{
 
 use catalog_model::NodeId;
 use catalog_net::next_tick;
-use openraft::{Instant as _, async_runtime::watch::WatchReceiver};
+use openraft::{Instant as _, ServerState, async_runtime::watch::WatchReceiver};
 use tokio::{
-    sync::{Notify, oneshot},
+    sync::{Notify, SetOnce, oneshot},
     time::{Instant, sleep, timeout},
 };
 
@@ -42,7 +46,7 @@ use super::{
     roles::Roles,
     silence::Silence,
     slowness::{Pace, Slowness, TICK, tolerance},
-    succession::{Succession, response_timeout},
+    succession::{Succession, is_majority, response_timeout},
     wire::{Condition, LeaderReport},
 };
 use crate::{
@@ -54,6 +58,8 @@ use crate::{
 /// For how long new evidence has the voters polled in quick succession. After that they are polled once a tick.
 const POLL_QUICKLY_FOR: Duration = Duration::from_millis(400);
 const POLL_PAUSE: Duration = Duration::from_millis(5);
+/// For how long a poll shows that its sender has evidence.
+const POLL_COUNTS_FOR: Duration = TICK.saturating_mul(2);
 /// For how long after the loss of a leader a slow replica gets no pre-vote. After that, any leader is better than none.
 const SLOW_CANDIDATE_WAITS: Duration = Duration::from_secs(3);
 
@@ -62,11 +68,13 @@ const SLOW_CANDIDATE_WAITS: Duration = Duration::from_secs(3);
 pub struct Failover {
     raft: Raft,
     elections: Elections,
+    /// Set once this replica's data is known to be damaged.
+    damage: Arc<SetOnce<String>>,
     /// Whether this replica says that it is a preferred leader.
     is_preferred: AtomicBool,
     silence: Silence,
     progress: Progress,
-    fence: Arc<Fence>,
+    fence: Fence,
     watched: Mutex<Watched>,
     /// There may be new evidence.
     news: Arc<Notify>,
@@ -77,12 +85,14 @@ struct Watched {
     /// The leader, and since when this replica has followed it.
     leader: Option<(Vote, Instant)>,
     slowness: Slowness,
+    /// About which leader each voter has last polled, and when.
+    polls: BTreeMap<NodeId, (Vote, Instant)>,
 }
 
 impl Failover {
-    pub fn new(raft: Raft, elections: Elections) -> Arc<Self> {
+    pub fn new(raft: Raft, elections: Elections, damage: Arc<SetOnce<String>>) -> Arc<Self> {
         let (is_preferred, silence, progress, fence, watched, news) = Default::default();
-        Arc::new(Self { raft, elections, is_preferred, silence, progress, fence, watched, news })
+        Arc::new(Self { raft, elections, damage, is_preferred, silence, progress, fence, watched, news })
     }
 
     pub fn raft(&self) -> &Raft {
@@ -101,7 +111,7 @@ impl Failover {
         &self.silence
     }
 
-    pub(super) fn fence(&self) -> &Arc<Fence> {
+    pub(super) fn fence(&self) -> &Fence {
         &self.fence
     }
 
@@ -110,7 +120,7 @@ impl Failover {
         tokio::spawn(probes::run(self.elections.own.clone(), roles.clone(), self.news.clone()));
         tokio::select! {
             () = self.watch_leaders(roles) => {}
-            () = self.progress.run(&self.raft) => {}
+            () = self.progress.run(&self.raft, &self.elections.own.transfers) => {}
         }
     }
 
@@ -145,7 +155,8 @@ impl Failover {
                 let (began, mut succession) =
                     (Instant::now(), Succession::new(&self.raft, own, vote, &leader.name, membership));
                 while self.evidence(vote).is_some() {
-                    succession.decide(self.report(vote), || self.close_fence(vote)).await;
+                    let slow = self.slow_voters(membership);
+                    succession.decide(self.report(vote), &slow, || self.close_fence(vote)).await;
                     sleep(if began.elapsed() < POLL_QUICKLY_FOR { POLL_PAUSE } else { TICK }).await;
                 }
             }
@@ -156,7 +167,7 @@ impl Failover {
     async fn count_pulses(&self, vote: Vote) {
         loop {
             // On a long link, one lost packet holds up the pulses behind it for a round trip.
-            self.silence.listen(pulses::interval(&self.raft) + self.links().nearest() / 3).await;
+            self.silence.listen(pulses::interval(&self.raft) + self.links().to_majority() / 3).await;
             if self.silence.has_evidence(vote) {
                 self.news.notify_one();
             }
@@ -186,7 +197,24 @@ impl Failover {
     /// By how much the replica `id` is slower than a majority without it.
     fn excess(&self, id: NodeId) -> Duration {
         let link = self.links().get(id);
-        self.pace_without(id).map_or(Duration::ZERO, |pace| pace.excess(link.delay(), link.condition.stuck))
+        let excess =
+            self.pace_without(id).map_or(Duration::ZERO, |pace| pace.excess(link.delay(), link.condition.stuck));
+        // The short queue of a transfer would move to the next leader.
+        let is_excused = link.condition.is_transferring && excess <= self.elections.election_min;
+        if is_excused { Duration::ZERO } else { excess }
+    }
+
+    /// The voters that would soon be replaced as leaders, for their links or their disks.
+    fn slow_voters(&self, membership: &Membership) -> BTreeSet<NodeId> {
+        let Elections { own, election_min, .. } = &self.elections;
+        let sync = |id| if id == own.id { self.db().syncs().recent() } else { self.links().get(id).condition.sync };
+        let has_slow_disk =
+            |id| is_majority(membership.get_joint_config(), |other| sync(other) * 2 + *election_min < sync(id));
+        membership.voter_ids().filter(|id| has_slow_disk(*id) || self.excess(*id) > tolerance(*election_min)).collect()
+    }
+
+    fn is_fit_to_lead(&self) -> bool {
+        self.db().is_fit_to_lead() && self.damage.get().is_none()
     }
 
     fn pace_without(&self, left_out: NodeId) -> Option<Pace> {
@@ -209,10 +237,11 @@ impl Failover {
     /// The response to a probe.
     pub(super) fn condition(&self) -> Condition {
         Condition {
-            is_fit: self.db().is_fit_to_lead(),
+            is_fit: self.is_fit_to_lead(),
             sync: self.db().syncs().recent(),
             stuck: self.progress.stuck_for(),
             is_preferred: self.is_preferred.load(Relaxed),
+            is_transferring: self.elections.own.transfers.is_active(),
         }
     }
 
@@ -244,9 +273,14 @@ impl Failover {
         !is_passed_over && !self.elections.is_under_way()
     }
 
-    /// The response to another follower's poll. That one has evidence, so an election is near if this one has some too.
-    pub(super) async fn respond_to_poll(&self, vote: Vote) -> Option<LeaderReport> {
-        if self.evidence(vote).is_some() {
+    /// The response to another follower's poll. Only those with evidence poll, so an election is near if they are a majority.
+    pub(super) async fn respond_to_poll(&self, sender: NodeId, vote: Vote) -> Option<LeaderReport> {
+        let members = self.raft.metrics().borrow_watched().membership_config.clone();
+        self.watched().polls.retain(|_, (_, at)| at.elapsed() < POLL_COUNTS_FOR);
+        self.watched().polls.insert(sender, (vote, Instant::now()));
+        let has_polled = |id| self.watched().polls.get(&id).is_some_and(|(about, _)| *about == vote);
+        let agrees = |id| id == self.elections.own.id || has_polled(id);
+        if self.evidence(vote).is_some() && is_majority(members.membership().get_joint_config(), agrees) {
             self.close_fence(vote);
         }
         self.report(vote).await
@@ -257,14 +291,29 @@ impl Failover {
         self.fence.close(vote, self.elections.election_min / 2 + self.elections.step() * 2);
     }
 
-    /// What this replica knows of the leader of `vote`. `None` if it does not follow it.
+    /// Whether this replica has neither heard a leader nor voted for longer than an election should take to begin.
+    fn is_leaderless(&self) -> bool {
+        let long = Duration::from_millis(self.raft.config().election_timeout_max) * 2;
+        let metrics = self.raft.metrics().borrow_watched().clone();
+        metrics.state != ServerState::Leader
+            && metrics.last_leader_contact.is_none_or(|at| at.elapsed() > long)
+            && self.elections.log.last_vote().is_none_or(|(at, _)| at.elapsed() > long)
+            && !self.elections.is_under_way()
+    }
+
+    /// What this replica knows of the leader of `vote`. `None` if it has moved on to another leader or election.
     async fn report(&self, vote: Vote) -> Option<LeaderReport> {
-        let (is_gone, is_fit) = (self.evidence(vote).is_some(), self.db().is_fit_to_lead());
+        let leaderless_at = Some(self.elections.log.term_voted()).filter(|_| self.is_leaderless());
+        let is_gone = leaderless_at.is_some() || self.evidence(vote).is_some();
+        let is_fit = self.is_fit_to_lead();
         // `with_raft_state` would log an error for each timeout.
         let (sender, report) = oneshot::channel();
         let request = self.raft.external_request(move |state| {
-            let last_log_id = state.log_ids.last().copied().filter(|_| is_fit).map(Into::into);
-            let _ = sender.send((*state.vote_ref() == vote).then_some(LeaderReport { is_gone, last_log_id }));
+            let follows = *state.vote_ref() == vote;
+            // Raft has a later term than the disk while it saves a vote.
+            let is_leaderless = leaderless_at == Some(StoredVote::from(*state.vote_ref()).term);
+            let last_log_id = state.log_ids.last().copied().filter(|_| is_fit && follows).map(Into::into);
+            let _ = sender.send((follows || is_leaderless).then_some(LeaderReport { is_gone, last_log_id }));
         });
         timeout(response_timeout(&self.raft), async { tokio::join!(request, report).1 }).await.ok()?.ok()?
     }

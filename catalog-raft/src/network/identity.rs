@@ -8,7 +8,7 @@ use catalog_net::{
     frame::{self, Connected, Hello, Purpose, ReplicaProgram},
 };
 
-use super::links::Links;
+use super::{links::Links, transfers::Transfers};
 use crate::raft::newest_level;
 
 /// The identity of this replica.
@@ -26,6 +26,7 @@ pub struct Identity {
     pub transport: Transport,
     /// How far away the other replicas are.
     pub links: Links,
+    pub transfers: Transfers,
 }
 
 impl Identity {
@@ -37,7 +38,10 @@ impl Identity {
         purpose: Purpose,
         timeout: Duration,
     ) -> io::Result<Connected> {
-        frame::connect_over(&self.transport, address, &self.hello(receiver, purpose), timeout).await
+        let hello = self.hello(receiver, purpose);
+        let (connected, level) = frame::connect_for_level(&self.transport, address, &hello, timeout).await?;
+        self.transfers.connected(receiver, level);
+        Ok(connected)
     }
 
     /// The first message on a connection to `receiver`.

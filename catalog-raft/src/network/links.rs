@@ -31,6 +31,8 @@ pub struct Link {
     waiting_since: Option<Instant>,
     /// How and when the last probe failed, unless it succeeded.
     pub failure: Option<(ErrorKind, Instant)>,
+    /// When a handshake last stalled, unless a probe has succeeded since.
+    pub stalled_at: Option<Instant>,
     /// What the replica said in its last response.
     pub(super) condition: Condition,
 }
@@ -44,7 +46,7 @@ impl Link {
     }
 
     /// The round trip at this moment. It grows for as long as a response is missing.
-    pub(super) fn delay(&self) -> Duration {
+    pub fn delay(&self) -> Duration {
         self.recent[0].max(self.waiting_since.map_or(Duration::ZERO, |since| since.elapsed()))
     }
 }
@@ -59,11 +61,14 @@ impl Links {
         self.get(id).round_trip().min(LONGEST_ROUND_TRIP)
     }
 
-    /// The same for the nearest replica that responds.
-    pub fn nearest(&self) -> Duration {
+    /// The same for the farthest replica of the nearest majority, or of all that respond if they are fewer.
+    pub fn to_majority(&self) -> Duration {
         let links = self.lock();
         let responding = links.values().filter(|link| link.failure.is_none() && link.best.is_some());
-        responding.map(Link::round_trip).min().unwrap_or_default().min(LONGEST_ROUND_TRIP)
+        let mut round_trips: Vec<_> = responding.map(Link::round_trip).collect();
+        round_trips.sort_unstable();
+        round_trips.truncate(links.len().div_ceil(2));
+        round_trips.pop().unwrap_or_default().min(LONGEST_ROUND_TRIP)
     }
 
     /// The timeout of a request to a replica, if `nearby` is enough on a local network.
@@ -85,11 +90,22 @@ impl Links {
         let link = links.entry(id).or_default();
         let [last, before, _] = if link.best.is_some() { link.recent } else { [round_trip; 3] };
         let best = Some(link.best.map_or(round_trip, |best| best.min(round_trip)));
-        *link = Link { recent: [round_trip, last, before], best, waiting_since: None, failure: None, condition };
+        *link = Link {
+            recent: [round_trip, last, before],
+            best,
+            waiting_since: None,
+            failure: None,
+            stalled_at: None,
+            condition,
+        };
     }
 
     pub(super) fn failed(&self, id: NodeId, how: ErrorKind) {
         self.lock().entry(id).or_default().failure = Some((how, Instant::now()));
+    }
+
+    pub(super) fn stalled(&self, id: NodeId) {
+        self.lock().entry(id).or_default().stalled_at = Some(Instant::now());
     }
 
     pub(super) fn retain(&self, is_member: impl Fn(&NodeId) -> bool) {

@@ -1,63 +1,47 @@
 //! Passes what other replicas send to Raft, and answers them.
 
-use std::{io, path::Path, pin::pin, sync::Arc, time::Duration};
+use std::{io, path::Path, sync::Arc, time::Duration};
 
 use catalog_model::{
+    NodeId,
     encoding::{decode, encode},
-    frame::Frame,
 };
 use catalog_net::{
     OwnedReadHalf, OwnedWriteHalf,
-    frame::{FrameReader, Purpose, write_frame},
-    send,
+    frame::{FrameReader, Hello, Purpose, write_frame},
 };
-use futures::{StreamExt, stream};
 use openraft::raft::{TransferLeaderError, VoteResponse};
-use tokio::{
-    sync::oneshot,
-    time::{Instant, sleep_until, timeout},
-};
 
-use super::wire::{
-    AppendRequest, SnapshotBegin, SnapshotInstalled, TransferAnswer, TransferFrame, VoteAnswer, VoteFrame,
-    decode_append, kind,
-};
+use super::wire::{SnapshotBegin, SnapshotInstalled, TransferAnswer, TransferFrame, VoteAnswer, VoteFrame, kind};
 use crate::{
-    disk::{Db, Space, codec::StoredVote},
+    disk::{Space, codec::StoredVote},
     log::LogStore,
-    network::{
-        Failover,
-        fence::Fence,
-        heartbeats,
-        pending_acks::PendingAcks,
-        raft_timeout::{RAFT_TIMEOUT, in_time},
-    },
+    network::{Failover, append_server, heartbeats, raft_timeout::in_time},
     raft::{SnapshotMeta, StoredMembership, TypeConfig, Vote},
     state::{Raft, Snapshot, SnapshotReceiver},
 };
 
-/// How long the next chunk of a snapshot may take to arrive.
-const CHUNK_TIMEOUT: Duration = Duration::from_secs(30);
-/// Answers that go out in one write.
-const MAX_ANSWERS_PER_WRITE: usize = 64;
+/// For how long the sender of a snapshot may be silent.
+const SNAPSHOT_SILENCE: Duration = Duration::from_secs(30);
 
 /// Serves one Raft connection, after its handshake, until it closes.
 ///
 /// # Errors
 /// The socket's, or `InvalidData`. Either closes the connection.
 pub async fn serve_raft(
-    failover: &Failover,
+    failover: &Arc<Failover>,
     log: &LogStore,
     snapshots: &Path,
-    purpose: Purpose,
+    hello: &Hello,
     reader: FrameReader<OwnedReadHalf>,
     mut writer: OwnedWriteHalf,
 ) -> io::Result<()> {
     let (raft, db) = (failover.raft(), failover.db());
-    match purpose {
-        Purpose::RaftData => serve_appends(raft, db.clone(), failover.fence().clone(), reader, writer).await,
+    let (sender, _) = hello.sender_replica.ok_or_else(|| invalid("the sender is not a replica".to_owned()))?;
+    match hello.purpose {
+        Purpose::RaftData => append_server::serve(failover, reader, writer).await,
         Purpose::RaftHeartbeat => heartbeats::serve(failover, reader, writer).await,
-        Purpose::RaftVote => serve_votes(failover, log, reader, writer).await,
+        Purpose::RaftVote => serve_votes(failover, log, sender, reader, writer).await,
         Purpose::RaftSnapshot => {
             let (vote, snapshot) = receive_snapshot(snapshots, db.space(), reader, &mut writer).await?;
             let response = raft.install_full_snapshot(vote, snapshot).await.map_err(io::Error::other)?;
@@ -68,70 +52,10 @@ pub async fn serve_raft(
     }
 }
 
-async fn serve_appends(
-    raft: &Raft,
-    db: Db,
-    fence: Arc<Fence>,
-    reader: FrameReader<OwnedReadHalf>,
-    mut writer: OwnedWriteHalf,
-) -> io::Result<()> {
-    let mut pending = PendingAcks::new();
-    let (ended, has_ended) = oneshot::channel();
-    let requests = stream::unfold((reader, ended, db, fence), |(mut reader, ended, db, fence)| async move {
-        let next = reader.next().await.and_then(|frame| frame.map(decode_append).transpose());
-        match next.and_then(|request| refuse_for_disk(request, &db)) {
-            Ok(Some(request)) => {
-                fence.pass(request.vote).await;
-                Some((request, (reader, ended, db, fence)))
-            }
-            end => {
-                // The receiver is gone if sending the answers failed first.
-                let _ = ended.send(end.map(drop));
-                None
-            }
-        }
-    });
-    let mut answers = pin!(raft.stream_append(requests.boxed()).ready_chunks(MAX_ANSWERS_PER_WRITE));
-    let mut given_up = pin!(async {
-        let end = has_ended.await.unwrap_or(Ok(()));
-        tokio::time::sleep(RAFT_TIMEOUT).await;
-        end
-    });
-    loop {
-        let chunk = tokio::select! {
-            chunk = answers.next() => match chunk {
-                Some(chunk) => chunk,
-                None => return Ok(()),
-            },
-            () = sleep_until(pending.due()), if !pending.is_empty() => Vec::new(),
-            end = &mut given_up => return end,
-        };
-        for answer in chunk {
-            pending.add(answer.map_err(io::Error::other)?.into(), Instant::now());
-        }
-        if pending.due() <= Instant::now() {
-            send(&mut writer, &pending.take()).await?;
-        }
-    }
-}
-
-/// Ends the connection when entries arrive and the disk is full or stalled. The leader sends them again later. Heartbeats have a
-/// connection of their own, so this replica stays a follower.
-fn refuse_for_disk(request: Option<AppendRequest>, db: &Db) -> io::Result<Option<AppendRequest>> {
-    if let Some(stall) = db.syncs().stall() {
-        return Err(io::Error::other(stall.to_string()));
-    }
-    match request {
-        Some(request) if !request.entries.is_empty() && db.space().is_out() => {
-            Err(io::Error::new(io::ErrorKind::StorageFull, db.space().to_string()))
-        }
-        other => Ok(other),
-    }
-}
-
 async fn serve_votes(
     failover: &Failover,
     log: &LogStore,
+    sender: NodeId,
     mut reader: FrameReader<OwnedReadHalf>,
     mut writer: OwnedWriteHalf,
 ) -> io::Result<()> {
@@ -156,7 +80,7 @@ async fn serve_votes(
                 write_frame(&mut writer, kind::TERM_ANSWER, &encode(&(question, log.term_voted()))).await?;
             }
             kind::LEADER_CHECK => {
-                let report = failover.respond_to_poll(decode::<StoredVote>(&frame.payload)?.into()).await;
+                let report = failover.respond_to_poll(sender, decode::<StoredVote>(&frame.payload)?.into()).await;
                 write_frame(&mut writer, kind::LEADER_REPORT, &encode(&report)).await?;
             }
             kind::SPACE => {
@@ -196,7 +120,7 @@ async fn receive_snapshot(
     mut reader: FrameReader<OwnedReadHalf>,
     writer: &mut OwnedWriteHalf,
 ) -> io::Result<(Vote, Snapshot)> {
-    let begin = match next_chunk(&mut reader).await? {
+    let begin = match reader.next_unless_silent(SNAPSHOT_SILENCE).await? {
         Some(frame) if frame.kind == kind::SNAPSHOT_BEGIN => decode::<SnapshotBegin>(&frame.payload)?,
         _ => return Err(invalid("a snapshot without its beginning".to_owned())),
     };
@@ -207,7 +131,7 @@ async fn receive_snapshot(
     }
     let mut receiver = SnapshotReceiver::begin(folder, begin.length).await?;
     loop {
-        match next_chunk(&mut reader).await? {
+        match reader.next_unless_silent(SNAPSHOT_SILENCE).await? {
             Some(frame) if frame.kind == kind::SNAPSHOT_CHUNK => {
                 receiver.write(frame.payload).await?;
                 write_frame(writer, kind::SNAPSHOT_CHUNK_ANSWER, &[]).await?;
@@ -224,12 +148,6 @@ async fn receive_snapshot(
     let file = receiver.finish(&meta).await?;
     tracing::info!("received a snapshot of {} bytes up to {:?}", file.len(), begin.last_log_id);
     Ok((begin.vote.into(), Snapshot { meta, snapshot: file }))
-}
-
-async fn next_chunk(reader: &mut FrameReader<OwnedReadHalf>) -> io::Result<Option<Frame>> {
-    timeout(CHUNK_TIMEOUT, reader.next())
-        .await
-        .unwrap_or_else(|_| Err(io::Error::new(io::ErrorKind::TimedOut, "the next chunk of a snapshot took too long")))
 }
 
 fn invalid(message: String) -> io::Error {

@@ -1,6 +1,6 @@
 //! Decides whether the leader has fallen silent: its process is paused, or its machine or network is gone.
 //!
-//! A follower counts its own ticks since the last pulse or heartbeat, not time, so its own pause is no evidence. Neither is the
+//! A follower counts its own ticks since the last pulse, heartbeat or append, not time, so its own pause is no evidence. Neither is the
 //! silence of a leader that has never sent a pulse, such as one of an older release.
 
 use std::{
@@ -53,6 +53,14 @@ impl Silence {
         if heard.leader == Some(vote) {
             heard.missed = 0;
             self.sign_of_life.notify_one();
+        }
+    }
+
+    /// Notes entries of the leader of `vote`: on a narrow link its pulses wait behind them. They are frequent, so this wakes no task.
+    pub fn appended(&self, vote: Vote) {
+        let mut heard = self.lock();
+        if heard.leader == Some(vote) {
+            heard.missed = 0;
         }
     }
 

@@ -1,5 +1,5 @@
 //! Polls the voters about their leader. If a majority has evidence against it, the voter with the longest log is told to stand, as
-//! in a handover.
+//! in a handover. Slow voters are neither awaited nor chosen if the others are a majority.
 
 use std::{
     cmp::Reverse,
@@ -15,7 +15,7 @@ use catalog_model::{
     frame::put_frame,
 };
 use catalog_net::frame::Purpose;
-use futures::future::join_all;
+use futures::{FutureExt, StreamExt, stream::FuturesUnordered};
 use openraft::raft::TransferLeaderRequest;
 use serde::{Serialize, de::DeserializeOwned};
 use tokio::time::timeout;
@@ -39,6 +39,7 @@ const MAX_UNSETTLED: u32 = 10;
 
 /// A voter and the end of its log.
 type Successor = (NodeId, Option<StoredLogId>);
+type Reports = BTreeMap<NodeId, LeaderReport>;
 
 /// The polls about one leader.
 pub(super) struct Succession<'a> {
@@ -66,8 +67,13 @@ impl<'a> Succession<'a> {
 
     /// Polls the voters once, and nominates a successor if they agree. `own` is this replica's report. Calls
     /// `agreed` whenever a majority has evidence.
-    pub async fn decide(&mut self, own: impl Future<Output = Option<LeaderReport>>, agreed: impl FnOnce()) {
-        let chosen = successor(self.configs, &self.poll(own).await).inspect(|_| agreed());
+    pub async fn decide(
+        &mut self,
+        own: impl Future<Output = Option<LeaderReport>>,
+        slow: &BTreeSet<NodeId>,
+        agreed: impl FnOnce(),
+    ) {
+        let chosen = successor(self.configs, &self.poll(own, slow).await, slow).inspect(|_| agreed());
         self.unsettled = chosen.map_or(0, |_| self.unsettled + 1);
         // Two polls must agree: a voter that is still appending the leader's last entries would reject a shorter log.
         if let Some(successor) = chosen.filter(|_| chosen == self.previous || self.unsettled >= MAX_UNSETTLED) {
@@ -81,17 +87,31 @@ impl<'a> Succession<'a> {
         self.previous = chosen;
     }
 
-    /// The reports of the voters that still follow this leader.
-    async fn poll(&mut self, own: impl Future<Output = Option<LeaderReport>>) -> BTreeMap<NodeId, LeaderReport> {
-        let (raft, vote, mut requests) = (self.raft, StoredVote::from(self.vote), Vec::new());
+    /// The reports of the voters that have not moved on to another leader or election.
+    async fn poll(&mut self, own: impl Future<Output = Option<LeaderReport>>, slow: &BTreeSet<NodeId>) -> Reports {
+        let raft = self.raft;
+        let vote = StoredVote::from(self.vote);
+        let mut missing = BTreeSet::from([*raft.node_id()]);
+        let mut responses = FuturesUnordered::new();
+        responses.push(async { (*raft.node_id(), own.await) }.left_future());
         for (id, channel) in &mut self.voters {
-            requests.push(async move {
+            missing.insert(*id);
+            let response = async move {
                 (*id, request(raft, channel, kind::LEADER_CHECK, vote, kind::LEADER_REPORT).await.flatten())
-            });
+            };
+            responses.push(response.right_future());
         }
-        let (mut reports, own) = tokio::join!(join_all(requests), own);
-        reports.push((*raft.node_id(), own));
-        reports.into_iter().filter_map(|(id, report)| Some((id, report?))).collect()
+        let mut reports = Reports::new();
+        while let Some((id, report)) = responses.next().await {
+            missing.remove(&id);
+            reports.extend(report.map(|report| (id, report)));
+            if missing.is_subset(slow)
+                && is_majority(self.configs, |id| has_evidence(&reports, id) && !slow.contains(&id))
+            {
+                break;
+            }
+        }
+        reports
     }
 
     /// Hands over on the leader's behalf. A replica that has voted since then ignores it. If it fails, Raft's timeouts apply.
@@ -126,12 +146,22 @@ pub(super) fn response_timeout(raft: &Raft) -> Duration {
 
 /// The voter to elect, if a majority of each configuration finds the leader gone. The lowest id breaks a tie, so that all who poll
 /// choose the same one.
-fn successor(configs: &[BTreeSet<NodeId>], reports: &BTreeMap<NodeId, LeaderReport>) -> Option<Successor> {
-    let has_evidence = |id: &&NodeId| reports.get(id).is_some_and(|report| report.is_gone);
-    if configs.iter().any(|config| config.iter().filter(has_evidence).count() <= config.len() / 2) {
+fn successor(configs: &[BTreeSet<NodeId>], reports: &Reports, slow: &BTreeSet<NodeId>) -> Option<Successor> {
+    if !is_majority(configs, |id| has_evidence(reports, id)) {
         return None;
     }
-    reports.iter().map(|(id, report)| (*id, report.last_log_id)).max_by_key(|(id, last)| (*last, Reverse(*id)))
+    let needs_slow = !is_majority(configs, |id| reports.contains_key(&id) && !slow.contains(&id));
+    let logs = reports.iter().map(|(id, report)| (*id, report.last_log_id));
+    logs.max_by_key(|(id, last)| (last.is_some(), needs_slow || !slow.contains(id), *last, Reverse(*id)))
+}
+
+fn has_evidence(reports: &Reports, id: NodeId) -> bool {
+    reports.get(&id).is_some_and(|report| report.is_gone)
+}
+
+/// Whether more than half of the voters of each configuration count.
+pub(super) fn is_majority(configs: &[BTreeSet<NodeId>], counts: impl Fn(NodeId) -> bool) -> bool {
+    configs.iter().all(|config| config.iter().filter(|id| counts(**id)).count() > config.len() / 2)
 }
 
 #[cfg(test)]
@@ -140,11 +170,15 @@ mod tests {
 
     /// Each report is an id, whether it has evidence, and the term and index of its last entry.
     fn chosen(configs: &[&[NodeId]], reports: &[(NodeId, bool, u64, u64)]) -> Option<NodeId> {
+        chosen_beside(&[], configs, reports)
+    }
+
+    fn chosen_beside(slow: &[NodeId], configs: &[&[NodeId]], reports: &[(NodeId, bool, u64, u64)]) -> Option<NodeId> {
         let configs: Vec<_> = configs.iter().map(|config| config.iter().copied().collect()).collect();
         let reports = reports.iter().map(|&(id, is_gone, term, index)| {
             (id, LeaderReport { is_gone, last_log_id: Some(StoredLogId { term, index }) })
         });
-        successor(&configs, &reports.collect()).map(|(id, _)| id)
+        successor(&configs, &reports.collect(), &slow.iter().copied().collect()).map(|(id, _)| id)
     }
 
     #[test]
@@ -155,6 +189,13 @@ mod tests {
         assert_eq!(chosen(&[&[1, 2, 3]], &[two[0], (3, false, 1, 9)]), None);
         assert_eq!(chosen(&[&[1, 2, 3, 4]], &two), None);
         assert_eq!(chosen(&[&[1, 2, 3], &[1, 2, 4]], &two), None);
+    }
+
+    #[test]
+    fn a_slow_voter_is_chosen_only_if_its_vote_is_needed() {
+        let reports = [(2, true, 1, 10), (3, true, 1, 9), (4, true, 1, 9), (5, true, 1, 9)];
+        assert_eq!(chosen_beside(&[2], &[&[1, 2, 3, 4, 5]], &reports), Some(3));
+        assert_eq!(chosen_beside(&[2], &[&[1, 2, 3, 4, 5]], &reports[..3]), Some(2));
     }
 
     #[test]

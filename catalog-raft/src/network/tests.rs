@@ -36,6 +36,7 @@ pub(super) fn elections(db: &Db) -> Elections {
         group: Default::default(),
         transport: Default::default(),
         links: Default::default(),
+        transfers: Default::default(),
     };
     let log = LogStore::open(db.clone(), 1 << 20).unwrap();
     Elections { own: Arc::new(identity), db: db.clone(), log, election_min: Duration::from_millis(200) }

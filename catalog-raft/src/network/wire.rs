@@ -40,7 +40,7 @@ pub mod kind {
     pub const SNAPSHOT_END: u8 = 19;
     /// [`super::SnapshotInstalled`].
     pub const SNAPSHOT_INSTALLED: u8 = 20;
-    /// A chunk has arrived and is being written: send the next.
+    /// A chunk has arrived and is being written.
     pub const SNAPSHOT_CHUNK_ANSWER: u8 = 21;
     /// Asks whether the disk has space and responds. Sent by a leader before it hands over. With a payload, which is
     /// only padding, it is a probe.
@@ -54,10 +54,14 @@ pub mod kind {
     pub const TERM_ANSWER: u8 = 25;
     /// Asks a voter whether the leader's process is gone: the leader's vote.
     pub const LEADER_CHECK: u8 = 26;
-    /// The response: a [`super::LeaderReport`], or none if the voter does not follow that leader.
+    /// The response: a [`super::LeaderReport`], or none if the voter follows another leader or is electing one.
     pub const LEADER_REPORT: u8 = 27;
     /// Shows that the leader is alive: its vote. There is no response.
     pub const PULSE: u8 = 28;
+    /// The next bytes of a long [`super::AppendFrame`]. An empty [`APPEND`] follows the last part. Since level 10.
+    pub const APPEND_PART: u8 = 32;
+    /// A part has arrived. That says nothing about the disk.
+    pub const APPEND_RECEIPT: u8 = 33;
 }
 
 /// The length of a probe and of its response: more than fits into an Ethernet packet.
@@ -74,6 +78,8 @@ pub struct Condition {
     pub stuck: Duration,
     /// Its layout names it as a preferred leader, and its clock is right.
     pub is_preferred: bool,
+    /// It is sending long appends or a snapshot, which delays its other messages a little.
+    pub is_transferring: bool,
 }
 
 impl Condition {
@@ -99,9 +105,9 @@ impl Condition {
 /// What a follower has found out about its leader.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeaderReport {
-    /// It has evidence against the leader.
+    /// It has evidence against the leader, or has long been without any.
     pub is_gone: bool,
-    /// The end of its own log. `None` also if its disk is unfit for a leader.
+    /// The end of its own log. `None` also if it cannot succeed this leader.
     pub last_log_id: Option<StoredLogId>,
 }
 

@@ -1,10 +1,13 @@
 //! Reads and writes frames on a socket.
 
-use std::io;
+use std::{io, time::Duration};
 
 use bytes::BytesMut;
 use catalog_model::frame::{Frame, HEADER, MAX_PAYLOAD, put_frame, take_bounded};
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::{
+    io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt},
+    time::timeout,
+};
 
 /// The smallest amount by which a reader's buffer grows.
 pub(super) const READ_AHEAD: usize = 16 << 10;
@@ -15,12 +18,13 @@ pub struct FrameReader<R> {
     inner: R,
     pub(super) buffer: BytesMut,
     pub(super) max: usize,
+    received: u64,
 }
 
 impl<R: AsyncRead + Unpin> FrameReader<R> {
     /// A reader over `inner`.
     pub fn new(inner: R) -> Self {
-        Self { inner, buffer: BytesMut::with_capacity(READ_AHEAD), max: MAX_PAYLOAD }
+        Self { inner, buffer: BytesMut::with_capacity(READ_AHEAD), max: MAX_PAYLOAD, received: 0 }
     }
 
     /// The next frame; `None` if the peer closed the connection after a complete frame.
@@ -32,14 +36,44 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
             if let Some(frame) = self.next_buffered()? {
                 return Ok(Some(frame));
             }
-            if self.buffer.capacity() - self.buffer.len() < READ_AHEAD / 4 {
-                // Doubles the buffer, whatever length the header claims. That keeps long frames cheap.
-                self.buffer.reserve(self.buffer.len().max(READ_AHEAD));
-            }
-            if self.inner.read_buf(&mut self.buffer).await? == 0 {
-                return if self.buffer.is_empty() { Ok(None) } else { Err(io::ErrorKind::UnexpectedEof.into()) };
+            if !self.fill().await? {
+                return Ok(None);
             }
         }
+    }
+
+    /// As [`FrameReader::next`]. A frame may take any time, as long as its bytes keep arriving.
+    ///
+    /// # Errors
+    /// Also `TimedOut`, if no byte arrives for `silence`.
+    pub async fn next_unless_silent(&mut self, silence: Duration) -> io::Result<Option<Frame>> {
+        loop {
+            if let Some(frame) = self.next_buffered()? {
+                return Ok(Some(frame));
+            }
+            if !timeout(silence, self.fill()).await?? {
+                return Ok(None);
+            }
+        }
+    }
+
+    /// The bytes that have arrived so far, including those of an incomplete frame.
+    pub fn received(&self) -> u64 {
+        self.received
+    }
+
+    /// Reads more bytes. Returns false if the peer closed the connection after a complete frame.
+    async fn fill(&mut self) -> io::Result<bool> {
+        if self.buffer.capacity() - self.buffer.len() < READ_AHEAD / 4 {
+            // Doubles the buffer, whatever length the header claims. That keeps long frames cheap.
+            self.buffer.reserve(self.buffer.len().max(READ_AHEAD));
+        }
+        let read = self.inner.read_buf(&mut self.buffer).await?;
+        self.received += read as u64;
+        if read == 0 && !self.buffer.is_empty() {
+            return Err(io::ErrorKind::UnexpectedEof.into());
+        }
+        Ok(read > 0)
     }
 
     /// The next frame, if the buffer already has all of it.
@@ -57,4 +91,24 @@ pub async fn write_frame<W: AsyncWrite + Unpin>(out: &mut W, kind: u8, payload: 
     put_frame(&mut bytes, kind, payload);
     out.write_all(&bytes).await?;
     out.flush().await
+}
+
+/// As [`write_frame`]. A frame may take any time, as long as the socket keeps taking its bytes.
+///
+/// # Errors
+/// Also `TimedOut`, if the socket takes nothing for `stall`.
+pub async fn write_frame_unless_stalled<W: AsyncWrite + Unpin>(
+    out: &mut W,
+    kind: u8,
+    payload: &[u8],
+    stall: Duration,
+) -> io::Result<()> {
+    let mut bytes = BytesMut::new();
+    put_frame(&mut bytes, kind, payload);
+    while !bytes.is_empty() {
+        if timeout(stall, out.write_buf(&mut bytes)).await?? == 0 {
+            return Err(io::ErrorKind::WriteZero.into());
+        }
+    }
+    timeout(stall, out.flush()).await?
 }

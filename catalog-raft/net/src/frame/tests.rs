@@ -97,3 +97,27 @@ async fn frames_right_after_the_handshake_are_not_lost() {
     assert_eq!(connect(&address, &other, timeout).await.unwrap_err().kind(), io::ErrorKind::PermissionDenied);
     server.await.unwrap();
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_frame_may_take_any_time_while_its_bytes_move() {
+    use tokio::io::{AsyncReadExt as _, duplex};
+
+    let limit = Duration::from_secs(1);
+    let (mut sender, mut entrance) = duplex(1);
+    let (mut exit, receiver) = duplex(1);
+    let mut reader = FrameReader::new(receiver);
+    let narrow_link = async {
+        for _ in 0..150 {
+            tokio::time::sleep(limit / 2).await;
+            exit.write_u8(entrance.read_u8().await.unwrap()).await.unwrap();
+        }
+    };
+    let frames = async {
+        for is_delivered in [true, false] {
+            let sending = super::write_frame_unless_stalled(&mut sender, 1, &[7; 100], limit);
+            let (sent, received) = tokio::join!(sending, reader.next_unless_silent(limit));
+            assert_eq!([sent.is_ok(), received.is_ok()], [is_delivered; 2]);
+        }
+    };
+    tokio::join!(narrow_link, frames);
+}

@@ -27,6 +27,8 @@ use crate::{
 
 /// A learner that lacks at most this many entries may vote: it gets them while the change is committed.
 const MAX_LAG_TO_VOTE: u64 = 1_000;
+/// The same in bytes. Orders may wait for them.
+pub(super) const MAX_BYTES_TO_VOTE: usize = 512 << 10;
 
 /// A change as openraft takes it.
 pub(super) type Changes = ChangeMembers<NodeId, Peer>;
@@ -49,6 +51,8 @@ pub(super) struct Group {
     pub log_id: Option<LogId>,
     /// The members and their progress.
     pub members: Members,
+    /// Those that lack more bytes than their links carry in a moment, however few entries that is.
+    pub backlogged: BTreeSet<NodeId>,
 }
 
 /// What the leader does about a change.
@@ -136,7 +140,7 @@ fn change_voters(group: &Group, voters: BTreeSet<NodeId>) -> Result<Decision, Re
         return Err(Refusal::Final("a group without voters serves nobody".to_owned()));
     }
     for id in voters.iter().filter(|id| !members.votes(**id)) {
-        check_caught_up(members, *id)?;
+        check_caught_up(group, *id)?;
     }
     check_quorum(group, &voters)?;
     unless_leader_goes(group, &voters, Decision::Make(ChangeMembers::ReplaceAllVoters(voters.clone())))
@@ -154,7 +158,7 @@ fn unless_leader_goes(group: &Group, voters: &BTreeSet<NodeId>, otherwise: Decis
     if successors.is_empty() {
         return Err(Refusal::Final(format!("{} leads, and no voter would be left that could lead instead", leader())));
     }
-    let ready: BTreeSet<NodeId> = successors.iter().copied().filter(|id| can_lead_soon(members, *id)).collect();
+    let ready: BTreeSet<NodeId> = successors.iter().copied().filter(|id| can_lead_soon(group, *id)).collect();
     if ready.is_empty() {
         let behind = names(members, &successors);
         return Err(Refusal::NotYet(format!("{} leads until another can, and {behind} is still behind", leader())));
@@ -192,7 +196,7 @@ pub(super) fn successors(group: &Group, to: Option<NodeId>) -> Result<Vec<NodeId
         let (named, last) = (name(members, id), members.last_log);
         if !answers(group, id) {
             unable.push(format!("{named} does not answer"));
-        } else if !can_lead_soon(members, id) {
+        } else if !can_lead_soon(group, id) {
             unable.push(format!("{named} is at entry {} of {last}", matched(id)));
         } else {
             able.push(id);
@@ -208,18 +212,20 @@ pub(super) fn successors(group: &Group, to: Option<NodeId>) -> Result<Vec<NodeId
     Ok(able)
 }
 
-/// Whether a voter lacks so few entries that it can lead at once.
-fn can_lead_soon(members: &Members, id: NodeId) -> bool {
+/// Whether a voter lacks so few entries and bytes that it can lead at once.
+fn can_lead_soon(group: &Group, id: NodeId) -> bool {
+    let members = &group.members;
     let matched = members.progress(id).map_or(0, |progress| progress.matched);
-    matched.saturating_add(MAX_LAG_TO_LEAD) >= members.last_log
+    matched.saturating_add(MAX_LAG_TO_LEAD) >= members.last_log && !group.backlogged.contains(&id)
 }
 
-fn check_caught_up(members: &Members, id: NodeId) -> Result<(), Refusal> {
+fn check_caught_up(group: &Group, id: NodeId) -> Result<(), Refusal> {
+    let members = &group.members;
     if members.get(id).is_none() {
         return Err(Refusal::Final(format!("replica {id} is not a member: it has to join as a learner first")));
     }
     let matched = members.progress(id).map_or(0, |progress| progress.matched);
-    if matched == 0 || matched.saturating_add(MAX_LAG_TO_VOTE) < members.last_log {
+    if matched == 0 || matched.saturating_add(MAX_LAG_TO_VOTE) < members.last_log || group.backlogged.contains(&id) {
         let last = members.last_log;
         return Err(Refusal::NotYet(format!("{} has not caught up: entry {matched} of {last}", name(members, id))));
     }

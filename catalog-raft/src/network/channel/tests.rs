@@ -57,6 +57,7 @@ async fn echo(purpose: Purpose, accepts_after: Duration, closes_after: usize) ->
     let own = Arc::new(Identity {
         transport: Default::default(),
         links: Default::default(),
+        transfers: Default::default(),
         cluster: "test".into(),
         name: "catalog-1".into(),
         id: 1,

@@ -1,19 +1,23 @@
 //! One run of pipelined appends to a follower: requests go out as they come, and answers come back in order.
+//!
+//! A long append goes in parts (`window.rs`). Each receipt restarts the timeout, so an append may take as long as its link needs.
 
 use std::{io, time::Duration};
 
-use bytes::BytesMut;
+use bytes::{Bytes, BytesMut};
 use catalog_model::{
     encoding::decode,
     frame::{Frame, put_frame},
 };
+use catalog_net::frame::Purpose;
 use futures::{Stream, StreamExt};
 use openraft::raft::AppendEntriesRequest;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::{
     network::{
-        channel::{OpenConnection, timed_out},
+        channel::{Destination, OpenConnection, expected, timed_out},
+        window::Window,
         wire::{AppendAnswer, AppendFrame, kind},
     },
     raft::TypeConfig,
@@ -21,8 +25,11 @@ use crate::{
 
 type AppendResult = openraft::raft::AppendResult<TypeConfig>;
 
+/// Longer appends go in parts. Batches of orders are rarely so long.
+const MAX_WHOLE_BYTES: usize = 16 << 10;
+
 pub(super) struct AppendSession<'s, S> {
-    carries_entries: bool,
+    to: &'s Destination,
     /// For each response.
     timeout: Duration,
     connection: &'s mut OpenConnection,
@@ -31,22 +38,36 @@ pub(super) struct AppendSession<'s, S> {
     first: Option<AppendEntriesRequest<TypeConfig>>,
     /// When the oldest request in flight must be answered.
     answer_by: Instant,
+    window: Window,
+    /// The rest of a long append. Later requests wait for it.
+    unsent: Bytes,
+    /// The next answer is to a request that Raft has not made, and matters only if it is a refusal.
+    is_checking: bool,
 }
 
 impl<'s, S> AppendSession<'s, S>
 where
     S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + Unpin + 'static,
 {
-    /// Sends `first` and then `requests`. `carries_entries` is false on a connection for heartbeats.
+    /// Sends `first` and then `requests`.
     pub fn new(
         connection: &'s mut OpenConnection,
-        carries_entries: bool,
+        to: &'s Destination,
         timeout: Duration,
         first: AppendEntriesRequest<TypeConfig>,
         requests: S,
     ) -> Self {
-        let (first, requests) = (Some(first), Some(requests));
-        Self { carries_entries, timeout, connection, requests, first, answer_by: Instant::now() }
+        Self {
+            to,
+            timeout,
+            connection,
+            requests: Some(requests),
+            first: Some(first),
+            answer_by: Instant::now(),
+            window: to.own.transfers.new_window(),
+            unsent: Bytes::new(),
+            is_checking: false,
+        }
     }
 
     /// The next answer, and the session if it goes on.
@@ -70,52 +91,93 @@ where
     async fn next_answer(&mut self) -> io::Result<Option<AppendResult>> {
         if let Some(first) = self.first.take() {
             self.send(&first).await?;
+            if !self.unsent.is_empty() {
+                // Raft may still be searching for the end of the follower's log. A wrong guess must not cost megabytes.
+                self.send(&AppendEntriesRequest { entries: Vec::new(), ..first }).await?;
+                self.is_checking = true;
+            }
         }
         loop {
-            let Some(requests) = &mut self.requests else {
-                if self.connection.in_flight() == 0 {
-                    return Ok(None);
-                }
-                let frame = answer_in_time(self.connection, self.answer_by).await?;
-                return self.last_buffered(frame).map(Some);
-            };
-            tokio::select! {
-                biased;
-                answer = answer_in_time(self.connection, self.answer_by), if self.connection.in_flight() > 0 => {
-                    return self.last_buffered(answer?).map(Some);
-                }
-                request = requests.next() => match request {
-                    Some(request) => self.send(&request).await?,
-                    None => self.requests = None,
+            self.send_parts().await?;
+            let is_waiting = self.connection.in_flight() > 0;
+            let frame = match &mut self.requests {
+                Some(requests) if self.unsent.is_empty() => tokio::select! {
+                    biased;
+                    frame = answer_in_time(self.connection, self.answer_by), if is_waiting => frame?,
+                    request = requests.next() => {
+                        match request {
+                            Some(request) => self.send(&request).await?,
+                            None => self.requests = None,
+                        }
+                        continue;
+                    }
                 },
+                _ if is_waiting => tokio::select! {
+                    biased;
+                    frame = answer_in_time(self.connection, self.answer_by) => frame?,
+                    () = self.window.due() => continue,
+                },
+                _ => return Ok(None),
+            };
+            if let Some(answer) = self.last_buffered(frame)? {
+                return Ok(Some(answer.into()));
             }
         }
     }
 
     /// The last of the answers that have already arrived. It includes what those before it say, and each costs Raft some time.
-    fn last_buffered(&mut self, mut frame: Frame) -> io::Result<AppendResult> {
-        self.answer_by = Instant::now() + self.timeout;
-        loop {
-            let answer = decode::<AppendAnswer>(&frame.payload)?;
-            if self.connection.in_flight() > 0
-                && matches!(answer, AppendAnswer::Matching(_))
-                && let Some(next) = self.connection.buffered_answer(kind::APPEND_ANSWER)?
-            {
-                frame = next;
+    fn last_buffered(&mut self, first: Frame) -> io::Result<Option<AppendAnswer>> {
+        let now = Instant::now();
+        self.answer_by = now + self.timeout;
+        let mut next = Some(first);
+        let mut last = None;
+        while let Some(frame) = next {
+            if frame.kind == kind::APPEND_RECEIPT {
+                self.to.own.transfers.delivered(self.to.target, self.window.receipt(now));
             } else {
-                return Ok(answer.into());
+                match decode(&expected(frame, kind::APPEND_ANSWER)?.payload)? {
+                    AppendAnswer::Matching(_) if self.is_checking => self.is_checking = false,
+                    matching @ AppendAnswer::Matching(_) => last = Some(matching),
+                    refusal => return Ok(Some(refusal)),
+                }
             }
+            next = self.connection.buffered_answer()?;
         }
+        Ok(last)
     }
 
+    /// Sends a short request, and leaves a long one to [`Self::send_parts`].
     async fn send(&mut self, request: &AppendEntriesRequest<TypeConfig>) -> io::Result<()> {
-        if request.entries.is_empty() && self.carries_entries {
+        if request.entries.is_empty() && self.to.purpose == Purpose::RaftData {
             // It only tells the follower what is committed. Clients that wait for an answer come first: a follower on this
             // machine that applies their commands takes a core from them.
             tokio::task::yield_now().await;
         }
+        let payload = AppendFrame::encode(request);
+        if payload.len() > MAX_WHOLE_BYTES && self.to.own.transfers.takes_parts(self.to.target) {
+            self.unsent = payload.into();
+            return Ok(());
+        }
+        self.send_frame(kind::APPEND, &payload).await
+    }
+
+    /// Sends as much of a long append as the window allows.
+    async fn send_parts(&mut self) -> io::Result<()> {
+        while !self.unsent.is_empty()
+            && let Some(bytes) = self.window.next_part(self.unsent.len(), Instant::now())
+        {
+            self.send_frame(kind::APPEND_PART, &self.unsent.slice(..bytes)).await?;
+            if bytes == self.unsent.len() {
+                self.send_frame(kind::APPEND, &[]).await?;
+            }
+            self.unsent = self.unsent.slice(bytes..);
+        }
+        Ok(())
+    }
+
+    async fn send_frame(&mut self, kind: u8, payload: &[u8]) -> io::Result<()> {
         let mut bytes = BytesMut::new();
-        put_frame(&mut bytes, kind::APPEND, &AppendFrame::encode(request));
+        put_frame(&mut bytes, kind, payload);
         if self.connection.in_flight() == 0 {
             self.answer_by = Instant::now() + self.timeout;
         }
@@ -125,8 +187,15 @@ where
     }
 }
 
+impl<S> Drop for AppendSession<'_, S> {
+    fn drop(&mut self) {
+        // The follower would take the next session's parts for the rest of this append.
+        if !self.unsent.is_empty() {
+            self.connection.discard();
+        }
+    }
+}
+
 async fn answer_in_time(connection: &mut OpenConnection, answer_by: Instant) -> io::Result<Frame> {
-    timeout_at(answer_by, connection.answer(kind::APPEND_ANSWER))
-        .await
-        .unwrap_or_else(|_| Err(timed_out("the response to an append")))
+    timeout_at(answer_by, connection.any_answer()).await.unwrap_or_else(|_| Err(timed_out("the response to an append")))
 }

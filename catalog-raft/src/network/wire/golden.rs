@@ -59,13 +59,19 @@ fn kinds_of_frames_keep_their_numbers() {
     assert_eq!(snapshots, [17, 18, 19, 20, 21]);
     assert_eq!([kind::SPACE, kind::SPACE_ANSWER], [22, 23]);
     assert_eq!([kind::LEADER_CHECK, kind::LEADER_REPORT, kind::PULSE], [26, 27, 28]);
+    assert_eq!([kind::APPEND_PART, kind::APPEND_RECEIPT], [32, 33]);
 }
 
 #[test]
 fn a_condition_begins_with_what_earlier_releases_respond() {
-    let condition =
-        Condition { is_fit: true, sync: Duration::from_secs(1), stuck: Duration::from_secs(2), is_preferred: true };
-    assert_eq!(condition.encode()[..7], [1, 1, 0, 2, 0, 1, 0]);
+    let condition = Condition {
+        is_fit: true,
+        sync: Duration::from_secs(1),
+        stuck: Duration::from_secs(2),
+        is_preferred: true,
+        is_transferring: true,
+    };
+    assert_eq!(condition.encode()[..8], [1, 1, 0, 2, 0, 1, 1, 0]);
     assert_eq!(Condition::decode(&condition.encode()).unwrap(), condition);
     assert_eq!(Condition::decode(&[1]).unwrap(), Condition { is_fit: true, ..Condition::default() });
 }

@@ -41,6 +41,8 @@ const SEEN_TIMEOUT: Duration = Duration::from_secs(15);
 const ANSWERS_WITHIN_MS: u64 = 2_000;
 /// A learner has caught up if it lacks at most this many entries.
 const CAUGHT_UP: u64 = 1_000;
+/// Entries may be long, so it must also have reached the end of the log as it was at most this long ago.
+const CAUGHT_UP_WITHIN: Duration = Duration::from_secs(3);
 /// Pause between two checks, and between two progress lines.
 const POLL: Duration = Duration::from_millis(100);
 const LOG_INTERVAL: Duration = Duration::from_secs(1);
@@ -244,10 +246,13 @@ impl MembershipChange {
 
     async fn wait_until_caught_up(&mut self, node: &CatalogNode) -> anyhow::Result<()> {
         let (mut moved, mut said, mut before) = (Instant::now(), Instant::now(), 0);
+        let mut round = None;
         loop {
             let members = self.members().await?;
             let (matched, last) = (members.progress(node.id).unwrap_or_default().matched, members.last_log);
-            if matched > 0 && matched.saturating_add(CAUGHT_UP) >= last {
+            let (began, end) = *round.get_or_insert((Instant::now(), last));
+            round.take_if(|_| matched >= end);
+            if matched >= end && began.elapsed() < CAUGHT_UP_WITHIN && matched.saturating_add(CAUGHT_UP) >= last {
                 self.say(format_args!("{} has caught up: entry {matched} of {last}", node.name));
                 return Ok(());
             }

@@ -29,6 +29,7 @@ fn group(voters: &[NodeId], learners: &[NodeId]) -> Group {
         has_committed_in_term: true,
         is_committed: true,
         log_id: None,
+        backlogged: BTreeSet::new(),
         members,
     }
 }
@@ -157,6 +158,14 @@ fn a_leader_does_not_hand_over_to_a_voter_far_behind() {
     let now = behind(group(&[1, 2, 3], &[4]), 2);
     assert_eq!(decide(&now, INDEX, &voters(&[2, 3, 4])), Ok(Decision::HandOver([3].into())));
     must_wait(&behind(now, 3), voters(&[2, 3, 4]), "catalog-2, catalog-3 is still behind");
+}
+
+#[test]
+fn a_replica_that_lacks_a_few_long_entries_neither_leads_nor_joins_the_voters() {
+    let now = Group { backlogged: [2, 4].into(), ..group(&[1, 2, 3], &[4]) };
+    assert_eq!(successors(&now, None), Ok(vec![3]));
+    assert!(matches!(successors(&now, Some(2)), Err(Refusal::NotYet(_))));
+    must_wait(&now, voters(&[1, 3, 4]), "catalog-4 has not caught up");
 }
 
 #[test]

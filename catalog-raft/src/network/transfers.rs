@@ -1,0 +1,86 @@
+//! How many bytes of long appends and snapshots each other replica has lately confirmed.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use catalog_model::NodeId;
+use catalog_rules::Level;
+use tokio::time::Instant;
+
+use super::window::Window;
+
+/// Bytes count as recent in the period of their receipt, and in the next.
+const PERIOD: Duration = Duration::from_millis(250);
+
+#[derive(Debug)]
+pub struct Transfers {
+    start: Instant,
+    receivers: Mutex<BTreeMap<NodeId, Receiver>>,
+}
+
+#[derive(Debug, Default)]
+struct Receiver {
+    takes_parts: bool,
+    period: u128,
+    current: usize,
+    previous: usize,
+}
+
+impl Default for Transfers {
+    fn default() -> Self {
+        Self { start: Instant::now(), receivers: Mutex::default() }
+    }
+}
+
+impl Transfers {
+    /// Notes the newest level that a replica has named in a handshake.
+    pub(super) fn connected(&self, id: NodeId, level: Option<u8>) {
+        self.lock().entry(id).or_default().takes_parts = level >= Some(Level::Ten as u8);
+    }
+
+    /// Releases up to 1.3.0 take an append only in one frame.
+    pub(super) fn takes_parts(&self, id: NodeId) -> bool {
+        self.lock().get(&id).is_some_and(|receiver| receiver.takes_parts)
+    }
+
+    pub(super) fn new_window(&self) -> Window {
+        Window::new(self.start)
+    }
+
+    pub(super) fn delivered(&self, id: NodeId, bytes: usize) {
+        self.lock().entry(id).or_default().at(self.start.elapsed()).current += bytes;
+    }
+
+    pub(super) fn recent_bytes(&self, id: NodeId) -> usize {
+        self.lock().get_mut(&id).map_or(0, |receiver| receiver.at(self.start.elapsed()).recent_bytes())
+    }
+
+    /// Whether any transfer advances.
+    pub(super) fn is_active(&self) -> bool {
+        self.lock().values_mut().any(|receiver| receiver.at(self.start.elapsed()).recent_bytes() > 0)
+    }
+
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<NodeId, Receiver>> {
+        self.receivers.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Receiver {
+    /// Forgets the bytes that are no longer recent.
+    fn at(&mut self, time: Duration) -> &mut Self {
+        let period = time.as_millis() / PERIOD.as_millis();
+        if period > self.period {
+            self.previous = if period == self.period + 1 { self.current } else { 0 };
+            self.current = 0;
+            self.period = period;
+        }
+        self
+    }
+
+    fn recent_bytes(&self) -> usize {
+        self.current + self.previous
+    }
+}
