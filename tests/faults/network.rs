@@ -14,6 +14,7 @@ use tokio::time::sleep;
 mod edges;
 mod leaders;
 mod partitions;
+mod reads;
 mod slow;
 mod snapshots;
 

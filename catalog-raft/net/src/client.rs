@@ -4,7 +4,7 @@
 use std::{
     sync::{
         Arc,
-        atomic::{AtomicUsize, Ordering},
+        atomic::{AtomicBool, AtomicUsize, Ordering},
     },
     time::Duration,
 };
@@ -20,6 +20,7 @@ use crate::{
     deliveries::Deliveries,
     frame::{Hello, Purpose},
     round_trips::Distance,
+    route::Witness,
 };
 
 mod backup;
@@ -37,6 +38,7 @@ mod newest;
 mod operate;
 mod options;
 mod reads;
+mod relay;
 #[cfg(test)]
 mod tests;
 
@@ -117,6 +119,7 @@ struct Shared {
     /// Notified to check all replicas now, because a request needs to know the leader.
     check_now: Notify,
     deliveries: Deliveries,
+    uses_relays: AtomicBool,
 }
 
 impl CatalogClient {
@@ -141,6 +144,7 @@ impl CatalogClient {
             newest: NewestRevision::default(),
             check_now: Notify::new(),
             deliveries: Deliveries::default(),
+            uses_relays: AtomicBool::new(false),
             options,
             transport,
         });
@@ -269,7 +273,7 @@ impl CatalogClient {
         self.deliveries().sizes.observe(count as u64);
         let group = self.group();
         let mut request = v2::Request::Submit { commands, wait_ms: 0 };
-        match leader::ask(&self.0.shared, &mut request, deadline).await? {
+        match leader::ask(&self.0.shared, &mut request, None, deadline).await? {
             v2::Response::Submitted(submitted) if submitted.answers.len() == count => {
                 let newest = submitted.answers.iter().map(|answer| answer.version.revision).max();
                 self.0.shared.newest.learn(group, newest.unwrap_or(0));
@@ -333,7 +337,15 @@ impl CatalogClient {
     /// # Errors
     /// [`Error::Refused`] if no leader with a majority answered by `deadline`.
     pub async fn read_index(&self, deadline: Instant) -> Result<Revision, Error> {
-        match leader::control(&self.0.shared, Request::ReadIndex { wait_ms: 0 }, deadline).await {
+        self.read_index_with(None, deadline).await
+    }
+
+    /// As [`CatalogClient::read_index`], for a replica.
+    #[doc(hidden)]
+    pub async fn read_index_with(&self, witness: Option<Witness>, deadline: Instant) -> Result<Revision, Error> {
+        let mut request = v2::Request::Control(Request::ReadIndex { wait_ms: 0 });
+        let response = leader::ask(&self.0.shared, &mut request, witness, deadline).await;
+        match response.map(|response| ResponseForm::default().response(response)) {
             Ok(Response::ReadIndex(revision)) => Ok(revision),
             // This request changes nothing, so it cannot leave a write in doubt.
             Ok(_) | Err(Error::Unknown) => {

@@ -7,14 +7,15 @@
 
 mod framing;
 mod handshake;
+pub mod progress;
 #[cfg(test)]
 mod tests;
 
-pub(crate) use self::handshake::connect_for_level;
 pub use self::{
-    framing::{FrameReader, write_frame},
+    framing::{FrameReader, write_frame, write_frame_unless_stalled},
     handshake::{
         Connected, HANDSHAKE, HELLO_TIMEOUT, Hello, MAGIC, MAX_CHUNK, MAX_HANDSHAKE, MAX_REQUEST, Purpose,
-        RAFT_VERSION, ReplicaProgram, VERSION, Welcome, accept, answer_hello, connect, connect_over, welcome,
+        RAFT_VERSION, ReplicaProgram, VERSION, Welcome, accept, answer_hello, connect, connect_for_level, connect_over,
+        is_stalled_handshake, welcome,
     },
 };

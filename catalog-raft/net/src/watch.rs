@@ -6,8 +6,10 @@ use std::{collections::BTreeMap, io, time::Duration};
 
 use catalog_model::{
     Event, NodeId, Revision,
-    encoding::{decode, encode},
+    encoding::encode,
     protocol::{WATCH, WATCH_FROM, WATCH_IDLE_MS, WatchFrame, WatchFrom},
+    stock_events::{StockEvent, decode_frame},
+    wire::NEWEST_LEVEL,
 };
 use tokio::time::{Instant, sleep_until, timeout_at};
 use tokio_util::task::AbortOnDropHandle;
@@ -15,7 +17,7 @@ use tokio_util::task::AbortOnDropHandle;
 use crate::{
     OwnedReadHalf, OwnedWriteHalf,
     client::{CatalogClient, MAX_REPLICAS, ReplicaAddress, pause},
-    frame::{FrameReader, Hello, Purpose, connect_over, write_frame},
+    frame::{FrameReader, Hello, Purpose, ReplicaProgram, connect_over, progress::next_with_progress, write_frame},
     round_trips::{Distance, nearest},
 };
 
@@ -83,6 +85,7 @@ pub struct Watch {
     /// When to look for a nearer replica.
     look_at: Instant,
     stream: Stream,
+    wants_stock: bool,
 }
 
 #[derive(Debug)]
@@ -101,8 +104,11 @@ struct OpenStream {
     _writer: OwnedWriteHalf,
     /// When the stream counts as silent.
     silent_at: Instant,
-    /// Whether the stream has timed out once since the last frame.
+    /// Whether the stream has timed out once since the last byte.
     timed_out_once: bool,
+    has_delivered: bool,
+    /// The stock events of the last frame.
+    stock: Option<Vec<StockEvent>>,
 }
 
 impl Watch {
@@ -120,7 +126,23 @@ impl Watch {
             may_leave_at: Instant::now() + STAY,
             look_at: Instant::now(),
             stream: Stream::Closed(Instant::now()),
+            wants_stock: false,
         }
+    }
+
+    /// Asks replicas for stock events too.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_stock(mut self) -> Self {
+        self.wants_stock = true;
+        self
+    }
+
+    /// The stock events of the [`Update::Events`] that was just returned. `None` if the replica does not report them.
+    #[doc(hidden)]
+    pub fn stock_events(&self) -> Option<&[StockEvent]> {
+        let Stream::Open(_, open) = &self.stream else { return None };
+        open.stock.as_deref()
     }
 
     /// The revision up to which all changes were delivered.
@@ -139,6 +161,13 @@ impl Watch {
     /// The next update. Cancel-safe.
     pub async fn next(&mut self) -> Update {
         loop {
+            // Only after a frame: on narrow links all replicas lag by turns, and the watch must still advance.
+            if let Stream::Open(replica, OpenStream { has_delivered: true, .. }) = self.stream
+                && self.should_leave(replica)
+            {
+                self.may_leave_at = Instant::now() + STAY;
+                return self.disconnected(replica, "it lags behind the other replicas".to_owned());
+            }
             match &mut self.stream {
                 Stream::Closed(until) => {
                     sleep_until(*until).await;
@@ -163,10 +192,6 @@ impl Watch {
                     let replica = *replica;
                     match open.next().await {
                         Ok(_) if self.is_of_another_group() => return self.group_replaced(),
-                        Ok(_) if self.should_leave(replica) => {
-                            self.may_leave_at = Instant::now() + STAY;
-                            return self.disconnected(replica, "it lags behind the other replicas".to_owned());
-                        }
                         Ok(frame) => {
                             if let Some(nearer) = self.nearer_than(replica) {
                                 (self.turn, self.look_at) = (nearer, Instant::now() + LOOK_AGAIN_AFTER);
@@ -214,16 +239,21 @@ impl Watch {
         Update::Compacted { oldest: 0 }
     }
 
-    /// Opens a stream at the next live replica, or at the next one if none is live.
+    /// Opens a stream at the next current replica, or else the next live one, or else any.
     fn open(&mut self) {
         let replicas: Vec<&ReplicaAddress> = self.catalog.replicas().collect();
         let rotated = (0..replicas.len()).map(|step| (self.turn + step) % replicas.len());
         let is_live = |index: &usize| self.catalog.is_live(replicas[*index].id);
         let may_resume = |index: &usize| !self.compacted.contains_key(&replicas[*index].id);
-        let index = rotated.clone().find(|index| is_live(index) && may_resume(index));
+        let index = rotated.clone().find(|index| self.catalog.is_current(replicas[*index].id) && may_resume(index));
+        let index = index.or_else(|| rotated.clone().find(|index| is_live(index) && may_resume(index)));
         let index = index.or_else(|| rotated.clone().find(is_live)).unwrap_or(self.turn % replicas.len());
         let replica = replicas[index];
-        let hello = self.catalog.hello(replica.id, Purpose::Watch);
+        let mut hello = self.catalog.hello(replica.id, Purpose::Watch);
+        if self.wants_stock {
+            let version = env!("CARGO_PKG_VERSION").to_owned();
+            hello.program = Some(ReplicaProgram { version, newest_level: NEWEST_LEVEL, since_ms: 0, group: 0 });
+        }
         let from = WatchFrom { after: self.position };
         let attempt = tokio::spawn(OpenStream::new(self.catalog.clone(), replica.address.clone(), hello, from));
         self.stream = Stream::Opening(replica.id, AbortOnDropHandle::new(attempt));
@@ -273,13 +303,27 @@ impl OpenStream {
         }
         write_frame(&mut connected.writer, WATCH_FROM, &encode(&from)).await?;
         let silent_at = Instant::now() + SILENCE;
-        Ok(Self { reader: connected.reader, _writer: connected.writer, silent_at, timed_out_once: false })
+        Ok(Self {
+            reader: connected.reader,
+            _writer: connected.writer,
+            silent_at,
+            timed_out_once: false,
+            has_delivered: false,
+            stock: None,
+        })
     }
 
     async fn next(&mut self) -> io::Result<WatchFrame> {
         let frame = loop {
-            match timeout_at(self.silent_at, self.reader.next()).await {
+            let silent_at = self.silent_at;
+            let next = next_with_progress(&mut self.reader, |_| {
+                self.timed_out_once = false;
+                self.silent_at = Instant::now() + SILENCE;
+            });
+            let result = timeout_at(silent_at, next).await;
+            match result {
                 Ok(frame) => break frame?,
+                Err(_) if self.silent_at > silent_at => {}
                 Err(_) if self.timed_out_once => {
                     return Err(io::Error::new(io::ErrorKind::TimedOut, "it stopped sending"));
                 }
@@ -289,10 +333,15 @@ impl OpenStream {
                 }
             }
         };
+        self.has_delivered = true;
         self.timed_out_once = false;
         self.silent_at = Instant::now() + SILENCE;
         match frame {
-            Some(frame) if frame.kind == WATCH => decode(&frame.payload),
+            Some(frame) if frame.kind == WATCH => {
+                let (frame, stock) = decode_frame(&frame.payload)?;
+                self.stock = stock;
+                Ok(frame)
+            }
             Some(frame) => {
                 let message = format!("unexpected frame of kind {} on a watch stream", frame.kind);
                 Err(io::Error::new(io::ErrorKind::InvalidData, message))

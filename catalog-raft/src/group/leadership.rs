@@ -7,13 +7,16 @@
 //! openraft's own confirmation is not enough. It credits an answer that was delayed in a buffer to a later request for the same
 //! entries, so a leader that was cut off may take old answers for new ones.
 
+mod shortcut;
+
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{Arc, Mutex, PoisonError},
     time::Duration,
 };
 
-use catalog_model::NodeId;
+use catalog_model::{NodeId, Revision};
+use catalog_net::route::Witness;
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::{
     sync::watch,
@@ -22,6 +25,7 @@ use tokio::{
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::{
+    disk::codec::StoredVote,
     log::LogStore,
     network::{Network, PeerClient},
     raft::Peer,
@@ -79,6 +83,31 @@ impl Leadership {
     pub fn new(raft: Raft, network: Network, log: LogStore) -> Self {
         let (reads, terms) = (watch::Sender::new(0), Arc::new(watch::Sender::default()));
         Self(Arc::new(Inner { raft, network, log, reads, terms, questioners: Mutex::default() }))
+    }
+
+    /// The term of this replica's last saved vote.
+    pub fn term_voted(&self) -> u64 {
+        self.0.log.term_voted()
+    }
+
+    /// The read index, if this replica leads and `witness` is all the confirmation that it needs.
+    pub async fn confirmed_by(&self, witness: Witness) -> Option<Revision> {
+        let id = *self.0.raft.node_id();
+        // Raft's metrics would not do: they may lack a commit that a client has already heard of.
+        let index = self.0.raft.with_raft_state(move |state| {
+            let committed = state.local_committed().filter(|_| state.server_state.is_leader())?;
+            let members = &state.membership_state;
+            let leader = shortcut::Leader {
+                id,
+                term: StoredVote::from(*state.vote_ref()).term,
+                committed: committed.index,
+                committed_term: committed.committed_leader_id().term,
+                membership: members.effective().membership(),
+                is_membership_committed: members.effective().log_id() == members.committed().log_id(),
+            };
+            leader.read_index(witness)
+        });
+        index.await.ok().flatten()
     }
 
     /// Returns once a majority has answered, to questions sent after the call, that it has voted in no later term than `term`.

@@ -17,7 +17,7 @@ use catalog_model::{
     protocol::{self, DIFFERS, ReadAt, Refusal, Status},
     v2::ReadScope,
 };
-use catalog_net::client::CatalogClient;
+use catalog_net::{client::CatalogClient, route::Witness};
 use openraft::{
     LinearizerOption, ServerState,
     async_runtime::watch::WatchReceiver,
@@ -196,6 +196,22 @@ impl Reads {
         loaded.map(|()| revision)
     }
 
+    /// As [`Reads::read_index`], for another replica.
+    pub async fn read_index_for(&self, witness: Witness, deadline: Instant) -> Result<Revision, Refusal> {
+        if self.check_loaded().is_ok()
+            && let Ok(Some(revision)) = timeout_at(deadline, self.leadership.confirmed_by(witness)).await
+        {
+            return Ok(revision);
+        }
+        self.read_index(deadline).await
+    }
+
+    /// What this replica can tell the leader for reads that have begun by now. Nothing if its data is in doubt.
+    pub fn witness(&self) -> Option<Witness> {
+        self.check_fault().ok()?;
+        Some(Witness { id: self.id(), incarnation: self.state.db().incarnation(), term: self.leadership.term_voted() })
+    }
+
     /// A revision that reflects every write acknowledged before the call (ReadIndex: Raft dissertation, section 6.4).
     /// A lease would not do: it does not hold after a follower has restarted quickly.
     ///
@@ -269,7 +285,7 @@ impl Reads {
             Err(Refusal::NotLeader { .. }) => {}
             result => return result,
         }
-        match self.peers.read_index(deadline).await {
+        match self.peers.read_index_with(self.witness(), deadline).await {
             Ok(revision) => {
                 self.set_loaded();
                 Ok(revision)

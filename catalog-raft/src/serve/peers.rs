@@ -1,8 +1,10 @@
 //! The peer port: accepts connections of servers of this cluster, and serves each for its purpose.
 
 mod audit_events;
+mod keep_alive;
 mod requests;
 mod rights;
+mod routed;
 mod watchers;
 
 use std::{io, net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
@@ -163,11 +165,11 @@ impl Peers {
             Purpose::Watch => {
                 let _watcher = self.reads.metrics().watchers.enter();
                 tokio::select! {
-                    end = watchers::serve(&self.reads, reader, writer) => end,
+                    end = watchers::serve(&self.reads, &hello, reader, writer) => end,
                     why = self.reads.fault().wait() => Err(io::Error::other(why.clone())),
                 }
             }
-            purpose => serve_raft(&self.failover, &self.log, &self.received, purpose, reader, writer).await,
+            _ => serve_raft(&self.failover, &self.log, &self.received, &hello, reader, writer).await,
         }
     }
 

@@ -8,7 +8,6 @@ use catalog_model::{
     encoding::decode,
     protocol::{BACKUP, BACKUP_BYTES, BACKUP_STEP, BackupStep},
 };
-use tokio::time::timeout;
 
 use super::{Options, ReplicaAddress};
 use crate::{
@@ -55,7 +54,7 @@ impl BackupStream {
     /// # Errors
     /// `PermissionDenied` with the replica's reason if it refuses; otherwise an error of the connection.
     pub async fn next(&mut self) -> io::Result<BackupPart> {
-        let frame = timeout(TIMEOUT, self.0.reader.next()).await??.ok_or(io::ErrorKind::UnexpectedEof)?;
+        let frame = self.0.reader.next_unless_silent(TIMEOUT).await?.ok_or(io::ErrorKind::UnexpectedEof)?;
         match frame.kind {
             BACKUP_BYTES => Ok(BackupPart::Bytes(frame.payload)),
             BACKUP_STEP => match decode(&frame.payload)? {
@@ -74,7 +73,7 @@ impl BackupStream {
     /// An error of the connection. The file is safe all the same.
     pub async fn note_kept(mut self) -> io::Result<()> {
         write_frame(&mut self.0.writer, BACKUP, &[]).await?;
-        let frame = timeout(TIMEOUT, self.0.reader.next()).await??.ok_or(io::ErrorKind::UnexpectedEof)?;
+        let frame = self.0.reader.next_unless_silent(TIMEOUT).await?.ok_or(io::ErrorKind::UnexpectedEof)?;
         match decode(&frame.payload)? {
             BackupStep::Noted => Ok(()),
             _ => Err(unexpected()),

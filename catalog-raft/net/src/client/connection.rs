@@ -16,7 +16,7 @@ use std::{
 use bytes::BytesMut;
 use catalog_model::{
     NodeId, Revision,
-    encoding::encode,
+    encoding::{decode_first, encode},
     frame::{MAX_PAYLOAD, put_frame},
     protocol::{self, Envelope},
     v2::{self, Answer, Data, Request, Response, legacy::Downgrade},
@@ -30,8 +30,9 @@ use tokio_util::task::AbortOnDropHandle;
 
 use crate::{
     OwnedReadHalf, OwnedWriteHalf,
-    frame::{Connected, FrameReader, MAX_REQUEST},
+    frame::{Connected, FrameReader, MAX_REQUEST, progress::next_with_progress},
     long_responses::JOINING_LEVEL,
+    route::{ROUTED_REQUEST, ROUTING_LEVEL, Route},
     send,
 };
 
@@ -58,6 +59,7 @@ pub(super) enum NotSent {
 pub(super) struct Connection {
     calls: Arc<Calls>,
     replica: NodeId,
+    pub(super) incarnation: u128,
     /// The newest level that the replica knows; `None` if it understands only the frozen types.
     pub(super) newest_level: Option<u8>,
     _task: AbortOnDropHandle<()>,
@@ -71,7 +73,7 @@ struct Calls {
     /// Notified to close the connection.
     closing: Notify,
     began: Instant,
-    /// When the last frame arrived, in milliseconds after `began`.
+    /// When the last byte arrived, in milliseconds after `began`.
     received_ms: AtomicU64,
 }
 
@@ -89,6 +91,8 @@ struct Waiting {
     /// The parts of the answer so far.
     so_far: Option<(Revision, Data)>,
     parts: u32,
+    /// Whether some of the response has arrived since [`OpenRequest::has_advanced`] last looked.
+    has_advanced: bool,
     /// The answers so far to a submission.
     answers: Vec<Answer>,
     /// How many answers to wait for; 0 if they all come in one frame.
@@ -111,12 +115,22 @@ impl Connection {
             received_ms: AtomicU64::new(0),
         });
         let replica = connected.id;
+        let incarnation = connected.incarnation;
         let task = tokio::spawn(run(calls.clone(), connected, on_end));
-        Self { calls, replica, newest_level, _task: AbortOnDropHandle::new(task) }
+        Self { calls, replica, incarnation, newest_level, _task: AbortOnDropHandle::new(task) }
     }
 
     /// Queues a request. The replica may receive it at any time from now on.
     pub(super) fn send(&self, request: &Request) -> Result<OpenRequest, NotSent> {
+        self.send_by(None, request)
+    }
+
+    pub(super) fn knows_routes(&self) -> bool {
+        self.newest_level >= Some(ROUTING_LEVEL)
+    }
+
+    /// As [`Connection::send`]. A replica that knows no routes gets the bare request.
+    pub(super) fn send_by(&self, route: Option<Route>, request: &Request) -> Result<OpenRequest, NotSent> {
         let (reply, answer) = oneshot::channel();
         let id = {
             let mut state = self.calls.lock();
@@ -124,9 +138,13 @@ impl Connection {
             state.next_id
         };
         let (kind, payload, downgrade) = if let Some(level) = self.newest_level {
-            match (level < NEWEST_LEVEL).then(|| request_for_level(request, level)).flatten() {
-                Some((body, downgrade)) => (v2::REQUEST, encode(&Envelope { id, body }), downgrade),
-                None => (v2::REQUEST, encode(&Envelope { id, body: request }), Downgrade::default()),
+            let (older, downgrade) =
+                (level < NEWEST_LEVEL).then(|| request_for_level(request, level)).flatten().unzip();
+            let body = older.as_ref().unwrap_or(request);
+            let downgrade = downgrade.unwrap_or_default();
+            match route.filter(|_| self.knows_routes()) {
+                Some(route) => (ROUTED_REQUEST, encode(&(id, route, body)), downgrade),
+                None => (v2::REQUEST, encode(&Envelope { id, body }), downgrade),
             }
         } else {
             let (body, downgrade) = Downgrade::request(request.clone());
@@ -151,7 +169,10 @@ impl Connection {
         }
         let was_empty = state.outbox.is_empty();
         put_frame(&mut state.outbox, kind, &payload);
-        state.waiting.insert(id, Waiting { reply, so_far: None, parts: 0, answers: Vec::new(), expected_answers });
+        state.waiting.insert(
+            id,
+            Waiting { reply, so_far: None, parts: 0, has_advanced: false, answers: Vec::new(), expected_answers },
+        );
         drop(state);
         if was_empty {
             self.calls.ready.notify_one();
@@ -188,9 +209,9 @@ impl OpenRequest {
         Some(self.downgrade.response(self.replica, response))
     }
 
-    /// How many parts of the answer have arrived.
-    pub(super) fn parts(&self) -> u32 {
-        self.calls.lock().waiting.get(&self.id).map_or(0, |waiting| waiting.parts)
+    /// Whether bytes of the response have arrived since the last call.
+    pub(super) fn has_advanced(&self) -> bool {
+        self.calls.lock().waiting.get_mut(&self.id).is_none_or(|waiting| mem::take(&mut waiting.has_advanced))
     }
 }
 
@@ -204,6 +225,21 @@ impl Calls {
     fn lock(&self) -> MutexGuard<'_, State> {
         // No code panics in the middle of a change, so the state is consistent.
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn note_bytes(&self) {
+        let received = self.began.elapsed().as_millis();
+        self.received_ms.store(u64::try_from(received).unwrap_or(u64::MAX), Ordering::Relaxed);
+    }
+
+    /// Every response begins with its id.
+    fn note_incomplete(&self, payload: &[u8]) {
+        self.note_bytes();
+        if let Ok((id, _)) = decode_first::<u64>(payload)
+            && let Some(waiting) = self.lock().waiting.get_mut(&id)
+        {
+            waiting.has_advanced = true;
+        }
     }
 
     fn dispatch(&self, Envelope { id, mut body }: Envelope<Response>) -> io::Result<()> {
@@ -227,6 +263,7 @@ impl Calls {
         // The caller has gone away.
         let Some(waiting) = state.waiting.get_mut(&id) else { return Ok(()) };
         waiting.parts += 1;
+        waiting.has_advanced = true;
         match &mut waiting.so_far {
             None => waiting.so_far = Some((revision, data)),
             Some((first, so_far)) if *first == revision && waiting.parts <= MAX_PARTS => append(so_far, data)?,
@@ -296,11 +333,10 @@ async fn run(calls: Arc<Calls>, connected: Connected, on_end: impl FnOnce(&str))
 
 async fn read(calls: &Calls, mut reader: FrameReader<OwnedReadHalf>) -> io::Result<Infallible> {
     loop {
-        let Some(frame) = reader.next().await? else {
+        let Some(frame) = next_with_progress(&mut reader, |payload| calls.note_incomplete(payload)).await? else {
             return Err(io::Error::new(io::ErrorKind::UnexpectedEof, "the connection was closed"));
         };
-        let received = calls.began.elapsed().as_millis();
-        calls.received_ms.store(u64::try_from(received).unwrap_or(u64::MAX), Ordering::Relaxed);
+        calls.note_bytes();
         calls.dispatch(decode_response(frame.kind, &frame.payload)?)?;
     }
 }

@@ -10,7 +10,8 @@ use catalog_model::{
 };
 use tokio::time::{Instant, sleep_until, timeout_at};
 
-use super::{Error, Shared, connection::NotSent, millis_until, pause_between_tries};
+use super::{Error, Shared, connection::NotSent, millis_until, pause_between_tries, relay::poll_until};
+use crate::route::{Route, Witness};
 
 /// How long an attempt may spend on connecting before it tries another replica.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
@@ -72,15 +73,20 @@ pub(super) async fn control(
     request: protocol::Request,
     deadline: Instant,
 ) -> Result<protocol::Response, Error> {
-    Ok(ResponseForm::default().response(ask(shared, &mut Request::Control(request), deadline).await?))
+    Ok(ResponseForm::default().response(ask(shared, &mut Request::Control(request), None, deadline).await?))
 }
 
 /// Sends `request` to the leader, and retries until `deadline`. The returned response is never a refusal.
 ///
 /// # Errors
 /// [`Error::Refused`] only if no attempt can have taken effect; otherwise [`Error::Unknown`].
-pub(super) async fn ask(shared: &Shared, request: &mut Request, deadline: Instant) -> Result<Response, Error> {
-    let mut search = LeaderSearch::new(shared, deadline);
+pub(super) async fn ask(
+    shared: &Shared,
+    request: &mut Request,
+    witness: Option<Witness>,
+    deadline: Instant,
+) -> Result<Response, Error> {
+    let mut search = LeaderSearch::new(shared, witness, deadline);
     let min_wait = MIN_WAIT_MS.min(millis_until(deadline) / 4);
     while Instant::now() < deadline {
         let wait = millis_until(deadline);
@@ -120,6 +126,7 @@ fn set_wait(request: &mut Request, wait: u32) {
 
 struct LeaderSearch<'a> {
     shared: &'a Shared,
+    witness: Option<Witness>,
     deadline: Instant,
     /// The index of the replica to try.
     target: usize,
@@ -138,8 +145,10 @@ enum Attempt {
     Answered(Response),
     NotReached(String),
     TooLong(NotSent),
-    /// The request was sent, then the connection broke.
+    /// The request was sent, then the connection broke or was cut.
     Lost,
+    /// A relay has not passed the request on.
+    NotRelayed,
     /// Another replica leads now.
     Superseded {
         leader: usize,
@@ -156,10 +165,11 @@ enum Next {
 }
 
 impl<'a> LeaderSearch<'a> {
-    fn new(shared: &'a Shared, deadline: Instant) -> Self {
+    fn new(shared: &'a Shared, witness: Option<Witness>, deadline: Instant) -> Self {
         let leader = shared.leader().and_then(|id| shared.index_of(id));
         Self {
             shared,
+            witness,
             deadline,
             target: leader.unwrap_or_else(|| shared.links.at_turn(shared.next_turn())),
             maybe_reached: false,
@@ -175,6 +185,27 @@ impl<'a> LeaderSearch<'a> {
         if link.has_lost_entries() {
             return Attempt::NotReached("it leads, but has lost committed entries".to_owned());
         }
+        let Some(relay) = self.shared.relay_for(self.target, request) else {
+            return self.exchange(self.target, self.witness.map(Route::From), request).await;
+        };
+        let id = link.replica.id;
+        let failed = match self.exchange(relay, Some(Route::To(id)), request).await {
+            Attempt::Answered(Response::Refused(Refusal::NotLeader { leader })) if leader == Some(id) => {
+                Attempt::NotRelayed
+            }
+            Attempt::NotReached(_) => Attempt::NotRelayed,
+            Attempt::Answered(Response::Refused(Refusal::Unknown)) | Attempt::Lost => Attempt::Lost,
+            other => return other,
+        };
+        self.shared.links.at(relay).set_relay_failed(id);
+        failed
+    }
+
+    /// Sends the request to `receiver`, which is the target or a relay.
+    async fn exchange(&self, receiver: usize, route: Option<Route>, request: &Request) -> Attempt {
+        let link = self.shared.links.at(receiver);
+        let has_better_way =
+            || link.is_cut() && (receiver != self.target || self.shared.relay_for(self.target, request).is_some());
         let mut superseded = pin!(self.superseded());
         let timeout = self.deadline.min(Instant::now() + CONNECT_TIMEOUT);
         let opened = tokio::select! {
@@ -187,7 +218,7 @@ impl<'a> LeaderSearch<'a> {
             Ok(Err(why)) => return Attempt::NotReached(why.to_string()),
             Err(_) => return Attempt::NotReached("it does not answer".to_owned()),
         };
-        let mut pending = match connection.send(request) {
+        let mut pending = match connection.send_by(route, request) {
             Ok(pending) => pending,
             Err(error @ NotSent::TooLong(_)) => return Attempt::TooLong(error),
             Err(error) => return Attempt::NotReached(error.to_string()),
@@ -197,6 +228,7 @@ impl<'a> LeaderSearch<'a> {
             answer = pending.answer() => answer.map_or(Attempt::Lost, Attempt::Answered),
             leader = &mut superseded => Attempt::Superseded { leader, was_sent: true },
             () = sleep_until(self.deadline) => Attempt::OutOfTime,
+            () = poll_until(has_better_way), if self.shared.uses_relays() => Attempt::Lost,
         }
     }
 
@@ -242,6 +274,7 @@ impl<'a> LeaderSearch<'a> {
                 if none_reached { Next::AfterPause(self.next_replica()) } else { Next::Now(self.next_replica()) }
             }
             Attempt::TooLong(error) => Next::Done(Err(self.fail(Refusal::Invalid(error.to_string())))),
+            Attempt::NotRelayed => Next::Now(self.target),
             Attempt::Lost => {
                 self.maybe_reached = true;
                 Next::AfterPause(self.target)
@@ -298,6 +331,7 @@ impl<'a> LeaderSearch<'a> {
 
     /// Continues after a pause, with the leader if one has become known.
     fn resume(&mut self, target: usize) {
+        self.last_unreached = self.last_unreached.filter(|unreached| self.shared.detour_to(*unreached).is_none());
         let leader = self.shared.leader().and_then(|id| self.shared.index_of(id));
         self.target = match leader {
             Some(leader) if leader != self.target && Some(leader) != self.last_unreached => leader,

@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use catalog_model::{protocol::Status, wire::NEWEST_LEVEL};
+use catalog_model::{NodeId, protocol::Status, wire::NEWEST_LEVEL};
 use tokio::{sync::watch, time::Instant};
 
 use super::{connection::Connection, group::Group, options::ReplicaAddress};
@@ -26,6 +26,10 @@ const FIRST_PAUSE: Duration = Duration::from_millis(10);
 /// A replica that has been silent for so long is used only if no other one is responsive. Status checks come more often
 /// than this.
 const RESPONSIVE_WITHIN: Duration = Duration::from_millis(400);
+/// A link that has been silent for so long counts as cut: two status checks have had no response.
+const CUT_AFTER: Duration = Duration::from_millis(600);
+/// For how long a replica is not used as a relay to a leader that it did not reach.
+const RELAY_PAUSE: Duration = Duration::from_millis(500);
 /// The longest pause between two attempts, before jitter.
 const LONGEST_PAUSE: Duration = Duration::from_millis(500);
 
@@ -53,6 +57,8 @@ pub(super) struct ReplicaLink {
     has_lost_entries: AtomicBool,
     is_lagging: AtomicBool,
     round_trips: Mutex<RoundTrips>,
+    /// The last leader that it did not reach as a relay, and when.
+    relay_failure: Mutex<Option<(NodeId, Instant)>>,
 }
 
 #[derive(Debug)]
@@ -93,6 +99,7 @@ impl ReplicaLink {
             has_lost_entries: AtomicBool::new(false),
             is_lagging: AtomicBool::new(false),
             round_trips: Mutex::default(),
+            relay_failure: Mutex::default(),
         }
     }
 
@@ -123,6 +130,29 @@ impl ReplicaLink {
     /// Whether it is connected and has sent something recently.
     pub(super) fn is_responsive(&self) -> bool {
         matches!(&*self.state.borrow(), State::Up(connection) if connection.silence() < RESPONSIVE_WITHIN)
+    }
+
+    /// Whether nothing gets through. A link that is only slow is not cut.
+    pub(super) fn is_cut(&self) -> bool {
+        match &*self.state.borrow() {
+            State::Up(connection) => connection.silence() > CUT_AFTER,
+            _ => self.liveness.load(Ordering::Relaxed) == DOWN,
+        }
+    }
+
+    /// Whether the replica follows `leader`, and is worth asking to pass a request on to it.
+    pub(super) fn may_relay_to(&self, leader: NodeId) -> bool {
+        if self.is_cut() || !self.opened().is_some_and(|connection| connection.knows_routes()) {
+            return false;
+        }
+        let failure = *self.relay_failure.lock().unwrap_or_else(PoisonError::into_inner);
+        let status = self.last_status.lock().unwrap_or_else(PoisonError::into_inner);
+        status.as_ref().is_some_and(|(_, status)| status.leader == Some(leader))
+            && failure.is_none_or(|(unreached, at)| unreached != leader || at.elapsed() >= RELAY_PAUSE)
+    }
+
+    pub(super) fn set_relay_failed(&self, leader: NodeId) {
+        *self.relay_failure.lock().unwrap_or_else(PoisonError::into_inner) = Some((leader, Instant::now()));
     }
 
     pub(super) fn is_live(&self) -> bool {

@@ -63,6 +63,12 @@ impl CatalogClient {
             match health::ask(link, &Request::TransferLeader { to }, until).await {
                 Ok(Response::Transferred(leader)) => {
                     self.0.shared.set_leader(Some(leader));
+                    // Releases up to 1.3.0 report any new leader as a success.
+                    if let Some(wanted) = to.filter(|wanted| *wanted != leader) {
+                        return Ok(Err(format!(
+                            "replica {wanted} did not take over in time, and replica {leader} was elected instead: try again"
+                        )));
+                    }
                     return Ok(Ok(leader));
                 }
                 Ok(Response::NotTransferred(why)) => return Ok(Err(why)),

@@ -10,7 +10,7 @@ use catalog_model::{
 };
 use tokio::{
     sync::mpsc,
-    time::{Instant, timeout, timeout_at},
+    time::{Instant, timeout_at},
 };
 
 use super::{Error, ReadAnswer, Shared, link::ReplicaLink, links::bit, millis_until, pause_between_tries};
@@ -19,7 +19,7 @@ use crate::{
     round_trips::nearest,
 };
 
-/// How long one replica may take before the next one is asked. For long lists, how long the next part may take.
+/// How long one replica may take before the next one is asked. For long responses, how long the next bytes may take.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(1);
 /// For how long a replica is the last choice after it has refused a read, or left one without an answer.
 const AVOIDED_FOR: Duration = Duration::from_secs(1);
@@ -32,7 +32,7 @@ const GRACE: Duration = Duration::from_millis(50);
 const PART_BUFFER: usize = 4;
 /// How long the reader of a long list may take for one part.
 const READER_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long a replica may take to send the next part of a list.
+/// How long a replica may be silent after the first part of a list.
 const PART_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub(super) async fn read(
@@ -62,7 +62,7 @@ pub(super) async fn read_parts(
     let mut attempts = ReadAttempts::new(shared, replica, deadline)?;
     while let Some(link) = attempts.next().await {
         let until = attempts.until();
-        let first = timeout_at(until + GRACE, PartStream::open(shared, link, view, at, until)).await;
+        let first = timeout_at(deadline + GRACE, PartStream::open(shared, link, view, at, until)).await;
         match first.unwrap_or_else(|_| Err(no_answer(link))) {
             Ok((stream, data, last)) => {
                 let answer = ReadAnswer { revision: stream.revision, replica: link.replica.id, data };
@@ -176,7 +176,6 @@ async fn read_from(
     let request = v2::Request::Read { scope: scope.clone(), at, wait_ms: millis_until(until) };
     let mut pending = connection.send(&request).map_err(|why| unavailable(link, &why.to_string()))?;
     let mut until = deadline.min(until + GRACE);
-    let mut parts = 0;
     loop {
         match timeout_at(until, pending.answer()).await {
             Ok(Some(v2::Response::Read { revision, data, .. })) => return Ok((revision, data)),
@@ -184,12 +183,9 @@ async fn read_from(
             Ok(Some(_)) => return Err(unavailable(link, "it sent an unexpected answer")),
             Ok(None) => return Err(unavailable(link, "the connection was lost")),
             Err(_) => {
-                // Keep waiting while parts of a long list arrive.
-                let so_far = pending.parts();
-                if so_far == parts || until >= deadline {
+                if !pending.has_advanced() || until >= deadline {
                     return Err(no_answer(link));
                 }
-                parts = so_far;
                 until = deadline.min(Instant::now() + ATTEMPT_TIMEOUT);
             }
         }
@@ -212,20 +208,18 @@ impl PartStream {
     ) -> Result<(Self, Data, bool), Refusal> {
         let fail = |error: io::Error| unavailable(link, &error.to_string());
         let hello = shared.options.hello(link.replica.id, Purpose::Client);
-        let mut connected =
-            connect_over(&shared.transport, &link.replica.address, &hello, ATTEMPT_TIMEOUT).await.map_err(fail)?;
+        let connecting = connect_over(&shared.transport, &link.replica.address, &hello, ATTEMPT_TIMEOUT);
+        let mut connected = timeout_at(until + GRACE, connecting).await.map_err(|_| no_answer(link))?.map_err(fail)?;
         let body = Request::Read { view: view.clone(), at, wait_ms: millis_until(until) };
         write_frame(&mut connected.writer, REQUEST, &encode(&Envelope { id: 1, body })).await.map_err(fail)?;
-        let (revision, data, last) = part(&mut connected).await?;
+        let silence = until.saturating_duration_since(Instant::now()) + GRACE;
+        let (revision, data, last) = part(&mut connected, silence).await?;
         Ok((Self { connected, revision }, data, last))
     }
 
     async fn forward(mut self, parts: mpsc::Sender<Result<Data, Error>>) {
         loop {
-            let next = timeout(PART_TIMEOUT, part(&mut self.connected)).await;
-            let next =
-                next.unwrap_or_else(|_| Err(Refusal::Unavailable("the next part did not arrive in time".to_owned())));
-            let (item, ended) = match next {
+            let (item, ended) = match part(&mut self.connected, PART_TIMEOUT).await {
                 Ok((revision, data, last)) if revision == self.revision => (Ok(data), last),
                 Ok(_) => (Err(Refusal::Unavailable("the parts have different revisions".to_owned())), true),
                 Err(refusal) => (Err(refusal), true),
@@ -238,9 +232,9 @@ impl PartStream {
     }
 }
 
-async fn part(connected: &mut Connected) -> Result<(Revision, Data, bool), Refusal> {
+async fn part(connected: &mut Connected, silence: Duration) -> Result<(Revision, Data, bool), Refusal> {
     let broken = |why: String| Refusal::Unavailable(format!("replica {}: {why}", connected.id));
-    let frame = match connected.reader.next().await {
+    let frame = match connected.reader.next_unless_silent(silence).await {
         Ok(Some(frame)) if frame.kind == RESPONSE => frame,
         Ok(Some(_)) => return Err(broken("expected a response frame".to_owned())),
         Ok(None) => return Err(broken("the connection was closed".to_owned())),

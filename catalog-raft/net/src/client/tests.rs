@@ -18,6 +18,7 @@ mod gone;
 mod legacy;
 mod lost_entries;
 mod members;
+mod narrow;
 mod operate;
 mod reads;
 mod slow;

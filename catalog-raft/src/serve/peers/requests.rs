@@ -10,17 +10,24 @@ use catalog_model::{
     v2::{self, Request, Response, Submitted, legacy::ResponseForm},
     wire::ResponseEncoding,
 };
-use catalog_net::{OwnedReadHalf, OwnedWriteHalf, frame::FrameReader, long_responses::cut, send, symptoms::SYMPTOMS};
+use catalog_net::{
+    OwnedReadHalf, OwnedWriteHalf,
+    frame::{FrameReader, progress::send_unless_stalled},
+    long_responses::cut,
+    route::{ROUTED_REQUEST, Route},
+    symptoms::SYMPTOMS,
+};
 use cluster_tls::Principal;
 use server_kit::security::audit::Actor;
 use tokio::{
     sync::{Semaphore, mpsc},
-    time::{Instant, timeout},
+    time::Instant,
 };
 
 use super::{
     Peers,
     audit_events::{self, AuditEvents},
+    keep_alive::next_request,
 };
 use crate::group::reads::{Parts, Reads};
 
@@ -30,7 +37,7 @@ const MAX_REQUESTS: usize = 1024;
 const MAX_ANSWERS: usize = 256;
 /// Bytes at which a write takes no further answers.
 const WRITE_BYTES: usize = 256 << 10;
-/// How long the client may take to read one write.
+/// How long the client may read nothing.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
 /// The longest that a request may wait, whatever it asks for.
 const MAX_WAIT: Duration = Duration::from_secs(60);
@@ -49,7 +56,7 @@ impl Peers {
         let writing = tokio::spawn(write_answers(queue, writer));
         let permits = Arc::new(Semaphore::new(MAX_REQUESTS));
         // With TLS the client does not notice that the writer has given up, until the reader is dropped too.
-        while let Some(frame) = reader.next().await?
+        while let Some(frame) = next_request(&mut reader, level, &answers).await?
             && !answers.is_closed()
         {
             if frame.kind == SYMPTOMS {
@@ -62,7 +69,13 @@ impl Peers {
             }
             // The id comes first, so that a request of a later version can be refused without losing the others.
             let (id, body) = decode_first::<u64>(&frame.payload)?;
+            let mut route = None;
             let (encoding, body) = match frame.kind {
+                ROUTED_REQUEST => {
+                    let routed = decode::<(Route, Request)>(body);
+                    route = routed.as_ref().ok().map(|(route, _)| *route);
+                    (ResponseEncoding::Level(level), routed.map(|(_, body)| body))
+                }
                 v2::REQUEST => (ResponseEncoding::Level(level), decode::<Request>(body)),
                 protocol::REQUEST => {
                     let body = decode::<protocol::Request>(body);
@@ -82,7 +95,7 @@ impl Peers {
                 reply.send(Response::Refused(Refusal::Invalid(why))).await;
                 continue;
             };
-            if let Some(Err(why)) = holder.map(|holder| self.check_request(holder, &body)) {
+            if let Some(Err(why)) = holder.map(|holder| self.check_request(holder, route, &body)) {
                 self.security.refused(actor, audit_events::name(&body).as_deref().unwrap_or("send this request"), &why);
                 reply.send(Response::Refused(Refusal::Invalid(why))).await;
                 continue;
@@ -110,7 +123,7 @@ impl Peers {
             }
             let (peers, audit_events) = (self.clone(), AuditEvents::of(actor, holder, &body));
             tokio::spawn(async move {
-                reply.request(&peers, body, audit_events).await;
+                reply.request(&peers, route, body, audit_events).await;
                 drop(permit);
             });
         }
@@ -170,10 +183,11 @@ struct Reply {
 
 impl Reply {
     /// The larger futures are boxed, because a task is copied several times, and most are submissions.
-    async fn request(&self, peers: &Peers, request: Request, audit_events: AuditEvents) {
+    async fn request(&self, peers: &Peers, route: Option<Route>, request: Request, audit_events: AuditEvents) {
         let Peers { proposals, reads, security, .. } = peers;
-        let response = match request {
-            Request::Submit { commands, wait_ms } => {
+        let response = match (route, request) {
+            (Some(route), request) => Box::pin(peers.routed(route, &request, MAX_WAIT)).await,
+            (None, Request::Submit { commands, wait_ms }) => {
                 let logged: Vec<_> = commands.iter().filter(|_| peers.log_requests).map(|command| command.id).collect();
                 match proposals.submit(commands, wait(wait_ms)).await {
                     Ok(answers) => {
@@ -190,12 +204,12 @@ impl Reply {
                     }
                 }
             }
-            Request::Read { scope, at, wait_ms } => {
+            (None, Request::Read { scope, at, wait_ms }) => {
                 let parts = Box::pin(reads.read_v2(&scope, at, wait(wait_ms))).await;
                 Box::pin(self.parts(reads, parts)).await;
                 return;
             }
-            Request::Control(request) => Box::pin(control(peers, request)).await.into(),
+            (None, Request::Control(request)) => Box::pin(control(peers, request)).await.into(),
         };
         if let Response::Refused(refusal) = &response {
             reads.metrics().refused(refusal);
@@ -263,9 +277,7 @@ async fn write_answers(mut queue: mpsc::Receiver<EncodedResponse>, mut writer: O
             let Ok((kind, answer)) = queue.try_recv() else { break };
             put_frame(&mut bytes, kind, &answer);
         }
-        timeout(WRITE_TIMEOUT, send(&mut writer, &bytes))
-            .await
-            .unwrap_or_else(|_| Err(io::Error::new(io::ErrorKind::TimedOut, "the client does not read")))?;
+        send_unless_stalled(&mut writer, &bytes, WRITE_TIMEOUT).await?;
         bytes.clear();
     }
     Ok(())

@@ -8,7 +8,10 @@ use catalog_model::{
     rights::{Sender, permitted_sender},
     v2::Request,
 };
-use catalog_net::frame::{Hello, Purpose};
+use catalog_net::{
+    frame::{Hello, Purpose},
+    route::Route,
+};
 use cluster_tls::Principal;
 
 use super::Peers;
@@ -23,10 +26,16 @@ impl Peers {
     }
 
     /// Refuses a request that `holder` may not send.
-    pub(super) fn check_request(&self, holder: Principal, request: &Request) -> Result<(), String> {
+    pub(super) fn check_request(
+        &self,
+        holder: Principal,
+        route: Option<Route>,
+        request: &Request,
+    ) -> Result<(), String> {
         if !matches!(request, Request::Control(Control::Status | Control::Members { .. })) {
             self.security.retired.check(holder)?;
         }
+        check_route(holder, route)?;
         check_request(holder, request)
     }
 }
@@ -49,6 +58,16 @@ fn check_hello(holder: Principal, hello: &Hello) -> Result<(), String> {
     }
 }
 
+/// Only a replica itself may say how it has voted.
+fn check_route(holder: Principal, route: Option<Route>) -> Result<(), String> {
+    match route {
+        Some(Route::From(witness)) if holder != Principal::Catalog(witness.id) => {
+            Err(format!("the certificate is that of {holder}, not of {}", Principal::Catalog(witness.id)))
+        }
+        _ => Ok(()),
+    }
+}
+
 /// Refuses a request that is not the business of this kind of server.
 fn check_request(holder: Principal, request: &Request) -> Result<(), String> {
     let asks_about_group =
@@ -66,4 +85,20 @@ fn check_request(holder: Principal, request: &Request) -> Result<(), String> {
         Request::Control(_) => asks_about_group,
     };
     if may { Ok(()) } else { Err(format!("{holder} may {what} and read, nothing else")) }
+}
+
+#[cfg(test)]
+mod tests {
+    use catalog_net::route::Witness;
+
+    use super::*;
+
+    #[test]
+    fn nobody_speaks_for_another_replica() {
+        let route = Some(Route::From(Witness { id: 2, incarnation: 1, term: 1 }));
+        assert!(check_route(Principal::Catalog(2), route).is_ok());
+        for holder in [Principal::Catalog(3), Principal::Frontend(2), Principal::Operator] {
+            assert!(check_route(holder, route).is_err(), "{holder}");
+        }
+    }
 }

@@ -2,28 +2,31 @@
 
 use std::{io, time::Duration};
 
+use bytes::BytesMut;
 use catalog_model::{
     encoding::{decode, encode},
+    frame::put_frame,
     protocol::{WATCH, WATCH_FROM, WATCH_IDLE_MS, WatchFrame, WatchFrom, events_frame},
+    stock_events::{self, STOCK_LEVEL},
 };
 use catalog_net::{
     OwnedReadHalf, OwnedWriteHalf,
-    frame::{FrameReader, write_frame},
+    frame::{FrameReader, Hello, progress::send_unless_stalled},
     next_tick,
 };
-use tokio::time::timeout;
 
 use crate::{
     group::reads::Reads,
     state::watch_buffer::{Compacted, EventRange},
 };
 
-/// How long a watcher may take to read one frame.
+/// How long a watcher may read nothing.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Serves a watcher until it closes the connection or falls behind the buffer, or the replica stops.
 pub(super) async fn serve(
     reads: &Reads,
+    hello: &Hello,
     mut reader: FrameReader<OwnedReadHalf>,
     mut writer: OwnedWriteHalf,
 ) -> io::Result<()> {
@@ -38,6 +41,7 @@ pub(super) async fn serve(
     let mut is_idle = true;
     // Whether the log is known to reach the requested position.
     let mut is_in_log = false;
+    let wants_stock = hello.program.as_ref().is_some_and(|program| program.newest_level >= STOCK_LEVEL);
     loop {
         let reached = *progress.borrow_and_update();
         is_in_log |= position <= reached;
@@ -51,7 +55,7 @@ pub(super) async fn serve(
                 end => is_in_log = end.is_some(),
             }
         }
-        let (frame, upto) = match buffer.since(position) {
+        let (mut frame, upto) = match buffer.since(position) {
             Ok(EventRange { upto, events }) => (events_frame(position, upto, &events), upto),
             Err(Compacted { oldest }) => {
                 write(&mut writer, &encode(&WatchFrame::Compacted { oldest })).await?;
@@ -59,6 +63,10 @@ pub(super) async fn serve(
             }
         };
         if upto > position || is_idle {
+            // Below that level, a cache might keep the incomplete stock response of an older replica.
+            if wants_stock && reads.state().level() as u8 >= STOCK_LEVEL {
+                stock_events::append(&mut frame, &buffer.stock.between(position, upto), upto);
+            }
             write(&mut writer, &frame).await?;
             position = upto;
             is_idle = false;
@@ -79,9 +87,9 @@ pub(super) async fn serve(
 }
 
 async fn write(writer: &mut OwnedWriteHalf, frame: &[u8]) -> io::Result<()> {
-    timeout(WRITE_TIMEOUT, write_frame(writer, WATCH, frame))
-        .await
-        .unwrap_or_else(|_| Err(io::Error::new(io::ErrorKind::TimedOut, "the watcher does not read")))
+    let mut bytes = BytesMut::new();
+    put_frame(&mut bytes, WATCH, frame);
+    send_unless_stalled(writer, &bytes, WRITE_TIMEOUT).await
 }
 
 fn unexpected(kind: u8) -> io::Error {

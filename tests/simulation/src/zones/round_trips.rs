@@ -34,7 +34,7 @@ impl Request {
     const ALL: [Self; 5] = [Self::Order, Self::Hold, Self::Change, Self::LinearizableRead, Self::CacheMiss];
 }
 
-/// Fails unless a write or a linearizable read takes one round trip on the leader's machine and two elsewhere, and a cache miss none.
+/// Fails unless a write takes one round trip on the leader's machine and two elsewhere, a linearizable read one, and a cache miss none.
 pub async fn count(zones: &Zones, round_trip: Duration, seed: u64) -> anyhow::Result<()> {
     let mut load = Load { zones, rng: StdRng::seed_from_u64(seed), unread: Cell::new(10) };
     let leader = zones.leader().await?;
@@ -52,7 +52,7 @@ pub async fn count(zones: &Zones, round_trip: Duration, seed: u64) -> anyhow::Re
             let counted = (mean - without_distance[&case]) / round_trip.as_secs_f64();
             let needed: f64 = if request == Request::CacheMiss {
                 0.0
-            } else if is_at_leader {
+            } else if is_at_leader || request == Request::LinearizableRead {
                 1.0
             } else {
                 2.0

@@ -58,6 +58,18 @@ async fn the_leader_hands_over_or_says_why_not() {
 }
 
 #[tokio::test]
+async fn another_leader_than_the_named_one_is_no_success() {
+    let leads = AtomicU64::new(1);
+    let released = FakeReplica::start(1, move |request: Request| match request {
+        Request::TransferLeader { .. } => Reply::one(Response::Transferred(3)),
+        request => said(1, &request, &leads),
+    })
+    .await;
+    let result = CatalogClient::new(options(&[&released])).transfer_leader(Some(2), within(20.0)).await;
+    assert!(result.unwrap().unwrap_err().contains("replica 3 was elected instead"));
+}
+
+#[tokio::test]
 async fn a_leader_that_hands_over_without_answering_is_asked_only_once() {
     let leads = Arc::new(AtomicU64::new(1));
     let asked = Arc::new(AtomicU64::new(0));

@@ -1,0 +1,100 @@
+//! Chooses a replica that passes a request on to the leader, and does that replica's part.
+//!
+//! One relay gets round any pattern of cut links: a client that reaches a majority shares a replica with the leader's majority.
+
+use std::{sync::atomic::Ordering, time::Duration};
+
+use catalog_model::{
+    NodeId,
+    protocol::{self, Refusal},
+    v2::{Request, Response},
+};
+use tokio::time::{Instant, sleep, sleep_until};
+
+use super::{CatalogClient, Shared};
+use crate::{
+    round_trips::nearest,
+    route::{Route, Witness},
+};
+
+/// How often a waiting request looks whether its link is cut.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+impl Shared {
+    pub(super) fn uses_relays(&self) -> bool {
+        self.uses_relays.load(Ordering::Relaxed)
+    }
+
+    /// The replica through which to send `request` to `leader`; `None` to send it directly. A read index also goes through one
+    /// that is merely nearer, as its [`Witness`] can save the leader a round trip.
+    pub(super) fn relay_for(&self, leader: usize, request: &Request) -> Option<usize> {
+        let direct = self.links.at(leader);
+        match request {
+            _ if !self.uses_relays() => None,
+            Request::Submit { .. } => self.detour_to(leader),
+            Request::Control(protocol::Request::ReadIndex { .. }) => self.nearest_relay(leader).filter(|relay| {
+                let relay = self.links.at(*relay);
+                let distance = relay.round_trips().distance();
+                let is_nearer = !direct.round_trips().distance().is_as_near_as(distance);
+                direct.is_cut() || (is_nearer && relay.is_live() && !relay.is_lagging())
+            }),
+            _ => None,
+        }
+    }
+
+    /// A relay to `leader`, if the direct link is cut.
+    pub(super) fn detour_to(&self, leader: usize) -> Option<usize> {
+        (self.uses_relays() && self.links.at(leader).is_cut()).then(|| self.nearest_relay(leader)).flatten()
+    }
+
+    fn nearest_relay(&self, leader: usize) -> Option<usize> {
+        let links = &self.links;
+        let id = links.at(leader).replica.id;
+        let relays = links.in_turn(0).filter(|index| *index != leader && links.at(*index).may_relay_to(id));
+        nearest(relays.map(|index| (index, links.at(index).round_trips().distance())), 0)
+    }
+}
+
+impl CatalogClient {
+    /// From now on, commands and requests for a read index may reach the leader through another replica.
+    #[doc(hidden)]
+    pub fn use_relays(&self) {
+        self.0.shared.uses_relays.store(true, Ordering::Relaxed);
+    }
+
+    /// Serves a [`Route::To`]. The leader must have this `incarnation`: the asker could not tell a response of another group.
+    #[doc(hidden)]
+    pub async fn relay(
+        &self,
+        leader: NodeId,
+        incarnation: u128,
+        request: &Request,
+        witness: Option<Witness>,
+        deadline: Instant,
+    ) -> Response {
+        let not_sent = || Response::Refused(Refusal::NotLeader { leader: Some(leader) });
+        let Some(link) = self.link(leader).filter(|link| !link.is_cut() && !link.has_lost_entries()) else {
+            return not_sent();
+        };
+        let Some(connection) = link.opened().filter(|connection| connection.incarnation == incarnation) else {
+            return not_sent();
+        };
+        let Ok(mut pending) = connection.send_by(witness.map(Route::From), request) else { return not_sent() };
+        let response = tokio::select! {
+            biased;
+            response = pending.answer() => response,
+            () = poll_until(|| link.is_cut()) => None,
+            () = sleep_until(deadline) => None,
+        };
+        response.unwrap_or(Response::Refused(Refusal::Unknown))
+    }
+}
+
+pub(super) async fn poll_until(condition: impl Fn() -> bool) {
+    loop {
+        sleep(POLL_INTERVAL).await;
+        if condition() {
+            return;
+        }
+    }
+}

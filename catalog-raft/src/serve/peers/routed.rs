@@ -1,0 +1,41 @@
+//! Serves requests that go to the leader through a replica: as that replica, or as the leader.
+
+use std::time::Duration;
+
+use catalog_model::{
+    protocol::{self, Refusal},
+    v2::{Request, Response},
+};
+use catalog_net::route::Route;
+use openraft::async_runtime::watch::WatchReceiver;
+use tokio::time::Instant;
+
+use super::Peers;
+
+impl Peers {
+    /// The sender's rights must have been checked: the leader sees only those of this replica.
+    pub(super) async fn routed(&self, route: Route, request: &Request, max_wait: Duration) -> Response {
+        let invalid = || Response::Refused(Refusal::Invalid("this request must go directly to the leader".to_owned()));
+        let (wait_ms, is_read) = match request {
+            Request::Submit { wait_ms, .. } => (*wait_ms, false),
+            Request::Control(protocol::Request::ReadIndex { wait_ms }) => (*wait_ms, true),
+            _ => return invalid(),
+        };
+        let deadline = Instant::now() + Duration::from_millis(wait_ms.into()).min(max_wait);
+        match route {
+            Route::To(leader) => {
+                let members = self.raft.metrics().borrow_watched().membership_config.clone();
+                let Some(peer) = members.membership().get_node(&leader) else {
+                    return Response::Refused(Refusal::NotLeader { leader: Some(leader) });
+                };
+                let witness = self.reads.witness().filter(|_| is_read);
+                self.reads.peers().relay(leader, peer.incarnation, request, witness, deadline).await
+            }
+            Route::From(witness) if is_read => match self.reads.read_index_for(witness, deadline).await {
+                Ok(revision) => protocol::Response::ReadIndex(revision).into(),
+                Err(refusal) => Response::Refused(refusal),
+            },
+            Route::From(_) => invalid(),
+        }
+    }
+}
