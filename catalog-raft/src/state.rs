@@ -18,6 +18,7 @@ mod restored;
 mod row_check;
 mod snapshot;
 mod snapshot_failures;
+mod stock_buffer;
 pub mod watch_buffer;
 
 #[cfg(test)]

@@ -28,7 +28,7 @@ use axum::{Router, body::Body, routing::any};
 use http_api::{
     backend::{Backend, request::Call},
     compat::methods_of,
-    items::{ItemPage, check_encoding, parse_list},
+    items::{ItemName, ItemPage, check_encoding, parse_list},
     response::{MIN_REVISION, NO_STORE, ProblemCode, Refused, Surface, or_not_modified},
     routes::{self, Server},
 };
@@ -62,9 +62,9 @@ pub type Request = hyper::Request<hyper::body::Incoming>;
 /// An answer on its way.
 pub type Answering = Pin<Box<dyn Future<Output = Reply> + Send>>;
 
-/// Answers a plain GET of `/v1/items`, `/v1/items/{n}`, its waiting list, `/lookup/{n}` or `/get_quantity/{n}` from the cache,
-/// without routing and without an `.await`. `None` if the request is another one, or the cache has no fresh entry: [`answer`]
-/// handles it.
+/// Answers a plain GET of `/v1/items`, `/v1/items/{n}`, its stock or waiting list, `/lookup/{n}` or `/get_quantity/{n}` from the
+/// cache, without routing and without an `.await`. `None` if the request is another one, or the cache has no fresh entry:
+/// [`answer`] handles it.
 pub fn cached_reply(front: &Front, request: &Request) -> Option<Reply> {
     let (path, headers) = (request.uri().path(), request.headers());
     if request.method() != Method::GET || headers.contains_key(MIN_REVISION) {
@@ -79,6 +79,10 @@ pub fn cached_reply(front: &Front, request: &Request) -> Option<Reply> {
             // Browsers and proxies revalidate at every poll.
             let known = headers.get(IF_NONE_MATCH).and_then(|tags| tags.to_str().ok());
             return Some(or_not_modified(hit(front, &CacheKey::WaitingList(plain_number(number)?))?, known));
+        }
+        if let Some(name) = number.strip_suffix("/stock").filter(|name| !name.contains('/')) {
+            let name = plain_number(name).map(ItemName::Number).or_else(|| ItemName::parse(name).ok())?;
+            return hit(front, &CacheKey::Stock(name));
         }
         if headers.contains_key(IF_MATCH) || headers.contains_key(IF_NONE_MATCH) {
             return None;
@@ -105,6 +109,7 @@ fn hit(front: &Front, key: &CacheKey) -> Option<Reply> {
 fn plain_page(query: &str) -> Option<CacheKey> {
     check_encoding(query).ok()?;
     let (mut values, mut skus, mut attributes) = ([const { None }; ItemPage::NAMES.len()], Vec::new(), None);
+    let mut stock = None;
     for (name, value) in form_urlencoded::parse(query.as_bytes()) {
         let slot = match &*name {
             "sku" => {
@@ -112,6 +117,7 @@ fn plain_page(query: &str) -> Option<CacheKey> {
                 continue;
             }
             "attributes" => &mut attributes,
+            "stock" => &mut stock,
             name => &mut values[ItemPage::NAMES.iter().position(|known| *known == name)?],
         };
         if slot.replace(value).is_some() {
@@ -119,7 +125,9 @@ fn plain_page(query: &str) -> Option<CacheKey> {
         }
     }
     let (page, skus) = (ItemPage::new(values.each_ref().map(Option::as_deref)), skus.iter().map(|sku| &**sku));
-    page_key(parse_list(page, &skus.collect::<Vec<_>>(), attributes.as_deref()).ok()?)
+    let mut query = parse_list(page, &skus.collect::<Vec<_>>(), attributes.as_deref()).ok()?;
+    query.with_stock = stock.as_deref().map_or(Ok(false), str::parse).ok()?;
+    page_key(query)
 }
 
 /// Parses a number of at most 15 digits without leading zeros. Others take the general way.

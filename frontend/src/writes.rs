@@ -25,7 +25,7 @@ use tokio::time::Instant;
 
 use crate::{
     cache::{
-        invalidation::{changes_unnamed, hides_items, items_in, revealed_items, revealed_skus, skus_in},
+        invalidation::{changes_unnamed, hides_items, hides_stock, items_in, revealed_items, revealed_skus, skus_in},
         state::State,
     },
     isolation::Isolation,
@@ -106,6 +106,9 @@ impl Writes {
         // Which items have changed is not known here, so their changes have to arrive first.
         if has_unnamed || hides_items(&placed.answer.outcome) {
             self.state.settle(revision, deadline).await;
+        }
+        if hides_stock(&placed.answer.outcome) {
+            self.state.hide_stock(revision);
         }
         self.state.answer_skus(&revealed_skus(skus, placed.answer.outcome.plain()), revision);
         self.state.answer(&revealed_items(named, &placed.answer.outcome), revision);

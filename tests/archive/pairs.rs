@@ -110,7 +110,7 @@ async fn correct_while_customers_wait(cluster: &TestCluster, packer: &Packer<'_>
         for (position, customer) in customers.iter().enumerate() {
             wait_for_hold(cluster, customer, if position < served { "held" } else { "waiting" }).await;
         }
-        let stock = read(cluster, "/v1/items/sku:LAMP/stock").await;
+        let stock = read(cluster, "/v1/items/sku:LAMP/stock?read=linearizable").await;
         assert_eq!(json!([stock["held"], stock["available"]]), json!([1 + served, available]));
         let in_stock = if available > 0 { json!(["LAMP"]) } else { json!([]) };
         assert_eq!(ranked(cluster, "q=lamps&in_stock=true").await, in_stock);
@@ -147,14 +147,14 @@ async fn drill(archive: &TestArchive, cluster: &TestCluster) {
 /// What a recovery must bring back.
 async fn facts(cluster: &TestCluster) -> Value {
     json!([
-        read(cluster, "/v1/items/sku:MUG/stock").await["locations"],
+        read(cluster, "/v1/items/sku:MUG/stock?read=linearizable").await["locations"],
         read(cluster, "/v1/items/sku:MUG").await["cost"],
         read(cluster, "/v1/items?q=mugs&match=fuzzy&sort=-cost").await["items"][0]["sku"],
         read(cluster, "/v1/orders?fulfilment=unshipped&location=north").await["orders"][0]["to_ship"],
         read(cluster, "/v1/orders/ada").await["references"],
         read(cluster, "/v1/orders?shipment_reference=2Z").await["orders"][0]["shipments"].as_array().unwrap(),
         read(cluster, "/v1/holds/cy").await["lines"],
-        read(cluster, "/v1/items/sku:LAMP/stock").await["locations"],
+        read(cluster, "/v1/items/sku:LAMP/stock?read=linearizable").await["locations"],
         ranked(cluster, "q=mug").await,
         read(cluster, "/v1/sales").await["total"],
         read(cluster, "/v1/shop").await,

@@ -121,7 +121,7 @@ def new_item(quantity: int = 10, **members: Any) -> Json:
 
 
 def stock(item: Json) -> Json:
-    return send("GET", f"/v1/items/{item['item_number']}/stock")
+    return send("GET", f"/v1/items/{item['item_number']}/stock?read=linearizable")
 
 
 def orders(item: Json) -> list[Json]:

@@ -5,7 +5,7 @@ import uuid
 from typing import Any
 
 import cluster
-from proxy import hang
+from proxy import hang, problem
 from scenario import Raised, Scenario, lines, new_key
 
 # These choose how a result is cut, ordered or shown, or are narrowest when they are absent.
@@ -88,12 +88,18 @@ class Recency(Scenario):
     def test_one_read_catches_up_with_a_delivery_of_any_store(self) -> None:
         body = json.dumps({"type": "of.a.later.version", "revision": 2**52, "data": {}})
         reads = [["items.get", 1], ["shop.get"], ["items.waiting_list", 1], ["sales.get"], ["items.summary"]]
+        reads += [["stock.get", 1]]
         for method, *arguments in list[Any](reads):
             self.call("verify_webhook", body, self.call("sign_webhook", body, SECRET), SECRET)
-            self.call("stock.get", 1)
             for is_first in (True, False):
                 self.call(method, *arguments)
                 self.assertEqual("read=linearizable" in self.proxies.seen[-1].path, is_first, method)
+
+    def test_the_latest_stock_is_read_from_a_front_end_of_1_3_0(self) -> None:
+        item = cluster.new_item()
+        self.proxies.script.append(problem(400, "bad-request", detail='there is no argument "read" here'))
+        self.assertEqual(self.call("stock.get", item["sku"], read="linearizable")["available"], item["quantity"])
+        self.assertEqual(["read=" in seen.path for seen in self.proxies.seen[-2:]], [True, False])
 
     def test_a_call_has_its_own_timeout_and_request_id(self) -> None:
         error = self.fails("NoSuchOrder", "orders.get", new_key())

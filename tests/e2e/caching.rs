@@ -65,6 +65,43 @@ async fn the_second_lookup_is_served_from_the_cache() {
     shop.withdraw(&item).await;
 }
 
+/// The writes go to another front end, or are the store's own, so only the stream of changes can invalidate the stock.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn stock_is_cached_until_a_commit_changes_it() {
+    let cluster = TestCluster::start("stock-cache", Options::new().frontends(2)).await;
+    let shop = Shop::new(&cluster);
+    shop.patch("/v1/shop", json!({"shipments": true})).await.expect(200);
+    let item = shop.own_item(5, 9).await.number;
+    let stock = format!("/v1/items/{item}/stock");
+    let page = format!("/v1/items?stock=true&numbers={item}");
+    let lines = json!([{"item_number": item, "quantity": 2}]);
+    for (key, path, body, expected) in [
+        ("ada", "/v1/holds", json!({"lines": lines}), [2, 0, 9]),
+        ("pay", "/v1/holds/ada/order", json!({}), [0, 2, 9]),
+        ("ship", "/v1/orders/ada/shipments", json!({}), [0, 0, 7]),
+    ] {
+        shop.warm(&stock).await;
+        shop.warm(&page).await;
+        let written = shop.post_under(key, "frontend-2", path, body).await;
+        assert!(written.status < 300, "{written:?}");
+        for (path, pointer) in [(&stock, ""), (&page, "/items/0")] {
+            let hit = eventually("a hit at the revision of the write", || async {
+                let hit = shop.warm(path).await;
+                if hit.revision() >= written.revision() { Ok(hit.json()) } else { Err(hit.text()) }
+            })
+            .await;
+            let shown = hit.pointer(pointer).expect("the item");
+            assert_eq!([&shown["held"], &shown["committed"], &shown["on_shelf"]], expected, "{path} after {key}");
+        }
+    }
+    shop.post("/v1/holds", json!({"lines": lines, "seconds": 1})).await.expect(201);
+    eventually("the hold ends", || async {
+        let hit = shop.warm(&stock).await;
+        if hit.json()["sellable"] == 7 { Ok(()) } else { Err(hit.text()) }
+    })
+    .await;
+}
+
 /// Lists and searches are cached until an item of their topic changes.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn searches_are_cached_until_their_topic_changes() {

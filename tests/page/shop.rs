@@ -51,7 +51,11 @@ pub async fn orders(cluster: &TestCluster) -> Vec<Value> {
 
 /// Available and held units of an item.
 pub async fn stock(cluster: &TestCluster, item: u64) -> (Value, Value) {
-    let mut stock = Client::new().get(format!("{}/v1/items/{item}/stock", cluster.front())).await.expect(200).json();
+    let mut stock = Client::new()
+        .get(format!("{}/v1/items/{item}/stock?read=linearizable", cluster.front()))
+        .await
+        .expect(200)
+        .json();
     (stock["available"].take(), stock["held"].take())
 }
 

@@ -17,7 +17,9 @@ use tokio::time::Instant;
 
 use self::request::Call;
 pub use crate::decided::{Decided, NotPlaced, Placed};
-use crate::{access::Server, key::Key, problem::Problem, refusals::upgrade_required, response::Handled};
+use crate::{
+    access::Server, items::ItemName, key::Key, problem::Problem, refusals::upgrade_required, response::Handled,
+};
 
 /// A server's access to the catalog. Handlers take it as a trait object, so they are compiled once.
 pub trait Backend: Send + Sync {
@@ -50,6 +52,11 @@ pub trait Backend: Send + Sync {
 
     /// The whole response for an item or a page of items, if this server caches such responses.
     fn cached(&self, _scope: &ReadScope, _options: ReadOptions, _deadline: Instant) -> Option<BoxFuture<'_, Handled>> {
+        None
+    }
+
+    /// The same for the stock of an item.
+    fn cached_stock(&self, _: &ItemName, _: ReadOptions, _deadline: Instant) -> Option<BoxFuture<'_, Handled>> {
         None
     }
 

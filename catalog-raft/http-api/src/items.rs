@@ -22,8 +22,8 @@ pub use conditions::Conditions;
 pub use count::{parse_count, parse_counts};
 pub use import::parse_import;
 pub(crate) use import::{keys_taken, row_fault, row_refused, rows_taken};
-pub use name::no_such_item;
-pub(crate) use name::{ItemName, no_such_sku};
+pub(crate) use name::no_such_sku;
+pub use name::{ItemName, no_such_item};
 pub use parse::{check_encoding, parse_change, parse_content_type, parse_if_match, parse_new_item, tags_match};
 pub use query::{ItemPage, MAX_SKUS, parse_list, parse_page};
 pub(crate) use query::{MAX_PRODUCTS, parse_attributes, parse_max_quantity, set_products};
@@ -37,6 +37,12 @@ use crate::{json, problem::Problem};
 /// The body of an item: a [`json::Item`].
 pub fn item_json(item: &ItemDetails) -> Bytes {
     to_bytes(&json::Item::from(item))
+}
+
+/// The body of an item's stock, if it was read with that.
+pub fn stock_json(item: &ItemDetails, revision: Revision) -> Option<Bytes> {
+    let stock = json::Stock::new(item.stock?, &item.warehouse.clone().unwrap_or_default(), revision);
+    Some(to_bytes(&json::Stock { sellable: item.sellable, ..stock }))
 }
 
 /// The entity tag of an item, with quotes: `"<revision>.<n>"` of its last change.

@@ -12,6 +12,7 @@ pub mod outcomes;
 pub mod protocol;
 pub mod record;
 pub mod rights;
+pub mod stock_events;
 mod v1;
 pub mod v2;
 pub mod wire;

@@ -20,6 +20,7 @@ use std::{hint::black_box, io, sync::Arc};
 
 use catalog_model::{
     ItemNumber, Order, Revision, Version,
+    stock_events::StockEvent,
     v2::{Action, Answer, Command, Notes},
 };
 
@@ -30,6 +31,7 @@ use crate::{
     idempotency::dedup::Window,
     items::events::{EncodedEvent, EventEncoder},
     items::index_builder::IndexBuilder,
+    items::stock_event::stock_event,
     items::view::View,
     items::writeback::WriteBack,
     ledger::Ledger,
@@ -53,6 +55,8 @@ pub struct Applied {
     pub notes: Vec<(usize, Notes)>,
     /// The event for watchers, or `None` if no item changed.
     pub event: Option<EncodedEvent>,
+    /// For caches: the changes of stock that `event` lacks.
+    pub stock: Option<StockEvent>,
     /// The orders that the entry placed, in order. They are also in `rows`. The [`Ledger`] must return them from now on.
     pub placed: Vec<Arc<Order>>,
     /// The rows to write, in this order and atomically with [`Catalogue::meta`] and the applied log id. No key comes twice.
@@ -305,7 +309,9 @@ impl Catalogue {
         for (version, row) in &changes.journal {
             changes.selling.change(rows::Table::Journal, &rows::version_key(*version), None, Some(row));
         }
-        changes.rows.extend(std::mem::take(&mut changes.selling).finish(&mut self.hashes.selling));
+        let selling_rows = std::mem::take(&mut changes.selling).finish(&mut self.hashes.selling);
+        let stock = stock_event(&self.view, &mut changes, &selling_rows);
+        changes.rows.extend(selling_rows);
         if !changes.others.is_empty() {
             let write = rows::put_dedup(index, &changes.others);
             let hash = write.hash();
@@ -332,7 +338,7 @@ impl Catalogue {
         );
         self.view.applied = index;
         let EntryChanges { notes, placed, rows, ended_holds, waiting, erased, paused, .. } = changes;
-        Applied { answers, notes, event, placed, rows, ended_holds, waiting, erased, paused }
+        Applied { answers, notes, event, stock, placed, rows, ended_holds, waiting, erased, paused }
     }
 
     /// Updates the hash of each item that the entry touched, and writes the rows of those that did more than sell.
@@ -345,7 +351,7 @@ impl Catalogue {
             let kept = self.view.changed_mut(item_number, index).expect(HAS_ROW);
             write.put_instead(&rows::item_key(item_number), &kept.row);
             let hash = write.hash();
-            let old_hash = std::mem::replace(&mut kept.hash, hash);
+            let old_hash = kept.replace_hash(hash);
             self.hashes.items = self.hashes.items.wrapping_add(hash).wrapping_sub(old_hash);
             if let Some((_, before)) = rewritten.next_if(|(next, _)| *next == item_number) {
                 event.rewritten(item_number, before, &kept.row, &write);

@@ -32,6 +32,8 @@ pub(super) struct EntryChanges {
     pub rows: Vec<RowWrite>,
     /// Rows of holds, limits and the like.
     pub selling: SellingRows,
+    /// The items of the live holds and of the places among them, before or after the change.
+    pub reserved: Vec<ItemNumber>,
     /// Holds that ended because their time was over.
     pub ended_holds: u64,
     /// The token's name and the reason of the command being executed.
@@ -81,6 +83,7 @@ impl EntryChanges {
             idempotency_keys,
             rows,
             selling,
+            reserved: Vec::new(),
             ended_holds: 0,
             by,
             reason,

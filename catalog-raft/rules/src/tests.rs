@@ -39,6 +39,7 @@ mod selling_random;
 mod shop;
 mod six_random;
 mod sold_units;
+mod stock_events;
 mod waiting;
 mod waiting_random;
 mod warehouse;
@@ -309,7 +310,9 @@ impl Replica {
 
     fn apply(&mut self, time_ms: u64, commands: &[v2::Command]) -> super::Applied {
         let index = self.next();
+        let cached = stock_events::CachedStock::of(&self.catalogue);
         let applied = self.catalogue.apply(index, time_ms, self.level(), commands, &self.store).unwrap();
+        cached.check(&self.catalogue, &applied);
         self.store.write(&self.catalogue, &applied);
         assert_eq!(self.store.hashes(), self.catalogue.meta().hashes, "incremental hashes after entry {index}");
         assert_eq!(applied.answers.len(), commands.len());

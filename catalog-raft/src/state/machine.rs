@@ -104,6 +104,9 @@ impl StateMachine {
             rows.extend(applied.rows);
             rows.extend(catalog_rules::reports::erased_rows(&applied.erased));
             events.extend(applied.event);
+            if let Some(event) = applied.stock {
+                self.state.watch_buffer().stock.push(event);
+            }
             let mut answers = applied.answers;
             if responder.is_some() {
                 applied.notes.into_iter().for_each(|(at, notes)| answers[at].outcome.annotate(notes));

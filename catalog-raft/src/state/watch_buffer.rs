@@ -14,6 +14,8 @@ use tokio::sync::watch;
 
 use catalog_rules::EncodedEvent;
 
+use super::stock_buffer::StockBuffer;
+
 /// The most changes kept: about a minute at 3,500 entries a second of one popular item, and 3 s at 60,000 changes a second.
 pub const MAX_CHANGES: usize = 200_000;
 /// The most changes in one frame, unless a single event has more.
@@ -25,6 +27,7 @@ const FRAME_BYTES: usize = MAX_PAYLOAD - 64;
 pub struct WatchBuffer {
     kept: Mutex<Kept>,
     progress: watch::Sender<Revision>,
+    pub stock: StockBuffer,
 }
 
 #[derive(Debug)]
@@ -55,7 +58,7 @@ impl WatchBuffer {
     /// An empty buffer that starts after `at`.
     pub fn new(at: Revision) -> Self {
         let kept = Kept { events: VecDeque::new(), changes: 0, floor: at, upto: at };
-        Self { kept: Mutex::new(kept), progress: watch::Sender::new(at) }
+        Self { kept: Mutex::new(kept), progress: watch::Sender::new(at), stock: StockBuffer::default() }
     }
 
     /// Adds events and moves the end to `upto`, in one step, so that a watcher never sees the new end without its events.

@@ -79,7 +79,7 @@ export class Store {
   };
 
   stock: {
-    get(item: ItemId, options?: CallOptions): Promise<T.Stock>;
+    get(item: ItemId, options?: Read): Promise<T.Stock>;
     count(item: ItemId, count: T.StockCount & Key): Promise<T.Stock>;
     /** Counts, or a delivery as rows with `add_quantity`: all or none. */
     batch(counts: T.StockRow[], options?: T.StockOptions & Key): Promise<T.Counted>;

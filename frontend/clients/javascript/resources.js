@@ -1,7 +1,7 @@
 // The routes of `/v1`, by subject. index.d.ts describes them.
 
 import { OutcomeUnknown, refusalOf } from "./errors.js";
-import { NoSuchHold } from "./refusals.js";
+import { BadRequest, NoSuchHold } from "./refusals.js";
 import { hasMore } from "./transport.js";
 import { verifyWebhook } from "./webhooks.js";
 import { channelOrderPath, checked, checkedKey, itemOf, itemPath, matchesNothing, members, named, queryString, segment, skuGroups } from "./wire.js";
@@ -62,7 +62,14 @@ export function resources(http) {
 
   /** @type {Declared["stock"]} */
   const stock = {
-    get: async (item) => http.read(`${itemPath(item)}/stock`),
+    async get(item, query = {}) {
+      const path = `${itemPath(item)}/stock`;
+      return http.read(path, query).catch((error) => {
+        // Front ends up to 1.3.0 always read the latest stock.
+        if (error instanceof BadRequest && error.message.includes('no argument "read"')) return http.read(path);
+        throw error;
+      });
+    },
     count: async (item, { key, ...count }) => http.write("PUT", `${itemPath(item)}/stock`, members(count), key),
     batch: async (counts, { key, ...options } = {}) => http.write("POST", "/stock:batch", members({ ...options, counts }), key),
     transfer: async (lines, { key, ...options }) => http.write("POST", "/transfers", members({ ...options, lines }), key),

@@ -7,10 +7,23 @@ use crate::http::{Answer, RequestError, Store, StoreRequest};
 
 /// Reads the stock of an item, linearizable. `None` if there is no such item, or the servers are from before holds.
 pub async fn read(store: &Store, item_number: u64) -> Result<Option<Stock>, RequestError> {
-    match store.send(&StoreRequest::get(format!("/v1/items/{item_number}/stock"))).await {
+    match latest(store, item_number).await {
         Err(RequestError::Refused { problem, .. }) if matches!(problem.status, 404 | 410) => Ok(None),
-        other => parse(&other?).map(Some),
+        other => other.map(Some),
     }
+}
+
+/// As [`read`], for an item that must exist.
+pub async fn latest(store: &Store, item_number: u64) -> Result<Stock, RequestError> {
+    let path = format!("/v1/items/{item_number}/stock");
+    let answer = match store.send(&StoreRequest::get(format!("{path}?read=linearizable"))).await {
+        // Front ends up to 1.3.0 refuse the parameter, and always read the latest stock.
+        Err(RequestError::Refused { problem, .. }) if problem.status == 400 => {
+            store.send(&StoreRequest::get(path)).await
+        }
+        other => other,
+    };
+    parse(&answer?)
 }
 
 /// Sends a request for a page with `stock=true`. `None` if the servers are too old for that.

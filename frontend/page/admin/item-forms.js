@@ -7,7 +7,7 @@ import { getItems } from "./item-search.js";
 import { checkNoTwin } from "./product-form/changes.js";
 import { retitled } from "./product-form/naming.js";
 import { attributeChanges, attributesField, groupField, pick, switchFields } from "./product-form/shared-fields.js";
-import { get } from "./requests.js";
+import { get, getLatestStock } from "./requests.js";
 import { topicField } from "./topics.js";
 
 /** @typedef {import("./types.js").Item} Item */
@@ -21,7 +21,7 @@ export const NO_PRICE = "Not saved yet: this item has no price, so anybody could
 /** @type {(number: number | string, signal?: AbortSignal) => Promise<Item>} The latest state of an item, with its stock. */
 export async function getItem(number, signal = undefined) {
   const path = `/v1/items/${number}`;
-  const [item, stock] = await Promise.all([get(path, { read: "linearizable" }, signal), get(`${path}/stock`, {}, signal)]);
+  const [item, stock] = await Promise.all([get(path, { read: "linearizable" }, signal), getLatestStock(number, signal)]);
   return { ...DEFAULTS, ...item, ...stock, parts: item.parts, quantity: stock.available };
 }
 

@@ -75,6 +75,16 @@ export async function get(path, query = {}, signal = undefined) {
   }
 }
 
+/** @type {(number: number | string, signal?: AbortSignal) => Promise<any>} */
+export function getLatestStock(number, signal = undefined) {
+  const path = `/v1/items/${number}/stock`;
+  return get(path, { read: "linearizable" }, signal).catch((error) => {
+    // Front ends up to 1.3.0 refuse the parameter, and always read the latest stock.
+    if (error instanceof Problem && error.status === 400) return get(path, {}, signal);
+    throw error;
+  });
+}
+
 /** @type {(error: unknown) => null} For `catch`: turns a 404 into `null`. */
 export function unlessMissing(error) {
   if (error instanceof Problem && error.status === 404) return null;

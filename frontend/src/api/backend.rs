@@ -10,6 +10,7 @@ use catalog_model::{
 };
 use http_api::{
     backend::{Author, Backend, BoxFuture, Decided, LocalEndpoint, Origin, Read, ReadOptions, Render, request::Call},
+    items::ItemName,
     key::Key,
     response::{Handled, Refused},
     routes::Server,
@@ -68,11 +69,11 @@ impl Backend for Front {
             ReadScope::Items(query) => page_key(query.clone())?,
             _ => return None,
         };
-        Some(Box::pin(async move {
-            let (value, source) = self.upstream.read_cached(key, options, deadline).await?;
-            let CachedValue::Response(response) = value else { return Err(Refused::unexpected_data()) };
-            Ok(reply::cached_response(&response, self.cache_status.of(source)))
-        }))
+        cached_response(self, key, options, deadline)
+    }
+
+    fn cached_stock(&self, name: &ItemName, options: ReadOptions, deadline: Instant) -> Option<BoxFuture<'_, Handled>> {
+        cached_response(self, CacheKey::Stock(name.clone()), options, deadline)
     }
 
     fn render(&self, rows: usize, deadline: Instant, work: Render) -> BoxFuture<'_, Result<Bytes, Refusal>> {
@@ -107,4 +108,20 @@ impl Backend for Front {
             }
         })
     }
+}
+
+fn cached_response(
+    front: &Front,
+    key: CacheKey,
+    options: ReadOptions,
+    deadline: Instant,
+) -> Option<BoxFuture<'_, Handled>> {
+    if key.shows_stock() && !front.state().follows_stock() {
+        return None;
+    }
+    Some(Box::pin(async move {
+        let (value, source) = front.upstream.read_cached(key, options, deadline).await?;
+        let CachedValue::Response(response) = value else { return Err(Refused::unexpected_data()) };
+        Ok(reply::cached_response(&response, front.cache_status.of(source)))
+    }))
 }

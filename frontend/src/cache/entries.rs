@@ -22,42 +22,26 @@
 //! * The answer for several SKUs has the tags of all their items, or that of the list if it lacks one.
 //! * An answer that shows a kit also has the tags of the kit's parts, and is compared with them at each lookup. An
 //!   outcome names only the parts that it has changed, and not the kits that follow from them.
+//! * An answer with stock has the tags of all items that it shows, and stock events invalidate it too.
 
-use std::{hash::BuildHasher, num::NonZeroUsize, sync::Arc};
+mod key;
+mod stock;
+mod tombstones;
 
-use catalog_model::{Change, Event, ItemNumber, Revision, v2::ItemQuery};
-use foldhash::fast::FixedState;
+use std::{num::NonZeroUsize, sync::Arc};
+
+use catalog_model::{Change, Event, ItemNumber, Revision, stock_events::StockEvent};
+use http_api::items::ItemName;
 use lru::LruCache;
+
+pub use self::key::{CacheKey, Owners};
+use self::{
+    stock::StockChanges,
+    tombstones::{Tag, Tombstones},
+};
 
 /// The most pages in the cache. There is no end of possible searches, and they must not displace the items.
 const MAX_PAGES: NonZeroUsize = NonZeroUsize::new(2048).unwrap();
-
-/// The key of a cached answer. Each HTTP form of an item has its own.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub enum CacheKey {
-    /// `/lookup/{n}`
-    Lookup(ItemNumber),
-    /// `/get_quantity/{n}`
-    Quantity(ItemNumber),
-    /// `/v1/items/{n}`
-    V1Item(ItemNumber),
-    /// `/v1/items/{n}/waiting-list`. Every change of a list is also a change of its item.
-    WaitingList(ItemNumber),
-    /// `/list`
-    List,
-    /// `/search/{topic}`
-    Search(Arc<str>),
-    /// `/v1/items`
-    Page(Arc<ItemQuery>),
-    /// `/v1/items?sku=`
-    Sku(Box<str>),
-    /// `/v1/items?sku=&sku=`
-    Skus(Arc<ItemQuery>),
-}
-
-/// The items on which an answer depends although its key does not name them: the parts of its kits, and the items of
-/// its SKUs. `None` for SKUs of which one has no item.
-pub type Owners = Option<Arc<[ItemNumber]>>;
 
 /// The limits of the cache.
 #[derive(Debug, Clone, Copy)]
@@ -69,18 +53,6 @@ pub struct Bounds {
     /// Tombstones, rounded up to a power of two.
     pub tombstones: usize,
 }
-
-#[derive(Debug, Clone, Copy, Hash)]
-enum Tag<'a> {
-    Item(ItemNumber),
-    Topic(&'a str),
-    Sku(&'a str),
-}
-
-/// For each tag, at least the revision of its last change. The table has no keys, so it is small enough for the
-/// processor's cache.
-#[derive(Debug)]
-struct Tombstones(Box<[Revision]>);
 
 #[derive(Debug)]
 struct Entry<V> {
@@ -99,6 +71,7 @@ pub struct Cache<V> {
     weight: usize,
     max_weight: usize,
     tombstones: Tombstones,
+    stock: StockChanges,
     /// The tombstone of the list.
     list: Revision,
     /// All changes up to this revision have been applied.
@@ -131,7 +104,8 @@ impl<V: Clone> Cache<V> {
             pages: LruCache::sparse(MAX_PAGES),
             weight: 0,
             max_weight: bounds.weight,
-            tombstones: Tombstones(vec![0; bounds.tombstones.next_power_of_two()].into()),
+            tombstones: Tombstones::new(bounds.tombstones),
+            stock: StockChanges::default(),
             list: 0,
             applied,
             searches_from: 0,
@@ -145,13 +119,16 @@ impl<V: Clone> Cache<V> {
         if self.applied < self.searches_from && matches!(key, CacheKey::Search(_) | CacheKey::Page(_)) {
             return None;
         }
+        if key.shows_stock() && !self.stock.may_be_served(self.applied) {
+            return None;
+        }
         if let CacheKey::Page(_) = key {
-            self.drop_below(key, self.last_invalidation(key, None));
             self.pages.promote(key);
         }
         let entry = self.entries.get(key)?;
         let (revision, owners, value) = (entry.revision, entry.owners.clone(), entry.value.clone());
-        if (owners.is_some() || matches!(key, CacheKey::Sku(_) | CacheKey::Skus(_)))
+        if (owners.is_some()
+            || matches!(key, CacheKey::Page(_) | CacheKey::Sku(_) | CacheKey::Skus(_) | CacheKey::Stock(_)))
             && revision < self.last_invalidation(key, owners.as_deref())
         {
             self.counts.invalidations += u64::from(self.drop_entry(key));
@@ -210,6 +187,21 @@ impl<V: Clone> Cache<V> {
             }
         }
         self.applied = self.applied.max(upto);
+    }
+
+    /// Applies the stock events up to `upto`, or `None` if they are unknown. Call it before [`Cache::apply`].
+    pub fn apply_stock(&mut self, events: Option<&[StockEvent]>, upto: Revision) {
+        self.stock.apply(events, upto, &mut self.tombstones);
+    }
+
+    /// Whether the stream has stock events.
+    pub fn follows_stock(&self) -> bool {
+        self.stock.are_reported
+    }
+
+    /// Serves no stock until the changes up to `revision` have been applied.
+    pub fn hide_stock(&mut self, revision: Revision) {
+        self.stock.hidden_until = self.stock.hidden_until.max(revision);
     }
 
     /// Invalidates what is older than an outcome of `revision` that reveals something about `items`.
@@ -306,6 +298,8 @@ impl<V: Clone> Cache<V> {
                 self.tombstones.of(Tag::Item(*n))
             }
             CacheKey::List => self.list,
+            CacheKey::Stock(ItemName::Number(_)) => shown(),
+            CacheKey::Stock(ItemName::Sku(sku)) => shown().max(self.tombstones.of(Tag::Sku(sku))),
             CacheKey::Sku(sku) => shown().max(self.tombstones.of(Tag::Sku(sku))),
             CacheKey::Skus(query) => {
                 query.skus.iter().flatten().map(|sku| self.tombstones.of(Tag::Sku(sku))).fold(shown(), u64::max)
@@ -315,7 +309,8 @@ impl<V: Clone> Cache<V> {
                 page.topic.as_ref().map_or(self.list, |topic| self.tombstones.of(Tag::Topic(topic)))
             }
         };
-        noted.max(of_owners.unwrap_or(0)).max(self.known_from)
+        let of_stock = if key.shows_stock() { shown().max(self.stock.last(owners, &self.tombstones)) } else { 0 };
+        noted.max(of_owners.unwrap_or(0)).max(of_stock).max(self.known_from)
     }
 
     fn drop_below(&mut self, key: &CacheKey, revision: Revision) {
@@ -328,23 +323,6 @@ impl<V: Clone> Cache<V> {
         let Some(entry) = self.entries.pop(key) else { return false };
         self.weight -= entry.weight;
         true
-    }
-}
-
-impl Tombstones {
-    /// Notes a change of `tag` at `revision`.
-    fn note(&mut self, tag: Tag, revision: Revision) {
-        let noted = &mut self.0[self.index(tag)];
-        *noted = revision.max(*noted);
-    }
-
-    fn of(&self, tag: Tag) -> Revision {
-        self.0[self.index(tag)]
-    }
-
-    fn index(&self, tag: Tag) -> usize {
-        // A fixed hasher, because a simulation must be repeatable.
-        FixedState::default().hash_one(tag) as usize & (self.0.len() - 1)
     }
 }
 

@@ -234,7 +234,10 @@ impl Upstream {
             return Err(Refusal::Unavailable(format!("{served_by} answered with data of another kind")));
         };
         if self.state.settle(answer.revision, deadline).await {
-            self.state.fill(key, answer.revision, value.clone());
+            // A replica selects the items of a list, and then reads their stock, maybe at a later revision. The selection is
+            // only known to be as new as `at`, so any change since then must refuse the fill.
+            let read_from = if key.shows_stock() { at } else { answer.revision };
+            self.state.fill(key, read_from, value.clone());
         }
         Ok(value)
     }

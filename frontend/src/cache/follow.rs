@@ -80,7 +80,7 @@ async fn prove(upstream: &Upstream, freshness: Duration) {
 }
 
 async fn follow(catalog: CatalogClient, state: &State, broadcast: &Broadcast, from: Revision) {
-    let mut watch = Watch::new(catalog.clone(), Some(from));
+    let mut watch = Watch::new(catalog.clone(), Some(from)).with_stock();
     let mut log = DropLog::new();
     loop {
         match watch.next().await {
@@ -89,6 +89,7 @@ async fn follow(catalog: CatalogClient, state: &State, broadcast: &Broadcast, fr
                 tracing::info!(position = watch.position(), "following changes from {}", catalog.name_of(replica));
             }
             Update::Events { upto, events, .. } => {
+                state.apply_stock(watch.stock_events(), upto);
                 let dropped = state.apply(&events, upto);
                 broadcast.publish(&events, upto);
                 log.add(dropped, upto);

@@ -54,6 +54,12 @@ pub fn hides_items(outcome: &Outcome) -> bool {
     has_short_lines || matches!(facts(outcome).reveals, Reveals::Unnamed)
 }
 
+/// Whether an outcome may come with a change of stock that it does not name, as a new location does. Only the frequent outcomes
+/// are exempt, so a new one is safe.
+pub fn hides_stock(outcome: &Outcome) -> bool {
+    outcome.took_effect() && !matches!(outcome.plain(), Outcome::Placed(_) | Outcome::Held(_))
+}
+
 /// Whether a command may change items whose numbers or SKUs its outcome will not name: those of a hold that it replaces, of
 /// rows with a SKU or source id, or at a location.
 pub fn changes_unnamed(action: &Action) -> bool {

@@ -47,7 +47,7 @@ impl CachedResponse {
         Self { revision: HeaderValue::from(revision.max(filled_at)), ..self.clone() }
     }
 
-    /// A page that is known to be valid at `revision`, with that revision in its body. Clients start to watch from there, and the
+    /// A page or a stock that is known to be valid at `revision`, with that revision in its body. Clients start to watch from there, and the
     /// revision at which the page was read may have left the watch buffer long ago.
     pub(super) fn page_at(self: Arc<Self>, revision: Revision) -> Arc<Self> {
         // The page's own field comes after those of its items and their attributes.
@@ -113,6 +113,10 @@ impl CachedValue {
             (CacheKey::Sku(_), Data::Items { items, more }) => {
                 (items::page_json(items, None, *more, revision), None, StatusCode::OK)
             }
+            (CacheKey::Stock(name), Data::Items { items, .. }) => match items.first() {
+                Some(item) => (items::stock_json(item, revision)?, None, StatusCode::OK),
+                None => (name.unknown().body(), None, StatusCode::NOT_FOUND),
+            },
             _ => return None,
         };
         let revision = HeaderValue::from(revision);
@@ -122,12 +126,15 @@ impl CachedValue {
 }
 
 fn owners_of(key: &CacheKey, data: &Data) -> Owners {
+    let numbers = |items: &[ItemDetails]| Vec::from_iter(items.iter().map(|details| details.item.item_number));
     let (items, mut owners) = match (key, data) {
+        (CacheKey::Stock(_), Data::Items { items, .. }) => (&items[..], numbers(items)),
+        // The stock of an item that the page lacks may add it.
+        (CacheKey::Page(query), _) if query.with_stock && query.in_stock => return None,
+        (CacheKey::Page(query), Data::Items { items, .. }) if query.with_stock => (&items[..], numbers(items)),
         (_, Data::Item(item)) => (item.as_slice(), Vec::new()),
         (CacheKey::Page(query), Data::Items { items, .. }) if query.topic.is_some() => (&items[..], Vec::new()),
-        (_, Data::Items { items, .. }) if items.len() == skus_in(key) => {
-            (&items[..], items.iter().map(|details| details.item.item_number).collect())
-        }
+        (_, Data::Items { items, .. }) if items.len() == skus_in(key) => (&items[..], numbers(items)),
         // Every change invalidates the other lists. `/search` and waiting lists show nothing that depends on a part.
         _ => return None,
     };
@@ -174,6 +181,12 @@ pub fn view_of(key: &CacheKey) -> ReadScope {
         CacheKey::List => list(None),
         CacheKey::Search(topic) => list(Some(topic.to_string())),
         CacheKey::Page(page) | CacheKey::Skus(page) => ReadScope::Items(ItemQuery::clone(page)),
+        CacheKey::Stock(name) => {
+            let mut query = name.query();
+            query.with_stock = true;
+            query.without_attributes = true;
+            ReadScope::Items(query)
+        }
         CacheKey::Sku(sku) => {
             let mut query = ItemQuery::new(None, None, None, Some(1));
             query.sku = Some(sku.to_string());
@@ -182,22 +195,26 @@ pub fn view_of(key: &CacheKey) -> ReadScope {
     }
 }
 
-/// The key of a page of `/v1/items`. Long pages have none: exports read each of them once. Nor do pages with stock,
-/// whose changes are not all in the stream.
+/// The key of a page of `/v1/items`. Long pages have none: exports read each of them once.
 pub fn page_key(mut page: ItemQuery) -> Option<CacheKey> {
     if let Some(sku) = page.sku.take() {
         if page == ItemQuery::new(None, None, None, page.limit) {
             return Some(CacheKey::Sku(sku.into()));
         }
-        page.sku = Some(sku);
+        if page.with_stock {
+            // Unlike a page, this key stays cached while other items sell.
+            page.skus = Some(vec![sku.into()]);
+        } else {
+            page.sku = Some(sku);
+        }
     }
     // Whether a word is corrected depends on all items.
-    if page.skus.is_some() && !page.fuzzy && page.numbers.is_none() && !page.with_stock && page.max_quantity.is_none() {
+    if page.skus.is_some() && !page.fuzzy && page.numbers.is_none() && page.max_quantity.is_none() {
         return Some(CacheKey::Skus(Arc::new(page)));
     }
     let rows = page.numbers.as_ref().map_or(0, Vec::len).max(page.limit? as usize);
     // Any sale can add an item to a page with `max_quantity`.
-    (!page.with_stock && page.max_quantity.is_none() && rows <= SHORT_PAGE).then(|| CacheKey::Page(Arc::new(page)))
+    (page.max_quantity.is_none() && rows <= SHORT_PAGE).then(|| CacheKey::Page(Arc::new(page)))
 }
 
 /// The view of `/list` or `/search` without a limit, for lists that are streamed.

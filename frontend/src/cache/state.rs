@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use catalog_model::{Event, ItemNumber, Revision};
+use catalog_model::{Event, ItemNumber, Revision, stock_events::StockEvent};
 use server_kit::{metrics::Counter, server};
 use tokio::{
     sync::watch,
@@ -125,6 +125,11 @@ impl State {
         self.cache.is_some()
     }
 
+    /// Whether responses with stock can be cached.
+    pub fn follows_stock(&self) -> bool {
+        self.cache().is_some_and(|cache| cache.follows_stock())
+    }
+
     /// The rules of coherence, and their numbers.
     pub fn coherence(&self) -> &Coherence {
         &self.coherence
@@ -165,9 +170,10 @@ impl State {
         let (value, position) =
             self.cache().and_then(|mut cache| Some((cache.get(key)?, self.coherence.position())))?;
         Some(match (key, value) {
-            (CacheKey::Page(_) | CacheKey::Sku(_) | CacheKey::Skus(_), CachedValue::Response(page)) => {
-                CachedValue::Response(page.page_at(position))
-            }
+            (
+                CacheKey::Page(_) | CacheKey::Sku(_) | CacheKey::Skus(_) | CacheKey::Stock(_),
+                CachedValue::Response(page),
+            ) => CachedValue::Response(page.page_at(position)),
             (_, value) => value,
         })
     }
@@ -245,6 +251,13 @@ impl State {
         }
     }
 
+    /// Call it before sending an outcome of `revision` that may have changed the stock of items that it does not name.
+    pub fn hide_stock(&self, revision: Revision) {
+        if let Some(mut cache) = self.cache() {
+            cache.hide_stock(revision);
+        }
+    }
+
     /// Drops the entries of one item, because a client asked for it.
     pub fn drop_item(&self, item: ItemNumber) {
         if let Some(mut cache) = self.cache() {
@@ -268,6 +281,13 @@ impl State {
     /// Notes that the stream is cut.
     pub fn disconnected(&self) {
         self.stream.send_modify(|stream| stream.live = false);
+    }
+
+    /// Call it before [`State::apply`], with the stock events of the same frame.
+    pub fn apply_stock(&self, events: Option<&[StockEvent]>, upto: Revision) {
+        if let Some(mut cache) = self.cache() {
+            cache.apply_stock(events, upto);
+        }
     }
 
     /// Applies all changes since the last position, up to `upto`. Returns how many entries that dropped.

@@ -12,6 +12,7 @@ use catalog_model::{
     Event, Item, Revision,
     encoding::{decode, encode},
     protocol::{self, CHUNK, Envelope, ReadAt, Refusal, Status, WATCH, WatchFrame, WatchFrom},
+    stock_events::{self, StockEvent},
     v2::{
         self, Action, Answer, Attempt, Command, Data, ItemDetails, NewItem, ReadScope, Request, Response, Submitted,
         WebhookProgress, legacy::ResponseForm,
@@ -45,6 +46,11 @@ pub struct CatalogState {
     /// The time of new log entries.
     pub time_ms: u64,
     events: Vec<Event>,
+    stock_events: Vec<StockEvent>,
+    /// Replicas of 1.3.0 do not.
+    pub sends_stock: bool,
+    /// A write that is applied after the next read has selected its items, and whose revision that read then names.
+    pub write_during_read: Option<Action>,
     /// While this is true, reads wait. They are answered from the state at which they arrived.
     pub hold_reads: bool,
     pub stream: bool,
@@ -56,6 +62,7 @@ pub struct CatalogState {
     pub reads: usize,
     /// The latest that a client has sent.
     pub last_action: Option<Action>,
+    last_entry: Vec<Command>,
 }
 
 /// A handle to the fake catalog. Cheap to clone.
@@ -74,12 +81,16 @@ impl FakeCatalog {
             revision: 0,
             time_ms: 0,
             events: Vec::new(),
+            stock_events: Vec::new(),
+            sends_stock: true,
+            write_during_read: None,
             hold_reads: false,
             stream: true,
             quorum: true,
             oldest: 0,
             reads: 0,
             last_action: None,
+            last_entry: Vec::new(),
         };
         state.reset(Level::NEWEST, items);
         let catalog = Self { state: Arc::new(Mutex::new(state)), moved: Arc::new(Notify::new()) };
@@ -106,6 +117,12 @@ impl FakeCatalog {
     /// Makes a write that does not come from the front end.
     pub fn write(&self, action: impl Into<Action>) -> Answer {
         self.with(|state| state.apply(vec![command(action.into())]).remove(0))
+    }
+
+    /// Applies the commands that `other` has applied last, as if they came from another front end.
+    pub fn repeat_last_entry_of(&self, other: &Self) {
+        let commands = other.lock().last_entry.clone();
+        self.with(|state| state.apply(commands));
     }
 
     fn lock(&self) -> MutexGuard<'_, CatalogState> {
@@ -198,7 +215,8 @@ impl FakeCatalog {
                 // The stream is cut, so close the connection.
                 None => return Ok(()),
                 Some(frame) => {
-                    write_frame(&mut writer, WATCH, &encode(&frame)).await?;
+                    let payload = self.lock().payload_of(&frame);
+                    write_frame(&mut writer, WATCH, &payload).await?;
                     match frame {
                         WatchFrame::Events { upto, .. } => prev = upto,
                         WatchFrame::Compacted { .. } => return Ok(()),
@@ -252,6 +270,7 @@ impl CatalogState {
             self.apply(commands);
         }
         self.events.clear();
+        self.stock_events.clear();
     }
 
     /// Ticks once a second, as a leader does, because holds do not age during an outage.
@@ -269,9 +288,11 @@ impl CatalogState {
         for command in commands.iter().filter(|command| !matches!(command.action, Action::ReportWebhook(_))) {
             self.last_action = Some(command.action.clone());
         }
+        self.last_entry.clone_from(&commands);
         let applied = self.store.submit(self.time_ms, commands);
         self.revision = self.store.catalogue().applied();
         self.events.extend(applied.event.map(|event| decode::<Event>(&event.encoded).unwrap()));
+        self.stock_events.extend(applied.stock);
         let mut answers = applied.answers;
         applied.notes.into_iter().for_each(|(at, notes)| answers[at].outcome.annotate(notes));
         answers
@@ -298,8 +319,23 @@ impl CatalogState {
         WatchFrame::Events { prev, upto: self.revision.max(prev), events: events.cloned().collect() }
     }
 
-    fn read(&self, view: &ReadScope) -> Vec<Response> {
-        match self.store.read(view) {
+    fn payload_of(&self, frame: &WatchFrame) -> Vec<u8> {
+        let mut payload = encode(frame);
+        if let WatchFrame::Events { prev, upto, .. } = *frame
+            && self.sends_stock
+        {
+            let events = self.stock_events.iter().filter(|event| event.revision > prev && event.revision <= upto);
+            stock_events::append(&mut payload, &Vec::from_iter(events.cloned()), upto);
+        }
+        payload
+    }
+
+    fn read(&mut self, view: &ReadScope) -> Vec<Response> {
+        let data = self.store.read(view);
+        if let Some(action) = self.write_during_read.take() {
+            self.apply(vec![command(action)]);
+        }
+        match data {
             Data::Items { items, more } => in_parts(items, more, self.revision),
             data => vec![Response::Read { revision: self.revision, data, last: true }],
         }

@@ -29,6 +29,7 @@ mod shop;
 mod skus;
 #[path = "../../../tests/src/sse.rs"]
 mod sse;
+mod stock_cache;
 mod storm;
 mod test_frontend;
 mod v1;

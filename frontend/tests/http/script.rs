@@ -34,6 +34,7 @@ impl Described {
         for line in script.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')) {
             if let Some(seconds) = line.strip_prefix("WAIT ").and_then(|rest| rest.strip_suffix(" seconds")) {
                 self.frontend.catalog.with(|state| state.pass_seconds(seconds.parse().unwrap()));
+                self.frontend.caught_up().await;
                 continue;
             }
             let (request, expected) = line.split_once(" => ").unwrap();

@@ -69,14 +69,13 @@ async fn cached_stock_follows_holds_returns_and_cancellations() {
 }
 
 #[tokio::test]
-async fn stock_is_never_cached() {
+async fn stock_has_held_units_and_the_limit() {
     let frontend = TestFrontend::open().await;
     let limited = frontend.json(Method::PATCH, "/v1/items/3", r#"{"per_customer": 4}"#).await;
     assert_eq!((limited.status, &value(&limited)["quantity"]), (200, &json!(5)));
     hold(&frontend, 2).await;
     for _ in 0..2 {
         let stock = frontend.get("/v1/items/3/stock").await;
-        assert_eq!(stock.source, "frontend-1; fwd=bypass");
         assert_eq!(
             value(&stock),
             json!({"available": 3, "held": 2, "on_hand": 5, "per_customer": 4, "sellable": 3, "revision": stock.revision})

@@ -29,7 +29,7 @@ async fn report(cluster: &TestCluster, sku: &str, version: u64, quantity: u64) -
 
 /// The available, owed and promised units, and those on the shelf.
 async fn stock(cluster: &TestCluster, sku: &str) -> [u64; 4] {
-    let stock = read(cluster, &format!("/v1/items/sku:{sku}/stock")).await;
+    let stock = read(cluster, &format!("/v1/items/sku:{sku}/stock?read=linearizable")).await;
     ["available", "owed", "promised", "on_shelf"].map(|field| stock[field].as_u64().unwrap_or(0))
 }
 

@@ -10,8 +10,8 @@ use catalog_model::{
 use crate::{body::check_identifier, notes::with_notes, page::parse_number, path, problem::Problem};
 
 /// How a request names one item.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum ItemName {
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub enum ItemName {
     Number(ItemNumber),
     Sku(Arc<str>),
 }

@@ -143,7 +143,7 @@ parameters! {
     AfterRevision = Query("after", named("Revision"));
     /// Which come first.
     SortOrder = Query("order", one_of(&["oldest", "newest"]).default(Some("oldest".into())));
-    /// Adds `held`, `on_hand`, `sellable` and the other figures of its stock to each item. Such pages are not cached.
+    /// Adds `held`, `on_hand`, `sellable` and the other figures of its stock to each item.
     WithStock = Query("stock", flag());
     /// Takes free units although others wait for them, or the item is paused or not open yet. Needs the rights `buy` and `edit`.
     Ahead = Query("ahead", flag());

@@ -60,7 +60,8 @@ async fn list(call: Call) -> Handled {
     if let Some(code) = call.query("location") {
         return at_location::list(&call, query, code).await;
     }
-    let (sort, is_cached) = (query.sort, !with_stock && !query.owed && !query.promised && query.products.is_none());
+    let sort = query.sort;
+    let is_cached = !query.owed && !query.promised && query.products.is_none();
     let scope = ReadScope::Items(query);
     if is_cached && let Some(cached) = call.backend.cached(&scope, call.read_options()?, call.deadline()) {
         return cached.await;

@@ -30,17 +30,21 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-/// Returns the current stock of an item
+/// Returns the stock of an item
 ///
-/// Never cached: it shows every write that was acknowledged anywhere before the read began.
+/// It is cached like the item. With `read=linearizable` it shows every write that was acknowledged anywhere before the read began.
 #[utoipa::path(
     get, path = "/v1/items/{n}/stock", operation_id = "getStock", tag = "items",
-    params(ItemNumber),
+    params(ItemNumber, Consistency, MinRevision),
     responses((status = 200, description = "The stock.", body = Stock), (status = 404, description = NO_SUCH_ITEM)),
 )]
 async fn get(call: Call) -> Handled {
     let name = call.item()?;
-    let read = |scope| call.backend.read(scope, ReadOptions { linearizable: true, min_revision: 0 }, call.deadline());
+    let options = call.read_options()?;
+    if let Some(cached) = call.backend.cached_stock(&name, options, call.deadline()) {
+        return cached.await;
+    }
+    let read = |scope| call.backend.read(scope, options, call.deadline());
     let mut query = name.query();
     (query.with_stock, query.without_profiles) = (true, true);
     let Read { data: Data::Items { mut items, .. }, mut origin } = read(ReadScope::Items(query)).await? else {

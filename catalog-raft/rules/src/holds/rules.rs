@@ -269,6 +269,8 @@ impl Context<'_> {
         let before = self.selling.holds.remove(id);
         before.iter().flat_map(|hold| &hold.lines).for_each(|line| self.selling.waiting.wake(line.item_number));
         self.changes.selling.change(Table::Holds, &id_key(id), before.as_ref(), hold.as_ref());
+        let live = before.iter().chain(&hold).filter(|hold| !hold.has_ended);
+        self.changes.reserved.extend(live.flat_map(|hold| &hold.lines).map(|line| line.item_number));
         if let Some(hold) = hold {
             self.selling.holds.put(id, hold);
         }

@@ -57,7 +57,10 @@ impl Run {
             self.last_id += 1;
             Command::new(CommandId(self.last_id), KeyOrigin::Made, self.store.catalogue().applied(), action)
         }));
-        let answers = self.store.submit(self.now_ms, commands).answers;
+        let cached = super::stock_events::CachedStock::of(self.store.catalogue());
+        let applied = self.store.submit(self.now_ms, commands);
+        cached.check(self.store.catalogue(), &applied);
+        let answers = applied.answers;
         for answer in &answers {
             match &answer.outcome {
                 Outcome::Held(details) => self.holds.push(details.hold.id),

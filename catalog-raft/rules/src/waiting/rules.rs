@@ -4,7 +4,7 @@ use std::io;
 
 use catalog_model::{
     Buyer, ItemNumber, Line, MAX_HOLD_SECONDS, OrderId, OrderLine,
-    v2::{HoldState, MAX_GRACE_SECONDS, MAX_WAIT_SECONDS, NewHold, Opening, Outcome, Profile, Wait},
+    v2::{HoldState, MAX_GRACE_SECONDS, MAX_WAIT_SECONDS, NewHold, Opening, Outcome, Wait},
 };
 
 use super::set::List;
@@ -99,9 +99,9 @@ pub(crate) fn open(context: &mut Context<'_>, opening: &Opening) -> Result<Outco
     let (item_number, time_ms) = (opening.item_number, context.changes.time_ms);
     let is_due = |at_ms| at_ms <= time_ms && !context.is_list_paused(item_number);
     if let Some(profile) = context.view.profiles.get(item_number)
-        && profile.opens_at_ms.is_some_and(|at_ms| !opening.if_due || is_due(at_ms))
+        && profile.opens_at_ms().is_some_and(|at_ms| !opening.if_due || is_due(at_ms))
     {
-        let mut profile = Profile::clone(profile);
+        let mut profile = profile.unpack();
         profile.opens_at_ms = None;
         let List { stored, early, .. } = context.change_list(item_number);
         stored.opened_at_ms = Some(time_ms);
@@ -164,6 +164,7 @@ impl Context<'_> {
         let before = self.selling.waiting.remove(id);
         self.changes.selling.change(Table::Places, &id_key(id), before.as_ref(), place.as_ref());
         let item_number = place.as_ref().or(before.as_ref()).map(|place| place.line.item_number);
+        self.changes.reserved.extend(item_number);
         if let Some(place) = place {
             self.selling.waiting.insert(id, place);
         }

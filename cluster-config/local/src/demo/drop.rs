@@ -83,7 +83,7 @@ pub(super) async fn run(demo: &mut Demo, target: &Target<'_>, drop: Drop) -> any
     demo.start(&leader)?;
     wait_until_caught_up(&demo.cluster, &leader).await?;
     checks::ledger_agrees(&visits, &ledger(&shop).await?)?;
-    let path = format!("/v1/items/{}/stock", sale.item_number);
+    let path = format!("/v1/items/{}/stock?read=linearizable", sale.item_number);
     let Stock { available, held } = shop.send(Method::GET, &path, None, None).await?.read()?;
     ensure!((available, held) == (0, 0), "{available} units are still in stock and {held} held");
     demo.log.say("the ledger has one unit for each who paid; none is in stock or held");

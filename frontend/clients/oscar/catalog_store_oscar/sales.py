@@ -230,7 +230,8 @@ def _ship(order: str, parcel: matching.Units, key: str) -> types.Order:
         return store().orders.ship(order, lines=_lines(parcel), key=key)
     except NotOnShelf:
         # A refused key stays refused, so each delivery of promised or owed units gives a new one.
-        missing = [(stock.owed, stock.promised) for stock in map(store().stock.get, sorted(parcel))]
+        stocks = [store().stock.get(item, read="linearizable") for item in sorted(parcel)]
+        missing = [(stock.owed, stock.promised) for stock in stocks]
         return store().orders.ship(order, lines=_lines(parcel), key=f"{key}.{_digest(missing)}")
 
 

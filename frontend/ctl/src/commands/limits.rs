@@ -9,6 +9,7 @@ use crate::{
     failure::Failure,
     http::StoreRequest,
     key::Key,
+    stock,
 };
 
 /// The limit of an item.
@@ -25,7 +26,7 @@ pub async fn show(tools: &mut Tools, item: &ItemRef) -> Result<(), Failure> {
         ItemRef::Sku(sku) => tools.find_sku(sku, true).await?.item_number,
     };
     let Stock { per_customer, revision, .. } =
-        tools.store.read(StoreRequest::get(format!("/v1/items/{item_number}/stock"))).await?;
+        stock::latest(&tools.store, item_number).await.map_err(|error| tools.store.failed(error, None))?;
     print(tools, &Limit { item_number, per_customer, revision })
 }
 

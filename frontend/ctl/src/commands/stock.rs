@@ -118,7 +118,7 @@ async fn read_item(tools: &Tools, item: &ItemRef) -> Result<Option<Item>, Failur
         }
         ItemRef::Sku(sku) => tools.find_sku(sku, true).await?,
     };
-    let now = tools.store.read(StoreRequest::get(format!("/v1/items/{}/stock", item.item_number))).await?;
+    let now = stock::latest(&tools.store, item.item_number).await.map_err(|error| tools.store.failed(error, None))?;
     Ok(Some(stock::merge(item, &now)))
 }
 

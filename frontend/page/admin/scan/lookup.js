@@ -4,7 +4,7 @@ import { partsText } from "../../sold.js";
 import { fullTitle } from "../../variants.js";
 import { may } from "../access.js";
 import { getItems } from "../item-search.js";
-import { Problem, get, retrying, unlessMissing } from "../requests.js";
+import { Problem, get, getLatestStock, retrying, unlessMissing } from "../requests.js";
 import { recorded } from "./units.js";
 
 /** @typedef {import("../types.js").Item} Item */
@@ -25,9 +25,8 @@ async function list(query) {
 /** @type {(name: string | number) => Promise<Item[]>} Without the right `read`, lists leave hidden items out. */
 async function hidden(name) {
   if (may("read")) return [];
-  const read = (/** @type {string} */ path) => retrying(RETRIES, () => get(path)).catch(unlessMissing);
-  const item = await read(`/v1/items/${name}`);
-  const stock = item && (await read(`/v1/items/${item.item_number}/stock`));
+  const item = await retrying(RETRIES, () => get(`/v1/items/${name}`)).catch(unlessMissing);
+  const stock = item && (await retrying(RETRIES, () => getLatestStock(item.item_number)).catch(unlessMissing));
   return stock ? [{ ...item, ...stock, quantity: stock.available }] : [];
 }
 

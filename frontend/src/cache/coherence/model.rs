@@ -236,6 +236,7 @@ impl World {
     fn shown_items(&self, key: &CacheKey, at: Revision) -> Vec<ItemNumber> {
         match key {
             CacheKey::Lookup(n) | CacheKey::Quantity(n) | CacheKey::V1Item(n) | CacheKey::WaitingList(n) => vec![*n],
+            CacheKey::Stock(_) => unreachable!("the model reads no stock"),
             CacheKey::List | CacheKey::Search(_) | CacheKey::Page(_) => (1..=ITEMS).collect(),
             CacheKey::Sku(_) | CacheKey::Skus(_) => {
                 self.owner_at(at).map_or_else(|| (0..=ITEMS).collect(), |owner| vec![OWNERSHIP, owner])

@@ -1,6 +1,6 @@
 //! Tests of the cache's entries: which fills are accepted, and what changes and answers invalidate.
 
-use catalog_model::{Item, Version};
+use catalog_model::{Item, Version, v2::ItemQuery};
 
 use super::*;
 

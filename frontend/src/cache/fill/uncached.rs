@@ -1,4 +1,4 @@
-//! Reads that always go to a replica: orders, holds, stock.
+//! Reads that always go to a replica: orders, holds, reports.
 
 use catalog_model::{
     protocol::Refusal,

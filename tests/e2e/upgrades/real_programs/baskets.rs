@@ -44,12 +44,16 @@ async fn baskets_refunds_and_kits_wait_for_the_end_of_an_upgrade_from_1_3_0() {
             tokio::time::sleep(std::time::Duration::from_secs(1)).await;
         }
         sell_mixed(node).await;
+        for _ in 0..2 {
+            assert!(!shop.get("/v1/items/901/stock").await.expect(200).is_hit(), "{node}");
+        }
         for (key, path, body) in &features {
             let refusal = post(key, path, body).await.expect(409).json();
             assert_eq!(refusal["type"], "/problems/upgrade-required", "{node}: {key}");
         }
     }
     finish(&cluster).await;
+    shop.warm("/v1/items/901/stock").await;
     // These are retries, although the store now gets their positions.
     sell_mixed("catalog-1").await;
     assert_eq!(shop.stock(901).await, 52);
@@ -77,4 +81,9 @@ async fn baskets_refunds_and_kits_wait_for_the_end_of_an_upgrade_from_1_3_0() {
     assert_eq!(read("/v1/items/901").await.json()["quantity"], 35);
     assert_eq!(read("/v1/items/903").await.json()["quantity"], 5);
     read("/v1/journal").await;
+    eventually("the old front end follows the stream of changes", async || {
+        let answer = read("/v1/items/901").await;
+        if answer.is_hit() { Ok(()) } else { Err(answer.text()) }
+    })
+    .await;
 }

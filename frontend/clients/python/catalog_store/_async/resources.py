@@ -8,7 +8,7 @@ from typing_extensions import TypedDict, Unpack
 
 from .. import params, types
 from .._errors import StoreError
-from .._refusals import NoSuchHold
+from .._refusals import BadRequest, NoSuchHold
 from .._results import Changes, Page, batch_outcome, changes_of, item_of, placed
 from .._wire import (
     Key,
@@ -99,8 +99,15 @@ class Items(Resource):
 
 
 class Stock(Resource):
-    async def get(self, item: int | str) -> types.Stock:
-        return types.Stock(await self._http.read(f"{item_path(item)}/stock"))
+    async def get(self, item: int | str, **recency: Unpack[Recency]) -> types.Stock:
+        path = f"{item_path(item)}/stock"
+        try:
+            return types.Stock(await self._http.read(path, recency))
+        except BadRequest as refusal:
+            if 'no argument "read"' not in str(refusal):
+                raise
+        # Front ends up to 1.3.0 always read the latest stock.
+        return types.Stock(await self._http.read(path))
 
     async def count(
         self, item: int | str, *, key: Key | None = None, **count: Unpack[params.StockCount]

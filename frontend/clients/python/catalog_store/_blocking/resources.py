@@ -9,7 +9,7 @@ from typing_extensions import TypedDict, Unpack
 
 from .. import params, types
 from .._errors import StoreError
-from .._refusals import NoSuchHold
+from .._refusals import BadRequest, NoSuchHold
 from .._results import Changes, Page, batch_outcome, changes_of, item_of, placed
 from .._wire import (
     Key,
@@ -100,8 +100,15 @@ class Items(Resource):
 
 
 class Stock(Resource):
-    def get(self, item: int | str) -> types.Stock:
-        return types.Stock(self._http.read(f"{item_path(item)}/stock"))
+    def get(self, item: int | str, **recency: Unpack[Recency]) -> types.Stock:
+        path = f"{item_path(item)}/stock"
+        try:
+            return types.Stock(self._http.read(path, recency))
+        except BadRequest as refusal:
+            if 'no argument "read"' not in str(refusal):
+                raise
+        # Front ends up to 1.3.0 always read the latest stock.
+        return types.Stock(self._http.read(path))
 
     def count(
         self, item: int | str, *, key: Key | None = None, **count: Unpack[params.StockCount]
