@@ -15,7 +15,7 @@ use super::{
 };
 use crate::{
     TestCluster,
-    net::{ANYBODY, Cut, Link, MEGABIT, Pair, machine_of},
+    net::{ANYBODY, Cut, Link, MEGABIT, Pair, machine_of, sending_time},
 };
 
 /// Of random seeds, one in so many is such an episode. It shares no factor with the number of cases, so all of them come up.
@@ -203,7 +203,13 @@ impl Plan {
         let Self { catalogs, secure, bandwidth, import, .. } = Self::draw(seed, plan.lasts, false);
         // `catches_up` counts only imported bytes, so little else may use the link.
         let clients = if round % 2 == 0 || plan.has(Kind::Sick(Behind)) { 0 } else { 6 };
-        let plan = Self { catalogs: catalogs.max(plan.catalogs), secure, clients, ..plan };
+        let mut plan = Self { catalogs: catalogs.max(plan.catalogs), secure, clients, ..plan };
+        if let Some((bytes, rate)) = import.zip(bandwidth).filter(|_| plan.has(Kind::Sick(SitesApart)))
+            && let Some(demands) = &mut plan.demands
+        {
+            // The last leader can commit only after it has sent the import to both replicas of the far site.
+            demands.within += sending_time(2 * bytes, rate);
+        }
         if plan.import.is_some() { plan } else { Self { bandwidth, import, ..plan } }
     }
 
