@@ -103,7 +103,7 @@ impl Context<'_> {
 
     /// Adds the title and the options of an item to the entry of its withdrawal, for reports.
     pub fn journal_last_name(&mut self, item: &Item) {
-        let options = self.view.profiles.get(item.item_number).map(|profile| profile.options.clone());
+        let options = self.view.profiles.get(item.item_number).map(|profile| profile.options.unpack());
         let changes = &mut *self.changes;
         if let Some(row) = changes.journal.get_mut(&changes.version).filter(|_| changes.level >= Level::Seven) {
             row.withdrawn = Some((item.title.clone(), options.unwrap_or_default()));

@@ -14,6 +14,7 @@ mod channels;
 mod commands;
 mod context;
 mod currencies;
+mod dense_map;
 mod entry_changes;
 mod erasure;
 mod holds;

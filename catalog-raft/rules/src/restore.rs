@@ -9,6 +9,7 @@ use crate::{
     idempotency::body::Body,
     idempotency::dedup::Window,
     items::index_state::IndexState,
+    items::packed_profile::PackedProfile,
     items::range::ItemRange,
     limits::Limits,
     rows::{
@@ -142,7 +143,8 @@ impl Restore {
                 return Ok(());
             }
             Table::Profiles => {
-                self.catalogue.view.profiles.set(rows::read_item_key(key)?, Some(rows::read_value(value)?))
+                let item_number = rows::read_item_key(key)?;
+                self.catalogue.view.profiles.set(item_number, Some(PackedProfile::of(&rows::read_value(value)?)));
             }
             Table::Shop => {
                 selling.shop = rows::read_value(value)?;
@@ -315,7 +317,7 @@ impl Catalogue {
         for (_, item_number) in self.write_back.sorted() {
             let Some(kept) = self.view.kept_mut(*item_number) else { continue };
             let hash = rows::put_item(*item_number, &kept.row).hash();
-            let before = std::mem::replace(&mut kept.hash, hash);
+            let before = kept.replace_hash(hash);
             hashes.items = hashes.items.wrapping_add(hash).wrapping_sub(before);
         }
     }

@@ -31,11 +31,13 @@ mod spellings;
 mod terms;
 #[cfg(test)]
 mod tests;
+mod word;
 mod word_lists;
 
 use std::{
     collections::BTreeSet,
     ops::Bound::{Included, Unbounded},
+    sync::Arc,
 };
 
 use catalog_model::{Item, ItemNumber, words};
@@ -47,9 +49,13 @@ use postings::{Postings, WIDTH, page_of};
 pub(crate) use ranking::Ranked;
 use terms::ByField;
 pub(crate) use terms::Described;
+use word::Word;
 use word_lists::{Entry, WordLists};
 
 use crate::items::profiles::Profiles;
+
+/// How many items are indexed at once after a start. Their lists of words take several times the memory of their index.
+const BUILD_BATCH: usize = if cfg!(test) { 16 } else { 1 << 16 };
 
 /// The index. Like the items, it is cloned in constant time. It has all live items, and no others.
 #[derive(Debug, Clone, Default)]
@@ -63,10 +69,13 @@ pub(super) struct Index {
 impl Index {
     /// The index of these items.
     pub fn of<'a>(items: impl Iterator<Item = &'a Item>, profiles: &'a Profiles) -> Self {
-        let mut lists = WordLists::default();
-        items.for_each(|item| lists.add(Described::of(item, profiles)));
         let mut index = Self::default();
-        index.add_lists(lists);
+        let mut items = items.peekable();
+        while items.peek().is_some() {
+            let mut lists = WordLists::default();
+            items.by_ref().take(BUILD_BATCH).for_each(|item| lists.add(Described::of(item, profiles)));
+            index.add_lists(lists);
+        }
         index
     }
 
@@ -78,7 +87,7 @@ impl Index {
         prefixes: &'a BTreeSet<String>,
         after: ItemNumber,
     ) -> impl Iterator<Item = ItemNumber> {
-        let of_topic = topic.map(|topic| self.topics.get(topic).into_iter().collect::<Vec<_>>());
+        let of_topic = topic.map(|topic| self.topics.get(topic.as_bytes()).into_iter().collect::<Vec<_>>());
         // Skip what is a prefix of another prefix. In the sorted set, the next one then begins with it.
         let next = |a: &String| prefixes.range::<String, _>((Included(a), Unbounded)).nth(1);
         let longest = prefixes.iter().filter(|a| next(a).is_none_or(|b| !b.starts_with(a.as_str())));
@@ -95,8 +104,7 @@ impl Index {
     pub fn add(&mut self, items: &mut [Item], profiles: &Profiles) {
         let mut lists = WordLists::default();
         for item in items {
-            let known =
-                lists.topic(&item.topic).or_else(|| self.topics.get_key_value(&item.topic).map(|(topic, _)| topic));
+            let known = lists.topic(&item.topic).or_else(|| self.topic(&item.topic));
             if let Some(topic) = known {
                 item.topic = topic.clone();
             }
@@ -105,9 +113,17 @@ impl Index {
         self.add_lists(lists);
     }
 
+    /// The shared text of a topic, if an item has it.
+    fn topic(&self, topic: &str) -> Option<&Arc<str>> {
+        match self.topics.iter_from(topic.as_bytes()).next()? {
+            (Word::Shared(text), _) if **text == *topic => Some(text),
+            _ => None,
+        }
+    }
+
     fn add_lists(&mut self, lists: WordLists) {
         let (topics, titles, terms) = lists.into_entries();
-        dictionary::add(&mut self.topics, &topics);
+        dictionary::add(&mut self.topics, &topics, Word::Shared);
         self.titles.add(&titles);
         self.terms.iter_mut().zip(terms).for_each(|(dictionary, terms)| dictionary.add(&terms));
     }
@@ -125,7 +141,8 @@ impl Index {
         let (old, new, number) = (before.item, now.item, now.item.item_number);
         if old.topic != new.topic {
             dictionary::remove(&mut self.topics, &old.topic, number);
-            dictionary::add(&mut self.topics, &[Entry { text: new.topic.clone(), pages: vec![page_of(number)] }]);
+            let entry = Entry { text: new.topic.clone(), pages: vec![page_of(number)] };
+            dictionary::add(&mut self.topics, &[entry], Word::Shared);
         }
         if old.title != new.title {
             self.titles.change(number, &set_of(&old.title), &set_of(&new.title));
@@ -143,7 +160,7 @@ impl Index {
 
     /// A fuzzy search among the items of `topic`, or all.
     pub fn fuzzy<'a>(&'a self, topic: Option<&str>, items: &'a dyn Lookup) -> Fuzzy<'a> {
-        let topic = topic.map(|topic| self.topics.get(topic).into_iter().collect());
+        let topic = topic.map(|topic| self.topics.get(topic.as_bytes()).into_iter().collect());
         Fuzzy { index: self, topic, items }
     }
 }

@@ -5,17 +5,16 @@ use rocksdb::{BlockBasedOptions, Cache, DBCompressionType, DBRecoveryMode, Env, 
 
 use super::keys::CF_LOG;
 
-/// Bytes of the log's write buffer: some seconds of full load. So a flush writes one large file, and entries purged before it are
-/// never written.
-const LOG_WRITE_BUFFER: usize = 32 << 20;
+/// Bytes of a write buffer. Families that are rarely written are flushed earlier, by [`MAX_WAL`].
+const WRITE_BUFFER: usize = 16 << 20;
+/// The same for the journal and its index, which an import fills beside the log and the items.
+const JOURNAL_WRITE_BUFFER: usize = 6 << 20;
 /// Write buffers of each column family: one is filled while two are flushed. When a family has none left, RocksDB stops the writes of
 /// all families, and so Raft with its heartbeats.
 const WRITE_BUFFERS: i32 = 3;
-/// Bytes of the items' write buffer. A flush writes only the last row of each item, so a buffer for half a minute saves most rows of
-/// popular items.
-const ITEMS_WRITE_BUFFER: usize = 64 << 20;
-/// Bytes of every other write buffer. Families that are rarely written are flushed earlier, by [`MAX_WAL`].
-const WRITE_BUFFER: usize = 16 << 20;
+/// The same for the families that an import fills quickly, while it keeps the cores from flushing them. Spare buffers take no memory,
+/// so many small ones need less than a few large ones.
+const IMPORT_WRITE_BUFFERS: i32 = 9;
 /// Each WAL file records where the one before it ended, and a start ignores everything after a file that is missing or too short.
 /// Only syncs order the files: after a power failure a file may exist while the end of the one before is lost. RocksDB calls this
 /// option experimental, and the crate has no setter for it. The alternative, recording the lengths of finished files in the manifest,
@@ -27,12 +26,12 @@ const MAX_WAL: u64 = 128 << 20;
 /// The age in seconds at which RocksDB frees old WAL files at once and whole. Ten years, because `old_wal.rs` frees them earlier
 /// and in pieces.
 const OLD_WAL_TTL: u64 = 10 * 365 * 24 * 3600;
-/// Files of the log that start a compaction: 8 of 32 MB. Most purged entries are never written, and compacting the others gains
+/// Files of the log that start a compaction: 16 of 16 MB. Most purged entries are never written, and compacting the others gains
 /// nothing, because reads of the log start from a known key.
-const LOG_COMPACTION_TRIGGER: i32 = 8;
+const LOG_COMPACTION_TRIGGER: i32 = 16;
 /// Files of the log at which writes are slowed, then stopped: far above the trigger.
-const LOG_SLOWDOWN: i32 = 32;
-const LOG_STOP: i32 = 48;
+const LOG_SLOWDOWN: i32 = 64;
+const LOG_STOP: i32 = 96;
 /// Bytes of the block cache that all column families share.
 const BLOCK_CACHE: usize = 64 << 20;
 /// Bits per key of the filters on ids: one wrong "maybe" in a hundred.
@@ -105,19 +104,19 @@ pub(super) fn of_family(name: &str, cache: &Cache) -> Options {
     }
     let mut options = Options::default();
     options.set_block_based_table_factory(&blocks);
-    options.set_max_write_buffer_number(WRITE_BUFFERS);
+    let is_journal = matches!(table, Some(Table::Journal | Table::Postings));
+    let is_filled_by_imports = is_journal || name == CF_LOG || table == Some(Table::Items);
+    options.set_write_buffer_size(if is_journal { JOURNAL_WRITE_BUFFER } else { WRITE_BUFFER });
+    options.set_max_write_buffer_number(if is_filled_by_imports { IMPORT_WRITE_BUFFERS } else { WRITE_BUFFERS });
     // Flushed files stay at level 0 only for a while. Compressing them would take the cores for so long that one buy in a hundred
     // would notice.
     options.set_compression_type(DBCompressionType::Lz4);
     options.set_compression_per_level(&[DBCompressionType::None, DBCompressionType::None, DBCompressionType::Lz4]);
     if name == CF_LOG {
         options.set_compression_per_level(&[DBCompressionType::None]);
-        options.set_write_buffer_size(LOG_WRITE_BUFFER);
         options.set_level_zero_file_num_compaction_trigger(LOG_COMPACTION_TRIGGER);
         options.set_level_zero_slowdown_writes_trigger(LOG_SLOWDOWN);
         options.set_level_zero_stop_writes_trigger(LOG_STOP);
-    } else {
-        options.set_write_buffer_size(WRITE_BUFFER);
     }
     if is_looked_up_by_id {
         // Ids chosen by clients are spread over the whole buffer, so each step of a search misses the CPU's cache.
@@ -133,9 +132,6 @@ pub(super) fn of_family(name: &str, cache: &Cache) -> Options {
         // A scan steps over deleted rows until a compaction drops them.
         options.set_write_buffer_size(QUEUE_WRITE_BUFFER);
         options.add_compact_on_deletion_collector_factory(1024, 256, 0.0);
-    }
-    if table == Some(Table::Items) {
-        options.set_write_buffer_size(ITEMS_WRITE_BUFFER);
     }
     options
 }

@@ -10,6 +10,7 @@ use tokio::time::sleep;
 
 use crate::{
     figure::{Bound, Figure},
+    machine,
     report::Report,
     settings::Settings,
     store::Store,
@@ -31,9 +32,9 @@ pub async fn run(settings: &Settings, report: &mut Report) -> anyhow::Result<()>
         let at = format!("{} {kind}", grouped(items));
         report.step(&format!("importing {at}"));
         let store = imported(items, row).await?;
-        for ((when, field), target) in [("peak", "VmHWM:"), ("at rest", "VmRSS:")].into_iter().zip(targets) {
+        for ((when, bytes), target) in ["peak", "at rest"].into_iter().zip(peak_and_now(&store)?).zip(targets) {
             let what = format!("memory of a replica, {kind}, {when}");
-            let figure = Figure::new("import-memory", what, &at, "MB", [largest_replica(&store, field)?]);
+            let figure = Figure::new("import-memory", what, &at, "MB", [bytes / 1e6]);
             report.add(match target.filter(|_| settings.items == TARGET_ITEMS) {
                 Some(most) => figure.bound(Bound::AtMost(most)),
                 None => figure,
@@ -57,15 +58,22 @@ async fn imported(items: u64, row: fn(u64) -> String) -> anyhow::Result<Store> {
     Ok(store)
 }
 
-/// The greatest value of a field of `/proc/PID/status` among the replicas, in megabytes.
-fn largest_replica(store: &Store, field: &str) -> anyhow::Result<f64> {
-    let mut largest = 0.0_f64;
+/// The most bytes that any replica has had, and the most that any has now. As in the other rows, shared pages count in part.
+fn peak_and_now(store: &Store) -> anyhow::Result<[f64; 2]> {
+    let mut most = [0.0_f64; 2];
     for node in store.cluster.cluster.nodes().iter().filter(|node| node.starts_with("catalog-")) {
-        let status = fs::read_to_string(format!("/proc/{}/status", store.pid(node)?))?;
-        let kibibytes = status.lines().find_map(|line| line.strip_prefix(field)?.trim().strip_suffix(" kB"));
-        largest = largest.max(kibibytes.with_context(|| format!("{node} has no {field}"))?.parse()?);
+        let pid = store.pid(node)?;
+        let now = machine::memory(&[pid])?;
+        let status = fs::read_to_string(format!("/proc/{pid}/status"))?;
+        let freed = bytes_of(&status, "VmHWM:")? - bytes_of(&status, "VmRSS:")?;
+        most = [most[0].max(now + freed), most[1].max(now)];
     }
-    Ok(largest * 1024.0 / 1e6)
+    Ok(most)
+}
+
+fn bytes_of(status: &str, field: &str) -> anyhow::Result<f64> {
+    let kibibytes = status.lines().find_map(|line| line.strip_prefix(field)?.trim().strip_suffix(" kB"));
+    Ok(kibibytes.with_context(|| format!("a process has no {field}"))?.parse::<f64>()? * 1024.0)
 }
 
 fn bare(item: u64) -> String {

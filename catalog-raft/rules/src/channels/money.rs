@@ -75,7 +75,7 @@ pub(super) fn update_basket(view: &View, extras: &mut OrderExtras) -> Result<(),
             line.options = earlier.options.clone();
         } else if let Some(profile) = view.profiles.get(line.item_number) {
             line.sku = profile.sku.clone();
-            line.options = profile.options.clone();
+            line.options = profile.options.unpack();
         }
         if let Some((_, sku)) = extras.skus.iter().find(|(item_number, _)| *item_number == line.item_number) {
             line.sku = Some(sku.clone());

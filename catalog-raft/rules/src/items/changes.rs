@@ -17,7 +17,7 @@ use catalog_model::{
     v2::{ChangeCursor, ChangePage, ChangeQuery, ChangedItem},
 };
 
-use super::{query::strip_attributes, view::View};
+use super::view::View;
 
 impl View {
     /// A page of the feed of the store whose id is `group`. `None` if the cursor is not one of this store up to this revision.
@@ -42,9 +42,9 @@ impl View {
             }
         }
         let more = first.len() > limit;
+        let describe = if query.without_attributes { Self::without_attributes } else { Self::with_profile };
         let changed = |(revision, item_number)| {
-            let details = self.details(item_number).map(|details| self.with_offer(details));
-            let details = if query.without_attributes { details.map(strip_attributes) } else { details };
+            let details = self.item(item_number).map(|item| self.with_offer(describe(self, item)));
             ChangedItem { cursor: ChangeCursor { history, revision, item_number }, details }
         };
         let items: Vec<_> = first.into_sorted_vec().into_iter().take(limit).map(changed).collect();

@@ -18,6 +18,8 @@ use crate::{
 
 /// The size of most changes, in bytes.
 const CHANGE_BYTES: usize = 96;
+/// Events are kept for watchers, so one with more unused bytes than this is worth a copy.
+const MAX_SPARE_BYTES: usize = 4096;
 /// What stands before the item in an encoded [`Change::Put`].
 const PUT: u8 = 0;
 
@@ -77,7 +79,10 @@ impl EventEncoder {
 
     /// The event, or `None` if nothing changed.
     pub fn finish(self) -> Option<EncodedEvent> {
-        let Self { revision, changes, encoded } = self;
+        let Self { revision, changes, mut encoded } = self;
+        if encoded.capacity() - encoded.len() > MAX_SPARE_BYTES {
+            encoded.shrink_to_fit();
+        }
         (changes > 0).then(|| EncodedEvent { revision, changes, encoded: encoded.into() })
     }
 }

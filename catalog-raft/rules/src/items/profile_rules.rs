@@ -36,8 +36,8 @@ pub(crate) struct ProfileChange {
 impl Context<'_> {
     /// The item's profile after `patch`, whose parts are resolved, if that changes it.
     pub fn patched_profile(&self, item_number: ItemNumber, patch: Option<&ProfilePatch>) -> Option<Profile> {
-        let (patch, none) = (patch?, Profile::default());
-        let before = self.view.profiles.get(item_number).map_or(&none, |profile| profile);
+        let patch = patch?;
+        let before = self.view.profiles.unpacked(item_number).unwrap_or_default();
         let mut now = before.patched(patch);
         // A system that sends its rows again after the opening must not close the item.
         if self.changes.level >= Level::Seven && before.opens_at_ms.is_none() {
@@ -49,15 +49,14 @@ impl Context<'_> {
         } else if !before.parts.is_empty() {
             now.untracked = patch.tracked == Some(false);
         }
-        (now != *before).then_some(now)
+        (now != before).then_some(now)
     }
 
     /// Whether the item's profile has the values in `seen`.
     pub fn has_profile_values(&self, item_number: ItemNumber, seen: &ProfilePatch) -> bool {
-        let none = Profile::default();
-        let profile = self.view.profiles.get(item_number).map_or(&none, |profile| profile);
+        let profile = self.view.profiles.unpacked(item_number).unwrap_or_default();
         let resolved = self.resolve_parts(Some(seen), 0, &BTreeMap::new());
-        resolved.is_ok_and(|resolved| profile.patched(resolved.as_ref().unwrap_or(seen)) == *profile)
+        resolved.is_ok_and(|resolved| profile.patched(resolved.as_ref().unwrap_or(seen)) == profile)
     }
 
     /// Checks changes of distinct items by their joint result, so that one command can swap two SKUs.
@@ -72,8 +71,8 @@ impl Context<'_> {
             if !profile.attributes_fit() {
                 return refuse(RowFault::AttributesTooLong);
             }
-            for identifier in [Identifier::Sku, Identifier::SourceId] {
-                let Some(text) = identifier.of(profile) else { continue };
+            for (identifier, text) in [(Identifier::Sku, &profile.sku), (Identifier::SourceId, &profile.source_id)] {
+                let Some(text) = text else { continue };
                 if let Some(earlier) = claimed.insert((identifier, text), index) {
                     return refuse(RowFault::Repeats(earlier));
                 }
@@ -151,8 +150,8 @@ impl Context<'_> {
         self.changes.selling.change(
             Table::Profiles,
             &item_key(item_number),
-            self.view.profiles.get(item_number),
-            now.as_ref(),
+            self.view.profiles.unpacked(item_number).as_ref(),
+            now.as_deref(),
         );
         self.view.set_profile(item_number, now);
     }
@@ -194,7 +193,7 @@ impl Context<'_> {
     pub fn options_of(&self, lines: &Units) -> LineOptions {
         let options = |line: &Line| {
             let profile = self.view.profiles.get(line.item_number).filter(|profile| !profile.options.is_empty())?;
-            Some((line.item_number, profile.options.clone()))
+            Some((line.item_number, profile.options.unpack()))
         };
         lines.iter().filter(|_| self.changes.level >= Level::Seven).filter_map(options).collect()
     }

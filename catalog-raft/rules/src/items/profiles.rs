@@ -12,7 +12,10 @@
 use std::sync::Arc;
 
 use catalog_model::{ItemNumber, v2::Profile};
-use imbl::{OrdMap, OrdSet};
+use imbl::OrdSet;
+
+use super::packed_profile::PackedProfile;
+use crate::dense_map::DenseMap;
 
 /// A field of a [`Profile`] by which items are found.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -26,7 +29,7 @@ pub(crate) enum Identifier {
 impl Identifier {
     const ALL: [Self; 4] = [Self::Sku, Self::SourceId, Self::Barcode, Self::Product];
 
-    pub fn of(self, profile: &Profile) -> Option<&Arc<str>> {
+    pub fn of(self, profile: &PackedProfile) -> Option<&Arc<str>> {
         match self {
             Self::Sku => profile.sku.as_ref(),
             Self::SourceId => profile.source_id.as_ref(),
@@ -39,9 +42,9 @@ impl Identifier {
 /// A clone takes constant time.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Profiles {
-    by_number: OrdMap<ItemNumber, Arc<Profile>>,
+    by_number: DenseMap<ItemNumber, Arc<PackedProfile>>,
     /// One for each [`Identifier`].
-    indexes: [OrdSet<(Arc<str>, ItemNumber)>; 4],
+    indexes: [DenseMap<(Arc<str>, ItemNumber), ()>; 4],
     /// The items whose sale has not opened and is not paused, by when it will.
     openings: OrdSet<(u64, ItemNumber)>,
     /// Each part with each kit that has it.
@@ -49,8 +52,13 @@ pub(crate) struct Profiles {
 }
 
 impl Profiles {
-    pub fn get(&self, item_number: ItemNumber) -> Option<&Arc<Profile>> {
-        self.by_number.get(&item_number)
+    pub fn get(&self, item_number: ItemNumber) -> Option<&PackedProfile> {
+        self.by_number.get(&item_number).map(|profile| &**profile)
+    }
+
+    /// A copy of the profile, to change or to send.
+    pub fn unpacked(&self, item_number: ItemNumber) -> Option<Profile> {
+        self.get(item_number).map(PackedProfile::unpack)
     }
 
     /// The items above `after` that have this text, in order of their numbers.
@@ -60,8 +68,8 @@ impl Profiles {
         text: Arc<str>,
         after: ItemNumber,
     ) -> impl Iterator<Item = ItemNumber> {
-        let range = (text.clone(), after.saturating_add(1))..=(text, ItemNumber::MAX);
-        self.indexes[identifier as usize].range(range).map(|(_, item_number)| *item_number)
+        let from = self.indexes[identifier as usize].iter_from(&(text.clone(), after.saturating_add(1)));
+        from.map_while(move |((other, item_number), ())| (*other == text).then_some(*item_number))
     }
 
     /// The item that has a unique identifier.
@@ -84,31 +92,44 @@ impl Profiles {
     }
 
     /// Replaces or removes a profile.
-    pub fn set(&mut self, item_number: ItemNumber, profile: Option<Arc<Profile>>) {
-        let before = match &profile {
-            Some(profile) => self.by_number.insert(item_number, profile.clone()),
-            None => self.by_number.remove(&item_number),
-        };
-        let opening = |profile: &Option<Arc<Profile>>| {
-            Some((profile.as_ref().filter(|profile| !profile.off_sale)?.opens_at_ms?, item_number))
+    pub fn set(&mut self, item_number: ItemNumber, profile: Option<PackedProfile>) {
+        let profile = profile.map(|profile| Arc::new(self.with_shared_product(profile)));
+        let before = self.by_number.remove(&item_number);
+        if let Some(profile) = &profile {
+            self.by_number.insert(item_number, profile.clone());
+        }
+        let opening = |profile: &Option<Arc<PackedProfile>>| {
+            Some((profile.as_ref().filter(|profile| !profile.off_sale)?.opens_at_ms()?, item_number))
         };
         if let Some(old) = opening(&before) {
             self.openings.remove(&old);
         }
         self.openings.extend(opening(&profile));
-        for part in before.iter().flat_map(|profile| &profile.parts) {
+        for part in before.iter().flat_map(|profile| profile.parts()) {
             self.kits.remove(&(part.item_number, item_number));
         }
-        for part in profile.iter().flat_map(|profile| &profile.parts) {
+        for part in profile.iter().flat_map(|profile| profile.parts()) {
             self.kits.insert((part.item_number, item_number));
         }
         for identifier in Identifier::ALL {
-            let entry = |profile: &Option<Arc<Profile>>| Some((identifier.of(profile.as_ref()?)?.clone(), item_number));
+            let entry =
+                |profile: &Option<Arc<PackedProfile>>| Some((identifier.of(profile.as_ref()?)?.clone(), item_number));
             let index = &mut self.indexes[identifier as usize];
             if let Some(old) = entry(&before) {
                 index.remove(&old);
             }
-            index.extend(entry(&profile));
+            if let Some(new) = entry(&profile) {
+                index.insert(new, ());
+            }
         }
+    }
+
+    /// Makes the variants of a product share the text of its handle.
+    fn with_shared_product(&self, mut profile: PackedProfile) -> PackedProfile {
+        let variant = profile.product.as_ref().and_then(|product| self.get(self.find(Identifier::Product, product)?));
+        if let Some(variant) = variant {
+            profile.product = variant.product.clone();
+        }
+        profile
     }
 }

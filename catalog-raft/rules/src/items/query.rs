@@ -8,12 +8,12 @@ use std::{
 
 use catalog_model::{
     Item, ItemNumber,
-    v2::{ItemDetails, ItemQuery, ItemSummary, MAX_SUMMARY_TOPICS, SaleFilter},
+    v2::{ItemDetails, ItemQuery, ItemSummary, MAX_SUMMARY_TOPICS, Profile, SaleFilter},
     words,
 };
 use foldhash::fast::RandomState;
 
-use super::{profiles::Identifier, sorted::first_sorted, view::View};
+use super::{packed_profile::PackedProfile, profiles::Identifier, sorted::first_sorted, view::View};
 use crate::search::{Matches, Ranked, set_of};
 
 type Items<'a> = Box<dyn Iterator<Item = &'a Item> + 'a>;
@@ -54,7 +54,7 @@ impl View {
         let details = |&(rank, item): &(Option<u32>, &Item)| {
             let mut details = match query {
                 ItemQuery { without_profiles: true, .. } => ItemDetails::new(item.clone()),
-                ItemQuery { without_attributes: true, .. } => strip_attributes(self.with_profile(item)),
+                ItemQuery { without_attributes: true, .. } => self.without_attributes(item),
                 _ => self.with_profile(item),
             };
             details.rank = rank;
@@ -180,9 +180,17 @@ impl View {
         self.is_tracked(number).then(|| self.sellable(item))
     }
 
-    fn with_profile(&self, item: &Item) -> ItemDetails {
+    pub(super) fn with_profile(&self, item: &Item) -> ItemDetails {
+        self.details_of(item, PackedProfile::unpack)
+    }
+
+    pub(super) fn without_attributes(&self, item: &Item) -> ItemDetails {
+        self.details_of(item, PackedProfile::unpack_without_attributes)
+    }
+
+    fn details_of(&self, item: &Item, unpack: fn(&PackedProfile) -> Profile) -> ItemDetails {
         let mut details = ItemDetails::new(item.clone());
-        details.profile = self.profiles.get(item.item_number).cloned();
+        details.profile = self.profiles.get(item.item_number).map(unpack).map(Arc::new);
         details.parts = self.named_parts(item.item_number);
         details
     }
@@ -192,13 +200,6 @@ fn identifiers(query: &ItemQuery) -> impl Iterator<Item = (Identifier, &str)> {
     let texts =
         [(Identifier::Sku, &query.sku), (Identifier::Barcode, &query.barcode), (Identifier::Product, &query.product)];
     texts.into_iter().filter_map(|(identifier, text)| Some((identifier, text.as_deref()?)))
-}
-
-pub(super) fn strip_attributes(mut details: ItemDetails) -> ItemDetails {
-    if let Some(profile) = details.profile.as_mut().filter(|profile| !profile.attributes.is_empty()) {
-        Arc::make_mut(profile).attributes = Default::default();
-    }
-    details
 }
 
 /// What the search index would say of one item.

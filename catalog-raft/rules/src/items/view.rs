@@ -8,6 +8,7 @@ use catalog_model::{Item, ItemNumber, MAX_NUMBER, Revision, v2::Profile};
 
 use crate::{
     items::index_state::IndexState,
+    items::packed_profile::PackedProfile,
     items::pages::Pages,
     items::profiles::{Identifier, Profiles},
     rows::{self, Row, Table},
@@ -36,10 +37,18 @@ pub struct View {
 #[derive(Debug, Clone)]
 pub(crate) struct ItemSlot {
     pub row: Row,
-    /// The row's part of the state hash, or 0 if it has none yet. It is subtracted when the row changes.
-    pub hash: u128,
+    /// The row's part of the state hash, or 0 if it has none yet. It is subtracted when the row changes. As a `u128`, its
+    /// alignment would make each page take a seventh more memory.
+    hash: [u8; 16],
     /// The revision of the first sale that the row on disk lacks, see [`crate::items::writeback`]. 0 if it lacks none.
     pub dirty_since: Revision,
+}
+
+impl ItemSlot {
+    /// Sets the row's part of the state hash, and returns the former one.
+    pub fn replace_hash(&mut self, hash: u128) -> u128 {
+        u128::from_ne_bytes(std::mem::replace(&mut self.hash, hash.to_ne_bytes()))
+    }
 }
 
 /// A row to insert under a number that was never taken.
@@ -142,7 +151,7 @@ impl View {
 
     /// When the item's sale opens, unless it is open.
     pub(crate) fn opens_at_ms(&self, item_number: ItemNumber) -> Option<u64> {
-        self.profiles.get(item_number)?.opens_at_ms
+        self.profiles.get(item_number)?.opens_at_ms()
     }
 
     /// Whether the item is not on sale.
@@ -207,9 +216,12 @@ impl View {
     }
 
     /// Inserts rows, in ascending order of their numbers, which were never taken. Does not update the index.
-    pub(crate) fn insert(&mut self, rows: Vec<NewRow>) {
+    pub(crate) fn insert(&mut self, mut rows: Vec<NewRow>) {
+        share_titles(&mut rows);
         self.live += rows.iter().filter(|new| new.row.live().is_some()).count() as u64;
-        let kept = |NewRow { item_number, row, hash }| (item_number, ItemSlot { row, hash, dirty_since: 0 });
+        let kept = |NewRow { item_number, row, hash }| {
+            (item_number, ItemSlot { row, hash: hash.to_ne_bytes(), dirty_since: 0 })
+        };
         self.rows.insert(rows.into_iter().map(kept));
         self.count_last_taken();
     }
@@ -241,8 +253,9 @@ impl View {
 
     /// Replaces or removes a profile.
     pub(crate) fn set_profile(&mut self, item_number: ItemNumber, profile: Option<Arc<Profile>>) {
+        let profile = profile.as_deref().map(PackedProfile::of);
         if let Some(item) = self.rows.get(item_number).and_then(|kept| kept.row.live()) {
-            self.index.change(Described::of(item, &self.profiles), Described { item, profile: profile.as_deref() });
+            self.index.change(Described::of(item, &self.profiles), Described { item, profile: profile.as_ref() });
         }
         self.profiles.set(item_number, profile);
     }
@@ -264,7 +277,7 @@ impl View {
     pub(crate) fn prefetch(&self, numbers: impl Iterator<Item = ItemNumber>) -> usize {
         let found: Vec<_> = numbers.filter_map(|number| self.rows.locate(number)).collect();
         let kept = found.iter().map(|located| located.value());
-        let known = kept.clone().filter(|kept| kept.hash != 0 && kept.dirty_since != 0).count();
+        let known = kept.clone().filter(|kept| kept.hash[0] != 0 && kept.dirty_since != 0).count();
         let shared = found.iter().filter(|located| located.is_shared()).count();
         let titles = kept.filter_map(|kept| kept.row.live()).map(|item| item.title.as_bytes());
         known + shared + titles.filter(|title| title.first() == title.last()).count()
@@ -299,6 +312,18 @@ impl Lookup for View {
 
     fn with_barcode(&self, barcode: &str) -> Vec<ItemNumber> {
         self.profiles.all_with(Identifier::Barcode, barcode.into(), 0).collect()
+    }
+}
+
+/// Makes neighbours with the same title share its text, as the variants of a product often can.
+fn share_titles(rows: &mut [NewRow]) {
+    let mut previous: Option<&Arc<str>> = None;
+    for new in rows {
+        let Row::Live(item) = &mut new.row else { continue };
+        match previous {
+            Some(title) if *title == item.title => item.title = title.clone(),
+            _ => previous = Some(&item.title),
+        }
     }
 }
 

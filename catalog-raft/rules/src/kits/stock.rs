@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use catalog_model::{
     ItemNumber, Line, OrderLine,
-    v2::{KitPart, LocationCode, Profile},
+    v2::{KitPart, LocationCode},
 };
 
 use crate::{context::Context, items::view::View};
@@ -15,7 +15,7 @@ impl View {
         if !self.profiles.has_kits() {
             return &[];
         }
-        self.profiles.get(item_number).map_or(&[], |profile| &profile.parts)
+        self.profiles.get(item_number).map_or(&[], |profile| profile.parts())
     }
 
     pub(crate) fn is_kit(&self, item_number: ItemNumber) -> bool {
@@ -86,10 +86,10 @@ impl Context<'_> {
     /// Gives an item the quantity and the tracking that its parts allow, if it is a kit.
     pub fn update_kit(&mut self, kit: ItemNumber) {
         let view = &*self.view;
-        let Some(profile) = view.profiles.get(kit).filter(|profile| !profile.parts.is_empty()) else { return };
+        let Some(profile) = view.profiles.get(kit).filter(|profile| !profile.parts().is_empty()) else { return };
         let allowed = view.complete_kits(kit, |part| view.item(part).map_or(0, |item| view.sellable(item)));
         if profile.untracked != allowed.is_none() {
-            let mut profile = Profile::clone(profile);
+            let mut profile = profile.unpack();
             profile.untracked = allowed.is_none();
             self.store_profile(kit, profile);
             self.renew_version(kit);

@@ -10,17 +10,18 @@ use std::{
 };
 
 use catalog_model::{ItemNumber, MAX_QUERY};
-use imbl::OrdMap;
 
 use super::{
-    postings::{Page, Postings, merged, packed, page_of},
+    postings::{Page, Postings, merged, page_of},
+    word::Word,
     word_lists::Entry,
 };
+use crate::dense_map::DenseMap;
 
 /// A prefix of more words than this has a set of its own. Tests have few words, and need such prefixes.
 const MANY_WORDS: usize = if cfg!(test) { 3 } else { 512 };
 
-pub(super) type Sets = OrdMap<Arc<str>, Postings>;
+pub(super) type Sets = DenseMap<Word, Postings>;
 
 /// Every item is in the set of each of its words, and of each common prefix of these. No set is empty.
 #[derive(Debug, Clone, Default)]
@@ -34,29 +35,29 @@ pub(super) struct Dictionary {
 impl Dictionary {
     /// The sets whose union is the items that have a word with this prefix.
     pub fn with_prefix(&self, prefix: &str) -> Vec<&Postings> {
-        match self.prefixes.get(prefix) {
+        match self.prefixes.get(prefix.as_bytes()) {
             Some(set) => vec![set],
             None => self.words_with_prefix(prefix).collect(),
         }
     }
 
     fn words_with_prefix<'a>(&'a self, prefix: &str) -> impl Iterator<Item = &'a Postings> {
-        let from = self.words.range::<_, str>((Included(prefix), Unbounded));
-        from.take_while(move |(word, _)| word.starts_with(prefix)).map(|(_, set)| set)
+        let from = self.words.iter_from(prefix.as_bytes());
+        from.take_while(move |(word, _)| word.as_bytes().starts_with(prefix.as_bytes())).map(|(_, set)| set)
     }
 
     /// The characters that follow `prefix` in some word.
     pub fn continuations(&self, prefix: &str) -> impl Iterator<Item = char> {
         let first_from = move |least: char| {
             let bound = format!("{prefix}{least}");
-            let (word, _) = self.words.range::<_, str>((Included(&*bound), Unbounded)).next()?;
-            word.strip_prefix(prefix)?.chars().next()
+            let (word, _) = self.words.iter_from(bound.as_bytes()).next()?;
+            word.as_str().strip_prefix(prefix)?.chars().next()
         };
         std::iter::successors(first_from('\0'), move |last| first_from((*last..=char::MAX).nth(1)?))
     }
 
     pub fn add(&mut self, words: &[Entry]) {
-        add(&mut self.words, words);
+        add(&mut self.words, words, Word::compact);
         self.add_to_prefixes(words, 0);
     }
 
@@ -71,11 +72,11 @@ impl Dictionary {
             };
             let same;
             (same, rest) = rest.split_at(rest.partition_point(|word| word.text.starts_with(prefix)));
-            if let Some(set) = self.prefixes.get_mut(prefix) {
+            if let Some(set) = self.prefixes.get_mut(prefix.as_bytes()) {
                 set.add(&merged(same.iter().flat_map(|word| &word.pages).copied().collect()));
             } else if prefix.len() <= MAX_QUERY && self.words_with_prefix(prefix).nth(MANY_WORDS).is_some() {
                 let pages: Vec<Page> = self.words_with_prefix(prefix).flat_map(Postings::pages).collect();
-                self.prefixes.insert(prefix.into(), Postings::of(&merged(pages)));
+                self.prefixes.insert(Word::compact(prefix.into()), Postings::of(&merged(pages)));
             } else {
                 continue;
             }
@@ -99,7 +100,7 @@ impl Dictionary {
             remove(&mut self.words, word, number);
             for (end, _) in word.char_indices().skip(1).chain([(word.len(), ' ')]) {
                 let prefix = &word[..end];
-                if !self.prefixes.contains_key(prefix) {
+                if self.prefixes.get(prefix.as_bytes()).is_none() {
                     break;
                 }
                 let after = new.range::<str, _>((Included(prefix), Unbounded)).next();
@@ -114,23 +115,19 @@ impl Dictionary {
     }
 }
 
-pub(super) fn add(sets: &mut Sets, entries: &[Entry]) {
-    if sets.is_empty() {
-        *sets = packed(entries.iter().map(|entry| (entry.text.clone(), Postings::of(&entry.pages))));
-        return;
-    }
+pub(super) fn add(sets: &mut Sets, entries: &[Entry], key: fn(Arc<str>) -> Word) {
     for entry in entries {
-        match sets.get_mut(&entry.text) {
+        match sets.get_mut(entry.text.as_bytes()) {
             Some(set) => set.add(&entry.pages),
-            None => drop(sets.insert(entry.text.clone(), Postings::of(&entry.pages))),
+            None => sets.insert(key(entry.text.clone()), Postings::of(&entry.pages)),
         }
     }
 }
 
 pub(super) fn remove(sets: &mut Sets, text: &str, number: ItemNumber) {
-    let Some(set) = sets.get_mut(text) else { return };
+    let Some(set) = sets.get_mut(text.as_bytes()) else { return };
     set.remove(number);
     if set.is_empty() {
-        sets.remove(text);
+        sets.remove(text.as_bytes());
     }
 }

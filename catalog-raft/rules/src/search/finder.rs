@@ -51,7 +51,7 @@ impl<'a> Finder<'a> {
     }
 
     fn sets(&self, word: &str) -> impl Iterator<Item = &'a Postings> {
-        self.dictionaries().filter_map(move |dictionary| dictionary.words.get(word))
+        self.dictionaries().filter_map(move |dictionary| dictionary.words.get(word.as_bytes()))
     }
 
     pub fn whole(&self, words: &[impl AsRef<str>]) -> Matches<'a> {

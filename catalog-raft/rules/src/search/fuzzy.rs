@@ -43,7 +43,8 @@ impl<'a> Fuzzy<'a> {
         let words = self.words(query);
         let matches = self.matches(query, &words)?;
         let lengths = &self.index.terms[Field::Length as usize].words;
-        let lengths = (0..).zip(LENGTHS).filter_map(|(at, term)| Some((at, Matches::union(&[lengths.get(term)?]))));
+        let lengths =
+            (0..).zip(LENGTHS).filter_map(|(at, term)| Some((at, Matches::union(&[lengths.get(term.as_bytes())?]))));
         let barcode = Criterion::new([(0, self.barcodes(query, &words))], 2 * CORRECTED * MAX_QUERY_WORDS as u32);
         let others = [barcode, Criterion::new(lengths, FILLER - 1)];
         let criteria = words.iter().map(|word| self.criterion(word, &words)).chain(others).collect();

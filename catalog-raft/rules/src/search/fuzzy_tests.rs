@@ -186,7 +186,7 @@ proptest! {
             take(&mut restarted, step);
         }
         builder.install(&mut restarted);
-        let terms = |view: &View| Vec::from_iter(view.index.ready().unwrap().terms.iter().flat_map(|field| &field.words).map(|(term, set)| (term.clone(), set.pages())));
+        let terms = |view: &View| Vec::from_iter(view.index.ready().unwrap().terms.iter().flat_map(|field| field.words.iter_from::<[u8]>(&[])).map(|(term, set)| (term.clone(), set.pages())));
         prop_assert_eq!(terms(&followed), terms(&restarted));
         for q in &queries {
             let found = numbers(&followed, &search(q));

@@ -10,7 +10,8 @@
 use std::{slice, sync::Arc};
 
 use catalog_model::ItemNumber;
-use imbl::{OrdMap, ordmap::RangedIter, shared_ptr::DefaultSharedPtr};
+
+use crate::dense_map::{DenseMap, Iter};
 
 /// The numbers of a page.
 pub(super) const WIDTH: u64 = 64;
@@ -50,7 +51,7 @@ pub(super) enum Postings {
 
 #[derive(Debug, Clone)]
 pub(super) struct Many {
-    pages: OrdMap<u64, u64>,
+    pages: DenseMap<u64, u64>,
     len: usize,
 }
 
@@ -60,7 +61,7 @@ impl Postings {
         match pages.iter().map(|(_, bits)| bits.count_ones() as usize).sum() {
             1 => Self::One(numbers(pages[0]).next().expect("a page has a number")),
             ..=FEW => Self::Few(pages.iter().copied().flat_map(numbers).collect()),
-            len => Self::Many(Arc::new(Many { pages: packed(pages.iter().copied()), len })),
+            len => Self::Many(Arc::new(Many { pages: DenseMap::of(pages), len })),
         }
     }
 
@@ -84,7 +85,11 @@ impl Postings {
             Self::Many(many) => {
                 let many = Arc::make_mut(many);
                 for (page, bits) in pages {
-                    let kept = many.pages.entry(*page).or_default();
+                    let Some(kept) = many.pages.get_mut(page) else {
+                        many.len += bits.count_ones() as usize;
+                        many.pages.insert(*page, *bits);
+                        continue;
+                    };
                     many.len += (bits & !*kept).count_ones() as usize;
                     *kept |= bits;
                 }
@@ -165,7 +170,7 @@ pub(super) struct Cursor<'a> {
 
 enum Rest<'a> {
     Few(&'a [ItemNumber]),
-    Many(&'a OrdMap<u64, u64>, Option<RangedIter<'a, u64, u64, DefaultSharedPtr>>),
+    Many(&'a DenseMap<u64, u64>, Option<Iter<'a, u64, u64>>),
 }
 
 /// How many pages a cursor steps over before it searches the tree instead. A search costs about as much as these steps.
@@ -192,9 +197,8 @@ impl Rest<'_> {
                 Some((page, here.iter().fold(0, |bits, number| bits | page_of(*number).1)))
             }
             Self::Many(pages, iter) => {
-                let near = iter.as_mut().and_then(|iter| iter.by_ref().take(STEPS).find(|(at, _)| **at >= page));
-                let found = near.or_else(|| iter.insert(pages.range(page..)).next());
-                found.map(|(page, bits)| (*page, *bits))
+                let near = iter.as_mut().and_then(|iter| iter.by_ref().take(STEPS).find(|(at, _)| *at >= page));
+                near.or_else(|| iter.insert(pages.iter_from(&page)).next()).copied()
             }
         }
     }
@@ -209,20 +213,4 @@ pub(super) fn merged(mut pages: Vec<Page>) -> Vec<Page> {
         is_same
     });
     pages
-}
-
-/// A tree of sorted entries with full nodes. Inserting them in order would leave each node half full, because a full node is
-/// split in the middle and only its upper half grows. So every second entry is inserted first, and the others fill the nodes.
-pub(super) fn packed<K: Ord + Clone, V: Clone>(sorted: impl Iterator<Item = (K, V)>) -> OrdMap<K, V> {
-    let mut map = OrdMap::new();
-    let mut odd = Vec::new();
-    for (n, (key, value)) in sorted.enumerate() {
-        if n % 2 == 0 {
-            map.insert(key, value);
-        } else {
-            odd.push((key, value));
-        }
-    }
-    odd.into_iter().for_each(|(key, value)| drop(map.insert(key, value)));
-    map
 }

@@ -2,9 +2,9 @@
 
 use std::{borrow::Cow, collections::BTreeSet};
 
-use catalog_model::{Item, v2::Profile, words};
+use catalog_model::{Item, words};
 
-use crate::items::profiles::Profiles;
+use crate::items::{packed_profile::PackedProfile, profiles::Profiles};
 
 /// The attributes that are searched.
 const ATTRIBUTES: [(&str, Field); 3] = [("vendor", Field::Detail), ("brand", Field::Detail), ("tags", Field::Label)];
@@ -30,12 +30,12 @@ pub(super) type ByField<T> = [T; Field::Length as usize + 1];
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Described<'a> {
     pub item: &'a Item,
-    pub profile: Option<&'a Profile>,
+    pub profile: Option<&'a PackedProfile>,
 }
 
 impl<'a> Described<'a> {
     pub fn of(item: &'a Item, profiles: &'a Profiles) -> Self {
-        Self { item, profile: profiles.get(item.item_number).map(|profile| &**profile) }
+        Self { item, profile: profiles.get(item.item_number) }
     }
 
     /// The title, and then the other texts. Barcodes have an index of their own.
@@ -45,10 +45,10 @@ impl<'a> Described<'a> {
                 Some((ATTRIBUTES.iter().find(|(known, _)| name.eq_ignore_ascii_case(known))?.1, value))
             });
             let options = profile.options.iter().map(|(_, value)| (Field::Detail, value));
-            profile.sku.iter().map(|sku| (Field::Label, sku)).chain(attributes).chain(options)
+            profile.sku.iter().map(|sku| (Field::Label, &**sku)).chain(attributes).chain(options)
         });
-        let of_item = [(Field::Title, &self.item.title), (Field::Detail, &self.item.topic)];
-        of_item.into_iter().chain(of_profile).map(|(field, text)| (field, &**text))
+        let of_item = [(Field::Title, &*self.item.title), (Field::Detail, &*self.item.topic)];
+        of_item.into_iter().chain(of_profile)
     }
 
     /// Calls `take` with the [`pieces`] of all words, and for unspaced text with their [`pairs`] instead. It leaves out the

@@ -163,7 +163,7 @@ fn sets(sets: &Sets) -> BTreeMap<String, Vec<ItemNumber>> {
         assert!(set.len() == numbers.len() && !numbers.is_empty() && numbers.is_sorted_by(|a, b| a < b));
         numbers
     };
-    sets.iter().map(|(text, set)| (text.to_string(), numbers(set))).collect()
+    sets.iter_from::<[u8]>(&[]).map(|(text, set)| (text.as_str().to_owned(), numbers(set))).collect()
 }
 
 /// The last item of two sets is renamed, one for a prefix of the other's. It must leave the longer prefix too.
@@ -174,7 +174,7 @@ fn the_last_item_of_nested_prefixes_leaves_all_of_their_sets() {
     for step in [add(1, "baa bab"), add(2, "baaa"), add(3, "b ba")] {
         take(&step, &mut view, &mut model);
     }
-    assert!(["b", "ba"].iter().all(|prefix| index(&view).titles.prefixes.contains_key(*prefix)));
+    assert!(["b", "ba"].iter().all(|prefix| index(&view).titles.prefixes.get(prefix.as_bytes()).is_some()));
     view.withdraw(1, Row::Withdrawn);
     view.withdraw(2, Row::Withdrawn);
     view.replace(item(3, "another", "x"));

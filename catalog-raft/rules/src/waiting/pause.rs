@@ -25,7 +25,7 @@ pub(crate) fn pause_sales(context: &mut Context<'_>) {
     items.extend(kits);
     items.retain(|item_number| context.view.item(*item_number).is_some() && !context.view.is_paused(*item_number));
     for &item_number in &items {
-        let mut profile = context.view.profiles.get(item_number).map(|now| Profile::clone(now)).unwrap_or_default();
+        let mut profile = context.view.profiles.unpacked(item_number).unwrap_or_default();
         profile.off_sale = true;
         context.ensure_opening(item_number);
         context.set_profile(item_number, profile);
