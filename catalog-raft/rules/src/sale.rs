@@ -57,12 +57,21 @@ impl Taker {
 impl Sale {
     /// Resolves, prices and checks a new purchase.
     pub fn checked(context: &Context<'_>, purchase: &Purchase, supply: Supply<'_>) -> Result<Self, Stop> {
-        let request = resolve::resolve(context, purchase, supply)?;
-        let sale = price::price(context, &request)?;
+        let mut request = resolve::Request::empty(purchase);
+        let asked = resolve::resolve(context, &mut request, supply)?;
+        let sale = price::price(context, &request, asked)?;
         check::price_guards(&request)?;
-        check::stock(context, &sale.units, purchase.sourcing.as_deref(), supply)?;
+        let sourcing = purchase.sourcing.as_deref();
+        if request.needs_basket {
+            check::stock(context, &sale.units, sourcing, supply)?;
+        } else {
+            check::stock_of_items(context, request.items.iter().copied().map(Ok), sourcing, supply)?;
+        }
         sale.check_limits(context, purchase.buyer.customer.as_deref(), supply)?;
-        check::terms(&request, &sale.rows)?;
+        // Without terms the rows have list prices, whose total was checked with the stock.
+        if sale.terms.is_some() {
+            check::terms(&request, &sale.rows)?;
+        }
         Ok(sale)
     }
 
@@ -110,7 +119,7 @@ impl Sale {
     pub fn take(&self, context: &mut Context<'_>, customer: Option<&str>, taker: Taker) -> io::Result<()> {
         let cause = if taker == Taker::Hold { Cause::Hold } else { Cause::Sale };
         context.move_lines(&self.units, &self.from, -1, cause);
-        if customer.is_some() {
+        if customer.is_some() && !context.selling.limits.is_empty() {
             context.add_units(customer, &Units::limited(&self.rows, self.terms.as_deref()))?;
         }
         if taker == Taker::OrderAhead {

@@ -40,6 +40,9 @@ impl Units {
 
     /// A sum beyond `u64` saturates, since every rule refuses it anyway.
     pub fn add(&mut self, line: Line) {
+        if self.0.last().is_none_or(|last| last.item_number < line.item_number) {
+            return self.0.push(line);
+        }
         match self.0.binary_search_by_key(&line.item_number, |other| other.item_number) {
             Ok(at) => self.0[at].quantity = self.0[at].quantity.saturating_add(line.quantity),
             Err(at) => self.0.insert(at, line),

@@ -31,10 +31,24 @@ pub(super) fn stock(
     sourcing: Option<&Sourcing>,
     supply: Supply<'_>,
 ) -> Result<(), Outcome> {
-    let mut list_total = 0_u64;
-    for line @ &Line { item_number, quantity } in units.iter() {
+    let items = units.iter().map(|line @ &Line { item_number, quantity }| {
         let item = context.view.item(item_number).ok_or(Outcome::NoSuchItem { item_number })?;
-        check_open(context, line, supply)?;
+        check_open(context.view.opens_at_ms(item_number), line, supply)?;
+        Ok((item, quantity))
+    });
+    stock_of_items(context, items, sourcing, supply)
+}
+
+/// As [`stock`], for items that are found and open, each with its units.
+pub(super) fn stock_of_items<'a>(
+    context: &Context<'_>,
+    items: impl Iterator<Item = Result<(&'a Item, u64), Outcome>>,
+    sourcing: Option<&Sourcing>,
+    supply: Supply<'_>,
+) -> Result<(), Outcome> {
+    let mut list_total = 0_u64;
+    for found in items {
+        let (item, quantity) = found?;
         if !matches!(supply, Supply::List) {
             shortage(context, item, quantity, sourcing, supply).map_or(Ok(()), Err)?;
         }

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use catalog_model::{
-    OrderLine,
+    Item, OrderLine,
     v2::{BasketFault, BasketLine, MAX_LINE_ID, Outcome, Terms},
 };
 
@@ -18,36 +18,45 @@ use crate::{
         rows::basket_of,
     },
     context::Context,
+    units::Units,
 };
 
-pub(super) fn price(context: &Context<'_>, request: &Request<'_>) -> Result<Sale, Outcome> {
+/// `asked` has the units of each item or kit.
+pub(super) fn price(context: &Context<'_>, request: &Request<'_>, asked: Units) -> Result<Sale, Outcome> {
     let purchase = request.purchase;
-    let mut terms = Terms::new();
-    terms.reference = purchase.reference.clone();
-    terms.channel = purchase.channel.clone();
-    let rows = match request.needs_basket {
-        true => price_basket(context, request, &mut terms)?,
-        false => price_items(request, &mut terms),
+    let new_terms = || {
+        let mut terms = Terms::new();
+        terms.reference = purchase.reference.clone();
+        terms.channel = purchase.channel.clone();
+        terms
     };
-    let has_terms =
-        request.needs_basket || terms.reference.is_some() || terms.channel.is_some() || !purchase.unit_costs.is_empty();
-    Ok(Sale::priced(rows, has_terms.then(|| Arc::new(terms))))
+    if request.needs_basket {
+        let mut terms = new_terms();
+        let rows = price_basket(context, request, &mut terms)?;
+        return Ok(Sale::priced(rows, Some(Arc::new(terms))));
+    }
+    let row = |&(item, quantity): &(&Item, u64)| OrderLine {
+        item_number: item.item_number,
+        title: item.title.clone(),
+        quantity,
+        unit_cost: item.cost,
+    };
+    let mut rows: Vec<_> = request.items.iter().map(row).collect();
+    let has_terms = purchase.reference.is_some() || purchase.channel.is_some() || !purchase.unit_costs.is_empty();
+    let terms = has_terms.then(|| Arc::new(set_own_costs(request, &mut rows, new_terms())));
+    Ok(Sale { rows, terms, units: asked, from: Vec::new() })
 }
 
-/// One row for each item.
-fn price_items(request: &Request<'_>, terms: &mut Terms) -> Vec<OrderLine> {
-    let mut rows = Vec::with_capacity(request.items.len());
-    for &(item, quantity) in &request.items {
-        let item_number = item.item_number;
-        let own_cost =
-            request.lines.iter().find(|line| line.item_number == item_number).and_then(|line| line.unit_cost);
-        if own_cost.is_some() {
-            terms.list_costs.push((item_number, item.cost));
+/// Gives the rows the prices that the shop has sent, and notes their list prices in the terms.
+fn set_own_costs(request: &Request<'_>, rows: &mut [OrderLine], mut terms: Terms) -> Terms {
+    for row in rows {
+        let line = request.lines.iter().find(|line| line.item_number == row.item_number);
+        if let Some(own_cost) = line.and_then(|line| line.unit_cost) {
+            terms.list_costs.push((row.item_number, row.unit_cost));
+            row.unit_cost = own_cost;
         }
-        let unit_cost = own_cost.unwrap_or(item.cost);
-        rows.push(OrderLine { item_number, title: item.title.clone(), quantity, unit_cost });
     }
-    rows
+    terms
 }
 
 fn price_basket(context: &Context<'_>, request: &Request<'_>, terms: &mut Terms) -> Result<Vec<OrderLine>, Outcome> {
@@ -83,7 +92,7 @@ fn basket_line(context: &Context<'_>, at: usize, asked: &AskedLine<'_>) -> Resul
     let mut line = BasketLine::new(id, item.item_number, item.title.clone(), asked.quantity, total);
     if let Some(profile) = context.view.profiles.get(item.item_number) {
         line.sku = profile.sku.clone();
-        line.options = profile.options.clone();
+        line.options = profile.options.unpack();
     }
     line.parts = context.view.priced_parts(item.item_number);
     Ok(line)

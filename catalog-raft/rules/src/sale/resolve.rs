@@ -31,7 +31,11 @@ pub(super) struct AskedLine<'a> {
     position: Option<u8>,
 }
 
-impl Request<'_> {
+impl<'a> Request<'a> {
+    pub fn empty(purchase: &'a Purchase) -> Self {
+        Self { purchase, lines: SmallVec::new(), items: SmallVec::new(), needs_basket: false }
+    }
+
     /// The pairs of lines that have the same item and another `unit_cost`.
     pub fn price_conflicts(&self) -> impl Iterator<Item = (&AskedLine<'_>, &AskedLine<'_>)> {
         let priced = self.lines.iter().filter(|line| line.unit_cost.is_some());
@@ -40,12 +44,13 @@ impl Request<'_> {
     }
 }
 
+/// Fills an empty request, in place because it is large. Returns the units of each item or kit.
 pub(super) fn resolve<'a>(
     context: &'a Context<'_>,
-    purchase: &'a Purchase,
+    request: &mut Request<'a>,
     supply: Supply<'_>,
-) -> Result<Request<'a>, Outcome> {
-    let mut request = Request { purchase, lines: SmallVec::new(), items: SmallVec::new(), needs_basket: false };
+) -> Result<Units, Outcome> {
+    let purchase = request.purchase;
     for line in &purchase.lines {
         request.lines.push(asked_line(purchase, request.lines.len(), line));
     }
@@ -54,8 +59,10 @@ pub(super) fn resolve<'a>(
         let line = GuardedLine { item_number, quantity: line.quantity, max_unit_cost: line.max_unit_cost };
         request.lines.push(asked_line(purchase, request.lines.len(), &line));
     }
-    request.lines.sort_by_key(|line| line.position);
-    let units = check_form(&request)?;
+    if !purchase.positions.is_empty() {
+        request.lines.sort_by_key(|line| line.position);
+    }
+    let units = check_form(request)?;
     context.check_sourcing(purchase.sourcing.as_deref())?;
     for line in units.iter() {
         request.items.push((on_offer(context, line, supply)?, line.quantity));
@@ -64,8 +71,8 @@ pub(super) fn resolve<'a>(
         && (!purchase.line_terms.is_empty()
             || purchase.discount.is_some()
             || units.iter().any(|line| context.view.is_kit(line.item_number))
-            || request.price_conflicts().next().is_some());
-    Ok(request)
+            || (!purchase.unit_costs.is_empty() && request.price_conflicts().next().is_some()));
+    Ok(units)
 }
 
 fn asked_line<'a>(purchase: &'a Purchase, at: usize, line: &GuardedLine) -> AskedLine<'a> {
@@ -105,19 +112,21 @@ fn check_form(Request { purchase, lines, .. }: &Request<'_>) -> Result<Units, Ou
 pub(super) fn on_offer<'a>(context: &'a Context<'_>, line: &Line, supply: Supply<'_>) -> Result<&'a Item, Outcome> {
     let Line { item_number, quantity } = *line;
     let item = context.view.item(item_number).ok_or(Outcome::NoSuchItem { item_number })?;
-    if context.view.is_paused(item_number) && !matches!(supply, Supply::Ahead) {
+    // Only a profile can keep an item from being offered.
+    let Some(profile) = context.view.profiles.get(item_number) else { return Ok(item) };
+    if profile.off_sale && !matches!(supply, Supply::Ahead) {
         return Err(Outcome::NotOnSale { item_number, wanted: quantity });
     }
     if matches!(supply, Supply::List) {
         context.check_not_kit(item_number, None)?;
     }
-    check_open(context, line, supply)?;
+    check_open(profile.opens_at_ms(), line, supply)?;
     Ok(item)
 }
 
-pub(super) fn check_open(context: &Context<'_>, line: &Line, supply: Supply<'_>) -> Result<(), Outcome> {
+pub(super) fn check_open(opens_at_ms: Option<u64>, line: &Line, supply: Supply<'_>) -> Result<(), Outcome> {
     let Line { item_number, quantity } = *line;
-    match context.view.opens_at_ms(item_number) {
+    match opens_at_ms {
         Some(opens_at_ms) if matches!(supply, Supply::Stock { .. }) => {
             Err(Outcome::NotOpen { item_number, wanted: quantity, opens_at_ms })
         }
