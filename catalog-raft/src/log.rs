@@ -3,7 +3,7 @@
 //! # Invariants
 //!
 //! - An entry is acknowledged only after it is synced, so no write is answered before a majority has it on disk.
-//! - A failed sync ends the replica. A full disk does not: writes and syncs wait for space.
+//! - A failed write or sync ends the replica. While the disk is known to be full, writes wait for space.
 //! - A replica is not ready while its disk is stalled, and acknowledges nothing from a folder that is gone.
 //! - `purged ≤ snapshot ≤ applied ≤ committed ≤ last log index`, in memory and on disk.
 

@@ -84,6 +84,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
     let config = Arc::new(config(&layout)?);
 
     let tail = usize::try_from(layout.raft.log_cache_bytes).context("log_cache_bytes is too large")?;
+    let mut signal = Box::pin(server::terminated());
     let (db, log, machine) = tokio::select! {
         opened = async {
             if let Some(line) = restore::begin(&layout, &node, &security.transport, &data).await? {
@@ -91,8 +92,16 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
             }
             open(&node.name, &data, tail).await
         } => opened?,
-        () = server::terminated() => return Ok(()),
+        () = &mut signal => return Ok(()),
     };
+    // In a task of its own, because this one may be inside a write that waits for space.
+    let terminated = tokio::spawn({
+        let space = db.space().clone();
+        async move {
+            signal.await;
+            space.stop_waiting();
+        }
+    });
     let is_empty = machine.state().applied() == 0 && log.last_index() == 0;
     let identity = Arc::new(Identity {
         cluster: layout.cluster.clone(),
@@ -103,6 +112,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         group: OnceLock::new(),
         transport: security.transport.clone(),
         links: Default::default(),
+        transfers: Default::default(),
     });
     let (space, metrics) = (db.space().clone(), db.metrics().clone());
     let state = machine.state();
@@ -129,7 +139,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
     let reads = Reads::new(&node.name, raft.clone(), leadership, state.clone(), peers, integrity.fault(), is_loaded);
     let proposals =
         Proposals::new(&node.name, raft.clone(), state.clone(), space.clone(), metrics, integrity.clocks().clone());
-    let failover = Failover::new(raft.clone(), elections);
+    let failover = Failover::new(raft.clone(), elections, integrity.fault());
     let symptoms = Symptoms::new(failover.clone(), reads.clone());
     let archive = layout.archive.as_ref().map(|_| Arc::<ArchiveProgress>::default());
     let metrics = MetricsPage {
@@ -242,7 +252,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
             }
         } => result?,
         refused = integrity.run(&raft) => return Err(refused.into()),
-        () = server::terminated() => {}
+        _ = terminated => {}
     }
 
     api.draining.store(true, Ordering::Relaxed);
@@ -263,7 +273,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
     };
     match timeout(SHUTDOWN_TIMEOUT, shut_down).await {
         Ok(shut_down) => shut_down.context("Raft did not shut down")?,
-        // A write waits as long as the disk is full or hangs. The shutdown does not.
+        // A write waits as long as the disk hangs. The shutdown does not.
         Err(_) => disk::fatal("Raft still waits for the disk", &format!("after {SHUTDOWN_TIMEOUT:?}")),
     }
     tracing::info!("{} is down", node.name);

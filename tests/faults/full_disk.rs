@@ -1,10 +1,11 @@
-//! Full disks: writes are refused with a clear error, reads continue, no process ends, and all returns to normal once
-//! there is space. Each replica has a small disk that the test fills.
+//! Full disks: writes are refused with a clear error, reads continue, and all returns to normal once there is space. A replica
+//! exits only if a write fails, and is started again. Each replica has a small disk that the test fills.
 
 use std::time::{Duration, Instant};
 
 use tests::{
     Client, Options, Request, TestCluster,
+    cluster::restarter::Restarter,
     disk::Volume,
     eventually,
     trial::{ITEMS, Trial, items_csv},
@@ -17,12 +18,12 @@ const MEGABYTES: u64 = 420;
 const STRETCH: Duration = Duration::from_millis(700);
 /// How long the disk stays full.
 const FULL: Duration = Duration::from_secs(4);
-/// How long writes may be refused after space has returned. RocksDB checks every 5 s.
+/// How long writes may be refused after space has returned.
 const RECOVERS_WITHIN: Duration = Duration::from_secs(30);
 const CLIENTS: u64 = 16;
 
 /// A cluster under load with small disks. `None` if this machine cannot mount them.
-async fn begin(name: &str) -> Option<(Trial, Vec<Volume>)> {
+async fn begin(name: &str) -> Option<(Trial, Vec<Volume>, Restarter)> {
     if let Some(lacking) = Volume::unavailable() {
         tests::skip(lacking);
         return None;
@@ -34,16 +35,19 @@ async fn begin(name: &str) -> Option<(Trial, Vec<Volume>)> {
     })
     .await;
     let trial = Trial::begin(cluster, tests::seed(), CLIENTS).await.expect("a cluster that serves");
-    Some((trial, volumes))
+    let restarter = trial.cluster.restart_after_full_disks();
+    Some((trial, volumes, restarter))
 }
 
 fn place(trial: &Trial, node: &str) -> usize {
     trial.cluster.catalogs().iter().position(|one| one == node).expect("a replica")
 }
 
-fn all_run(trial: &Trial) {
+/// Fails if a replica has ended for another reason than a failed write.
+async fn all_run(trial: &Trial) {
     for node in trial.cluster.catalogs() {
-        assert!(trial.cluster.cluster.process(&node).is_some(), "{node} ended: {}", trial.cluster.log(&node));
+        let runs = || async { trial.cluster.cluster.process(&node).ok_or_else(|| trial.cluster.log(&node)) };
+        eventually(&format!("{node} runs"), runs).await;
     }
 }
 
@@ -77,7 +81,7 @@ async fn reads_go_on(cluster: &TestCluster) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn with_all_disks_full_writes_are_refused_and_reads_continue() {
-    let Some((mut trial, volumes)) = begin("full-all").await else { return };
+    let Some((mut trial, volumes, _restarter)) = begin("full-all").await else { return };
     for round in 0..2 {
         sleep(STRETCH).await;
         // Takes only what is free now. Filling on would also take the space that replicas free while they write. With
@@ -98,19 +102,19 @@ async fn with_all_disks_full_writes_are_refused_and_reads_continue() {
         let began = Instant::now();
         while began.elapsed() < FULL {
             reads_go_on(&trial.cluster).await;
-            all_run(&trial);
+            all_run(&trial).await;
         }
         volumes.iter().for_each(|volume| volume.clear().expect("it is cleared"));
         buys_again(&mut trial).await;
         trial.cluster.say(&format!("round {round} is over"));
     }
-    all_run(&trial);
+    all_run(&trial).await;
     check_promises(trial, volumes).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_whose_disk_is_full_hands_over() {
-    let Some((mut trial, volumes)) = begin("full-leader").await else { return };
+    let Some((mut trial, volumes, _restarter)) = begin("full-leader").await else { return };
     sleep(STRETCH).await;
     let leader = trial.cluster.leader().await;
     let volume = &volumes[place(&trial, &leader)];
@@ -122,18 +126,17 @@ async fn a_leader_whose_disk_is_full_hands_over() {
     .await;
     buys_again(&mut trial).await;
     sleep(FULL).await;
-    all_run(&trial);
+    all_run(&trial).await;
     volume.clear().expect("it is cleared");
     sleep(STRETCH).await;
     trial.cluster.wait_caught_up().await;
     check_promises(trial, volumes).await;
 }
 
-/// The disk is filled again and again, so that it has no free byte for seconds. The replica waits, and remains a
-/// follower.
+/// The disk is filled again and again, so that it has no free byte for seconds. The replica causes no election.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_follower_without_a_byte_left_waits_and_catches_up() {
-    let Some((mut trial, volumes)) = begin("full-follower").await else { return };
+    let Some((mut trial, volumes, _restarter)) = begin("full-follower").await else { return };
     sleep(STRETCH).await;
     let term = trial.cluster.status(&trial.cluster.leader().await).await.term;
     let follower = trial.cluster.followers().await[0].clone();
@@ -143,7 +146,7 @@ async fn a_follower_without_a_byte_left_waits_and_catches_up() {
         volume.fill().expect("it fills");
         trial.first_buy(RECOVERS_WITHIN).await.expect("the others go on");
     }
-    all_run(&trial);
+    all_run(&trial).await;
     assert_eq!(trial.cluster.status(&trial.cluster.leader().await).await.term, term, "it caused an election");
     volume.clear().expect("it is cleared");
     sleep(STRETCH).await;
@@ -152,10 +155,10 @@ async fn a_follower_without_a_byte_left_waits_and_catches_up() {
 }
 
 /// A killed replica starts on a full disk. It uses its reserved space, or waits for free space if that is taken too. It
-/// does not end.
+/// obeys SIGTERM meanwhile.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_that_is_started_on_a_full_disk_waits_for_space() {
-    let Some((mut trial, volumes)) = begin("full-start").await else { return };
+    let Some((mut trial, volumes, _restarter)) = begin("full-start").await else { return };
     sleep(STRETCH).await;
     let follower = trial.cluster.followers().await[0].clone();
     let volume = &volumes[place(&trial, &follower)];
@@ -171,8 +174,11 @@ async fn a_replica_that_is_started_on_a_full_disk_waits_for_space() {
         Ok(())
     })
     .await;
+    trial.cluster.stop(&follower).await;
+    trial.cluster.wait_for_log(&follower, "SIGTERM received").await;
+    trial.cluster.launch(&follower);
     trial.first_buy(RECOVERS_WITHIN).await.expect("the others go on");
-    all_run(&trial);
+    all_run(&trial).await;
     volume.clear().expect("it is cleared");
     trial.cluster.wait_caught_up().await;
     check_promises(trial, volumes).await;
@@ -182,7 +188,7 @@ async fn a_replica_that_is_started_on_a_full_disk_waits_for_space() {
 /// must still end, without losing acknowledged data.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_that_is_stopped_on_a_full_disk_ends() {
-    let Some((mut trial, volumes)) = begin("full-stop").await else { return };
+    let Some((mut trial, volumes, _restarter)) = begin("full-stop").await else { return };
     sleep(STRETCH).await;
     let fill = || volumes.iter().for_each(|volume| _ = volume.fill().expect("it fills"));
     let leader = trial.cluster.leader().await;
@@ -200,7 +206,7 @@ async fn a_leader_that_is_stopped_on_a_full_disk_ends() {
         () = filling => {}
     }
     volumes.iter().for_each(|volume| volume.clear().expect("it is cleared"));
-    trial.cluster.launch(&leader);
+    trial.cluster.start_node(&leader).expect("it starts");
     buys_again(&mut trial).await;
     trial.cluster.wait_caught_up().await;
     check_promises(trial, volumes).await;
@@ -209,7 +215,7 @@ async fn a_leader_that_is_stopped_on_a_full_disk_ends() {
 /// All disks stay without a free byte. Processes may end, but acknowledged data survives.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_free_byte_on_any_disk_loses_nothing() {
-    let Some((mut trial, volumes)) = begin("full-greedy").await else { return };
+    let Some((mut trial, volumes, _restarter)) = begin("full-greedy").await else { return };
     for _ in 0..3 {
         sleep(STRETCH).await;
         let began = Instant::now();
@@ -217,7 +223,7 @@ async fn no_free_byte_on_any_disk_loses_nothing() {
             volumes.iter().for_each(|volume| _ = volume.fill().expect("it fills"));
             sleep(Duration::from_millis(20)).await;
         }
-        all_run(&trial);
+        all_run(&trial).await;
         volumes.iter().for_each(|volume| volume.clear().expect("it is cleared"));
         buys_again(&mut trial).await;
     }

@@ -31,6 +31,7 @@ use crate::{
 
 mod acts;
 mod guard;
+pub mod restarter;
 mod states;
 
 /// Clusters that run at the same time in one test program.

@@ -1,16 +1,18 @@
 //! Opens, writes and syncs the RocksDB of a replica. A failed write ends the process.
+//!
+//! That includes a full disk. RocksDB would recover from a failed write to the WAL by flushing one column family after the other. If
+//! that is interrupted, some tables are ahead of the torn WAL file, and the database never opens again. A start recovers all families
+//! in one step.
 
 use std::{
     collections::BTreeSet,
     fmt::Display,
     fs, io,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
+    sync::{Arc, OnceLock},
 };
 
-use rocksdb::{
-    ColumnFamily, ColumnFamilyDescriptor, DB, ErrorKind, FlushOptions, Options, WaitForCompactOptions, WriteBatch,
-};
+use rocksdb::{ColumnFamily, ColumnFamilyDescriptor, DB, FlushOptions, Options, WriteBatch};
 
 use super::{
     folder::Anchor,
@@ -30,15 +32,12 @@ use crate::{metrics::Metrics, raft::newest_level};
 const ROW_BYTES: usize = 48;
 const BATCH_BYTES: usize = 512;
 
-/// RocksDB's message for a full disk. It continues by itself once there is space.
+/// RocksDB's message for a full disk.
 const NO_SPACE: &str = "No space left on device";
-/// Its message for a used-up quota. It treats that as a broken disk and never continues.
+/// Its message for a used-up quota.
 const NO_QUOTA: &str = "Disk quota exceeded";
 /// Its message when it has not even started a sync, because an earlier write to the file had failed.
 const NOT_BEGUN: &str = "Writer has previous error";
-/// Part of all its messages about a WAL file, and about a sync.
-const WAL_FILE: &str = ".log: ";
-const OF_SYNC: &str = "sync: ";
 
 /// The database of a replica. Cheap to clone; closed when the last clone is dropped.
 #[derive(Debug, Clone)]
@@ -53,8 +52,6 @@ struct Inner {
     incarnation: u128,
     space: Arc<Space>,
     syncs: Syncs,
-    /// Whether the last write found the disk full, so that the WAL file must not be synced. Each write holds the lock.
-    is_write_refused: Mutex<bool>,
     anchor: OnceLock<Anchor>,
     metrics: Arc<Metrics>,
     /// The last field, so that it is released after the database is closed.
@@ -75,17 +72,14 @@ impl Db {
         for folder in unsynced {
             sync_dir(&folder).map_err(OpenError::io(&folder))?;
         }
-        let (space, metrics) = (Space::new(dir), Arc::default());
-        let (syncs, is_write_refused, anchor) = Default::default();
         let inner = Inner {
             db,
             dir: dir.to_owned(),
             incarnation,
-            space,
-            syncs,
-            is_write_refused,
-            anchor,
-            metrics,
+            space: Space::new(dir),
+            syncs: Syncs::default(),
+            anchor: OnceLock::new(),
+            metrics: Arc::default(),
             _lock: lock,
         };
         let inner = Arc::new(inner);
@@ -173,29 +167,11 @@ impl Db {
     }
 
     /// Writes a batch atomically, in order with all others. It can be read at once, and is durable after the next [`Db::sync`]. Waits
-    /// while the disk is full; any other failure ends the process.
-    ///
-    /// A write that fails for lack of space has no effect: it is in no write buffer, and RocksDB flushes all buffers and starts a new
-    /// WAL file. So a write, unlike a sync, may be repeated.
-    pub fn write(&self, mut batch: WriteBatch) {
-        let space = &self.inner.space;
-        space.wait_for_some();
-        loop {
-            // RocksDB consumes the batch, so it is copied when it may have to be repeated.
-            let again = space.is_tight().then(|| WriteBatch::from_data(batch.data()));
-            let mut is_refused = self.lock_writes();
-            let written = self.inner.db.write(batch);
-            *is_refused = written.is_err();
-            drop(is_refused);
-            match (written, again) {
-                (Ok(()), _) => return,
-                (Err(error), Some(again)) if error.as_ref().contains(NO_SPACE) => {
-                    tracing::warn!("retrying a write: {error}");
-                    space.pause();
-                    batch = again;
-                }
-                (Err(error), _) => failed("a write to the database failed", &error),
-            }
+    /// while the disk is known to be full. A failure ends the process.
+    pub fn write(&self, batch: WriteBatch) {
+        self.inner.space.wait_for_some();
+        if let Err(error) = self.inner.db.write(batch).and_then(|()| self.inner.db.flush_wal(false)) {
+            failed("a write to the database failed", &error);
         }
     }
 
@@ -206,24 +182,8 @@ impl Db {
 
     /// Makes everything durable that was written before, with one fdatasync. If it fails, the process ends: a second sync could report
     /// success although the kernel has dropped the pages.
-    ///
-    /// After a write that found the disk full this waits, as that write does. RocksDB then writes all its buffers to tables, so nothing
-    /// depends on the damaged WAL file. A sync of that file would stop RocksDB for good.
     pub fn sync(&self) {
-        let space = &self.inner.space;
-        let (_running, _no_writes) = loop {
-            if space.is_tight() {
-                self.wait_for_new_wal();
-            }
-            let running = self.syncs().begin();
-            // A write that fails between that check and the sync would make the sync fail too. With space, writes do not wait for it.
-            let no_writes = space.may_be_full().then(|| self.lock_writes());
-            if no_writes.as_deref() != Some(&true) {
-                break (running, no_writes);
-            }
-            drop((no_writes, running));
-            space.pause();
-        };
+        let _running = self.syncs().begin();
         if let Err(error) = self.inner.db.flush_wal(true) {
             failed("a sync of the write-ahead log failed", &error);
         }
@@ -231,31 +191,6 @@ impl Db {
             let what = format!("the data folder {} was deleted, moved or replaced", self.dir().display());
             fatal(&what, &"put it back if it was only moved, or else replace this replica by one with a new id");
         }
-    }
-
-    fn lock_writes(&self) -> MutexGuard<'_, bool> {
-        self.inner.is_write_refused.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Waits while the current WAL file cannot be written.
-    fn wait_for_new_wal(&self) {
-        while let Some(error) = self.background_error().filter(|error| error.as_ref().contains(WAL_FILE)) {
-            // Long after space has returned, the error has another cause. And after a failed sync RocksDB would sync again, and take
-            // that success for the first one's.
-            let recovers = self.inner.space.is_tight() && error.as_ref().contains(NO_SPACE);
-            if !recovers || error.as_ref().contains(OF_SYNC) {
-                failed("the write-ahead log cannot be synced", &error);
-            }
-            self.inner.space.pause();
-        }
-    }
-
-    /// The error because of which RocksDB has stopped writes or compactions.
-    fn background_error(&self) -> Option<rocksdb::Error> {
-        let mut at_once = WaitForCompactOptions::default();
-        at_once.set_timeout(1);
-        // This call reports such an error before it waits for anything.
-        self.inner.db.wait_for_compact(&at_once).err().filter(|error| error.kind() != ErrorKind::TimedOut)
     }
 }
 
@@ -266,10 +201,7 @@ fn failed(what: &str, error: &rocksdb::Error) -> ! {
         message if message.contains(NOT_BEGUN) => "the disk has refused a write before, and may be full",
         _ => fatal(what, error),
     };
-    fatal(
-        &format!("{what}, since {why}: free space, and start this replica again, which waits until there is enough"),
-        error,
-    )
+    fatal(&format!("{what}, since {why}: free space; the next start waits until there is enough"), error)
 }
 
 fn is_out_of_space(message: &str) -> bool {
@@ -320,7 +252,9 @@ fn open_database(path: &Path) -> Result<DB, OpenError> {
     });
     // A start that ended before the first WAL file was created leaves a database without one.
     let chained_wals = !exists || has_wal(path).map_err(OpenError::io(path))?;
-    let options = options::of_database(chained_wals).map_err(|source| refused(path, source))?;
+    let mut options = options::of_database(chained_wals).map_err(|source| refused(path, source))?;
+    // Only with this does RocksDB not try to recover from a failed write to the WAL. It would begin at once, while the process exits.
+    options.set_manual_wal_flush(true);
     DB::open_cf_descriptors(&options, path, families).map_err(|source| refused(path, source))
 }
 

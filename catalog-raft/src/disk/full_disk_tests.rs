@@ -9,54 +9,65 @@ use std::{
     time::Duration,
 };
 
-use rocksdb::{WaitForCompactOptions, WriteBatch};
+use rocksdb::WriteBatch;
 use rustix::io::Errno;
 use tempfile::TempDir;
 
-use super::{Db, is_full_disk_error, keys::CF_META};
+use super::{
+    Db, is_full_disk_error,
+    keys::{CF_LOG, CF_META},
+};
 
 /// Set in the process whose writes fail. Contains its folder.
 const CHILD: &str = "CATALOG_TEST_FULL";
-/// While a file of this name is in the folder, writes fail. Its length is the number of the error.
+/// While a file of this name is in the folder, writes fail. Its length is the number of the error, plus [`FILE`] for each file
+/// that can still be written.
 const FULL: &str = "full";
+const FILE: u64 = 256;
+/// While this file is there, so little space has returned that only the old WAL file and all tables but one cannot be written.
+const TWICE: &str = "twice";
 /// Printed by the process at its end.
 const WENT_ON: &str = "went on";
-/// How long to wait for a sync that must not fail.
-const MOMENT: Duration = Duration::from_millis(500);
+/// Time for RocksDB to recover, if it tried.
+const MOMENT: Duration = Duration::from_secs(1);
 
 /// Replaces functions of libc in that process.
 const LAYER: &str = r#"
 #define _GNU_SOURCE
-#include <dlfcn.h>
 #include <errno.h>
-#include <stdlib.h>
+#include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
-static int error(void) {
-    const char *path = getenv("CATALOG_TEST_FULL_FILE");
+static int error(const char *name, ino_t file) {
+    static ino_t wal, table, last;
     struct stat full;
-    return path && !stat(path, &full) ? (int)full.st_size : 0;
+    if (!stat("twice", &full)) {
+        if (strstr(name, ".log") && (wal = wal ? wal : file) == file) return ENOSPC;
+        if (strstr(name, ".sst") && (table = table ? table : file) != file) return ENOSPC;
+    }
+    if (stat("full", &full)) return last = 0;
+    if (full.st_size < 256) return file == last ? 0 : (last = 0, full.st_size);
+    if (file == last || strstr(name, "/LOG")) return 0;
+    last = file;
+    return truncate("full", full.st_size - 256);
 }
 
 ssize_t write(int fd, const void *bytes, size_t length) {
     struct stat file;
-    if (!fstat(fd, &file) && S_ISREG(file.st_mode) && error()) {
-        errno = error();
-        return -1;
+    char link[32], name[4096] = "";
+    sprintf(link, "/proc/self/fd/%d", fd);
+    if (!fstat(fd, &file) && S_ISREG(file.st_mode) && readlink(link, name, sizeof name - 1) > 0) {
+        int failure = error(name, file.st_ino);
+        if (failure) {
+            syscall(SYS_write, fd, bytes, length / 2);
+            errno = failure;
+            return -1;
+        }
     }
     return syscall(SYS_write, fd, bytes, length);
-}
-
-int statvfs(const char *path, struct statvfs *found) {
-    int (*real)(const char *, struct statvfs *) = dlsym(RTLD_NEXT, "statvfs");
-    int result = real(path, found);
-    if (error() == ENOSPC) {
-        found->f_bfree = found->f_bavail = 0;
-    }
-    return result;
 }
 "#;
 
@@ -65,12 +76,12 @@ fn run_again(dir: &Path) -> Output {
     let name = thread::current().name().expect("a test's thread has its name").to_owned();
     let (source, object) = (dir.join("layer.c"), dir.join("layer.so"));
     fs::write(&source, LAYER).unwrap();
-    let compiled = Command::new("cc").args(["-shared", "-fPIC", "-o"]).arg(&object).arg(&source).arg("-ldl").status();
+    let compiled = Command::new("cc").args(["-shared", "-fPIC", "-o"]).arg(&object).arg(&source).status();
     assert!(compiled.expect("a C compiler is needed").success());
     Command::new(std::env::current_exe().unwrap())
         .args([&name, "--exact", "--nocapture"])
         .env(CHILD, dir)
-        .env("CATALOG_TEST_FULL_FILE", dir.join(FULL))
+        .current_dir(dir)
         .env("LD_PRELOAD", object)
         .output()
         .unwrap()
@@ -82,117 +93,107 @@ fn child() -> Option<PathBuf> {
 }
 
 fn fill(dir: &Path, error: Errno) {
-    let length = error.raw_os_error().try_into().unwrap();
-    File::create(dir.join(FULL)).unwrap().set_len(length).unwrap();
+    fill_after(dir, error, 0);
+}
+
+fn fill_after(dir: &Path, error: Errno, files: u64) {
+    let number = u64::try_from(error.raw_os_error()).unwrap();
+    File::create(dir.join(FULL)).unwrap().set_len(number + files * FILE).unwrap();
 }
 
 fn put(db: &Db, key: &[u8]) {
     let mut batch = WriteBatch::default();
     batch.put_cf(db.cf(CF_META), key, b"value");
+    batch.put_cf(db.cf(CF_LOG), key, b"value");
     db.write(batch);
 }
 
 fn has(db: &Db, key: &[u8]) -> bool {
-    db.raw().get_cf(db.cf(CF_META), key).unwrap().is_some()
+    [CF_META, CF_LOG].iter().all(|name| db.raw().get_cf(db.cf(name), key).unwrap().is_some())
 }
 
 fn said(output: &Output) -> String {
     String::from_utf8_lossy(&[&output.stdout[..], &output.stderr[..]].concat()).into_owned()
 }
 
-/// Waits until RocksDB has stopped because of a WAL file.
-fn wait_for_wal_error(db: &Db) {
-    let is_about_wal = |error: rocksdb::Error| error.as_ref().contains(".log: ");
-    while !db.raw().wait_for_compact(&WaitForCompactOptions::default()).is_err_and(is_about_wal) {
-        thread::yield_now();
-    }
-}
-
-#[test]
-fn a_sync_waits_for_a_write_that_fails_after_the_sync_was_called() {
-    if let Some(dir) = child() {
-        let db = Db::open(&dir).unwrap();
-        put(&db, b"0");
-        thread::scope(|scope| {
-            // This stops the sync behind its first check.
-            let hang = db.syncs().hang();
-            let sync = scope.spawn(|| db.sync());
-            thread::sleep(MOMENT);
-            fill(&dir, Errno::NOSPC);
-            let write = scope.spawn(|| put(&db, b"1"));
-            wait_for_wal_error(&db);
-            drop(hang);
-            thread::sleep(MOMENT);
-            let have_waited = !sync.is_finished() && !write.is_finished();
-            fs::remove_file(dir.join(FULL)).unwrap();
-            assert!(have_waited);
-        });
-        println!("{WENT_ON}");
-        return;
-    }
-    let dir = TempDir::new().unwrap();
-    let said = said(&run_again(dir.path()));
-    assert!(said.contains(WENT_ON), "{said}");
-}
-
-/// RocksDB refuses to sync a WAL file after a failed write to it ("Writer has previous error"), even if that was the first write to
-/// the file.
-#[test]
-fn a_sync_on_a_full_disk_waits_as_a_write_does() {
-    if let Some(dir) = child() {
-        let db = Db::open(&dir).unwrap();
-        if !has(&db, b"0") {
-            put(&db, b"0");
-        }
-        // Otherwise a compaction could find the disk full before the write does.
-        db.raw().wait_for_compact(&WaitForCompactOptions::default()).unwrap();
-        fill(&dir, Errno::NOSPC);
-        thread::scope(|scope| {
-            let write = scope.spawn(|| put(&db, b"1"));
-            wait_for_wal_error(&db);
-            let sync = scope.spawn(|| db.sync());
-            thread::sleep(MOMENT);
-            assert!(!sync.is_finished() && !write.is_finished());
-            fs::remove_file(dir.join(FULL)).unwrap();
-        });
-        put(&db, b"2");
-        db.sync();
-        println!("{WENT_ON}");
-        // A write after the sync does not make it durable.
-        std::process::abort();
-    }
-    let dir = TempDir::new().unwrap();
-    for _ in 0..3 {
-        let said = said(&run_again(dir.path()));
-        assert!(said.contains(WENT_ON), "{said}");
-        let db = Db::open(dir.path()).unwrap();
-        assert!(has(&db, b"0") && has(&db, b"1") && has(&db, b"2"));
-        let mut batch = WriteBatch::default();
-        [b"1", b"2"].into_iter().for_each(|key| batch.delete_cf(db.cf(CF_META), key));
-        db.write(batch);
-    }
-}
-
-/// RocksDB takes this for a broken disk, and has to be opened again.
-#[test]
-fn a_used_up_quota_ends_the_process() {
-    if let Some(dir) = child() {
-        let db = Db::open(&dir).unwrap();
-        put(&db, b"before");
-        db.sync();
-        fill(&dir, Errno::DQUOT);
-        put(&db, b"never");
-        println!("{WENT_ON}");
-        return;
-    }
+/// Runs the calling test again, which must exit for lack of space after it has synced `before`.
+fn exits_and_loses_nothing() {
     let dir = TempDir::new().unwrap();
     let child = run_again(dir.path());
+    let db = Db::open(dir.path()).unwrap();
+    assert!(has(&db, b"before") && !has(&db, b"never"));
     let said = said(&child);
     assert!(!child.status.success() && !said.contains(WENT_ON), "{said}");
     assert!(said.contains("the disk is full, or its quota is used up: free space"), "{said}");
-    fs::remove_file(dir.path().join(FULL)).unwrap();
-    let db = Db::open(dir.path()).unwrap();
-    assert!(has(&db, b"before") && !has(&db, b"never"));
+}
+
+fn open_with_data(dir: &Path) -> Db {
+    let db = Db::open(dir).unwrap();
+    put(&db, b"before");
+    db.sync();
+    db
+}
+
+#[test]
+fn a_disk_that_fills_twice_leaves_a_database_that_opens() {
+    let Some(dir) = child() else { return exits_and_loses_nothing() };
+    let db = open_with_data(&dir);
+    File::create(dir.join(TWICE)).unwrap();
+    // This delays the exit, as a slow log does.
+    let stderr = std::io::stderr().lock();
+    let write = thread::spawn(move || put(&db, b"never"));
+    thread::sleep(MOMENT);
+    drop(stderr);
+    write.join().unwrap();
+    println!("{WENT_ON}");
+}
+
+#[test]
+fn a_write_after_a_flush_has_met_the_full_disk_ends_the_process() {
+    let Some(dir) = child() else { return exits_and_loses_nothing() };
+    let db = open_with_data(&dir);
+    fill(&dir, Errno::NOSPC);
+    db.flush(CF_LOG, true).unwrap_err();
+    put(&db, b"never");
+    println!("{WENT_ON}");
+}
+
+/// The WAL ends in a torn record, and the disk is full again at each file that the recovery writes.
+#[test]
+fn a_start_survives_a_disk_that_fills_during_its_recovery() {
+    let Some(dir) = child() else {
+        let said = said(&run_again(TempDir::new().unwrap().path()));
+        return assert!(said.contains(WENT_ON), "{said}");
+    };
+    for files in 0.. {
+        let folder = dir.join(files.to_string());
+        let db = open_with_data(&folder);
+        fill(&dir, Errno::NOSPC);
+        db.raw().put_cf(db.cf(CF_LOG), b"never", b"value").and_then(|()| db.raw().flush_wal(false)).unwrap_err();
+        drop(db);
+        let failures = [files, files, 0].map(|files| {
+            fill_after(&dir, Errno::NOSPC, files);
+            Db::open(&folder).err().map(anyhow::Error::from)
+        });
+        assert!(failures.iter().flatten().all(is_full_disk_error), "{files}: {failures:?}");
+        fs::remove_file(dir.join(FULL)).unwrap();
+        put(&Db::open(&folder).unwrap(), b"after");
+        let db = Db::open(&folder).unwrap();
+        assert!(has(&db, b"before") && has(&db, b"after"), "{files}");
+        if failures[0].is_none() {
+            assert!(files > 3, "two tables, a WAL file and a manifest are written");
+            return println!("{WENT_ON}");
+        }
+    }
+}
+
+#[test]
+fn a_used_up_quota_ends_the_process() {
+    let Some(dir) = child() else { return exits_and_loses_nothing() };
+    let db = open_with_data(&dir);
+    fill(&dir, Errno::DQUOT);
+    put(&db, b"never");
+    println!("{WENT_ON}");
 }
 
 /// The start can then wait for space instead of failing.

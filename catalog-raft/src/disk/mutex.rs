@@ -1,8 +1,21 @@
-//! Locks a mutex whose holder may be writing. On a full disk a write waits without end, and so would a runtime's only worker.
+//! Locks a mutex whose holder may be writing. On a full disk a write waits, and so would a runtime's only worker.
 
-use std::sync::{LockResult, Mutex, MutexGuard, TryLockError};
+use std::sync::{
+    LockResult, Mutex, MutexGuard, TryLockError,
+    atomic::{AtomicUsize, Ordering::Relaxed},
+};
 
 use tokio::runtime::{Handle, RuntimeFlavor};
+
+/// Each waiter takes one of the runtime's 512 blocking threads. When none is left, its tasks stop.
+pub(super) const MAX_WAITERS: usize = 256;
+
+static WAITERS: AtomicUsize = AtomicUsize::new(0);
+
+/// Whether so many threads wait that a write must not hold them up any longer.
+pub(super) fn is_crowded() -> bool {
+    WAITERS.load(Relaxed) >= MAX_WAITERS
+}
 
 /// As [`Mutex::lock`], but timers, heartbeats and a shutdown go on while this waits.
 pub fn lock_beside_writes<T>(mutex: &Mutex<T>) -> LockResult<MutexGuard<'_, T>> {
@@ -11,8 +24,12 @@ pub fn lock_beside_writes<T>(mutex: &Mutex<T>) -> LockResult<MutexGuard<'_, T>> 
     match mutex.try_lock() {
         Ok(guard) => Ok(guard),
         Err(TryLockError::Poisoned(error)) => Err(error),
-        Err(TryLockError::WouldBlock) if can_hand_over() => tokio::task::block_in_place(|| mutex.lock()),
-        Err(TryLockError::WouldBlock) => mutex.lock(),
+        Err(TryLockError::WouldBlock) => {
+            WAITERS.fetch_add(1, Relaxed);
+            let locked = if can_hand_over() { tokio::task::block_in_place(|| mutex.lock()) } else { mutex.lock() };
+            WAITERS.fetch_sub(1, Relaxed);
+            locked
+        }
     }
 }
 

@@ -2,7 +2,8 @@
 //!
 //! While space runs out, the replica gives up one thing after the other. First it starts no snapshot, proposes no command and hands
 //! the leadership to a replica with space ([`Space::is_low`]). Then it takes no more entries from the leader ([`Space::is_out`]). At
-//! last a write waits instead of failing. Votes, heartbeats and reads continue, and everything resumes once there is space.
+//! last a write waits instead of failing. Votes, heartbeats and reads continue, and everything resumes once there is space. A write
+//! that meets the full disk all the same ends the process (`db.rs`).
 
 use std::{
     fmt, fs, io,
@@ -12,11 +13,12 @@ use std::{
         atomic::{AtomicBool, AtomicU64, Ordering::Relaxed},
     },
     thread,
-    time::{Duration, Instant},
+    time::Duration,
 };
 
 use rustix::fs::{FallocateFlags, fallocate, statvfs};
 
+use super::mutex::is_crowded;
 use crate::threads;
 
 const MIB: u64 = 1 << 20;
@@ -34,9 +36,6 @@ const LAST: u64 = 4 * MIB;
 const PLENTY: u64 = 4096 * MIB;
 /// How often the free space is measured.
 const CHECK: Duration = Duration::from_millis(100);
-/// After a full disk RocksDB checks only every 5 s whether it can continue. For this long after space has returned, its errors still
-/// mean a full disk, not a broken one.
-const AFTERMATH: Duration = Duration::from_secs(30);
 /// The reserve's file in the replica's folder.
 pub const FILE: &str = "reserve";
 
@@ -47,7 +46,7 @@ pub struct Space {
     free: AtomicU64,
     low: AtomicBool,
     out: AtomicBool,
-    tight: AtomicBool,
+    may_wait: AtomicBool,
     reserve: Mutex<Reserve>,
 }
 
@@ -69,8 +68,7 @@ impl Space {
             free: AtomicU64::new(u64::MAX),
             low: AtomicBool::new(false),
             out: AtomicBool::new(false),
-            // Until space is measured, a refused write is tried again.
-            tight: AtomicBool::new(true),
+            may_wait: AtomicBool::new(true),
             reserve: Mutex::new(Reserve::Unused),
         })
     }
@@ -115,6 +113,15 @@ impl Space {
         self.low.store(true, Relaxed);
     }
 
+    /// Has the disk count as full for good: a folder that does not exist keeps its last figure.
+    #[cfg(test)]
+    fn full() -> Arc<Self> {
+        let space = Self::new(Path::new(""));
+        space.free.store(0, Relaxed);
+        *space.reserve.lock().unwrap() = Reserve::Released;
+        space
+    }
+
     /// Whether there is no space even for entries from the leader.
     pub fn is_out(&self) -> bool {
         self.out.load(Relaxed)
@@ -130,14 +137,9 @@ impl Space {
         self.free.load(Relaxed)
     }
 
-    /// Whether a write may fail for lack of space, now or as an aftermath.
-    pub(super) fn is_tight(&self) -> bool {
-        self.tight.load(Relaxed)
-    }
-
-    /// Whether the next write may find the disk full: space is low, or was never measured.
-    pub(super) fn may_be_full(&self) -> bool {
-        self.is_low() || self.free() == u64::MAX
+    /// From now on a write succeeds or ends the process. One that waits could keep a shutdown from even beginning.
+    pub fn stop_waiting(&self) {
+        self.may_wait.store(false, Relaxed);
     }
 
     /// Waits while the disk is almost full. Votes and heartbeats do not wait for a caller of this, unless the reserve is used up too.
@@ -149,12 +151,12 @@ impl Space {
             return;
         }
         let mut is_logged = false;
-        while self.check(false) < LAST {
+        while self.check(false) < LAST && self.may_wait.load(Relaxed) && !is_crowded() {
             if !is_logged {
                 tracing::error!("{self}: a write waits until there is space again");
                 is_logged = true;
             }
-            self.pause();
+            Self::pause();
         }
         if is_logged {
             tracing::info!("{self}: the write continues");
@@ -162,7 +164,7 @@ impl Space {
     }
 
     /// Waits a moment without blocking the other tasks of a runtime's thread.
-    pub(super) fn pause(&self) {
+    fn pause() {
         let flavor = tokio::runtime::Handle::try_current().map(|runtime| runtime.runtime_flavor());
         if matches!(flavor, Ok(tokio::runtime::RuntimeFlavor::MultiThread)) {
             tokio::task::block_in_place(|| thread::sleep(CHECK));
@@ -190,9 +192,6 @@ impl Space {
         let enough = if self.is_low() { RESUME } else { LOW };
         let low = free < enough || *reserve == Reserve::Released;
         drop(reserve);
-        if low {
-            self.tight.store(true, Relaxed);
-        }
         if self.low.swap(low, Relaxed) != low {
             if low {
                 tracing::warn!("{self}: writes are refused");
@@ -230,14 +229,8 @@ impl Drop for Space {
 }
 
 fn keep_checking(watched: &Weak<Space>) {
-    let mut plenty_since = Instant::now();
     while let Some(space) = watched.upgrade() {
         space.check(true);
-        if space.is_low() {
-            plenty_since = Instant::now();
-        } else if plenty_since.elapsed() > AFTERMATH {
-            space.tight.store(false, Relaxed);
-        }
         drop(space);
         thread::sleep(CHECK);
     }
@@ -265,6 +258,24 @@ fn take_reserve(path: &Path) -> Reserve {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::disk::mutex::{MAX_WAITERS, lock_beside_writes};
+
+    #[test]
+    fn a_write_stops_waiting_at_a_shutdown_or_when_threads_pile_up() {
+        static HELD: Mutex<()> = Mutex::new(());
+        let _writing = HELD.lock().unwrap();
+        let pile_up =
+            |_: &Space| (0..MAX_WAITERS).for_each(|_| drop(thread::spawn(|| drop(lock_beside_writes(&HELD)))));
+        for end in [Space::stop_waiting as fn(&Space), pile_up] {
+            let space = Space::full();
+            thread::scope(|scope| {
+                let write = scope.spawn(|| space.wait_for_some());
+                thread::sleep(CHECK * 2);
+                assert!(!write.is_finished());
+                end(&space);
+            });
+        }
+    }
 
     #[test]
     fn an_unwatched_disk_has_plenty_and_no_reserve() {

@@ -1,4 +1,7 @@
 //! Counts the starts of a replica's folder, and stores what the integrity checks must remember.
+//!
+//! Callers hold locks that each report of another replica needs. So the free space is measured first: behind a write that waited for
+//! space, blocked threads would pile up.
 
 use std::io;
 
@@ -23,7 +26,7 @@ pub struct Start {
 /// the last one.
 pub fn begin(db: &Db) -> io::Result<Start> {
     let before: Start = read(db, META_START)?.unwrap_or_default();
-    if db.space().is_low() {
+    if db.space().is_low_now() {
         return Ok(before);
     }
     let start = Start { count: before.count + 1, number: rand::random() };
@@ -39,7 +42,7 @@ pub fn program_since(db: &Db, newest: u8, now_ms: u64, is_empty: bool) -> io::Re
         Some((known, since_ms)) if known == newest => Ok(since_ms),
         _ => {
             let since_ms = if is_empty { 0 } else { now_ms };
-            if !db.space().is_low() {
+            if !db.space().is_low_now() {
                 write(db, META_PROGRAM, &(newest, since_ms));
             }
             Ok(since_ms)
@@ -59,7 +62,7 @@ pub fn read_notes<T: DeserializeOwned + Default>(db: &Db) -> io::Result<T> {
 
 /// Stores that. On a full disk it is only in memory, here and on the other replicas.
 pub fn write_notes<T: Serialize>(db: &Db, notes: &T) {
-    if !db.space().is_low() {
+    if !db.space().is_low_now() {
         write(db, META_NOTES, notes);
     }
 }
@@ -71,7 +74,7 @@ pub fn read_known_replicas<T: DeserializeOwned + Default>(db: &Db) -> io::Result
 
 /// Stores that. It is not synced, and skipped on a full disk: what is lost leaves older knowledge, but nothing wrong.
 pub fn write_known_replicas<T: Serialize>(db: &Db, known: &T) {
-    if !db.space().is_low() {
+    if !db.space().is_low_now() {
         write(db, META_KNOWN_REPLICAS, known);
     }
 }
@@ -83,7 +86,7 @@ pub fn read_archived(db: &Db) -> io::Result<Option<(String, u64)>> {
 
 /// Stores that, as [`write_known_replicas`] does.
 pub fn write_archived(db: &Db, archived: &(String, u64)) {
-    if !db.space().is_low() {
+    if !db.space().is_low_now() {
         write(db, META_ARCHIVED, archived);
     }
 }

@@ -20,7 +20,7 @@ pub async fn run(db: Db, log: LogStore) {
 async fn sync_when_idle(db: &Db, log: &LogStore) {
     loop {
         next_tick(CHECK).await;
-        // On a full disk a sync may have to wait for space.
+        // On a full disk a sync may fail, which ends the process.
         if db.syncs().is_idle_for(IDLE) && !db.space().is_low() {
             log.synced().await;
         }

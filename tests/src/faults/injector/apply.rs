@@ -224,7 +224,9 @@ impl FaultInjector<'_> {
             let last = lines[lines.len().saturating_sub(LAST_WORDS)..].join(" | ");
             let what = format!("{node} ended by itself before {} ms: {last}", now.as_millis());
             self.note(now, &what);
-            self.violations.push(Violation { property: "no_exit", what });
+            if self.disks.volume(&node).is_none() || !self.cluster.has_exited_for_space(&node) {
+                self.violations.push(Violation { property: "no_exit", what });
+            }
             // Restarts it at the next step, as an operator would. The rest of the episode needs it.
             self.down.insert(node);
         }
