@@ -67,9 +67,37 @@ async fn a_machine_that_loses_large_packets_is_named_and_no_longer_leads() {
         said.contains(&finding) && said.lines().any(|line| line.split_whitespace().take(2).eq([&*sick, "sick"])),
         "{said}"
     );
+    assert_eq!(said.matches(&finding).count(), 1, "{said}");
     assert_ne!(cluster.leader().await, sick);
     cluster.net().heal();
     wait_for(&cluster, &sick, "/readyz", 200, r#"{"status":"ready"}"#).await;
+}
+
+/// After its restart it has no connection left, and the greeting of TLS is a large packet.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn stalled_tls_handshakes_name_one_machine_of_five_once() {
+    let cluster = TestCluster::start("stalled-tls", Options::new().catalogs(5).secure().proxied()).await;
+    cluster.kill("catalog-5").await;
+    cluster.set_machine_link("catalog-5", Link { largest: Some(1_300), ..Link::default() });
+    cluster.launch("catalog-5");
+    is_named_once(&cluster, "catalog-5 is sick: small packets get through").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_machine_that_loses_some_packets_is_named_once() {
+    let cluster = TestCluster::start("packet-loss", Options::new().proxied()).await;
+    cluster.set_machine_link("catalog-3", Link { loss: 0.3, ..Link::default() });
+    is_named_once(&cluster, "catalog-3 is sick: probes are late or lost").await;
+}
+
+async fn is_named_once(cluster: &TestCluster, finding: &str) {
+    let named = tests::try_eventually(finding, Duration::from_secs(90), || async {
+        let (_, said) = cluster.runs("catalogctl", &["status"]).await;
+        ensure!(said.contains(finding) && said.matches("is sick").count() == 1, "{said}");
+        ensure!(!said.contains("firewall") && !said.contains("starting"), "{said}");
+        Ok(said)
+    });
+    cluster.say(&named.await.unwrap());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -1,13 +1,29 @@
 //! The first words of a replica's sentences that tools act on. Released replicas send them too, so they must not change.
 
+mod diagnosis;
+
+pub use diagnosis::{Diagnosis, IS_SICK, diagnose};
+
 /// Begins the reason of `/readyz` while the disk is stalled.
 pub const STALLED_DISK: &str = "the disk has not finished a sync";
 /// Begins the warning of `/v1/status` about a clock that is far off.
 pub const WRONG_CLOCK: &str = "its clock is";
-/// Follows the name of a replica whose machine or network is sick, in `/readyz` and in warnings.
-pub const IS_SICK: &str = "is sick:";
+/// The reasons of `/readyz` that a replica gives only before it has served for the first time.
+pub const NO_MEMBER_YET: &str = "not yet a member of a group";
+/// See [`NO_MEMBER_YET`].
+pub const NOT_CHECKED_YET: &str = "no other replica has checked this one since it started";
 
-/// What `status` calls a server whose `/readyz` gives this reason, unless it may just be starting.
+/// What `status` calls a server that runs but does not serve, unless [`unready_state`] knows more.
+pub const UNREADY: &str = "unready";
+
+/// What `status` calls a server whose `/readyz` gives this reason.
 pub fn unready_state(why: &str) -> Option<&'static str> {
-    if why.starts_with(STALLED_DISK) { Some("stalled") } else { why.contains(IS_SICK).then_some("sick") }
+    let states =
+        [(STALLED_DISK, "stalled"), (IS_SICK, "sick"), (NO_MEMBER_YET, "starting"), (NOT_CHECKED_YET, "starting")];
+    states.into_iter().find(|(words, _)| why.contains(words)).map(|(_, state)| state)
+}
+
+/// Whether a server in this state runs but does not serve.
+pub fn is_unready(state: &str) -> bool {
+    matches!(state, "starting" | "stalled" | "sick" | UNREADY)
 }

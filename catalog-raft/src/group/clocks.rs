@@ -24,6 +24,7 @@ pub struct Clocks {
 struct Compared {
     /// By how many milliseconds this clock is ahead of each replica's.
     ahead_of: Vec<i64>,
+    voters: usize,
     agreed: AgreedTime,
     is_logged: bool,
 }
@@ -45,15 +46,16 @@ impl Clocks {
         if !responses.is_empty() || voters == 1 {
             let _first = self.is_known.set(());
         }
-        self.set(others.iter().map(|other| own.wrapping_sub(*other).cast_signed()).collect());
+        self.set(others.iter().map(|other| own.wrapping_sub(*other).cast_signed()).collect(), voters);
     }
 
     /// Replaces the comparisons by those of a new round, and logs a change.
-    fn set(&self, ahead_of: Vec<i64>) {
+    fn set(&self, ahead_of: Vec<i64>, voters: usize) {
         if ahead_of.is_empty() {
             return;
         }
         self.lock().ahead_of = ahead_of;
+        self.lock().voters = voters;
         let warning = self.warning();
         if std::mem::replace(&mut self.lock().is_logged, warning.is_some()) != warning.is_some() {
             match warning {
@@ -63,12 +65,17 @@ impl Clocks {
         }
     }
 
-    /// By how many milliseconds this clock is ahead of the median of all. With just two clocks nobody can tell which is wrong, so each
-    /// reports the whole difference.
+    /// By how many milliseconds this clock is ahead of the median of all. If clocks are missing and no majority of the voters agrees,
+    /// nobody can tell which is wrong, so each reports its largest difference.
     pub fn offset_ms(&self) -> i64 {
+        let voters = self.lock().voters;
         let mut offsets: Vec<i64> = self.lock().ahead_of.clone();
-        if offsets.len() != 1 {
-            offsets.push(0);
+        offsets.push(0);
+        let agreeing = |one: &i64| offsets.iter().filter(|other| other.abs_diff(*one) <= TOLERATED_MS).count();
+        let is_undecided = offsets.len() < voters && offsets.iter().all(|one| agreeing(one) <= voters / 2);
+        // Two clocks have no median either.
+        if is_undecided || offsets.len() == 2 {
+            return offsets.into_iter().max_by_key(|offset| offset.unsigned_abs()).unwrap_or(0);
         }
         offsets.sort_unstable();
         let (lower, upper) = (offsets[(offsets.len() - 1) / 2], offsets[offsets.len() / 2]);
@@ -101,8 +108,17 @@ mod tests {
 
     fn compared(ahead_of: &[i64]) -> Clocks {
         let clocks = Clocks::default();
-        clocks.set(ahead_of.to_vec());
+        clocks.set(ahead_of.to_vec(), ahead_of.len() + 1);
         clocks
+    }
+
+    #[test]
+    fn two_clocks_of_five_are_no_majority() {
+        for (ahead_of, offset) in [(&[3, 9_000][..], 9_000), (&[3, 9_000, 9_001], 9_001), (&[3, 4, 9_000], 3)] {
+            let clocks = Clocks::default();
+            clocks.set(ahead_of.to_vec(), 5);
+            assert_eq!(clocks.offset_ms(), offset, "{ahead_of:?}");
+        }
     }
 
     #[test]

@@ -1,7 +1,9 @@
 //! Names the sick machine and its symptom, for `/readyz`, the status, the metrics and the log. Nothing here affects Raft.
 //!
-//! A replica whose links are all bad names itself. Otherwise it names the replica at the other end, because a sick machine may be
-//! unable to tell anybody.
+//! A replica with several bad links and no good one names itself. Otherwise it names the replica at the other end, because a sick
+//! machine may be unable to tell anybody.
+
+mod history;
 
 use std::{
     collections::BTreeMap,
@@ -16,10 +18,14 @@ use catalog_net::next_tick;
 use http_api::symptoms::IS_SICK;
 use openraft::async_runtime::watch::WatchReceiver;
 
+use self::history::{CHECK, History, Probe};
 use super::reads::Reads;
 use crate::network::{Failover, PROBE_TIMEOUT, tolerance};
 
-const CHECK: Duration = Duration::from_millis(250);
+/// A probe that is this much later than normal counts as lost: TCP sends a packet again after 200 ms.
+const LOST_AFTER: Duration = Duration::from_millis(150);
+/// How long a stalled handshake shows that small packets pass. The next attempt ends within that time.
+const STALL_COUNTS: Duration = Duration::from_secs(5);
 const SLOW_SYNC: Duration = Duration::from_millis(250);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -28,6 +34,16 @@ pub enum Symptom {
     NoCommits(Duration),
     SlowResponses(Duration),
     SlowDisk(Duration),
+    /// With the share of bad probes, in percent.
+    Unreliable(usize),
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum LinkState {
+    Good,
+    Bad(Symptom),
+    /// It says nothing about this machine, for example because the other replica is down.
+    Unknown,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -50,6 +66,7 @@ impl Symptom {
             Self::NoCommits(_) => "no_commits",
             Self::SlowResponses(_) => "slow_responses",
             Self::SlowDisk(_) => "slow_disk",
+            Self::Unreliable(_) => "unreliable",
         }
     }
 
@@ -58,7 +75,7 @@ impl Symptom {
         match self {
             // After a partition, small requests may get through before the next probe does.
             Self::LargePacketsLost => PROBE_TIMEOUT,
-            Self::NoCommits(_) => Duration::from_secs(1),
+            Self::NoCommits(_) | Self::Unreliable(_) => Duration::from_secs(1),
             Self::SlowResponses(_) | Self::SlowDisk(_) => Duration::from_secs(10),
         }
     }
@@ -78,6 +95,9 @@ impl fmt::Display for Finding {
                 write!(f, "a round trip takes {} ms: check its network and its processor load", time.as_millis())
             }
             Symptom::SlowDisk(time) => write!(f, "a sync takes {} ms: check its disk", time.as_millis()),
+            Symptom::Unreliable(percent) => {
+                write!(f, "probes are late or lost {percent} % of the time: check for packet loss and processor load")
+            }
         }
     }
 }
@@ -100,10 +120,11 @@ impl Symptoms {
     /// Never returns.
     pub async fn run(self: Arc<Self>) {
         let mut ages = BTreeMap::new();
+        let mut histories = BTreeMap::new();
         loop {
             next_tick(CHECK).await;
             let (before, mut lasting) = (std::mem::take(&mut ages), Vec::new());
-            for finding in self.examine() {
+            for finding in self.examine(&mut histories) {
                 let key = (finding.replica.clone(), finding.symptom.label());
                 let age = before.get(&key).map_or(Duration::ZERO, |age| *age + CHECK);
                 ages.insert(key, age);
@@ -122,35 +143,86 @@ impl Symptoms {
         }
     }
 
-    fn examine(&self) -> Vec<Finding> {
+    fn examine(&self, histories: &mut BTreeMap<NodeId, History>) -> Vec<Finding> {
         let members = self.failover.raft().metrics().borrow_watched().membership_config.clone();
-        let others = || members.nodes().filter(|(id, _)| **id != self.reads.id());
-        let of_links =
-            others().filter_map(|(id, peer)| Some(Finding { replica: peer.name.clone(), symptom: self.of_link(*id)? }));
-        let mut findings: Vec<_> = of_links.collect();
+        histories.retain(|id, _| members.membership().get_node(id).is_some());
+        let others = members.nodes().filter(|(id, _)| **id != self.reads.id());
+        let links = others.map(|(id, peer)| (peer.name.as_str(), self.of_link(*id, histories.entry(*id).or_default())));
+        let mut findings = blame(self.reads.name(), &Vec::from_iter(links));
         let own = |symptom| Finding { replica: self.reads.name().to_owned(), symptom };
-        if findings.len() >= others().count().max(2) {
-            findings = vec![own(findings[0].symptom)];
-        }
         findings.extend(self.failover.stuck_for().map(Symptom::NoCommits).map(own));
         let sync = self.reads.state().db().syncs().recent();
         findings.extend((sync > SLOW_SYNC).then(|| own(Symptom::SlowDisk(sync))));
         findings
     }
 
-    fn of_link(&self, id: NodeId) -> Option<Symptom> {
+    fn of_link(&self, id: NodeId, history: &mut History) -> LinkState {
         let link = self.failover.links().get(id);
-        if let Some((how, _)) = link.failure {
-            // The client's status requests are small.
-            return (how == ErrorKind::TimedOut && self.reads.peers().is_live(id)).then_some(Symptom::LargePacketsLost);
-        }
         // A distance that has always been there is no sickness, as long as the timeouts allow for it.
         let election_min = Duration::from_millis(self.failover.raft().config().election_timeout_min);
-        let normal = election_min.min(link.best? * 2 + tolerance(election_min));
-        (link.round_trip() > normal).then(|| Symptom::SlowResponses(link.round_trip()))
+        let normal = election_min.min(link.best.unwrap_or_default() * 2 + tolerance(election_min));
+        let failure = link.failure.map(|(how, _)| how);
+        match failure {
+            // Its process has ended. Restarts are no sickness of the machine.
+            Some(ErrorKind::ConnectionRefused) => *history = History::default(),
+            Some(ErrorKind::UnexpectedEof | ErrorKind::ConnectionReset) => history.record(Probe::Good),
+            None if link.delay() <= normal => history.record(Probe::Good),
+            None if link.delay() <= normal + LOST_AFTER => history.record(Probe::Late),
+            _ => history.record(Probe::Lost),
+        }
+        if let Some(percent) = history.unreliable() {
+            return LinkState::Bad(Symptom::Unreliable(percent));
+        }
+        // The client's status requests are small, but with TLS it cannot connect anew.
+        let small_ones_pass =
+            self.reads.peers().is_live(id) || link.stalled_at.is_some_and(|at| at.elapsed() < STALL_COUNTS);
+        match failure {
+            Some(ErrorKind::TimedOut) if small_ones_pass => LinkState::Bad(Symptom::LargePacketsLost),
+            None if link.best.is_none() => LinkState::Unknown,
+            None if link.round_trip() > normal => LinkState::Bad(Symptom::SlowResponses(link.round_trip())),
+            None if history.is_sound() => LinkState::Good,
+            _ => LinkState::Unknown,
+        }
     }
 
     fn lock(&self) -> MutexGuard<'_, Vec<Finding>> {
         self.findings.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Whom the replica `own` names, given its links to the others.
+fn blame(own: &str, links: &[(&str, LinkState)]) -> Vec<Finding> {
+    let findings = Vec::from_iter(links.iter().filter_map(|&(name, state)| match state {
+        LinkState::Bad(symptom) => Some(Finding { replica: name.to_owned(), symptom }),
+        LinkState::Good | LinkState::Unknown => None,
+    }));
+    // A single bad link does not show which end is sick.
+    if findings.len() > 1 && links.iter().all(|(_, state)| *state != LinkState::Good) {
+        return vec![Finding { replica: own.to_owned(), symptom: findings[0].symptom }];
+    }
+    findings
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{
+        LinkState::{Good, Unknown},
+        *,
+    };
+
+    #[test]
+    fn a_replica_names_itself_only_if_no_link_is_good() {
+        let bad = LinkState::Bad(Symptom::LargePacketsLost);
+        for (states, named) in [
+            (&[bad, bad][..], "a"),
+            (&[bad, Good], "b"),
+            (&[bad, Unknown], "b"),
+            (&[bad, bad, Good, Good], "bc"),
+            (&[bad, bad, Good, Unknown], "bc"),
+            (&[bad, bad, bad, Unknown], "a"),
+        ] {
+            let links = Vec::from_iter(["b", "c", "d", "e"].into_iter().zip(states.iter().copied()));
+            assert_eq!(String::from_iter(blame("a", &links).into_iter().map(|it| it.replica)), named, "{states:?}");
+        }
     }
 }

@@ -6,7 +6,7 @@
 use std::{io, sync::Arc, time::Duration};
 
 use catalog_net::{
-    frame::{Purpose, write_frame},
+    frame::{Purpose, is_stalled_handshake, write_frame},
     next_tick,
 };
 use tokio::{
@@ -53,6 +53,9 @@ async fn keep_probing(to: Destination, failed: Arc<Notify>) {
         let Err(error) = probe(&to, &mut channel).await;
         pause = if to.own.links.get(to.target).failure.is_none() { FIRST_PAUSE } else { INTERVAL.min(pause * 2) };
         to.own.links.failed(to.target, error.kind());
+        if is_stalled_handshake(&error) {
+            to.own.links.stalled(to.target);
+        }
         failed.notify_one();
         sleep(pause).await;
     }

@@ -28,7 +28,7 @@ use http_api::{
     hint::TOOL,
     response::{IDEMPOTENCY_KEY, RETRY_SECONDS, json},
     routes::{self, Server},
-    symptoms::IS_SICK,
+    symptoms::{IS_SICK, NO_MEMBER_YET, NOT_CHECKED_YET},
 };
 use hyper_util::service::TowerToHyperService;
 use serde::Serialize;
@@ -186,11 +186,11 @@ impl Api {
             return Some(if joins {
                 format!("a learner, without a vote: see {TOOL} add")
             } else {
-                "not yet a member of a group".to_owned()
+                NO_MEMBER_YET.to_owned()
             });
         }
         let deadline =
-            Instant::now() + READY_TIMEOUT + (self.metrics.identity.links.nearest() * 2).min(READY_TIMEOUT * 2 / 3);
+            Instant::now() + READY_TIMEOUT + (self.metrics.identity.links.to_majority() * 2).min(READY_TIMEOUT * 2 / 3);
         let revision = match self.reads.read_index_from_leader(deadline).await {
             Ok(revision) => revision,
             Err(refusal) => {
@@ -202,7 +202,7 @@ impl Api {
             return Some(format!("catching up: at revision {} of {revision}", self.reads.state().applied()));
         }
         if !self.integrity.is_accepted() {
-            return Some("no other replica has checked this one since it started".to_owned());
+            return Some(NOT_CHECKED_YET.to_owned());
         }
         None
     }

@@ -182,15 +182,31 @@ pub async fn connect_over(
 }
 
 /// As [`connect_over`], with the newest level that the replica knows, if it [names one](welcome).
-pub(crate) async fn connect_for_level(
+pub async fn connect_for_level(
     transport: &Transport,
     address: &str,
     hello: &Hello,
     time_limit: Duration,
 ) -> io::Result<(Connected, Option<u8>)> {
+    let began = tokio::time::Instant::now();
     timeout(transport.connect_timeout(time_limit), shake_hands(transport, address, hello))
         .await
         .unwrap_or_else(|_| Err(io::Error::new(io::ErrorKind::TimedOut, "no handshake in time")))
+        .map_err(|error| {
+            let is_closed = matches!(error.kind(), io::ErrorKind::UnexpectedEof | io::ErrorKind::ConnectionReset);
+            let has_given_up = is_closed && began.elapsed() >= transport.connect_timeout(HELLO_TIMEOUT);
+            if has_given_up { io::Error::new(io::ErrorKind::TimedOut, Stalled) } else { error }
+        })
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error("the handshake stalled until the replica closed the connection")]
+struct Stalled;
+
+/// Whether the replica accepted the connection, and closed it after waiting in vain for the handshake. So it runs, and small packets
+/// pass both ways. The greeting of TLS is a large one.
+pub fn is_stalled_handshake(error: &io::Error) -> bool {
+    error.get_ref().is_some_and(|cause| cause.is::<Stalled>())
 }
 
 /// The same without TLS.

@@ -7,7 +7,7 @@ use http_api::{
     agreement::{self, ReplicaState},
     hint::TOOL,
     outage,
-    symptoms::unready_state,
+    symptoms::{IS_SICK, UNREADY, diagnose, is_unready, unready_state},
 };
 use local_cluster::launch::{Cluster, State, supervised_in};
 use serde::Serialize;
@@ -20,7 +20,7 @@ use crate::probe::{self, Status};
 #[derive(Debug, Serialize)]
 struct NodeState {
     node: String,
-    /// `up`, `down`, `paused`, `stalled` if its disk is, or `starting`: it runs but does not serve yet.
+    /// `up`, `down`, `paused`, or if it runs but does not serve: `starting`, `stalled`, `sick` or `unready`.
     state: &'static str,
     pid: Option<i32>,
     address: Option<String>,
@@ -54,7 +54,13 @@ pub async fn status(cluster: &Cluster, json: bool) -> anyhow::Result<()> {
         }
         super::archiver::print_status(cluster, &statuses);
         for (node, status) in &statuses {
-            status.warnings.iter().for_each(|warning| say!("{node}: {warning}"));
+            status.warnings.iter().filter(|it| !it.contains(IS_SICK)).for_each(|warning| say!("{node}: {warning}"));
+        }
+        let warnings = Vec::from_iter(statuses.iter().map(|(node, status)| (node.as_str(), &status.warnings[..])));
+        for diagnosis in diagnose(&warnings) {
+            if !diagnosis.is_among(states.iter().filter_map(|node| node.why.as_deref())) {
+                say!("{diagnosis}");
+            }
         }
         for warning in server_kit::security::inspect::warnings(&cluster.layout).await {
             say!("{warning}");
@@ -63,7 +69,7 @@ pub async fn status(cluster: &Cluster, json: bool) -> anyhow::Result<()> {
         let servers = states.iter().map(|NodeState { node, state, address, .. }| outage::Server {
             name: node,
             address: address.as_deref().unwrap_or_default(),
-            answers: matches!(*state, "up" | "starting" | "stalled" | "sick"),
+            answers: *state == "up" || is_unready(state),
         });
         if let Some(why) = outage::explain(&servers.collect::<Vec<_>>(), leader.is_some(), cluster.is_installed) {
             say!("{why}");
@@ -95,7 +101,7 @@ fn state_of(
     let state = match (process.and_then(|process| process.state()), why.as_deref().and_then(unready_state)) {
         (Some(State::Paused), _) => "paused",
         (_, Some(state)) => state,
-        (Some(State::Running), _) if why.is_some() => "starting",
+        (Some(State::Running), _) if why.is_some() => UNREADY,
         (None, _) if cluster.is_local(&node) || why.is_some() => "down",
         _ => "up",
     };
@@ -127,9 +133,7 @@ fn print(states: &[NodeState]) {
         })
         .collect();
     say!("{}", table(["NODE", "STATE", "ROLE", "TERM", "APPLIED", "LAG", "PID", "ADDRESS", "STATE HASH"], &rows));
-    for node in states.iter().filter(|node| {
-        matches!(node.state, "starting" | "stalled" | "sick") || (node.state == "down" && node.is_supervised)
-    }) {
+    for node in states.iter().filter(|node| is_unready(node.state) || (node.state == "down" && node.is_supervised)) {
         say!("{} does not serve: {}", node.node, node.why.as_deref().unwrap_or("not ready"));
     }
 }

@@ -12,7 +12,11 @@ use std::{
 
 use cluster_config::layout::is_loopback;
 use futures::future::join_all;
-use http_api::{hint::TOOL, outage};
+use http_api::{
+    hint::TOOL,
+    outage,
+    symptoms::{IS_SICK, is_unready},
+};
 use installer::bundle;
 use server_kit::{
     archive_status::ArchiveStatus,
@@ -27,7 +31,9 @@ use tokio::time::{Instant, sleep};
 use self::{
     evidence::Evidence,
     findings::Verdict,
-    servers::{LastBackup, QUICK, Replica, Server, answers, disagreement, is_electing, is_led, look, reported},
+    servers::{
+        LastBackup, QUICK, Replica, Server, answers, diagnoses, disagreement, is_electing, is_led, look, reported,
+    },
 };
 use super::Tools;
 use crate::{advice, failure::Failure, http::distrust, problem::Problem};
@@ -112,6 +118,8 @@ async fn add_warnings(tools: &Tools, servers: &mut [Server]) -> Vec<String> {
             warnings.extend(status.warnings.iter().map(warning));
         }
     }
+    let mut sick = diagnoses(servers);
+    sick.retain(|diagnosis| !diagnosis.is_among(servers.iter().filter_map(|server| server.why.as_deref())));
     for server in servers {
         let own = warnings.iter().filter(|warning| warning.nodes.contains(&server.node));
         server.warnings = own.map(|warning| warning.text.clone()).collect();
@@ -119,6 +127,8 @@ async fn add_warnings(tools: &Tools, servers: &mut [Server]) -> Vec<String> {
     warnings
         .into_iter()
         .map(|warning| warning.text)
+        .filter(|text| !text.contains(IS_SICK))
+        .chain(sick.iter().map(ToString::to_string))
         .chain(cluster.layout.as_ref().and_then(inspect::own_warning))
         .collect()
 }
@@ -187,7 +197,7 @@ fn print(tools: &mut Tools, servers: &[Server]) -> Result<(), Failure> {
     };
     let rows: Vec<_> = servers.iter().map(row).collect();
     tools.out.line(table(["NODE", "STATE", "ROLE", "TERM", "APPLIED", "LAG", "ADDRESS", "STATE HASH"], &rows))?;
-    for server in servers.iter().filter(|server| matches!(server.state, "starting" | "stalled" | "sick")) {
+    for server in servers.iter().filter(|server| is_unready(server.state)) {
         let why = server.why.as_deref().unwrap_or("not ready");
         tools.out.line(format_args!("{} does not serve: {why}", server.node))?;
     }

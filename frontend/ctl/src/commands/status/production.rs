@@ -1,5 +1,7 @@
 //! Whether a store is fit for production: any one machine can be lost now, and all can be recovered. What was not checked is no yes.
 
+mod connections;
+
 use std::collections::BTreeSet;
 
 use archive::{Recipients, wire::Standing};
@@ -12,10 +14,11 @@ use server_kit::{
     version,
 };
 
+use self::connections::{Failed, summarize};
 use super::{
     evidence::Evidence,
     findings::Verdict,
-    servers::{Replica, Server, answers, disagreement, reported},
+    servers::{Replica, Server, answers, diagnoses, disagreement, reported},
 };
 
 /// The limits of the alerts `CatalogArchiveDrillOverdue` and `CatalogArchiveBehind`.
@@ -80,6 +83,8 @@ fn check_settings(verdict: &mut Verdict, layout: &Layout) {
 /// Compares what each running server has read and reaches with the layout.
 fn check_servers(verdict: &mut Verdict, layout: &Layout, servers: &[Server], evidence: &Evidence) {
     let is_up = |node: &str| servers.iter().any(|server| server.node == node && answers(server));
+    let host_of = |node: &str| servers.iter().find(|server| server.node == node).map(host).unwrap_or_default();
+    let mut failed = Vec::new();
     let (mut unknown, mut outdated) = (Vec::new(), Vec::new());
     for node in servers.iter().filter(|server| answers(server)).map(|server| server.node.as_str()) {
         let report = evidence.reports.iter().find(|(name, _)| name == node).map(|(_, report)| report);
@@ -99,13 +104,20 @@ fn check_servers(verdict: &mut Verdict, layout: &Layout, servers: &[Server], evi
         for (peer, address) in peers_of(layout, node).into_iter().filter(|(peer, _)| is_up(peer)) {
             match report.peers.iter().find(|(name, _)| name == peer) {
                 Some((_, true)) => {}
-                Some((_, false)) => verdict.gap(
-                    format!("{node} cannot connect to {peer} at {address}"),
-                    "check the firewalls of both machines, and the address in the layout",
-                ),
+                Some((_, false)) => failed.push(Failed {
+                    what: format!("{node} cannot connect to {peer} at {address}"),
+                    hosts: [host_of(node), host_of(peer)],
+                }),
                 None => outdated.push(node),
             }
         }
+    }
+    // No firewall is to blame for those of a sick machine or link, and its warning is a gap already.
+    for diagnosis in diagnoses(servers) {
+        failed.retain(|it| !diagnosis.replicas.iter().all(|replica| it.hosts.contains(&host_of(replica))));
+    }
+    for what in summarize(failed) {
+        verdict.gap(what, "check the firewalls of both machines, and the address in the layout");
     }
     outdated.dedup();
     if !outdated.is_empty() {

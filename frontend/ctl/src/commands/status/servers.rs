@@ -6,7 +6,7 @@ use catalog_model::protocol::DIFFERS;
 use futures::future::join_all;
 use http_api::{
     agreement::{self, ReplicaState},
-    symptoms::unready_state,
+    symptoms::{Diagnosis, UNREADY, diagnose, unready_state},
 };
 use reqwest::Client;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -71,7 +71,7 @@ pub(super) struct LastBackup {
 #[derive(Debug, Serialize)]
 pub(super) struct Server {
     pub node: String,
-    /// `up`, `down`, `stalled` if its disk is, or `starting` if it answers but does not serve yet.
+    /// `up`, `down`, or if it answers but does not serve: `starting`, `stalled`, `sick` or `unready`.
     pub state: &'static str,
     pub address: String,
     /// Why it does not serve.
@@ -171,7 +171,7 @@ async fn server(http: &Client, scheme: &str, seen: ServerView) -> Server {
         Ok(answer) if answer.status().is_success() => ("up", None),
         Ok(answer) => {
             let why = why(&answer.bytes().await.unwrap_or_default());
-            (unready_state(&why).unwrap_or("starting"), Some(why))
+            (unready_state(&why).unwrap_or(UNREADY), Some(why))
         }
         Err(_) if active => ("up", None),
         Err(_) => ("down", None),
@@ -196,6 +196,15 @@ pub(super) fn reported(servers: &[Server]) -> impl Iterator<Item = &Status> {
         Some(Replica::Reported(status)) => Some(status),
         _ => None,
     })
+}
+
+/// The sick machines and links.
+pub(super) fn diagnoses(servers: &[Server]) -> Vec<Diagnosis> {
+    let warnings = servers.iter().filter_map(|server| match &server.replica {
+        Some(Replica::Reported(status)) => Some((server.node.as_str(), &status.warnings[..])),
+        _ => None,
+    });
+    diagnose(&Vec::from_iter(warnings))
 }
 
 /// The leader. If several replicas claim to lead, the one with the highest term.

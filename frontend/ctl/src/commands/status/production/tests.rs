@@ -136,3 +136,23 @@ fn what_was_not_checked_is_no_yes() {
         assert!(store.verdict().to_string().starts_with("fit for production: unknown"), "{}", store.verdict());
     }
 }
+
+#[test]
+fn an_unreachable_machine_is_one_gap_and_blames_no_firewall_if_it_is_sick() {
+    for hosts in [THREE, &["a", "b", "c", "d", "e"]] {
+        let mut store = Store::on(hosts, hosts);
+        for (node, report) in &mut store.evidence.reports {
+            let is_on_c = |name: &str| matches!(name, "catalog-3" | "frontend-3");
+            report.peers.iter_mut().for_each(|(peer, is_reached)| *is_reached = is_on_c(node) == is_on_c(peer));
+        }
+        let verdict = store.verdict();
+        assert!(matches!(&verdict.gaps[..], [only] if only.what.contains("fail between c and a, b")), "{verdict}");
+        for server in &mut store.servers {
+            let Some(Replica::Reported(status)) = &mut server.replica else { continue };
+            status.warnings = vec!["catalog-3 is sick: check the MTU".to_owned()];
+            server.warnings.clone_from(&status.warnings);
+        }
+        let verdict = store.verdict();
+        assert!(matches!(&verdict.gaps[..], [only] if only.what == "servers have warnings"), "{verdict}");
+    }
+}
