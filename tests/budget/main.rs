@@ -1,7 +1,8 @@
-//! What an order with a key and a customer may cost. If a test fails, `make cost BASELINE=…` shows where the cost is. Raise a budget
-//! only for what every shop needs.
+//! What an item, and an order with a key and a customer, may cost. `make cost BASELINE=…` shows where an order's cost is. Raise a
+//! budget only for what every shop needs.
 
 mod entries;
+mod items;
 mod servers;
 
 const ORDER: &str = r#"{"lines": [{"item_number": 1, "quantity": 1}], "customer": "ada"}"#;
