@@ -24,6 +24,8 @@ use super::{
 
 /// How long a connection may take to name its sender.
 const HELLO_TIMEOUT: Duration = Duration::from_secs(2);
+/// Most bytes that are read from a connection that waits for its link.
+const MAX_EARLY_BYTES: usize = 64 << 10;
 /// Pause after a failed accept.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(20);
 
@@ -72,8 +74,16 @@ async fn carry(
     let back = Direction { from: target.name.clone(), to: sender.clone(), rules: rules.clone() };
     let carrying = async {
         // Opening a connection takes a message in each direction.
-        there.clone().open().await;
-        back.clone().open().await;
+        let opened = async {
+            there.clone().open().await;
+            back.clone().open().await;
+        };
+        tokio::select! {
+            biased;
+            () = opened => {}
+            // A real network forgets such attempts. Otherwise all those of a long cut would flood the servers at its end.
+            result = abandoned(&mut client, &mut first) => return result,
+        }
         let server = TcpStream::connect(&target.real).await?;
         server.set_nodelay(true)?;
         let (from_client, to_client) = client.into_split();
@@ -96,6 +106,16 @@ async fn carry(
         result = carrying => result,
         () = refused => Err(io::ErrorKind::ConnectionRefused.into()),
     }
+}
+
+/// Returns when `client` closes the connection. What it sends meanwhile is added to `bytes`.
+async fn abandoned(client: &mut TcpStream, bytes: &mut BytesMut) -> io::Result<()> {
+    while bytes.len() < MAX_EARLY_BYTES {
+        if client.read_buf(bytes).await? == 0 {
+            return Ok(());
+        }
+    }
+    std::future::pending().await
 }
 
 /// Reads the handshake of `client` and returns its sender. The bytes stay in `bytes`.
