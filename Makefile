@@ -328,6 +328,8 @@ simulate: simulation ## runs the store in one process, with simulated network, d
 faults-mutants: harness ## plants each bug of tests/mutants, and reports which check finds it [ONLY=dedup-skipped]
 	@.ci/build/mutants run/mutants/sources
 	@.ci/build/with-target run/mutants/sources/.ci/build/programs '$(CURDIR)/$(BUILT)-mutants'
+	@$(CARGO) build --locked --manifest-path run/mutants/sources/Cargo.toml -p simulation --features simulation
+	@mv "$$CARGO_TARGET_DIR/debug/simulate" $(BUILT)-mutants/
 	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)-mutants' CARGO_BUILD_RUSTC_WRAPPER='$(CURDIR)/.ci/build/rustc' RUST_BACKTRACE=0 \
 		.ci/build/with-target $(BUILT)/mutants $(if $(ONLY),--only '$(ONLY)')
 

@@ -93,8 +93,8 @@ impl MetricsPage {
         let quorum = if is_alone { Some(Duration::ZERO) } else { raft.last_quorum_acked.map(|at| at.elapsed()) };
         let help = "Time since a majority was last known to follow this leader.";
         page.seconds("catalog_quorum_age_seconds", help, quorum);
-        let help = "Round trip to the nearest other replica that responds.";
-        page.seconds("catalog_round_trip_seconds", help, self.identity.links.nearest());
+        let help = "Round trip to the nearest majority of the replicas.";
+        page.seconds("catalog_round_trip_seconds", help, self.identity.links.to_majority());
         let findings = self.symptoms.findings();
         let sick = findings.iter().map(|one| (one.replica.as_str(), one.symptom.label()));
         let healthy = findings.is_empty().then_some((self.identity.name.as_str(), "none"));

@@ -12,10 +12,11 @@ pub mod progress;
 mod tests;
 
 pub use self::{
-    framing::{FrameReader, write_frame, write_frame_unless_stalled},
+    framing::{FrameReader, write_frame},
     handshake::{
         Connected, HANDSHAKE, HELLO_TIMEOUT, Hello, MAGIC, MAX_CHUNK, MAX_HANDSHAKE, MAX_REQUEST, Purpose,
         RAFT_VERSION, ReplicaProgram, VERSION, Welcome, accept, answer_hello, connect, connect_for_level, connect_over,
         is_stalled_handshake, welcome,
     },
+    progress::write_frame_unless_stalled,
 };

@@ -21,6 +21,8 @@ use server_kit::say;
 const PATCHES: &str = "tests/mutants";
 /// Before the name of a test of `tests/faults`, at the top of a patch: what chance would need long for, it finds at once.
 const HUNTED_BY: &str = "Hunted by ";
+/// Before the arguments of `simulate`, for a bug that only exact time shows.
+const SIMULATED_WITH: &str = "Simulated with ";
 /// What may be said of a sound store on a machine that is too busy: no proof that a check has noticed.
 const NO_PROOF: [&str; 2] = ["judged", "liveness"];
 /// How much of what a test says when it fails is told, in characters.
@@ -44,6 +46,9 @@ struct Args {
     /// The seed of the first episode against each variant.
     #[arg(long)]
     seed: Option<u64>,
+    /// The simulation that has all variants.
+    #[arg(long, default_value = "run/built-mutants/simulate")]
+    simulate: PathBuf,
     /// Where the figures of the episodes go.
     #[arg(long, default_value = "run/mutants")]
     out: PathBuf,
@@ -76,6 +81,7 @@ struct Variant {
     name: String,
     /// The test that is made for it, if there is one.
     hunted_by: Option<String>,
+    simulated_with: Option<String>,
 }
 
 fn main() -> anyhow::Result<ExitCode> {
@@ -121,6 +127,12 @@ fn main() -> anyhow::Result<ExitCode> {
 fn hunt(faults: &Path, args: &Args, variant: &Variant, seed: u64) -> anyhow::Result<Option<String>> {
     let began = Instant::now();
     let proof = |by, place: &str| format!("{} after {:.0} s, {place}", joined(by), began.elapsed().as_secs_f64());
+    if let Some(arguments) = &variant.simulated_with {
+        ensure!(simulated(args, arguments, "")?.is_none(), "simulate {arguments} fails though no variant is on");
+        if let Some(violation) = simulated(args, arguments, &variant.name)? {
+            return Ok(Some(proof([violation].into(), "the simulation")));
+        }
+    }
     let told = named(&variant.hunted_by.as_deref().into_iter().collect(), Some(&variant.name))?;
     remove_kept(&told)?;
     let by = proofs_in(&told);
@@ -134,6 +146,21 @@ fn hunt(faults: &Path, args: &Args, variant: &Variant, seed: u64) -> anyhow::Res
         }
     }
     Ok(None)
+}
+
+/// The first violation in one seed of the simulation.
+fn simulated(args: &Args, arguments: &str, variant: &str) -> anyhow::Result<Option<String>> {
+    let output = Command::new(&args.simulate)
+        .args(arguments.split_whitespace())
+        .args(["--seeds", "1", "--out"])
+        .arg(args.out.join(variant))
+        .env(VARIABLE, variant)
+        .output()
+        .with_context(|| format!("cannot run {}", args.simulate.display()))?;
+    let text = String::from_utf8_lossy(&output.stdout);
+    let violation = text.lines().skip_while(|line| !line.ends_with(" failed:")).nth(1);
+    ensure!(output.status.success() || violation.is_some(), "simulate {arguments} ended with {}", output.status);
+    Ok(violation.map(|line| line.trim().chars().take(SAID).collect()))
 }
 
 /// Leaves out the episodes with a sick machine. Half of them have little load and no holds, so most checks see nothing.
@@ -150,7 +177,8 @@ fn variants(patches: &Path) -> anyhow::Result<Vec<Variant>> {
         let Some(name) = path.file_name().and_then(|name| name.to_str()?.strip_suffix(".patch")) else { continue };
         let patch = std::fs::read_to_string(&path).with_context(|| cannot_read(&path))?;
         let hunted_by = patch.lines().find_map(|line| line.strip_prefix(HUNTED_BY)).map(str::to_owned);
-        variants.push(Variant { name: name.to_owned(), hunted_by });
+        let simulated_with = patch.lines().find_map(|line| line.strip_prefix(SIMULATED_WITH)).map(str::to_owned);
+        variants.push(Variant { name: name.to_owned(), hunted_by, simulated_with });
     }
     variants.sort_unstable_by(|one, other| one.name.cmp(&other.name));
     Ok(variants)

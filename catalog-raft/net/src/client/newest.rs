@@ -36,8 +36,8 @@ pub(super) fn lost_entries(status: &Status, newest: Revision) -> Option<String> 
     let (leads, last) = (status.role == LEADER, status.last_log);
     (leads && last < newest).then(|| {
         format!(
-            "it leads without revision {newest}, which was committed: its log ends at {last}. The catalogs have lost entries, most \
-             likely because a folder was put back from an older copy: see their logs"
+            "it leads without revision {newest}, which was committed: its log ends at {last}. Unless it has just been replaced, \
+             the catalogs have lost entries, most likely because a folder was put back from an older copy: see their logs"
         )
     })
 }

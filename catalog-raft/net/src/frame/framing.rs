@@ -18,13 +18,12 @@ pub struct FrameReader<R> {
     inner: R,
     pub(super) buffer: BytesMut,
     pub(super) max: usize,
-    received: u64,
 }
 
 impl<R: AsyncRead + Unpin> FrameReader<R> {
     /// A reader over `inner`.
     pub fn new(inner: R) -> Self {
-        Self { inner, buffer: BytesMut::with_capacity(READ_AHEAD), max: MAX_PAYLOAD, received: 0 }
+        Self { inner, buffer: BytesMut::with_capacity(READ_AHEAD), max: MAX_PAYLOAD }
     }
 
     /// The next frame; `None` if the peer closed the connection after a complete frame.
@@ -57,11 +56,6 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
         }
     }
 
-    /// The bytes that have arrived so far, including those of an incomplete frame.
-    pub fn received(&self) -> u64 {
-        self.received
-    }
-
     /// Reads more bytes. Returns false if the peer closed the connection after a complete frame.
     async fn fill(&mut self) -> io::Result<bool> {
         if self.buffer.capacity() - self.buffer.len() < READ_AHEAD / 4 {
@@ -69,7 +63,6 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
             self.buffer.reserve(self.buffer.len().max(READ_AHEAD));
         }
         let read = self.inner.read_buf(&mut self.buffer).await?;
-        self.received += read as u64;
         if read == 0 && !self.buffer.is_empty() {
             return Err(io::ErrorKind::UnexpectedEof.into());
         }
@@ -91,24 +84,4 @@ pub async fn write_frame<W: AsyncWrite + Unpin>(out: &mut W, kind: u8, payload: 
     put_frame(&mut bytes, kind, payload);
     out.write_all(&bytes).await?;
     out.flush().await
-}
-
-/// As [`write_frame`]. A frame may take any time, as long as the socket keeps taking its bytes.
-///
-/// # Errors
-/// Also `TimedOut`, if the socket takes nothing for `stall`.
-pub async fn write_frame_unless_stalled<W: AsyncWrite + Unpin>(
-    out: &mut W,
-    kind: u8,
-    payload: &[u8],
-    stall: Duration,
-) -> io::Result<()> {
-    let mut bytes = BytesMut::new();
-    put_frame(&mut bytes, kind, payload);
-    while !bytes.is_empty() {
-        if timeout(stall, out.write_buf(&mut bytes)).await?? == 0 {
-            return Err(io::ErrorKind::WriteZero.into());
-        }
-    }
-    timeout(stall, out.flush()).await?
 }

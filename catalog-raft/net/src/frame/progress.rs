@@ -2,7 +2,8 @@
 
 use std::{future::poll_fn, io, pin::pin, time::Duration};
 
-use catalog_model::frame::{Frame, HEADER};
+use bytes::BytesMut;
+use catalog_model::frame::{Frame, HEADER, put_frame};
 use tokio::{
     io::{AsyncRead, AsyncWrite, AsyncWriteExt},
     time::timeout,
@@ -43,6 +44,18 @@ pub async fn send_unless_stalled(
         }
     }
     timeout(stall, writer.flush()).await.map_err(stalled)?
+}
+
+/// As [`send_unless_stalled`], for one frame.
+pub async fn write_frame_unless_stalled(
+    writer: &mut (impl AsyncWrite + Unpin),
+    kind: u8,
+    payload: &[u8],
+    stall: Duration,
+) -> io::Result<()> {
+    let mut bytes = BytesMut::new();
+    put_frame(&mut bytes, kind, payload);
+    send_unless_stalled(writer, &bytes, stall).await
 }
 
 #[cfg(test)]
