@@ -152,7 +152,7 @@ pub struct RaftTimes {
     pub snapshot_bytes: u64,
     /// Log entries kept after a snapshot for replicas that lag. TOML `log_kept_entries`, default 50000.
     pub log_kept_entries: u64,
-    /// Bytes of decoded log entries kept in memory. TOML `log_cache_bytes`, default 16777216.
+    /// Bytes of decoded log entries kept in memory. TOML `log_cache_bytes`, default 8388608.
     pub log_cache_bytes: u64,
 }
 

@@ -61,7 +61,7 @@ fn missing_settings_have_documented_defaults() {
         Duration::from_millis(200)..Duration::from_millis(350)
     );
     assert_eq!((layout.raft.snapshot_entries, layout.raft.snapshot_bytes), (200_000, 268_435_456));
-    assert_eq!((layout.raft.log_kept_entries, layout.raft.log_cache_bytes), (50_000, 16_777_216));
+    assert_eq!((layout.raft.log_kept_entries, layout.raft.log_cache_bytes), (50_000, 8_388_608));
 }
 
 #[test]

@@ -94,7 +94,7 @@ enum Stream {
     Closed(Instant),
     /// Connects in a task, so that dropping a call of `next` does not cancel the attempt.
     Opening(NodeId, AbortOnDropHandle<io::Result<OpenStream>>),
-    Open(NodeId, OpenStream),
+    Open(NodeId, Box<OpenStream>),
 }
 
 #[derive(Debug)]
@@ -162,7 +162,8 @@ impl Watch {
     pub async fn next(&mut self) -> Update {
         loop {
             // Only after a frame: on narrow links all replicas lag by turns, and the watch must still advance.
-            if let Stream::Open(replica, OpenStream { has_delivered: true, .. }) = self.stream
+            if let Stream::Open(replica, ref open) = self.stream
+                && open.has_delivered
                 && self.should_leave(replica)
             {
                 self.may_leave_at = Instant::now() + STAY;
@@ -181,7 +182,7 @@ impl Watch {
                     match attempt.await {
                         Ok(Ok(_)) if self.is_of_another_group() => return self.group_replaced(),
                         Ok(Ok(open)) => {
-                            self.stream = Stream::Open(replica, open);
+                            self.stream = Stream::Open(replica, Box::new(open));
                             return Update::Connected { replica };
                         }
                         Ok(Err(error)) => return self.disconnected(replica, error.to_string()),

@@ -7,14 +7,14 @@ use super::keys::CF_LOG;
 
 /// Bytes of a write buffer. Families that are rarely written are flushed earlier, by [`MAX_WAL`].
 const WRITE_BUFFER: usize = 16 << 20;
-/// The same for the journal and its index, which an import fills beside the log and the items.
-const JOURNAL_WRITE_BUFFER: usize = 6 << 20;
+/// The same for the items, the journal and its index, which an import fills beside the log.
+const SMALL_WRITE_BUFFER: usize = 6 << 20;
 /// Write buffers of each column family: one is filled while two are flushed. When a family has none left, RocksDB stops the writes of
 /// all families, and so Raft with its heartbeats.
 const WRITE_BUFFERS: i32 = 3;
 /// The same for the families that an import fills quickly, while it keeps the cores from flushing them. Spare buffers take no memory,
 /// so many small ones need less than a few large ones.
-const IMPORT_WRITE_BUFFERS: i32 = 9;
+const IMPORT_WRITE_BUFFERS: i32 = 16;
 /// Each WAL file records where the one before it ended, and a start ignores everything after a file that is missing or too short.
 /// Only syncs order the files: after a power failure a file may exist while the end of the one before is lost. RocksDB calls this
 /// option experimental, and the crate has no setter for it. The alternative, recording the lengths of finished files in the manifest,
@@ -104,9 +104,9 @@ pub(super) fn of_family(name: &str, cache: &Cache) -> Options {
     }
     let mut options = Options::default();
     options.set_block_based_table_factory(&blocks);
-    let is_journal = matches!(table, Some(Table::Journal | Table::Postings));
-    let is_filled_by_imports = is_journal || name == CF_LOG || table == Some(Table::Items);
-    options.set_write_buffer_size(if is_journal { JOURNAL_WRITE_BUFFER } else { WRITE_BUFFER });
+    let is_small = matches!(table, Some(Table::Items | Table::Journal | Table::Postings));
+    let is_filled_by_imports = is_small || name == CF_LOG;
+    options.set_write_buffer_size(if is_small { SMALL_WRITE_BUFFER } else { WRITE_BUFFER });
     options.set_max_write_buffer_number(if is_filled_by_imports { IMPORT_WRITE_BUFFERS } else { WRITE_BUFFERS });
     // Flushed files stay at level 0 only for a while. Compressing them would take the cores for so long that one buy in a hundred
     // would notice.

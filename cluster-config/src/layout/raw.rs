@@ -114,7 +114,7 @@ impl Default for RawRaft {
             snapshot_entries: 200_000,
             snapshot_bytes: 256 << 20,
             log_kept_entries: 50_000,
-            log_cache_bytes: 16 << 20,
+            log_cache_bytes: 8 << 20,
         }
     }
 }

@@ -96,7 +96,10 @@ mod tests {
         let page = chosen("page").unwrap();
         assert!(page.contains(&"restore") && !page.contains(&"baseline"), "{page:?}");
         let error = chosen("buy,lookups").unwrap_err().to_string();
-        assert!(error.contains("unknown row or group `lookups`") && error.contains("stock, order, arrivals"), "{error}");
+        assert!(
+            error.contains("unknown row or group `lookups`") && error.contains("stock, order, arrivals"),
+            "{error}"
+        );
         assert_eq!(Settings::parse_from(["bench"]).rows().unwrap().len(), ROWS.len());
     }
 }
