@@ -8,7 +8,7 @@ use catalog_model::encoding::{decode, encode};
 use openraft::{Config, EntryPayload, entry::RaftEntry};
 
 use super::{
-    Elections, Identity, Network, heartbeats, server, watch_roles,
+    Elections, Failover, Identity, Network, heartbeats, server, watch_roles,
     wire::{AppendAnswer, AppendFrame, AppendRequest},
 };
 use crate::{
@@ -43,8 +43,12 @@ pub(super) fn elections(db: &Db) -> Elections {
 }
 
 async fn follower_with(db: &Db, config: Config) -> Raft {
+    follower_of(elections(db), config).await
+}
+
+async fn follower_of(elections: Elections, config: Config) -> Raft {
     let config = Arc::new(Config { enable_elect: false, ..config }.validate().unwrap());
-    let (elections, machine) = (elections(db), StateMachine::open(db.clone()).unwrap());
+    let machine = StateMachine::open(elections.db.clone()).unwrap();
     Raft::new(2, config, Network::new(elections.clone()), elections.log, machine).await.unwrap()
 }
 
@@ -126,4 +130,23 @@ async fn entries_wake_nobody_who_watches_roles() {
     assert!(!roles.has_changed().unwrap());
     raft.shutdown().await.unwrap();
     while roles.changed().await.is_ok() {}
+}
+
+#[tokio::test]
+async fn a_damaged_replica_does_not_offer_itself_as_a_successor() {
+    let dir = tempfile::tempdir().unwrap();
+    let db = Db::open(dir.path()).unwrap();
+    let elections = elections(&db);
+    // The poll's timeout follows from these.
+    let patient = Config { election_timeout_min: 60_000, election_timeout_max: 120_000, ..Config::default() };
+    let raft = follower_of(elections.clone(), patient).await;
+    raft.append_entries(append(1, None, &[id(1, 0)], None)).await.unwrap().unwrap();
+    let damage = Arc::new(tokio::sync::SetOnce::new());
+    let failover = Failover::new(raft.clone(), elections, damage.clone());
+    let offered = async || failover.respond_to_poll(3, Vote::new_committed(1, 1)).await.unwrap().last_log_id;
+    assert_eq!(offered().await, Some(id(1, 0).into()));
+    damage.set("its state differs".to_owned()).unwrap();
+    assert_eq!(offered().await, None);
+    assert!(!failover.condition().is_fit);
+    raft.shutdown().await.unwrap();
 }
