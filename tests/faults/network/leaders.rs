@@ -57,9 +57,8 @@ async fn a_hand_over_with_a_slow_follower_loses_nothing() {
     test.judge().await;
 }
 
-/// Clients cannot reach the leader, but its peers can, so there is no election. Requests wait for the link until their
-/// deadline, then are refused or have an unknown outcome. Nothing hangs, and no read is stale. All works again when the
-/// link is back.
+/// Clients cannot reach the leader, but its peers can, so there is no election. Reads go through a peer. Orders wait for the
+/// link until their deadline, then are refused or have an unknown outcome. All works again when the link is back.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_cut_from_clients_but_not_from_peers_breaks_no_promise() {
     let options = Options::new().steady().frontends(2).set("deadline_ms", 1500);
@@ -70,11 +69,13 @@ async fn a_leader_cut_from_clients_but_not_from_peers_breaks_no_promise() {
         let clients = [servers(test.cluster(), "order"), servers(test.cluster(), "frontend")].concat();
         test.net().part(slice::from_ref(&leader), &clients, how);
         test.cluster().say(&format!("{leader} is cut from order servers and front ends: {how:?}"));
-        let asked = Instant::now();
-        let read = Request::get(format!("{}/lookup/1?read=linearizable", test.cluster().front()));
-        let answer = client.try_send(read).await.expect("an answer by the deadline");
-        assert!(answer.status == 503 && answer.header("retry-after").is_some(), "{answer:?}");
-        test.cluster().say(&format!("a linearizable read was refused after {} ms", asked.elapsed().as_millis()));
+        eventually("a linearizable read gets round the cut", || async {
+            let read = Request::get(format!("{}/lookup/1?read=linearizable", test.cluster().front()));
+            let answer = client.try_send(read).await.expect("an answer by the deadline");
+            ensure!(answer.status == 200, "{answer:?}");
+            Ok(())
+        })
+        .await;
         test.run().await;
         test.heal();
         test.buys("after that").await;

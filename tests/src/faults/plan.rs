@@ -158,7 +158,8 @@ impl Plan {
                 .choose(&mut rng)
                 .filter(|_| rng.random_ratio(1, 3))
                 .map(|megabits| megabits * MEGABIT),
-            import: (rng.random_ratio(1, 3) && !small_disks).then(|| rng.random_range(IMPORT_BYTES)),
+            // The earlier release of a mixed episode knows no descriptions.
+            import: (rng.random_ratio(1, 3) && !small_disks).then(|| rng.random_range(IMPORT_BYTES)).filter(|_| !mixed),
             secure: rng.random_ratio(1, 4),
             faults,
             lasts,

@@ -2,8 +2,10 @@
 
 use std::path::PathBuf;
 
+use serde_json::json;
 use tests::{
     Options,
+    net::Cut,
     release::{binaries_of_1_2_0, binaries_of_1_3_0, released_binaries},
     shop::Shop,
     trial::Trial,
@@ -93,4 +95,25 @@ async fn hand_over_and_send_snapshots(old: Option<PathBuf>) {
     trial.faults_ended().await;
     let (_, _, report) = trial.judge().await.expect("a cluster at rest can be read");
     assert_eq!(report.violations, []);
+}
+
+/// 1.3.0 takes no append in parts, and passes on no request. But it can be the leader behind a replica that does.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn long_entries_and_relayed_requests_go_to_and_from_1_3_0() {
+    let options = Options::new().proxied().steady();
+    let Some((cluster, _, new, _)) = start_old(binaries_of_1_3_0(), "upgrade-long", options).await else { return };
+    for node in ["catalog-1", "frontend-1"] {
+        cluster.stop(node).await;
+        start_from(&cluster, node, &new).await;
+    }
+    let shop = Shop::new(&cluster);
+    let items = vec![json!({"title": "Long", "attributes": {"description": "x".repeat(4_000)}}); 50];
+    for leader in [1, 2] {
+        make_leader(&cluster, leader).await;
+        cluster.net().part(&["frontend-1".to_owned()], &["catalog-2".to_owned()], Cut::Refused);
+        shop.post_at("frontend-1", "/v1/items:batch", json!({"items": items})).await.expect(200);
+        shop.order_with_retries(&format!("led-by-{leader}"), 1).await;
+        shop.get(&format!("/v1/orders/led-by-{leader}?read=linearizable")).await.expect(200);
+        cluster.wait_equal_hashes().await;
+    }
 }
