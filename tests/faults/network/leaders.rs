@@ -1,7 +1,5 @@
 //! Leader changes under load: by SIGTERM, by a pause, by rolling restarts, and a leader that clients cannot reach.
 
-use std::time::Instant;
-
 use tests::{Client, Request};
 
 use super::*;

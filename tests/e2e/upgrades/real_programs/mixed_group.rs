@@ -107,8 +107,9 @@ async fn long_entries_and_relayed_requests_go_to_and_from_1_3_0() {
         start_from(&cluster, node, &new).await;
     }
     let shop = Shop::new(&cluster);
-    let items = vec![json!({"title": "Long", "attributes": {"description": "x".repeat(4_000)}}); 50];
+    let item = |sku: String| json!({"sku": sku, "title": "Long", "attributes": {"description": "x".repeat(4_000)}});
     for leader in [1, 2] {
+        let items = Vec::from_iter((0..50).map(|row| item(format!("LONG-{leader}-{row}"))));
         make_leader(&cluster, leader).await;
         cluster.net().part(&["frontend-1".to_owned()], &["catalog-2".to_owned()], Cut::Refused);
         shop.post_at("frontend-1", "/v1/items:batch", json!({"items": items})).await.expect(200);
