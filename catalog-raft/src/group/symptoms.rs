@@ -173,7 +173,7 @@ impl Symptoms {
         if let Some(percent) = history.unreliable() {
             return LinkState::Bad(Symptom::Unreliable(percent));
         }
-        // The client's status requests are small, but with TLS it cannot connect anew.
+        // The client's status requests are small, but with TLS it cannot reconnect.
         let small_ones_pass =
             self.reads.peers().is_live(id) || link.stalled_at.is_some_and(|at| at.elapsed() < STALL_COUNTS);
         match failure {

@@ -80,7 +80,9 @@ impl Episode {
 
     pub fn line(&self) -> String {
         let Report { operations, unknowns, reads_checked, violations, .. } = &self.report;
-        let (seed, configuration, faults, broken) = (self.seed, &self.configuration, self.faults(), violations.len());
+        let Self { seed, configuration, .. } = self;
+        let faults = self.faults();
+        let broken = violations.len();
         let took = self.took_ms as f64 / 1000.0;
         format!(
             "seed {seed}: {configuration}, {faults} faults, {operations} operations, {unknowns} unknown, {reads_checked} reads checked, {broken} violations ({took:.0} s)"

@@ -184,7 +184,8 @@ impl Plan {
     /// hit the leader. The cluster is drawn as for any other episode.
     pub fn draw_sick(seed: u64) -> Self {
         use Sickness::{AllDisksSlow, AllDistant, AllNarrow, Behind, CutLinks, CutOff, SitesApart, SlowDisk};
-        let (case, round) = ((seed % 16) as usize, seed / 16);
+        let case = (seed % 16) as usize;
+        let round = seed / 16;
         let victim = if round % 6 < 4 { Victim::Leader } else { Victim::Follower };
         // Not from `seed` itself, whose first number decides the size of the cluster.
         let severity = StdRng::seed_from_u64(!seed).random();
