@@ -203,7 +203,7 @@ impl Plan {
         };
         let Self { catalogs, secure, bandwidth, import, .. } = Self::draw(seed, plan.lasts, false);
         // `catches_up` counts only imported bytes, so little else may use the link.
-        let clients = if round % 2 == 0 || plan.has(Kind::Sick(Behind)) { 0 } else { 6 };
+        let clients = if round.is_multiple_of(2) || plan.has(Kind::Sick(Behind)) { 0 } else { 6 };
         let mut plan = Self { catalogs: catalogs.max(plan.catalogs), secure, clients, ..plan };
         if let Some((bytes, rate)) = import.zip(bandwidth).filter(|_| plan.has(Kind::Sick(SitesApart)))
             && let Some(demands) = &mut plan.demands
