@@ -32,8 +32,8 @@ use crate::{
 
 /// The most rows of a part. Applying them takes some milliseconds, so neither heartbeats nor watchers wait for it.
 const PART_ROWS: usize = 10_000;
-/// About the most bytes of texts in a part. Its entry and its event must fit into frames of 32 MiB.
-const PART_BYTES: usize = 4 << 20;
+/// About the most bytes of texts in a part. Even a narrow link carries them to four followers within [`TIMEOUT`].
+const PART_BYTES: usize = 512 << 10;
 /// Rows between two log lines about the progress.
 const ROWS_PER_LOG_LINE: usize = 100_000;
 /// Between two attempts to load the items.
@@ -80,10 +80,28 @@ fn part(rows: &[NewItem], from: usize) -> &[NewItem] {
     &rows[..alike.take_while(fits).count()]
 }
 
+/// All parts, starting at `from`. The rows give up their memory as the store grows.
+fn into_parts(mut rows: Vec<NewItem>, from: usize) -> impl Iterator<Item = Vec<NewItem>> {
+    rows.drain(..from);
+    let mut at = 0;
+    let mut lengths = Vec::new();
+    while at < rows.len() {
+        let length = part(&rows, at).len();
+        lengths.push(length);
+        at += length;
+    }
+    // A vector shrinks without copying only at its end.
+    rows.reverse();
+    lengths.into_iter().map(move |length| {
+        let part = rows.drain(rows.len() - length..).rev().collect();
+        rows.shrink_to_fit();
+        part
+    })
+}
+
 /// The command that adds a part of the rows, and does nothing if it is repeated.
-fn adding(part: &[NewItem]) -> Action {
-    let items = part.to_vec();
-    if sets_parts(&part[0]) {
+fn adding(items: Vec<NewItem>) -> Action {
+    if sets_parts(&items[0]) {
         Action::ImportItems { items, existing: Existing::Keep }
     } else {
         Action::LoadItems { items }
@@ -147,9 +165,9 @@ async fn load(state: &State, proposals: &Proposals, layout: &Layout) -> anyhow::
             other => other?,
         };
         let from = interrupted_at(&view, &rows).unwrap_or(rows.len());
-        anyhow::Ok((rows, from))
+        anyhow::Ok((from, rows.len(), into_parts(rows, from)))
     };
-    let (rows, from) = threads::run_blocking(compare).await??;
+    let (mut at, total, parts) = threads::run_blocking(compare).await??;
     if let Some(currency) = currency {
         let mut patch = ShopPatch::default();
         patch.currency = Some(Some(currency.code().into()));
@@ -157,15 +175,14 @@ async fn load(state: &State, proposals: &Proposals, layout: &Layout) -> anyhow::
             return Ok(false);
         }
     }
-    let (mut at, mut logged) = (from, from);
-    while at < rows.len() {
-        let part = part(&rows, at);
+    let mut logged = at;
+    for part in parts {
+        at += part.len();
         if !propose(proposals, adding(part)).await? {
             return Ok(false);
         }
-        at += part.len();
-        if at == rows.len() || at - logged >= ROWS_PER_LOG_LINE {
-            tracing::info!("loaded {at} of {} items", rows.len());
+        if at == total || at - logged >= ROWS_PER_LOG_LINE {
+            tracing::info!("loaded {at} of {total} items");
             logged = at;
         }
     }
@@ -216,16 +233,15 @@ mod tests {
         for row in &mut rows[..5_000] {
             row.title = "T".repeat(1_000).into();
         }
-        let mut lengths = Vec::new();
-        let mut at = 0;
-        while at < rows.len() {
-            let part = part(&rows, at);
-            assert_eq!(part[0].item_number, Some(at as u64 + 1));
-            assert!(part.len() <= PART_ROWS && part.iter().map(|row| row.title.len() + 1).sum::<usize>() <= PART_BYTES);
-            lengths.push(part.len());
-            at += part.len();
+        for (from, count) in [(0, 12), (5_000, 2), (25_000, 0)] {
+            let parts = Vec::from_iter(into_parts(rows.clone(), from));
+            assert_eq!(parts.len(), count);
+            assert!(parts.concat() == rows[from..]);
+            for part in parts {
+                assert!(part.len() <= PART_ROWS);
+                assert!(part.iter().map(|row| row.title.len() + 1).sum::<usize>() <= PART_BYTES);
+            }
         }
-        assert_eq!((lengths.len(), at), (4, 25_000), "{lengths:?}");
         let mut profile = ProfilePatch::default();
         profile.attributes.push(("description".into(), Some("x".repeat(4000).into())));
         rows.iter_mut().for_each(|row| row.profile = Some(Box::new(profile.clone())));
@@ -238,7 +254,7 @@ mod tests {
         let rows = sheet::read(file.as_bytes(), "items.csv", None).unwrap();
         let mut store = catalog_rules::MemoryStore::default();
         for (part, next) in [(part(&rows, 0), Some(1)), (&rows[1..2], Some(2)), (part(&rows, 1), None)] {
-            store.submit(0, vec![Command::new(CommandId::new(), KeyOrigin::Made, 0, adding(part))]);
+            store.submit(0, vec![Command::new(CommandId::new(), KeyOrigin::Made, 0, adding(part.to_vec()))]);
             assert_eq!(interrupted_at(store.catalogue().items(), &rows), next);
         }
         assert_eq!([1, 2, 3].map(|number| store.catalogue().items().item(number).unwrap().quantity), [2, 6, 13]);

@@ -1,4 +1,4 @@
-//! The memory of a replica at its peak during an import, and at rest after it.
+//! The memory of a replica at its peak during an import or the loading of its first items, and at rest afterwards.
 
 use std::{fs, time::Duration};
 
@@ -26,12 +26,19 @@ const REST: Duration = Duration::from_secs(10);
 pub async fn run(settings: &Settings, report: &mut Report) -> anyhow::Result<()> {
     let with_text = format!("items with {TEXT_BYTES} bytes of text");
     for (kind, items, row, targets) in [
-        ("bare items", settings.items, bare as fn(u64) -> String, [Some(350.0), None]),
-        (with_text.as_str(), settings.items / 5, described, [Some(330.0), Some(230.0)]),
+        ("bare items", settings.items, Some(bare as fn(u64) -> String), [Some(350.0), None]),
+        ("bare items from the layout", settings.items, None, [Some(350.0), None]),
+        (with_text.as_str(), settings.items / 5, Some(described), [Some(330.0), Some(230.0)]),
     ] {
         let at = format!("{} {kind}", grouped(items));
         report.step(&format!("importing {at}"));
-        let store = imported(items, row).await?;
+        let store = match row {
+            Some(row) => imported(items, row).await?,
+            None => Store::start("import-memory", items, Options::new()).await?.0,
+        };
+        store.cluster.try_equal_hashes().await?;
+        store.until_idle().await?;
+        sleep(REST).await;
         for ((when, bytes), target) in ["peak", "at rest"].into_iter().zip(peak_and_now(&store)?).zip(targets) {
             let what = format!("memory of a replica, {kind}, {when}");
             let figure = Figure::new("import-memory", what, &at, "MB", [bytes / 1e6]);
@@ -44,7 +51,6 @@ pub async fn run(settings: &Settings, report: &mut Report) -> anyhow::Result<()>
     Ok(())
 }
 
-/// A store that has come to rest after an import.
 async fn imported(items: u64, row: fn(u64) -> String) -> anyhow::Result<Store> {
     let (store, _) = Store::start("import-memory", 1, Options::new()).await?;
     for first in (2..=items).step_by(MAX_IMPORT) {
@@ -52,9 +58,6 @@ async fn imported(items: u64, row: fn(u64) -> String) -> anyhow::Result<Store> {
         let response = store.post("/v1/items:batch", &format!(r#"{{"items": [{}]}}"#, rows.join(","))).await?;
         ensure!(response["added"] == rows.len(), "{response}");
     }
-    store.cluster.try_equal_hashes().await?;
-    store.until_idle().await?;
-    sleep(REST).await;
     Ok(store)
 }
 
