@@ -2,16 +2,14 @@
 
 use std::{io, time::Duration};
 
-use bytes::BytesMut;
 use catalog_model::{
     encoding::{decode, encode},
-    frame::put_frame,
     protocol::{WATCH, WATCH_FROM, WATCH_IDLE_MS, WatchFrame, WatchFrom, events_frame},
     stock_events::{self, STOCK_LEVEL},
 };
 use catalog_net::{
     OwnedReadHalf, OwnedWriteHalf,
-    frame::{FrameReader, Hello, progress::send_unless_stalled},
+    frame::{FrameReader, Hello, write_frame_unless_stalled},
     next_tick,
 };
 
@@ -87,9 +85,7 @@ pub(super) async fn serve(
 }
 
 async fn write(writer: &mut OwnedWriteHalf, frame: &[u8]) -> io::Result<()> {
-    let mut bytes = BytesMut::new();
-    put_frame(&mut bytes, WATCH, frame);
-    send_unless_stalled(writer, &bytes, WRITE_TIMEOUT).await
+    write_frame_unless_stalled(writer, WATCH, frame, WRITE_TIMEOUT).await
 }
 
 fn unexpected(kind: u8) -> io::Error {
