@@ -261,7 +261,8 @@ impl MembershipChange {
             }
             ensure!(
                 moved.elapsed() < STALLED,
-                "{} has taken no entry for {} s: find out why, and run this again{}",
+                "{} has taken no entry for {} s. A snapshot that it is receiving continues; otherwise find out why. \
+                 Then run this again{}",
                 node.name,
                 STALLED.as_secs(),
                 log_end(&self.cluster.run_dir, &node.name)
