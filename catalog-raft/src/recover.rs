@@ -85,7 +85,9 @@ async fn run(source: &Source, file: &Path, options: &Options) -> anyhow::Result<
     let (revision, hash) = replay.machine.state().hash();
     note(format_args!("recovered revision {revision} of {}, state hash {hash:032x}", format_time(replay.time_ms())));
     if !options.drill {
-        replay.erase(erasures::beyond(source, &all, &history, revision).await?).await?;
+        let later = erasures::beyond(source, &all, &history, revision, work.path()).await?;
+        replay.erase(later.erased).await?;
+        replay.remove_tokens(&later.removed_tokens).await?;
     }
     note("writing the backup");
     let snapshot = replay.machine.get_snapshot_builder().await.build_snapshot().await?.snapshot;

@@ -1,6 +1,8 @@
 //! Restores a backup. `--restore` checks it and lays it ready in the folder of the replica that founds groups. When all replicas are
 //! started with empty folders, that one founds a new group, which begins with the backup instead of the first items.
 
+mod tokens;
+
 use std::{
     fs::{self, File},
     io::{self, IsTerminal, Seek},
@@ -25,6 +27,7 @@ use server_kit::{
     security::{audit::Line, transport::catalog_client},
     text::{first_of, grouped},
 };
+use snapshot_file::Checked;
 use tempfile::NamedTempFile;
 use tokio::time::{Instant, sleep};
 
@@ -84,7 +87,8 @@ pub fn lay_ready(layout: &Layout, node: &CatalogNode, run_dir: &Path, backup: &P
     note(format_args!("copying {shown}"));
     let draft = copy(&mut source, &data).with_context(|| format!("{shown} cannot be copied to {}", data.display()))?;
     note(format_args!("checking {} MB", grouped(draft.as_file().metadata()?.len().div_ceil(1_000_000))));
-    let (contents, sales, webhooks) = match snapshot_file::check_for_restore(draft.as_file()) {
+    let Checked { contents, sales, webhooks, removed_tokens } = match snapshot_file::check_for_restore(draft.as_file())
+    {
         Ok(checked) => checked,
         Err(error) if error.kind() == io::ErrorKind::InvalidData => bail!("{shown} {error}: take another backup"),
         Err(error) => return Err(error).with_context(|| format!("the copy of {shown} cannot be read")),
@@ -110,11 +114,14 @@ pub fn lay_ready(layout: &Layout, node: &CatalogNode, run_dir: &Path, backup: &P
         ));
     }
     list_subscriptions(&webhooks);
+    if let Some(roles) = &layout.roles {
+        tokens::describe(&roles.tokens, &removed_tokens);
+    }
     note(format_args!("staged as {}{replaces}", staged.display()));
-    note(format_args!(
-        "{} of cluster {} begins with this backup. Start all replicas now, the others with empty folders",
-        node.name, layout.cluster
-    ));
+    // `cluster-config install` and `apply` start the replicas themselves.
+    let is_by_hand = std::env::var_os("RUN_BY_CLUSTER_CONFIG").is_none();
+    let next_step = if is_by_hand { ". Start all replicas now, the others with empty folders" } else { "" };
+    note(format_args!("{} of cluster {} begins with this backup{next_step}", node.name, layout.cluster));
     Ok(())
 }
 

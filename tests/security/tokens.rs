@@ -134,3 +134,18 @@ async fn an_expiring_token_is_warned_of_and_rotated_with_an_overlap() {
     assert!(cluster.ctl(&["token", "remove", "shop"]).await.contains("shop.old is removed"));
     assert_eq!([buy(&old).await, buy(&new).await], [401, 401]);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_removal_needs_no_quorum_and_fails_if_a_running_server_does_not_respond() {
+    let cluster = TestCluster::start("token-busy", Options::single().secure()).await;
+    let till = token(&cluster, "till", &["--can", "buy"]).await;
+    cluster.pause("catalog-1").await;
+    let (succeeded, said) = cluster.runs("catalogctl", &["--timeout", "1", "token", "remove", "till"]).await;
+    assert!(!succeeded && said.contains("catalog-1 could not be checked"), "{said}");
+    logs(&cluster, "frontend-1", "till is removed").await;
+    assert_eq!(status(client(&cluster).get(cluster.front() + "/buy/1").bearer_auth(&till)).await, 401);
+    let pending = async || metrics(&cluster, "frontend-1").await.get("frontend_token_removals_pending");
+    assert_eq!(pending().await, 1.0);
+    cluster.resume("catalog-1");
+    eventually("the data has the removal", || async { (pending().await == 0.0).then_some(()).ok_or("not yet") }).await;
+}

@@ -5,6 +5,7 @@ pub mod inspect;
 pub mod reachability;
 pub mod refusal_log;
 mod reload;
+pub mod removed_tokens;
 pub mod report;
 pub mod retired;
 pub mod token_file;
@@ -137,8 +138,13 @@ impl Security {
         page.counter(&format!("{server}_log_lost_total"), help, crate::server::lost_log_messages());
     }
 
-    /// Why other servers refuse this one's certificate now. Connections that are open hide that until they break.
     pub(crate) fn why_not_ready(&self) -> Option<String> {
+        let waits = self.tokens.as_ref().is_some_and(|tokens| !tokens.knows_removals());
+        self.certificate_fault().or_else(|| waits.then(|| removed_tokens::UNKNOWN.to_owned()))
+    }
+
+    /// Why other servers refuse this one's certificate now. Connections that are open hide that until they break.
+    fn certificate_fault(&self) -> Option<String> {
         let why = self.transport.credentials()?.configs().validity.check(SystemTime::now()).err()?;
         Some(format!("this server's certificate is not valid: {why}; run catalogctl cert renew"))
     }

@@ -6,7 +6,10 @@ use std::{
     time::{Duration, UNIX_EPOCH},
 };
 
-use catalog_model::{NodeId, Revision, v2::Webhook};
+use catalog_model::{
+    NodeId, Revision,
+    v2::{TokenHash, Webhook},
+};
 use catalog_rules::{
     SalesInBackup,
     rows::{Meta, StoredWebhook, Table, read_value},
@@ -45,20 +48,33 @@ impl Contents {
 
 /// Reads a whole snapshot or backup, and checks all of it.
 pub fn check(file: impl Read) -> io::Result<Contents> {
-    check_for_restore(file).map(|(contents, ..)| contents)
+    check_for_restore(file).map(|checked| checked.contents)
 }
 
-/// As [`check`], and finds the sales and the subscriptions that a restore pauses.
-pub fn check_for_restore(file: impl Read) -> io::Result<(Contents, SalesInBackup, Vec<Webhook>)> {
+/// What an operator must know before a restore.
+#[derive(Debug)]
+pub struct Checked {
+    pub contents: Contents,
+    /// The sales and the subscriptions, which a restore pauses.
+    pub sales: SalesInBackup,
+    pub webhooks: Vec<Webhook>,
+    pub removed_tokens: Vec<TokenHash>,
+}
+
+/// As [`check`], with more results.
+pub fn check_for_restore(file: impl Read) -> io::Result<Checked> {
+    let mut removed_tokens = Vec::new();
     let (mut reader, mut sales, mut webhooks) = (Reader::new(file)?, SalesInBackup::default(), Vec::new());
     let header: Header<LogId, Members> = Header::decode(reader.header())?;
     reader.verify_with(header.state.hashes, |table, key, value| {
         if table == Table::Webhooks {
             webhooks.push(read_value::<StoredWebhook>(value)?.webhook);
+        } else if table == Table::RemovedTokens {
+            removed_tokens.extend(TokenHash::try_from(key).ok());
         }
         sales.row(table, key, value)
     })?;
-    Ok((contents(header), sales, webhooks))
+    Ok(Checked { contents: contents(header), sales, webhooks, removed_tokens })
 }
 
 /// What the header of a snapshot or backup says. The rest is not read.

@@ -11,7 +11,7 @@ mod history;
 mod reader;
 
 pub use self::{
-    check::{Contents, check, check_for_restore, peek, peek_state},
+    check::{Checked, Contents, check, check_for_restore, peek, peek_state},
     compression::{BackupWriter, Compressor, compressor, decompressor},
     header::Header,
     history::History,

@@ -1,28 +1,43 @@
 //! Finds the erasures that a recovered state lacks, so that it brings no erased customer back: the later ones of its own history,
-//! and those of all histories that restores and rollbacks connect it with.
+//! and those of all histories that restores and rollbacks connect it with. Removed tokens are found in the same way.
 
-use std::collections::BTreeSet;
+use std::{
+    collections::BTreeSet,
+    fs::{self, File},
+    path::Path,
+};
 
 use archive::{History, HistoryId};
 use catalog_model::{
     OrderId, Revision,
-    v2::{Action, MAX_ERASED_IDS},
+    v2::{Action, MAX_ERASED_IDS, TokenHash},
 };
 use openraft::EntryPayload;
 use server_kit::output::note;
 
 use super::source::{Source, is_unusable};
 
-/// The orders, holds and places that were erased after `revision` of `history`, or in a related history.
+/// What going back in time must not undo.
+#[derive(Default)]
+pub(super) struct Later {
+    /// Orders, holds and places.
+    pub erased: BTreeSet<OrderId>,
+    pub removed_tokens: BTreeSet<TokenHash>,
+}
+
+/// What was erased or removed after `revision` of `history`, or in a related history. Bases are unpacked in `folder`.
 pub(super) async fn beyond(
     source: &Source,
     all: &[History],
     history: &History,
     revision: Revision,
-) -> anyhow::Result<BTreeSet<OrderId>> {
-    let (mut ids, mut own) = (BTreeSet::new(), history.clone());
+    folder: &Path,
+) -> anyhow::Result<Later> {
+    let mut later = Later::default();
+    let mut own = history.clone();
     own.list_segments(&source.store, revision, None).await?;
-    collect(source, own, revision, revision, &mut ids).await?;
+    collect(source, &mut own, revision, revision, &mut later).await?;
+    later.removed_tokens.extend(removed_in_gaps(source, &own, revision, folder).await?);
     let family = family(all, history.id);
     for other in all.iter().filter(|other| other.id != history.id) {
         // Without a base and a note, nothing tells whose it is.
@@ -35,12 +50,38 @@ pub(super) async fn beyond(
         other.list_segments(&source.store, 0, None).await?;
         if !is_orphan {
             let new_after = shared(all, history, other.id).max(other.origin().map_or(0, |it| it.erasures_after));
-            collect(source, other, 0, new_after, &mut ids).await?;
+            collect(source, &mut other, 0, new_after, &mut later).await?;
+            later.removed_tokens.extend(removed_in_gaps(source, &other, shared(all, history, other.id), folder).await?);
         } else if let Some(segment) = other.segments.iter().find(|segment| segment.name.has_erasure) {
             warn(other.id, segment.name.first, other.end());
         }
     }
-    Ok(ids)
+    Ok(later)
+}
+
+/// The removed tokens of the newest base, unless the segments after `after` lead to it. A base has all earlier removals.
+async fn removed_in_gaps(
+    source: &Source,
+    history: &History,
+    after: Revision,
+    folder: &Path,
+) -> anyhow::Result<Vec<TokenHash>> {
+    let Some(base) = history.bases.last().filter(|base| history.reach(after) < base.name.revision) else {
+        return Ok(Vec::new());
+    };
+    note(format_args!("looking for removed tokens in the newest base of history {}", history.id));
+    match source.base(&base.name, base.checksum, folder).await {
+        Ok(file) => {
+            let checked = snapshot_file::check_for_restore(File::open(&file)?)?;
+            fs::remove_file(file)?;
+            Ok(checked.removed_tokens)
+        }
+        Err(error) if is_unusable(&error) => {
+            note(format_args!("{error:#}; its removed tokens are unknown, so check the tokens that the restore names"));
+            Ok(Vec::new())
+        }
+        Err(error) => Err(error),
+    }
 }
 
 /// `id`, and all histories that parents connect it with, also those that were deleted.
@@ -70,10 +111,10 @@ fn shared(all: &[History], history: &History, other: HistoryId) -> Revision {
 /// before damage must still be possible.
 async fn collect(
     source: &Source,
-    mut history: History,
+    history: &mut History,
     after: Revision,
     new_after: Revision,
-    ids: &mut BTreeSet<OrderId>,
+    found: &mut Later,
 ) -> anyhow::Result<()> {
     let end = history.end();
     let names = Vec::from_iter(history.segments.iter().map(|segment| segment.name));
@@ -90,7 +131,9 @@ async fn collect(
             let EntryPayload::Normal(batch) = &entry.payload else { continue };
             for command in batch.decode()?.1.commands {
                 match command.action {
-                    Action::Erase(erasure) if erasure.ids.len() <= MAX_ERASED_IDS => ids.extend(erasure.ids),
+                    Action::Erase(erasure) if erasure.ids.len() <= MAX_ERASED_IDS => found.erased.extend(erasure.ids),
+                    Action::EraseAged(step) => found.erased.extend(step.orders.iter().map(|(_, id)| *id)),
+                    Action::RemoveTokens(removal) => found.removed_tokens.extend(removal.hashes),
                     _ => {}
                 }
             }
@@ -109,6 +152,6 @@ async fn collect(
 fn warn(history: HistoryId, first: Revision, last: Revision) {
     note(format_args!(
         "WARNING: revisions {first} to {last} of history {history} cannot be searched for erasures, so erased customers may be \
-         back. Repeat the erasures of that time after the restore"
+         back. Repeat the erasures of that time after the restore, and the removals of tokens"
     ));
 }

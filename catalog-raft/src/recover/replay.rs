@@ -6,7 +6,10 @@ use anyhow::{Context, ensure};
 use archive::{History, SegmentName};
 use catalog_model::{
     CommandId, KeyOrigin, OrderId, Revision,
-    v2::{Action, Command, Erasure, MAX_ERASED_IDS},
+    v2::{
+        Action, Command, Data, Erasure, MAX_ERASED_IDS, MAX_TOKENS_IN_REMOVAL, RemovedTokenQuery, TokenHash,
+        TokenRemoval,
+    },
 };
 use catalog_rules::Level;
 use futures::{StreamExt, stream};
@@ -123,24 +126,51 @@ impl Replay {
         Ok(None)
     }
 
-    /// Erases these orders, holds and places, in entries of their own. No time passes in them.
+    /// Erases these orders, holds and places, in entries of their own.
     pub async fn erase(&mut self, ids: BTreeSet<OrderId>) -> anyhow::Result<()> {
         let ids = Vec::from_iter(ids);
         for ids in ids.chunks(MAX_ERASED_IDS) {
-            let applied = read_applied(&self.db)?;
-            let last = applied.last_log_id.context("the state has no revision")?;
-            let action = Action::Erase(Erasure::new(ids.to_vec()));
-            let command = Command::new(CommandId::new(), KeyOrigin::Made, last.index, action);
-            let commands = Commands::new(applied.state.clock.time_ms, vec![command]);
-            let batch = Batch::encode(applied.state.level.max(Level::Six), &commands);
-            let id = StoredLogId { index: last.index + 1, ..last };
-            self.apply_entries(vec![Entry::new(id.into(), EntryPayload::Normal(batch))]).await?;
-            ensure!(self.machine.state().erased_at() == id.index, "a later erasure could not be applied");
+            self.append(Action::Erase(Erasure::new(ids.to_vec())), Level::Six).await?;
+            ensure!(self.machine.state().erased_at() == self.revision(), "a later erasure could not be applied");
         }
         if !ids.is_empty() {
             note(format_args!("applied the later erasures of {} orders and holds", grouped(ids.len() as u64)));
         }
         Ok(())
+    }
+
+    /// Records those of these removals that the state lacks.
+    pub async fn remove_tokens(&mut self, hashes: &BTreeSet<TokenHash>) -> anyhow::Result<()> {
+        let missing = Vec::from_iter(hashes.difference(&self.removed_tokens()).copied());
+        if missing.is_empty() {
+            return Ok(());
+        }
+        for hashes in missing.chunks(MAX_TOKENS_IN_REMOVAL) {
+            self.append(Action::RemoveTokens(TokenRemoval::new(hashes.to_vec())), Level::Ten).await?;
+        }
+        match hashes.difference(&self.removed_tokens()).count() {
+            0 => note(format_args!("applied the later removals of {} tokens", missing.len())),
+            left => note(format_args!("WARNING: the data has no room for {left} later removals of tokens")),
+        }
+        Ok(())
+    }
+
+    fn removed_tokens(&self) -> BTreeSet<TokenHash> {
+        match self.machine.state().removed_tokens(&RemovedTokenQuery::new(0)) {
+            Ok((_, Data::RemovedTokens(hashes))) => hashes.into_iter().collect(),
+            _ => BTreeSet::new(),
+        }
+    }
+
+    /// Applies `action` in an entry of at least `level`, in which no time passes.
+    async fn append(&mut self, action: Action, level: Level) -> anyhow::Result<()> {
+        let applied = read_applied(&self.db)?;
+        let last = applied.last_log_id.context("the state has no revision")?;
+        let command = Command::new(CommandId::new(), KeyOrigin::Made, last.index, action);
+        let commands = Commands::new(applied.state.clock.time_ms, vec![command]);
+        let batch = Batch::encode(applied.state.level.max(level), &commands);
+        let id = StoredLogId { index: last.index + 1, ..last };
+        self.apply_entries(vec![Entry::new(id.into(), EntryPayload::Normal(batch))]).await
     }
 
     async fn apply_entries(&mut self, entries: Vec<Entry>) -> anyhow::Result<()> {

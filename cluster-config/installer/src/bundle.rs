@@ -48,9 +48,22 @@ pub struct Bundle {
     pub ancestors: Option<Vec<String>>,
     /// By their paths below the layout's folder.
     pub files: BTreeMap<PathBuf, String>,
+    /// Up to 1.3.0, a bundle removed a token by lacking it.
+    #[serde(default)]
+    pub records_removals: bool,
 }
 
 impl Bundle {
+    /// The successor of `old`, unless that has these files. `now` is in Unix time.
+    pub(crate) fn after(old: Option<&Self>, host: String, files: BTreeMap<PathBuf, String>, now: u64) -> Option<Self> {
+        if old.is_some_and(|old| old.files == files) {
+            return None;
+        }
+        let serial = now.max(old.map_or(0, |old| old.serial + 1));
+        let ancestors = Some(old.map(Self::lineage).unwrap_or_default());
+        Some(Self { host, serial, ancestors, files, records_removals: true })
+    }
+
     pub fn read(path: &Path) -> anyhow::Result<Self> {
         let file = File::open(path).with_context(|| format!("cannot read {}", path.display()))?;
         // The parser's message could quote a key.
@@ -176,10 +189,8 @@ pub fn write_all(layout: &Layout, authority: &Authority<'_>) -> anyhow::Result<P
             files.insert(ARCHIVE_KEY.into(), read(&drill_key)?);
         }
         let old = Bundle::read(&folder.join(file_name(&host))).ok();
-        if old.as_ref().is_none_or(|old| old.files != files) {
-            let serial = UNIX_EPOCH.elapsed()?.as_secs().max(old.as_ref().map_or(0, |old| old.serial + 1));
-            let ancestors = Some(old.as_ref().map(Bundle::lineage).unwrap_or_default());
-            Bundle { host, serial, ancestors, files }.write(&folder)?;
+        if let Some(bundle) = Bundle::after(old.as_ref(), host, files, UNIX_EPOCH.elapsed()?.as_secs()) {
+            bundle.write(&folder)?;
         }
     }
     Ok(folder)

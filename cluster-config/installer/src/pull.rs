@@ -1,6 +1,8 @@
 //! `pull`: brings the operator's folder up to date from the machines, or makes a new one if it is lost. The machines have everything
 //! but the authority's key and the archive's.
 
+pub(crate) mod tokens;
+
 use std::{
     collections::BTreeMap,
     fs::{self, DirBuilder},
@@ -13,10 +15,10 @@ use anyhow::{Context, ensure};
 use cluster_authority::Authority;
 use cluster_config::{Layout, file::replace};
 use cluster_tls::AUTHORITIES;
-use server_kit::{say, security::token_file};
+use server_kit::{say, security::token_file::Contents};
 
 use crate::{
-    bundle::{self, ARCHIVE_KEY, LAYOUT, MACHINES, NEW_STORE},
+    bundle::{self, ARCHIVE_KEY, Bundle, LAYOUT, MACHINES, NEW_STORE},
     host,
     machine::files::{keep_copy, read},
     ssh,
@@ -47,11 +49,16 @@ impl Pull {
         let (hosts, cluster, folder) =
             (bundle::hosts(newest), newest.cluster.clone(), layout.parent().unwrap_or(Path::new("")));
         let tls = newest.tls.as_ref().context("the machines' layout has no [tls]")?.folder.clone();
+        let token_path = newest.roles.as_ref().map(|roles| roles.tokens.clone());
         exports.retain(|(export, its)| hosts.contains(&export.bundle.host) && its.cluster == cluster);
         let exports = Vec::from_iter(exports.into_iter().map(|(export, _)| export));
         let files =
             exports.iter().flat_map(|export| &export.bundle.files).map(|(name, text)| (folder.join(name), text));
-        let files = BTreeMap::<PathBuf, &String>::from_iter(files);
+        let mut files = BTreeMap::<PathBuf, &String>::from_iter(files);
+        let own_roles = own.as_ref().and_then(|own| own.roles.as_ref());
+        let own_tokens = own_roles.map(|roles| Contents::read(&roles.tokens)).transpose()?.unwrap_or_default();
+        let merged = token_path.as_ref().map(|path| tokens::merge(&exports, &own_tokens, path)).transpose()?;
+        files.extend(token_path.zip(merged.as_ref().map(|merged| &merged.text)));
 
         let authority =
             own.as_ref().and_then(|own| Authority::open(own).ok()).map(|authority| authority.home().to_owned());
@@ -66,9 +73,9 @@ impl Pull {
         for (path, text) in files.iter().filter(|(path, _)| is_shared(path)) {
             update(if **path == folder.join(LAYOUT) { layout } else { path }, text)?;
         }
-        keep_common_tokens(&exports, folder)?;
+        merged.iter().flat_map(|merged| &merged.notes).for_each(|note| say!("{note}"));
         for Export { bundle, .. } in &exports {
-            bundle.write(&folder.join(MACHINES))?;
+            Bundle { records_removals: true, ..bundle.clone() }.write(&folder.join(MACHINES))?;
             // Otherwise the next apply would undo a renewal.
             let issued = authority.as_ref().map(|home| home.join("hosts").join(&bundle.host)).filter(|it| it.exists());
             for (name, text) in bundle.files.iter().filter(|(name, _)| folder.join(name).starts_with(&tls)) {
@@ -81,7 +88,9 @@ impl Pull {
         }
         let _ = fs::remove_file(folder.join(NEW_STORE));
         match authority {
-            Some(_) => say!("the folder is up to date. Make your change again, and run cluster-config apply"),
+            Some(_) => {
+                say!("the folder is up to date. Make your change again if it is gone, and run cluster-config apply")
+            }
             None => say!(
                 "the folder lacks the certificate authority and {ARCHIVE_KEY}: continue with \"The operator's folder\" in the manual"
             ),
@@ -119,19 +128,4 @@ fn update(path: &Path, text: &str) -> anyhow::Result<()> {
     }
     path.parent().map(|folder| DirBuilder::new().recursive(true).mode(0o700).create(folder)).transpose()?;
     replace(path, text, 0o600).with_context(|| format!("cannot write {}", path.display()))
-}
-
-/// A token that one machine lacks may have been removed there, and must not come back.
-fn keep_common_tokens(exports: &[Export], folder: &Path) -> anyhow::Result<()> {
-    let Some((name, _)) = exports.last().and_then(|newest| newest.tokens.as_ref()) else { return Ok(()) };
-    let is_common =
-        |hash: &str| exports.iter().filter_map(|it| it.tokens.as_ref()).all(|(_, all)| all.iter().any(|it| it == hash));
-    let path = folder.join(name);
-    let dropped =
-        Vec::from_iter(token_file::read(&path)?.into_iter().filter(|it| !is_common(&it.sha256)).map(|it| it.name));
-    if dropped.is_empty() {
-        return Ok(());
-    }
-    say!("these tokens are left out, because some machines lack them: {}", dropped.join(", "));
-    token_file::retain(&path, is_common)
 }

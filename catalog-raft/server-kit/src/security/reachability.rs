@@ -16,7 +16,7 @@ use tokio::{
     time::{Instant, timeout},
 };
 
-use crate::metrics::Exposition;
+use crate::{firewall::Firewall, metrics::Exposition};
 
 /// It covers one lost packet.
 const TIMEOUT: Duration = Duration::from_secs(2);
@@ -46,6 +46,7 @@ struct Checks {
 struct Last {
     began: Option<Instant>,
     peers: Vec<(String, bool)>,
+    firewall: Option<Firewall>,
     is_checking: bool,
 }
 
@@ -62,6 +63,9 @@ impl Reachability {
         let peers = peers.iter().map(|(name, is_reached)| (name.as_str(), u64::from(*is_reached)));
         page.gauges(&format!("{server}_peer_reachable"), help, "peer", peers);
         page.seconds(&format!("{server}_peer_check_age_seconds"), "Time since that check began.", age);
+        let firewall = self.0.as_ref().and_then(|checks| checks.last().firewall);
+        let help = "Whether that check found the tables of the machine's firewall.nft loaded.";
+        page.info(&format!("{server}_firewall_info"), help, firewall.map(|state| [("state", state.label())]));
     }
 }
 
@@ -89,7 +93,9 @@ impl Checks {
         });
         let tried = Vec::from_iter(tried);
         let peers = join_all(tried).await;
-        *self.last() = Last { began, peers, is_checking: false };
+        let file = self.layout.file.clone().unwrap_or_default();
+        let firewall = tokio::task::spawn_blocking(move || Firewall::of_server(&file)).await.ok();
+        *self.last() = Last { began, peers, firewall, is_checking: false };
     }
 
     fn last(&self) -> MutexGuard<'_, Last> {

@@ -6,7 +6,7 @@ use cluster_config::{Layout, Right};
 use cluster_tls::{Certificate, CertificateKind};
 
 use super::{Security, token_file, token_report, tokens::Tokens};
-use crate::metrics::Exposition;
+use crate::{firewall::Firewall, metrics::Exposition};
 
 /// The warning about `anyone = ["read"]`.
 pub(super) const ORDERS_PUBLIC: &str = "anyone = [\"read\"] shows all orders and holds, with customers and notes, without a \
@@ -77,6 +77,10 @@ pub struct Report {
     pub expiring: Vec<(CertificateKind, SystemTime)>,
     /// The labels of its tokens that are due for rotation, and when they end.
     pub expiring_tokens: Vec<(String, SystemTime)>,
+    /// The names of the tokens in its file whose removal is recorded elsewhere.
+    pub removed_tokens: Vec<String>,
+    /// Whether the data has all removals that it knows of.
+    pub has_recorded_removals: bool,
     /// Whether anyone may read orders.
     pub orders_public: bool,
     pub version: Option<String>,
@@ -85,6 +89,7 @@ pub struct Report {
     /// Whether it could connect to each of its peers, and how long ago that check began.
     pub peers: Vec<(String, bool)>,
     pub peer_check_age: Option<Duration>,
+    pub firewall: Option<Firewall>,
     /// The id of a replica's group.
     pub group: Option<String>,
 }
@@ -131,6 +136,10 @@ impl Report {
             authorities: raised("trusted_authority_info").filter_map(trusted).collect(),
             expiring,
             expiring_tokens: raised("token_expiring").filter_map(expiring_token).collect(),
+            removed_tokens: raised("token_removed")
+                .filter_map(|labels| Some(token_report::name_of(&label(labels, "token")?)))
+                .collect(),
+            has_recorded_removals: samples(metrics, "token_removals_pending").any(|(_, pending)| pending == 0.0),
             orders_public: raised("orders_public").next().is_some(),
             version: raised("build_info").find_map(|labels| label(labels, "version")),
             settings: raised("settings_info").find_map(|labels| label(labels, "digest")),
@@ -139,6 +148,7 @@ impl Report {
                 .collect(),
             peer_check_age: samples(metrics, "peer_check_age_seconds")
                 .find_map(|(_, age)| Duration::try_from_secs_f64(age).ok()),
+            firewall: raised("firewall_info").find_map(|labels| Some(Firewall::from_label(&label(labels, "state")?))),
             group: raised("group_info").find_map(|labels| label(labels, "group")),
         }
     }
@@ -177,6 +187,13 @@ pub fn warnings(layout: Option<&Layout>, reports: &[(&str, Report)]) -> Vec<Warn
     for file in failing {
         let text = format!("the {file} file cannot be reloaded, so its earlier contents stay in use; the log says why");
         warn(&|report| report.failing.contains(file), &text);
+    }
+    let removed: std::collections::BTreeSet<_> =
+        reports.iter().flat_map(|(_, report)| &report.removed_tokens).collect();
+    for name in removed {
+        let text =
+            format!("the file of tokens is older than the data: {name} is refused; run catalogctl token remove {name}");
+        warn(&|report| report.removed_tokens.contains(name), &text);
     }
     let of_server = || reports.iter().find_map(|(node, report)| Some(((*node).to_owned(), report.tokens.clone()?)));
     if let Some((source, digest)) = layout.and_then(local_tokens).or_else(of_server) {

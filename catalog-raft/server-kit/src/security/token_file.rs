@@ -1,5 +1,8 @@
 //! The file of the tokens. It has their hashes only. A token has 256 random bits, so a fast hash is safe.
 
+mod merge;
+mod removals;
+
 use std::{
     collections::{BTreeSet, HashSet},
     fs::{self, File},
@@ -16,6 +19,10 @@ use rustix::fs::{FlockOperation, flock};
 use serde::{Deserialize, Deserializer, de::Error};
 use toml_edit::{Array, ArrayOfTables, DocumentMut, Table, value};
 
+pub use self::{
+    merge::merge,
+    removals::{Removals, removals_of},
+};
 use crate::text::shown;
 
 /// The longest name of a token, in characters.
@@ -94,14 +101,42 @@ pub fn digest<'a>(tokens: impl IntoIterator<Item = &'a Token>) -> String {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Contents {
+struct Tables {
     #[serde(default)]
     token: Vec<Token>,
 }
 
+/// All that the file says.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Contents {
+    /// Without those that are removed.
+    pub tokens: Vec<Token>,
+    pub removed: Removals,
+}
+
+impl Contents {
+    /// A file that does not exist is empty.
+    pub fn read(path: &Path) -> anyhow::Result<Self> {
+        Self::parse(&text(path)?, path)
+    }
+
+    /// `path` is for errors.
+    pub fn parse(text: &str, path: &Path) -> anyhow::Result<Self> {
+        let removed = removals::parse(text).with_context(|| format!("correct the tokens in {}", path.display()))?;
+        let mut tokens = parse(text, path)?;
+        tokens.retain(|token| !removed.contains(&token.sha256));
+        Ok(Self { tokens, removed })
+    }
+
+    /// Whether it accepts the token with this hash.
+    pub fn has(&self, hash: &str) -> bool {
+        self.tokens.iter().any(|token| token.sha256 == hash)
+    }
+}
+
 /// All tokens. A file that does not exist has none.
 pub fn read(path: &Path) -> anyhow::Result<Vec<Token>> {
-    parse(&text(path)?, path)
+    Ok(Contents::read(path)?.tokens)
 }
 
 /// Makes a token, and returns it. Nobody can learn it later.
@@ -114,10 +149,10 @@ pub fn add(
 ) -> anyhow::Result<String> {
     check_name(name)?;
     let secret = new_secret();
-    change(path, |tokens, tables| {
+    change(path, |tokens, tables, _| {
         let is_new = tokens.iter().all(|token| token.name != name);
         ensure!(is_new, "there is a token {name} already: choose another name, or run catalogctl token remove {name}");
-        tables.push(table(name, &secret, &can.iter().copied().collect(), rate, expires));
+        tables.push(table(name, &sha256(secret.as_bytes()), &can.iter().copied().collect(), rate, expires));
         Ok(())
     })?;
     Ok(secret)
@@ -129,12 +164,12 @@ fn new_secret() -> String {
 
 fn table(
     name: &str,
-    secret: &str,
+    hash: &str,
     can: &BTreeSet<Right>,
     rate: Option<NonZeroU32>,
     expires: Option<SystemTime>,
 ) -> Table {
-    let mut table = Table::from_iter([("name", name), ("sha256", &sha256(secret.as_bytes()))]);
+    let mut table = Table::from_iter([("name", name), ("sha256", hash)]);
     table["can"] = value(can.iter().map(ToString::to_string).collect::<Array>());
     if let Some(rate) = rate {
         table["rate"] = value(i64::from(rate.get()));
@@ -146,7 +181,7 @@ fn table(
 }
 
 /// Gives `name` a new secret with the same rights and rate. The old one stays as `NAME.old` for `overlap`, but no longer than it
-/// would have. Returns the new secret, and when the old one expires.
+/// would have. Without an overlap it is removed. Returns the new secret, and when the old one expires.
 ///
 /// # Errors
 /// If there is no such token, an earlier overlap has not ended, an expiry would be dropped, or the file cannot be changed.
@@ -159,7 +194,7 @@ pub fn rotate(
     ensure!(!name.ends_with(OLD), "{name} is rotated already: name the token that has replaced it");
     let (secret, old_name) = (new_secret(), format!("{name}{OLD}"));
     let mut ends = SystemTime::now() + overlap;
-    change(path, |tokens, tables| {
+    change(path, |tokens, tables, removed| {
         let at = position(tokens, name)?;
         let old = &tokens[at];
         check_name(&old_name).context("the name is too long to rotate: add a token with a shorter one")?;
@@ -176,36 +211,41 @@ pub fn rotate(
         let renamed = tables.get_mut(at).context("each token has a table")?;
         renamed["name"] = value(&old_name);
         renamed["expires"] = value(timestamp(ends));
-        tables.push(table(name, &secret, &old.can, old.rate, expires));
-        if let Some(earlier) = earlier {
-            tables.remove(earlier);
+        tables.push(table(name, &sha256(secret.as_bytes()), &old.can, old.rate, expires));
+        removed.extend(earlier.map(|earlier| tokens[earlier].sha256.clone()));
+        if overlap.is_zero() {
+            removed.insert(old.sha256.clone());
         }
         Ok(())
     })?;
     Ok((secret, timestamp(ends)))
 }
 
-/// Removes a token, and the one that it has replaced. Returns their names.
+/// Removes a token for good, and the one that it has replaced. Returns their names. `sha256:HASH` names a token by its hash, also
+/// one that the file lacks.
 pub fn remove(path: &Path, name: &str) -> anyhow::Result<Vec<String>> {
-    let mut removed = Vec::new();
-    change(path, |tokens, tables| {
+    if let Some(hash) = name.strip_prefix("sha256:").filter(|hash| is_hash(hash)) {
+        record(path, &[hash.to_ascii_lowercase()].into())?;
+        return Ok(vec![name.to_owned()]);
+    }
+    let mut names = Vec::new();
+    change(path, |tokens, _, removed| {
         position(tokens, name)?;
-        for (at, token) in tokens.iter().enumerate().rev() {
+        for token in tokens.iter().rev() {
             if token.name == name || token.name.strip_suffix(OLD) == Some(name) {
-                tables.remove(at);
-                removed.push(token.name.clone());
+                removed.insert(token.sha256.clone());
+                names.push(token.name.clone());
             }
         }
         Ok(())
     })?;
-    Ok(removed)
+    Ok(names)
 }
 
-/// Removes the tokens whose hashes `is_kept` rejects.
-pub fn retain(path: &Path, is_kept: impl Fn(&str) -> bool) -> anyhow::Result<()> {
-    change(path, |tokens, tables| {
-        let mut tokens = tokens.iter();
-        tables.retain(|_| tokens.next().is_some_and(|token| is_kept(&token.sha256)));
+/// Records removals, and drops their tokens.
+pub fn record(path: &Path, removals: &Removals) -> anyhow::Result<()> {
+    change(path, |_, _, removed| {
+        removed.extend(removals.iter().cloned());
         Ok(())
     })
 }
@@ -216,18 +256,42 @@ fn position(tokens: &[Token], name: &str) -> anyhow::Result<usize> {
 }
 
 /// Edits the file and keeps its comments.
-fn change(path: &Path, edit: impl FnOnce(&[Token], &mut ArrayOfTables) -> anyhow::Result<()>) -> anyhow::Result<()> {
+fn change(
+    path: &Path,
+    edit: impl FnOnce(&[Token], &mut ArrayOfTables, &mut Removals) -> anyhow::Result<()>,
+) -> anyhow::Result<()> {
     let unwritable = || format!("cannot write {}", path.display());
     let folder = follow_links(path)?.parent().with_context(unwritable)?.to_owned();
     // Of two commands at once, one could otherwise bring back what the other has removed.
     let lock = fs::create_dir_all(&folder).and_then(|()| File::open(&folder)).with_context(unwritable)?;
     flock(&lock, FlockOperation::LockExclusive)?;
-    let text = text(path)?;
-    let (tokens, mut document) = (parse(&text, path)?, text.parse::<DocumentMut>()?);
+    edit::save(path, &edited(&text(path)?, path, edit)?).with_context(unwritable)
+}
+
+/// `edit` gets the tokens, their tables in the same order, and the removals. A table goes only with its token's removal.
+fn edited(
+    text: &str,
+    path: &Path,
+    edit: impl FnOnce(&[Token], &mut ArrayOfTables, &mut Removals) -> anyhow::Result<()>,
+) -> anyhow::Result<String> {
+    let Contents { tokens, mut removed } = Contents::parse(text, path)?;
+    let mut document = removals::strip(text).parse::<DocumentMut>()?;
     let tables = document.entry("token").or_insert(ArrayOfTables::new().into()).as_array_of_tables_mut();
-    edit(&tokens, tables.with_context(|| format!("{}: write each token as a [[token]] table", path.display()))?)?;
+    let tables = tables.with_context(|| format!("{}: write each token as a [[token]] table", path.display()))?;
+    let drop_removed = |tables: &mut ArrayOfTables, removed: &Removals| {
+        tables
+            .retain(|table| table["sha256"].as_str().is_none_or(|hash| !removed.contains(&hash.to_ascii_lowercase())));
+    };
+    drop_removed(tables, &removed);
+    edit(&tokens, tables, &mut removed)?;
+    drop_removed(tables, &removed);
     let text = Some(document.to_string()).filter(|text| !text.trim().is_empty());
-    edit::save(path, &text.unwrap_or_else(|| format!("{NO_TOKENS}\n"))).with_context(unwritable)
+    let text = removals::append(&text.unwrap_or_else(|| format!("{NO_TOKENS}\n")), &removed);
+    Contents::parse(&text, path).map(|_| text)
+}
+
+fn is_hash(text: &str) -> bool {
+    hex::decode(text).is_ok_and(|bytes| bytes.len() == 32)
 }
 
 pub(super) fn text(path: &Path) -> anyhow::Result<String> {
@@ -238,15 +302,13 @@ pub(super) fn text(path: &Path) -> anyhow::Result<String> {
     }
 }
 
-pub(super) fn parse(text: &str, path: &Path) -> anyhow::Result<Vec<Token>> {
+fn parse(text: &str, path: &Path) -> anyhow::Result<Vec<Token>> {
     let checked = || {
-        let (mut tokens, mut seen) =
-            (syntax::parse::<Contents>(text).map_err(anyhow::Error::msg)?.token, HashSet::new());
+        let (mut tokens, mut seen) = (syntax::parse::<Tables>(text).map_err(anyhow::Error::msg)?.token, HashSet::new());
         for Token { name, sha256, .. } in &mut tokens {
             check_name(name)?;
             sha256.make_ascii_lowercase();
-            let is_hash = hex::decode(&sha256).is_ok_and(|bytes| bytes.len() == 32);
-            ensure!(is_hash, "`sha256` of {name} must have 64 hexadecimal digits");
+            ensure!(is_hash(sha256), "`sha256` of {name} must have 64 hexadecimal digits");
             ensure!(seen.insert(name.clone()) && seen.insert(sha256.clone()), "{name} is there twice");
         }
         Ok(tokens)
@@ -289,9 +351,10 @@ mod tests {
         let (path, hour) = (&folder.path().join("tokens.toml"), Duration::from_secs(3600));
         let (soon, rate) = (SystemTime::now() + hour, NonZeroU32::new(5));
         add(path, "till", &[Right::Buy], rate, Some(soon)).unwrap();
-        let (second, _) = rotate(path, "till", Duration::ZERO, Some(soon)).unwrap();
+        let (second, _) = rotate(path, "till", Duration::from_nanos(1), Some(soon)).unwrap();
         let (third, ends) = rotate(path, "till", 24 * hour, Some(soon)).unwrap();
         assert_eq!(ends, timestamp(soon));
+        assert_eq!(Contents::read(path).unwrap().removed.len(), 1);
         let tokens = read(path).unwrap();
         let kept: Vec<_> = tokens.iter().map(|token| (&*token.name, token.sha256.clone())).collect();
         assert_eq!(kept, [("till.old", sha256(second.as_bytes())), ("till", sha256(third.as_bytes()))]);
@@ -315,7 +378,7 @@ mod tests {
         remove(path, "till-1").unwrap();
         let text = text(path).unwrap();
         assert_eq!(
-            secrets.each_ref().map(|secret| text.contains(&sha256(secret.as_bytes()))),
+            secrets.each_ref().map(|secret| Contents::read(path).unwrap().has(&sha256(secret.as_bytes()))),
             [false, true, true, true]
         );
         assert!(text.contains("# the tills") && !secrets.iter().any(|secret| text.contains(secret)), "{text}");

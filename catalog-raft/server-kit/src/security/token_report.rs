@@ -30,6 +30,14 @@ pub(super) fn write(tokens: Option<&Tokens>, server: &str, page: &mut Exposition
         "token",
         all().map(|(name, one)| (name, is_expiring(one, now).into())),
     );
+    page.gauges(
+        &format!("{server}_token_removed"),
+        "1 if the file has a token whose removal is recorded elsewhere.",
+        "token",
+        all().map(|(name, one)| (name, one.is_removed().into())),
+    );
+    let pending = tokens.map_or(0, |tokens| tokens.pending().len() as u64);
+    page.gauge(&format!("{server}_token_removals_pending"), "Removed tokens that the data does not have yet.", pending);
     let requests = all().map(|(name, one)| (name, one.requests()));
     page.counters(&format!("{server}_token_requests_total"), "Requests that came with a token.", "token", requests);
 }
@@ -46,9 +54,13 @@ fn label(name: &str) -> String {
     name.replace('%', "%25").replace('"', "%22").replace('\\', "%5C")
 }
 
+pub(super) fn name_of(label: &str) -> String {
+    label.replace("%5C", "\\").replace("%22", "\"").replace("%25", "%")
+}
+
 /// The line in `status` about a token whose `…_token_expiring` is 1.
 pub(super) fn warning(label: &str, ends: SystemTime) -> String {
-    let name = label.replace("%5C", "\\").replace("%22", "\"").replace("%25", "%");
+    let name = name_of(label);
     let verb = if ends <= SystemTime::now() { "expired" } else { "expires" };
     let advice = match name.strip_suffix(OLD) {
         Some(new) => format!("it was used in the last 10 minutes: give its clients the new token {new}"),

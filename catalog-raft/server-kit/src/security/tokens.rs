@@ -3,8 +3,11 @@
 use std::{
     collections::{BTreeSet, HashMap},
     sync::{
-        Arc, Mutex, PoisonError, RwLock,
-        atomic::{AtomicBool, AtomicU64, Ordering::Relaxed},
+        Arc, Mutex, MutexGuard, OnceLock, PoisonError, RwLock,
+        atomic::{
+            AtomicBool, AtomicU64,
+            Ordering::{Acquire, Relaxed, Release},
+        },
     },
     time::Duration,
 };
@@ -12,11 +15,14 @@ use std::{
 use anyhow::ensure;
 use cluster_config::{Right, Roles};
 use cluster_tls::sha256;
-use tokio::time::{Instant, sleep};
+use tokio::{
+    sync::watch,
+    time::{Instant, sleep},
+};
 
 use super::{
     RELOAD_EVERY,
-    token_file::{self, Token},
+    token_file::{self, Contents, Removals, Token},
 };
 
 /// A token may use its rate for this long all at once.
@@ -31,6 +37,20 @@ pub(crate) struct Tokens {
     /// The file as it was last read.
     text: Mutex<String>,
     known: RwLock<Known>,
+    /// Locked before `known`.
+    removed: Mutex<Removed>,
+    /// Counts the groups that the server has been connected to. Each restore begins one.
+    groups: OnceLock<watch::Receiver<u64>>,
+    /// The group whose removals are known; `u64::MAX` for none.
+    known_group: AtomicU64,
+}
+
+#[derive(Debug, Default)]
+struct Removed {
+    /// All that the file or any group has had since the start.
+    all: Removals,
+    /// Those that the current group has.
+    recorded: Removals,
 }
 
 #[derive(Debug)]
@@ -43,11 +63,20 @@ pub(crate) struct KnownToken {
     last_used: Mutex<Option<Instant>>,
     /// Whether the file no longer has it, or has it with other settings.
     is_replaced: AtomicBool,
+    /// Whether its removal is known, although the file has it.
+    is_removed: AtomicBool,
 }
 
 impl Tokens {
     pub fn load(roles: &Roles) -> anyhow::Result<Self> {
-        let tokens = Self { roles: roles.clone(), text: Mutex::default(), known: RwLock::default() };
+        let tokens = Self {
+            roles: roles.clone(),
+            text: Mutex::default(),
+            known: RwLock::default(),
+            removed: Mutex::default(),
+            groups: OnceLock::new(),
+            known_group: AtomicU64::new(u64::MAX),
+        };
         if tokens.reload()?.is_none() {
             tracing::warn!("{} has no token yet: make one with catalogctl token add", roles.tokens.display());
         }
@@ -68,14 +97,19 @@ impl Tokens {
             self.roles.tokens.display()
         );
         let (mut known, mut new) = (Known::new(), BTreeSet::new());
-        for token in token_file::parse(&text, &self.roles.tokens)? {
+        let contents = Contents::parse(&text, &self.roles.tokens)?;
+        for token in contents.tokens {
             let entry = gone.remove(&token.sha256).filter(|old| old.token == token).unwrap_or_else(|| {
                 new.insert(token.name.clone());
                 Arc::new(KnownToken::new(token))
             });
             known.insert(entry.token.sha256.clone(), entry);
         }
+        let mut removed = self.removed();
+        removed.all.extend(contents.removed);
+        refuse(&known, &removed.all);
         let before = std::mem::replace(&mut *self.known.write().unwrap_or_else(PoisonError::into_inner), known.clone());
+        drop(removed);
         for (hash, old) in before {
             old.is_replaced.store(known.get(&hash).is_none_or(|new| new.token != old.token), Relaxed);
         }
@@ -83,6 +117,44 @@ impl Tokens {
         let removed = gone.values().map(|old| format!("{} is removed", old.token.name));
         let changes: Vec<_> = removed.chain(new.iter().map(|name| format!("{name} is new or changed"))).collect();
         Ok((!changes.is_empty()).then(|| format!("reloaded tokens: {}", changes.join(", "))))
+    }
+
+    fn removed(&self) -> MutexGuard<'_, Removed> {
+        self.removed.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// From now on, [`Tokens::knows_removals`] needs a [`Tokens::learn`] for each group.
+    pub fn wait_for_removals_of(&self, groups: watch::Receiver<u64>) {
+        self.groups.get_or_init(|| groups);
+    }
+
+    pub fn knows_removals(&self) -> bool {
+        self.groups.get().is_none_or(|groups| *groups.borrow() == self.known_group.load(Acquire))
+    }
+
+    /// Adds removals that the data of `group` has.
+    pub fn learn(&self, group: u64, recorded: Removals) {
+        let mut removed = self.removed();
+        if self.known_group.load(Acquire) != group {
+            removed.recorded.clear();
+        }
+        removed.all.extend(recorded.iter().cloned());
+        removed.recorded.extend(recorded);
+        refuse(&self.known.read().unwrap_or_else(PoisonError::into_inner), &removed.all);
+        self.known_group.store(group, Release);
+    }
+
+    pub fn recorded_count(&self) -> usize {
+        self.removed().recorded.len()
+    }
+
+    /// The removals that the data lacks.
+    pub fn pending(&self) -> Vec<String> {
+        let removed = self.removed();
+        if removed.all.len() == removed.recorded.len() {
+            return Vec::new();
+        }
+        removed.all.difference(&removed.recorded).cloned().collect()
     }
 
     pub fn anyone_may(&self, right: Right) -> bool {
@@ -100,7 +172,15 @@ impl Tokens {
     /// Only hashes are compared, so the time that it takes says nothing of any token.
     pub fn find(&self, secret: &[u8]) -> Option<Arc<KnownToken>> {
         let known = self.known.read().unwrap_or_else(PoisonError::into_inner);
-        known.get(&sha256(secret)).filter(|known| !known.token.has_expired()).cloned()
+        known.get(&sha256(secret)).filter(|known| !known.is_removed() && !known.token.has_expired()).cloned()
+    }
+}
+
+fn refuse(known: &Known, removed: &Removals) {
+    for (hash, known) in known {
+        if removed.contains(hash) && !known.is_removed.swap(true, Relaxed) {
+            tracing::warn!("the token {} was removed, and is refused although the file has it", known.token.name);
+        }
     }
 }
 
@@ -112,6 +192,7 @@ impl KnownToken {
             requests: AtomicU64::new(0),
             last_used: Mutex::default(),
             is_replaced: AtomicBool::new(false),
+            is_removed: AtomicBool::new(false),
         }
     }
 
@@ -121,6 +202,10 @@ impl KnownToken {
         if self.token.expires.is_some() {
             *self.last_used.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
         }
+    }
+
+    pub fn is_removed(&self) -> bool {
+        self.is_removed.load(Relaxed)
     }
 
     pub fn requests(&self) -> u64 {
@@ -133,7 +218,7 @@ impl KnownToken {
 
     /// Returns once it was removed or changed, or has expired.
     pub async fn revoked(&self) {
-        while !self.is_replaced.load(Relaxed) && !self.token.has_expired() {
+        while !self.is_replaced.load(Relaxed) && !self.is_removed() && !self.token.has_expired() {
             sleep(RELOAD_EVERY).await;
         }
     }
@@ -169,6 +254,28 @@ mod tests {
         std::fs::rename(path.with_extension("aside"), path).unwrap();
         token_file::remove(path, "till").unwrap();
         assert_eq!(reload(), (true, false));
+    }
+
+    #[test]
+    fn each_group_is_asked_for_its_removals_and_none_is_forgotten() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = &folder.path().join("tokens.toml");
+        let secret = token_file::add(path, "till", &[Right::Buy], None, None).unwrap();
+        let hash = sha256(secret.as_bytes());
+        let tokens = Tokens::load(&Roles { tokens: path.clone(), anyone: Vec::new() }).unwrap();
+        let groups = watch::Sender::new(0);
+        tokens.wait_for_removals_of(groups.subscribe());
+        assert!(!tokens.knows_removals());
+        tokens.learn(0, [hash.clone()].into());
+        assert!(tokens.knows_removals() && tokens.pending().is_empty());
+
+        groups.send_replace(1);
+        assert!(!tokens.knows_removals());
+        tokens.learn(1, Removals::new());
+        assert_eq!(tokens.pending(), [hash]);
+        token_file::rotate(path, "till", Duration::from_secs(3600), None).unwrap();
+        tokens.reload().unwrap();
+        assert!(tokens.find(secret.as_bytes()).is_none());
     }
 
     #[test]

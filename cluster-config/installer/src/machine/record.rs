@@ -1,5 +1,4 @@
-//! What a machine remembers of its bundles, and which bundles it therefore refuses: none may undo a change in silence, or bring back a
-//! removed token.
+//! What a machine remembers of its bundles, and which bundles it therefore refuses: none may undo a change in silence.
 
 use std::{
     collections::BTreeSet,
@@ -12,7 +11,7 @@ use anyhow::{Context, ensure};
 use cluster_config::file::replace;
 use cluster_tls::sha256;
 use serde::{Deserialize, Serialize};
-use server_kit::security::token_file::Token;
+use server_kit::security::token_file::Removals;
 
 use crate::bundle::{self, Bundle, Hashes, INSTALLED_BUNDLE};
 
@@ -28,23 +27,9 @@ pub struct Installed {
     /// Version 1.2.0 wrote none of the fields below.
     id: Option<String>,
     /// The hashes of the tokens that were accepted after the last installation.
-    tokens: Option<BTreeSet<String>>,
+    pub(super) tokens: Option<BTreeSet<String>>,
     #[serde(default)]
-    removed_tokens: BTreeSet<String>,
-}
-
-/// A machine's file of tokens, unless that is missing, empty or broken, which removes no token.
-pub struct TokenFile {
-    /// Below the layout's folder.
-    pub name: PathBuf,
-    pub hash: String,
-    pub tokens: Vec<Token>,
-}
-
-impl TokenFile {
-    fn has(&self, hash: &str) -> bool {
-        self.tokens.iter().any(|token| token.sha256 == hash)
-    }
+    pub removed_tokens: Removals,
 }
 
 impl Installed {
@@ -84,42 +69,6 @@ impl Installed {
         Ok(())
     }
 
-    /// Refuses `wanted` if it has a token that was removed, by a bundle or in this machine's `file`.
-    pub fn admit_tokens(&self, file: Option<&TokenFile>, wanted: &[Token]) -> anyhow::Result<()> {
-        let names = |is_meant: &dyn Fn(&str) -> bool| {
-            Vec::from_iter(wanted.iter().filter(|token| is_meant(&token.sha256)).map(|token| token.name.as_str()))
-                .join(", ")
-        };
-        let removed = self.removed(file);
-        let returning = names(&|hash| removed.contains(hash));
-        ensure!(
-            returning.is_empty(),
-            "the bundle would bring back a token that was removed on this machine: {returning}. Run catalogctl token remove in \
-             the operator's folder too. A removed token never works again, so its client needs a new one"
-        );
-        let edited = file.filter(|file| self.tokens.is_none() && self.hashes.get(&file.name) != Some(&file.hash));
-        let doubtful = names(&|hash| edited.is_some_and(|file| !file.has(hash)));
-        ensure!(
-            doubtful.is_empty(),
-            "the tokens were edited on this machine, which may have removed {doubtful}. Run cluster-config pull, and add new tokens again"
-        );
-        Ok(())
-    }
-
-    fn removed(&self, file: Option<&TokenFile>) -> BTreeSet<String> {
-        let missing = self.tokens.iter().flatten().filter(|hash| file.is_some_and(|file| !file.has(hash)));
-        missing.chain(&self.removed_tokens).cloned().collect()
-    }
-
-    /// Notes that the machine's tokens have changed from those of `before` to `after`.
-    pub fn note_tokens(&mut self, before: Option<&TokenFile>, after: &[Token]) {
-        let after = BTreeSet::from_iter(after.iter().map(|token| token.sha256.clone()));
-        let had =
-            before.iter().flat_map(|file| &file.tokens).map(|token| &token.sha256).chain(self.tokens.iter().flatten());
-        self.removed_tokens.extend(Vec::from_iter(had.filter(|hash| !after.contains(*hash)).cloned()));
-        self.tokens = Some(after);
-    }
-
     /// Notes that these files are those of `old` again. The tokens stay as they are.
     pub fn go_back_to<'a>(&mut self, old: &Self, files: impl Iterator<Item = &'a PathBuf>) {
         (self.serial, self.id) = (old.serial, Some(old.id()));
@@ -137,77 +86,10 @@ impl Installed {
 
 #[cfg(test)]
 mod tests {
-    use rand::{Rng, SeedableRng, rngs::StdRng};
-
     use super::*;
 
-    fn tokens(text: &str) -> Vec<Token> {
-        let token =
-            |name: &str| Token { name: name.into(), sha256: name.into(), can: [].into(), rate: None, expires: None };
-        text.split_whitespace().map(token).collect()
-    }
-
-    fn file(text: &str) -> TokenFile {
-        TokenFile { name: "tokens".into(), hash: sha256(text.as_bytes()), tokens: tokens(text) }
-    }
-
-    fn text(bundle: &Bundle) -> &str {
-        &bundle.files[Path::new("tokens")]
-    }
-
     fn next(old: &Bundle, serial: u64, text: String) -> Bundle {
-        Bundle { host: String::new(), serial, ancestors: Some(old.lineage()), files: [("tokens".into(), text)].into() }
-    }
-
-    /// Two copies of a folder and the machine itself add and remove tokens, in any order.
-    #[test]
-    fn no_removed_token_returns_and_no_installed_token_is_lost_to_a_stale_copy() {
-        let (mut installs, mut refusals) = (0, 0);
-        for seed in 0..300 {
-            let mut random = StdRng::seed_from_u64(seed);
-            let first = next(&Bundle::default(), 1, "a b c d ".into());
-            let (mut record, mut on_disk) = (Installed::default(), text(&first).to_owned());
-            record.note_bundle(&first, "shop");
-            record.note_tokens(None, &tokens(&on_disk));
-            let (mut copies, mut gone, mut removed_in) =
-                ([first.clone(), first], BTreeSet::new(), [BTreeSet::new(), BTreeSet::new()]);
-            for serial in 2..30 {
-                let at = random.random_range(0..2);
-                let without_first =
-                    |text: &str| text.split_once(' ').map(|(one, rest)| (one.to_owned(), rest.to_owned()));
-                match random.random_range(0..8) {
-                    0 => copies[at] = next(&copies[at], serial, format!("{}t{serial} ", text(&copies[at]))),
-                    1 => {
-                        let Some((name, rest)) = without_first(text(&copies[at])) else { continue };
-                        removed_in[at].insert(name);
-                        copies[at] = next(&copies[at], serial, rest);
-                    }
-                    2 => (copies[at], removed_in[at]) = (copies[1 - at].clone(), removed_in[1 - at].clone()),
-                    3 if serial % 4 == 0 => {
-                        let Some((name, rest)) = without_first(&on_disk) else { continue };
-                        gone.insert(name);
-                        on_disk = rest;
-                    }
-                    _ => {
-                        let (before, wanted) = (file(&on_disk), tokens(text(&copies[at])));
-                        if record.admit(&copies[at]).and_then(|()| record.admit_tokens(Some(&before), &wanted)).is_err()
-                        {
-                            refusals += 1;
-                            continue;
-                        }
-                        assert!(wanted.iter().all(|token| !gone.contains(&token.name)), "seed {seed}");
-                        for lost in before.tokens.iter().filter(|token| !wanted.contains(token)) {
-                            assert!(removed_in[at].contains(&lost.name), "seed {seed}: {} is lost", lost.name);
-                            gone.insert(lost.name.clone());
-                        }
-                        record.note_bundle(&copies[at], "shop");
-                        record.note_tokens(Some(&before), &wanted);
-                        (on_disk, installs) = (text(&copies[at]).to_owned(), installs + 1);
-                    }
-                }
-            }
-        }
-        assert!(installs > 1000 && refusals > 100, "{installs} {refusals}");
+        Bundle { serial, ancestors: Some(old.lineage()), files: [("tokens".into(), text)].into(), ..Bundle::default() }
     }
 
     #[test]
@@ -223,7 +105,5 @@ mod tests {
         assert!(admits(old(1_798_617_871, "new")) && !admits(old(1_798_617_869, "older")));
         assert!(admits(next(&old(1_798_617_870, "abc"), 1_800_000_000, "new".into())));
         assert!(!admits(next(&old(1_798_617_869, "older"), 1_800_000_000, "new".into())));
-        assert!(record.admit_tokens(Some(&file("abc")), &tokens("abc new")).is_ok());
-        assert!(record.admit_tokens(Some(&file("edited")), &tokens("abc")).is_err());
     }
 }

@@ -73,9 +73,9 @@ pub enum TokenAction {
     },
     /// List the names of all tokens, and what they may do
     List,
-    /// Remove a token, and say which servers have dropped it
+    /// Remove a token for good, and say which servers have dropped it
     Remove {
-        /// The name of the token
+        /// The name of the token, or sha256:HASH for one that the file lacks
         name: String,
     },
 }

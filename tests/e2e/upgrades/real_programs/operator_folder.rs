@@ -8,6 +8,7 @@ use std::{
 
 use installer::bundle::Bundle;
 use local_cluster::launch::{BINARIES, free_addresses};
+use server_kit::security::token_file;
 use tests::{
     cluster::binaries,
     eventually,
@@ -91,6 +92,10 @@ async fn run_and_change_a_store(old: Option<PathBuf>) {
     assert!(unpack(folder) > serial);
     let buy = format!("--token {} buy 1 --key till", till.lines().next().unwrap());
     eventually("the new token buys", || ctl(&buy)).await;
+    token_file::remove(&folder.join("shop/tokens.toml"), "staff").unwrap();
     // After a rollback, the earlier release reads what this one has written.
     run(&old, folder, "catalogctl -c shop/layout.toml token add packer --can stock").await.unwrap();
+    run(&old, folder, "catalogctl -c shop/layout.toml token remove packer").await.unwrap();
+    let tokens = token_file::Contents::read(&folder.join("shop/tokens.toml")).unwrap();
+    assert_eq!(tokens.removed.len(), 1, "its commands keep the record of a removal");
 }

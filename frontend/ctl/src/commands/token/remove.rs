@@ -1,6 +1,6 @@
 //! `token remove`: removes a token from the file, and reports which servers have read that.
 
-use std::{collections::BTreeMap, path::Path, time::Duration};
+use std::{collections::BTreeMap, io, path::Path, time::Duration};
 
 use cluster_config::{Layout, layout::is_loopback};
 use installer::bundle;
@@ -15,12 +15,19 @@ const POLL: Duration = Duration::from_millis(200);
 /// How long to wait for a server beyond loopback. It may share this file, or need a copy first.
 const REMOTE_WAIT: Duration = Duration::from_millis(1500);
 
+/// How long to wait for the data, which records nothing without a quorum or before an upgrade is finished.
+const RECORD_WAIT: Duration = Duration::from_secs(5);
+
 /// Which servers use the tokens of the file.
 #[derive(Default)]
 struct Rollout<'a> {
     current: Vec<&'a str>,
     outdated: Vec<&'a str>,
     unknown: BTreeMap<&'a str, String>,
+    /// Those of `unknown` that run, or may: a busy server still has its old tokens.
+    unresponsive: Vec<&'a str>,
+    /// Whether a server has found the removal in the replicated data.
+    is_recorded: bool,
 }
 
 pub(super) async fn remove(
@@ -34,22 +41,31 @@ pub(super) async fn remove(
     let removed = token_file::remove(file, name)?;
     if !out.is_json() {
         removed.iter().try_for_each(|name| out.line(format_args!("{name} is removed from {}", file.display())))?;
+        out.line("its holds stay: catalogctl release --by NAME ends them")?;
         out.flush()?;
     }
     let directions = bundle::refresh(layout)?;
     let is_local = |node: &&str| directions.is_none() && layout.hosts_of(node).all(is_loopback);
     let began = Instant::now();
-    let Rollout { current, outdated, unknown } = loop {
+    let Rollout { current, outdated, unknown, unresponsive, is_recorded } = loop {
         // Read each time: another command may change the file meanwhile.
         let rollout = ask(layout, &token_file::digest(&token_file::read(file)?), own_token).await;
-        let limit = if rollout.outdated.iter().any(is_local) { timeout } else { REMOTE_WAIT };
-        if rollout.outdated.is_empty() || began.elapsed() >= limit {
+        let limit = if rollout.outdated.iter().chain(&rollout.unresponsive).any(is_local) {
+            timeout
+        } else if !rollout.is_recorded && !rollout.current.is_empty() {
+            RECORD_WAIT.min(timeout)
+        } else if !rollout.outdated.is_empty() {
+            REMOTE_WAIT
+        } else {
+            Duration::ZERO
+        };
+        if began.elapsed() >= limit {
             break rollout;
         }
         sleep(POLL).await;
     };
     if out.is_json() {
-        out.json(&json!({"removed": name, "current": current, "outdated": outdated, "unknown": unknown}))?;
+        out.json(&json!({"removed": name, "current": current, "outdated": outdated, "unknown": unknown, "recorded": is_recorded}))?;
     } else {
         for (nodes, state) in [(&current, "it is refused by"), (&outdated, "it may STILL BE ACCEPTED by")] {
             if !nodes.is_empty() {
@@ -57,6 +73,9 @@ pub(super) async fn remove(
             }
         }
         unknown.iter().try_for_each(|(node, why)| out.line(format_args!("{node} could not be checked: {why}")))?;
+        if !is_recorded && !current.is_empty() {
+            out.line("the data does not have the removal yet, nor would a backup: that needs a quorum and a finished upgrade")?;
+        }
         if !outdated.iter().chain(unknown.keys()).all(is_local) {
             out.line(
                 directions
@@ -71,7 +90,17 @@ pub(super) async fn remove(
             "{name} may still work, because servers on this machine have not read the file: see catalogctl status and their logs"
         )));
     }
+    if unresponsive.iter().any(is_local) {
+        return Err(Failure::unknown(format_args!(
+            "{name} may still work, because servers on this machine could not be checked: see catalogctl status"
+        )));
+    }
     Ok(())
+}
+
+/// Such a server reads the file when it starts.
+fn is_stopped(error: &anyhow::Error) -> bool {
+    error.downcast_ref::<io::Error>().is_some_and(|error| error.kind() == io::ErrorKind::ConnectionRefused)
 }
 
 async fn ask<'a>(layout: &'a Layout, digest: &str, own_token: Option<&str>) -> Rollout<'a> {
@@ -84,6 +113,13 @@ async fn ask<'a>(layout: &'a Layout, digest: &str, own_token: Option<&str>) -> R
         }
     };
     for (node, report) in reports {
+        match &report {
+            Ok(report) => {
+                rollout.is_recorded |= report.tokens.as_deref() == Some(digest) && report.has_recorded_removals
+            }
+            Err(error) if is_stopped(error) => {}
+            Err(_) => rollout.unresponsive.push(node),
+        }
         match report.map(|report| report.tokens) {
             Ok(Some(tokens)) if tokens == digest => rollout.current.push(node),
             Ok(Some(_)) => rollout.outdated.push(node),

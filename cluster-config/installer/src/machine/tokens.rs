@@ -1,0 +1,207 @@
+//! What a bundle does to a machine's tokens.
+//!
+//! # Invariants
+//!
+//! - A machine forgets no removal, and refuses a bundle with a token that it knows to be removed.
+//! - A token that only the bundle or only the machine has lost is a question for the operator: the bundle is refused. The
+//!   exception is a bundle of 1.3.0 or before, which has no other way to remove one.
+
+#[cfg(test)]
+mod histories;
+#[cfg(test)]
+mod tests;
+#[cfg(test)]
+mod world;
+
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
+
+use anyhow::ensure;
+use cluster_config::Layout;
+use cluster_tls::sha256;
+use server_kit::security::{
+    removed_tokens,
+    token_file::{self, Contents, Removals, Token},
+    transport,
+};
+
+use super::{Machine, record::Installed, system::ETC, units};
+
+/// A machine's file of tokens.
+pub struct TokenFile {
+    /// Below the layout's folder.
+    pub name: PathBuf,
+    hash: String,
+    pub contents: Contents,
+}
+
+impl TokenFile {
+    /// `None` if it is missing, empty or broken, which says nothing of any token.
+    fn read(folder: &Path, name: &Path) -> Option<Self> {
+        let text = fs::read_to_string(folder.join(name)).ok().filter(|text| !text.trim().is_empty())?;
+        Some(Self { name: name.into(), hash: sha256(text.as_bytes()), contents: Contents::parse(&text, name).ok()? })
+    }
+}
+
+/// A machine's tokens before an installation, and those of the bundle.
+pub struct TokenChange {
+    record: Installed,
+    file: Option<TokenFile>,
+    /// `None` for a layout without roles.
+    wanted: Option<TokenFile>,
+    records_removals: bool,
+}
+
+impl TokenChange {
+    fn accepted(&self) -> impl Iterator<Item = &Token> {
+        self.file.iter().flat_map(|file| &file.contents.tokens)
+    }
+
+    fn file_lacks(&self, hash: &str) -> bool {
+        self.file.as_ref().is_some_and(|file| !file.contents.has(hash))
+    }
+
+    fn bundle_lacks(&self, hash: &str) -> bool {
+        self.wanted.as_ref().is_some_and(|wanted| !wanted.contents.has(hash))
+    }
+
+    /// The removals that the machine knows after the installation.
+    pub fn removals(&self) -> Removals {
+        let mut removals = self.record.removed_tokens.clone();
+        removals.extend(self.file.iter().chain(&self.wanted).flat_map(|file| file.contents.removed.clone()));
+        // That is all that `token remove` of 1.3.0 leaves behind: in its bundle, or here and in the folder.
+        let is_removed = |hash: &&String| self.bundle_lacks(hash) && (!self.records_removals || self.file_lacks(hash));
+        let had = self.record.tokens.iter().flatten().chain(self.accepted().map(|token| &token.sha256));
+        removals.extend(had.filter(is_removed).cloned());
+        removals
+    }
+
+    /// The names of the tokens that the machine still accepts, and must not.
+    pub fn revoked_names(&self) -> Vec<String> {
+        let removals = self.removals();
+        self.accepted().filter(|token| removals.contains(&token.sha256)).map(|token| token.name.clone()).collect()
+    }
+
+    /// Refuses a bundle with a token that was removed here, or may have been.
+    pub fn ensure_none_returns(&self) -> anyhow::Result<()> {
+        let names = |is_meant: &dyn Fn(&str) -> bool| {
+            let wanted = self.wanted.iter().flat_map(|wanted| &wanted.contents.tokens);
+            Vec::from_iter(wanted.filter(|token| is_meant(&token.sha256)).map(|token| token.name.as_str())).join(", ")
+        };
+        let removals = self.removals();
+        let returning = names(&|hash| removals.contains(hash));
+        ensure!(
+            returning.is_empty(),
+            "the bundle would bring back a token that was removed on this machine: {returning}. Run catalogctl token remove in \
+             the operator's folder too. A removed token never works again, so its client needs a new one"
+        );
+        let Some(file) = &self.file else { return Ok(()) };
+        let is_edited = self.record.hashes.get(&file.name).is_some_and(|hash| *hash != file.hash);
+        // Version 1.2.0 did not note its tokens.
+        let may_have_had = |hash: &str| self.record.tokens.as_ref().map_or(is_edited, |all| all.contains(hash));
+        let deleted = names(&|hash| may_have_had(hash) && self.file_lacks(hash));
+        ensure!(
+            deleted.is_empty(),
+            "the tokens were edited on this machine, which may have removed {deleted}. If that was meant, run catalogctl token \
+             remove in the operator's folder too. Otherwise move {ETC}/{} away on this machine",
+            file.name.display()
+        );
+        Ok(())
+    }
+
+    /// Refuses a bundle that lacks a token of this machine, and has no removal of it.
+    pub fn ensure_none_is_lost(&self) -> anyhow::Result<()> {
+        let removals = self.removals();
+        let lost =
+            self.accepted().filter(|token| self.bundle_lacks(&token.sha256) && !removals.contains(&token.sha256));
+        let commands = String::from_iter(
+            lost.map(|token| format!("\n  {}: catalogctl token remove sha256:{}", token.name, token.sha256)),
+        );
+        ensure!(
+            commands.is_empty(),
+            "the folder lacks tokens that this machine STILL ACCEPTS, and has no record of their removal. To keep them, run \
+             cluster-config pull. To remove them, run in the operator's folder:{commands}"
+        );
+        Ok(())
+    }
+
+    /// Removes the removed tokens in the machine's `folder`, and changes nothing else.
+    fn revoke(&self, folder: &Path) -> anyhow::Result<()> {
+        let mut record = self.record.clone();
+        self.note(self.file.as_ref(), &mut record, folder)?;
+        record.write(folder)
+    }
+
+    /// Follows when the bundle's files are in `folder`, and noted in `record`.
+    pub fn note_installed(&self, record: &mut Installed, folder: &Path) -> anyhow::Result<()> {
+        self.note(self.wanted.as_ref(), record, folder)
+    }
+
+    /// Writes all removals to the record, and to the file, from which the replica takes them into the data.
+    fn note(&self, file: Option<&TokenFile>, record: &mut Installed, folder: &Path) -> anyhow::Result<()> {
+        record.removed_tokens = self.removals();
+        let Some(file) = file else { return Ok(()) };
+        let path = folder.join(&file.name);
+        if file.contents.removed != record.removed_tokens {
+            token_file::record(&path, &record.removed_tokens)?;
+            if record.hashes.get(&file.name) == Some(&file.hash) {
+                record.hashes.insert(file.name.clone(), sha256(&fs::read(&path)?));
+            }
+        }
+        record.tokens = Some(token_file::read(&path)?.into_iter().map(|token| token.sha256).collect());
+        Ok(())
+    }
+}
+
+impl Machine {
+    pub fn token_file(&self) -> Option<TokenFile> {
+        let path = &self.before.as_ref()?.roles.as_ref()?.tokens;
+        TokenFile::read(ETC.as_ref(), path.strip_prefix(ETC).ok()?)
+    }
+
+    fn wanted_token_file(&self) -> anyhow::Result<Option<TokenFile>> {
+        let Some(name) = self.layout.roles.as_ref().and_then(|roles| self.name_of(&roles.tokens)) else {
+            return Ok(None);
+        };
+        let path = if self.changes(&name) { self.unpacked.path() } else { ETC.as_ref() }.join(&name);
+        let contents = Contents::read(&path)?;
+        Ok(Some(TokenFile { name, hash: sha256(&fs::read(&path).unwrap_or_default()), contents }))
+    }
+
+    /// The tokens that this machine accepts after the installation.
+    pub fn wanted_tokens(&self) -> anyhow::Result<Vec<Token>> {
+        Ok(self.wanted_token_file()?.map(|file| file.contents.tokens).unwrap_or_default())
+    }
+
+    pub fn token_change(&self) -> anyhow::Result<TokenChange> {
+        Ok(TokenChange {
+            record: self.installed.clone().unwrap_or_default(),
+            file: self.token_file(),
+            wanted: self.wanted_token_file()?,
+            records_removals: self.bundle.records_removals,
+        })
+    }
+
+    pub fn revoke_tokens(&self) -> anyhow::Result<()> {
+        if self.installed.is_none() {
+            return Ok(());
+        }
+        self.token_change()?.revoke(ETC.as_ref())
+    }
+}
+
+/// `known`, and the removals in the data if a replica of the `installed` layout runs here. The servers refuse those tokens
+/// whether or not this finds them.
+pub async fn with_those_of_data(mut known: Removals, installed: Option<&Layout>) -> Removals {
+    let runs_here = |layout: &&Layout| layout.catalogs.iter().any(|node| units::runs(&units::of_node(&node.name)));
+    if let Some(layout) = installed.filter(runs_here)
+        && let Ok(transport) = transport::of_tool(layout)
+        && let Some(recorded) =
+            removed_tokens::read(&transport::catalog_client(layout, "cluster-config", &transport)).await
+    {
+        known.extend(recorded.removals.unwrap_or_default());
+    }
+    known
+}

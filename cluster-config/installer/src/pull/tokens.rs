@@ -1,0 +1,47 @@
+//! The tokens after a `pull`: all that any machine or the folder has, less those whose removal any of them knows.
+
+use std::path::Path;
+
+use server_kit::security::token_file::{self, Contents};
+
+use crate::step::messages::Export;
+
+pub(crate) struct Merged {
+    pub text: String,
+    /// For the operator: how it differs from the newest machine's file and from the folder's.
+    pub notes: Vec<String>,
+}
+
+/// The newest of `exports` is last, and its settings of a token win.
+pub(crate) fn merge(exports: &[Export], own: &Contents, path: &Path) -> anyhow::Result<Merged> {
+    let texts = exports.iter().rev().filter_map(|export| export.bundle.files.get(&export.tokens.as_ref()?.0));
+    let mut text = texts.clone().next().cloned().unwrap_or_default();
+    let newest = Contents::parse(&text, path)?;
+    let mut sources = texts.map(|text| Contents::parse(text, path)).collect::<anyhow::Result<Vec<_>>>()?;
+    let machines = sources.len();
+    // A machine of 1.3.0 does not tell its removals, so a token that only the folder has may be one of them.
+    if exports.iter().all(|export| export.removals.is_some()) {
+        sources.push(own.clone());
+    }
+    // The removals come first, which frees their names.
+    let recorded = exports.iter().filter_map(|export| export.removals.as_ref());
+    let removed =
+        sources.iter().chain([own]).map(|source| &source.removed).chain(recorded).flatten().cloned().collect();
+    for source in [&Contents { tokens: Vec::new(), removed }].into_iter().chain(&sources) {
+        text = token_file::merge(&text, source, path)?;
+    }
+
+    let merged = Contents::parse(&text, path)?;
+    let mut notes = Vec::new();
+    for token in merged.tokens.iter().filter(|token| !newest.has(&token.sha256)) {
+        let is_installed = sources[..machines].iter().any(|source| source.has(&token.sha256));
+        let holder = if is_installed { "some machines have" } else { "this folder has" };
+        notes.push(format!("the token {} is kept: only {holder} it, and no removal of it is known", token.name));
+    }
+    for token in own.tokens.iter().filter(|token| !merged.has(&token.sha256)) {
+        let why =
+            if merged.removed.contains(&token.sha256) { "it was removed" } else { "no machine that was read has it" };
+        notes.push(format!("the token {} is left out: {why}", token.name));
+    }
+    Ok(Merged { text, notes })
+}
