@@ -55,6 +55,8 @@ STAGES ?=
 FROM ?= 8f07379
 # A folder of built programs, for `make test-systemd` and `make test-kubernetes`. Default: build them.
 PROGRAMS ?=
+# For `make test-systemd`: the release that is upgraded, 1.3.0 (default) or 1.2.0.
+RELEASE ?=
 # For `make bench`: samples per figure (3), each of SECONDS (3), and the number of failovers (20).
 ROUNDS ?=
 TIMES ?=
@@ -221,8 +223,8 @@ test-upgrade: tools ## tests a rolling upgrade from the real programs of an earl
 	@$(tests) upgrade '$(FROM)'
 
 .PHONY: test-systemd test-kubernetes release-check
-test-systemd: $(if $(PROGRAMS),,build) ## tests the Debian package under a real systemd; needs root and micromamba [PROGRAMS=FOLDER ONLY=units,by-hand,go-live,recovery,upgrade,verdict SEED=1]
-	@ONLY='$(ONLY)' SEED='$(SEED)' tests/deploy/systemd '$(or $(PROGRAMS),$(BUILT))'
+test-systemd: $(if $(PROGRAMS),,build) ## tests the Debian package under a real systemd; needs root and micromamba [PROGRAMS=FOLDER ONLY=units,by-hand,go-live,access,recovery,upgrade,verdict SEED=1 RELEASE=1.3.0]
+	@ONLY='$(ONLY)' SEED='$(SEED)' RELEASE='$(RELEASE)' tests/deploy/systemd '$(or $(PROGRAMS),$(BUILT))'
 
 test-kubernetes: $(if $(PROGRAMS),,build) ## tests the Helm chart on a real Kubernetes; needs root, Docker and micromamba [PROGRAMS=FOLDER]
 	@tests/deploy/kubernetes '$(or $(PROGRAMS),$(BUILT))'

@@ -39,6 +39,10 @@ interrupt() {
     kill -KILL -- -$!
     cat interrupted
 }
+lacks() { if grep -E -- "$1" "$2"; then fail "$2 has '$1'"; fi; }
+logs_in() { ssh -S none -o ConnectTimeout=20 "$1" true; }
+accepts() { at=$2 staff=$1 api --fail --output /dev/null "$front/v1/access" && at=$2 staff=$1 api "$front/v1/access" | grep -q '"name":"'; }
+assert_refused_by() { local machine; for machine in "${@:2}"; do ! accepts "$1" "$machine" 2>/dev/null || fail "$machine accepts a removed token"; done; }
 is_fit() { ctl status --production; }
 is_unfit() { refuses "$1" is_fit; }
 
@@ -91,6 +95,8 @@ init() {
     block go-live.md 1 nft >shop/firewall.nft
     learn_tokens
 }
+# Writes the manual's firewall with one more rule: ssh from any address but $1 gets the statement $2.
+ssh_only_from() { block go-live.md 1 nft | sed "/iif lo/a ip saddr != $1 tcp dport 22 $2" >shop/firewall.nft; }
 drill() { commands go-live.md 3 | follow; }
 go_live() {
     each prepare

@@ -3,6 +3,7 @@
 pub mod archive_status;
 pub mod arguments;
 pub mod bulk;
+pub mod firewall;
 pub mod help;
 pub mod http;
 pub mod http_client;

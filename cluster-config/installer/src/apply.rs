@@ -4,14 +4,17 @@
 //! # Invariants
 //!
 //! - No machine is changed before all have checked their bundles. The one exception is the removal of a token, which waits for nothing.
+//! - No firewall rules are installed before a new ssh connection has come through them.
 //! - Nothing is changed from a folder that has missed a change.
 //! - While the store sells, one machine restarts at a time, and only if the others have the majority without it.
 
 mod aside;
+mod firewall;
 mod fleet;
 mod plan;
 mod replacement;
 mod restore;
+pub(crate) mod tokens;
 
 use std::{
     fs::{self, File},
@@ -34,7 +37,7 @@ use crate::{
     bundle::{self, INSTALLED_BUNDLE, NEW_STORE},
     host,
     machine::{health, package::Package, plan::Start, recovery::Restore},
-    ssh::{self, Unreachable},
+    ssh::{self, Failure, Sharing},
     step::messages::{Request, Step},
 };
 
@@ -84,6 +87,7 @@ impl Apply {
         let package = self.package.as_deref().map(|file| anyhow::Ok((kind_of(file)?, file))).transpose()?;
         self.restore.url()?;
 
+        let _sharing = Sharing::begin();
         let (original, mut has_begun) = (fs::read_to_string(path)?, false);
         let applied = self.survey(&loaded, path, package).and_then(|fleet| {
             let applied = self.apply(&fleet, path, &mut has_begun);
@@ -110,7 +114,11 @@ impl Apply {
             may_set_aside: self.restore.set_aside,
             put_back: self.put_back.clone(),
         };
-        let survey = || Fleet::survey(path, &self.without, package, check);
+        let mut uploaded = Vec::new();
+        let mut survey = || {
+            let fleet = Fleet::survey(path, &self.without, package, &mut uploaded, check)?;
+            tokens::adopt_removals(fleet, self.dry_run, check)
+        };
         let Some(replacement) = &self.replace else { return survey() };
         if replacement.new.is_none() {
             replacement.ensure_known(layout)?;
@@ -141,9 +149,13 @@ impl Apply {
             self.print_restore(fleet, &aside);
         }
         if self.dry_run {
+            if fleet.members.iter().any(|member| member.report.changes_firewall) {
+                say!("whether ssh gets through the new firewall was not checked, because that needs its rules loaded");
+            }
             return checked.map(|_| say!("nothing was changed, because of --dry-run"));
         }
         let revoked = self.revoke_tokens(fleet);
+        let checked = checked.and_then(|(plan, request)| firewall::try_all(&plan).map(|()| (plan, request)));
         let (plan, request) = match (checked, &revoked) {
             (Ok(checked), _) => checked,
             (Err(error), Ok(false)) => bail!("{error:#}\nnothing was changed"),
@@ -160,6 +172,9 @@ impl Apply {
         }
         changed.map_err(|error| anyhow!("{error:#}\napply has stopped: correct the cause, and run it again"))?;
         retire(fleet)?;
+        if self.restore.restore.is_some() || self.put_back.is_some() {
+            tokens::adopt_after_restore(path).context("the store is restored and sells, but the folder may lack its removals of tokens: run cluster-config apply")?;
+        }
         self.confirm(fleet)?;
         revoked.map(drop)
     }
@@ -168,7 +183,8 @@ impl Apply {
         let mut problems = Vec::new();
         for (host, error) in &fleet.failed {
             let advice = format!(". If the machine is down, add --without {host}; if it is lost, --replace {host}=NEW");
-            problems.push(format!("{error:#}{}", if error.is::<Unreachable>() { &advice } else { "" }));
+            let may_be_down = error.downcast_ref().is_some_and(Failure::machine_may_be_down);
+            problems.push(format!("{error:#}{}", if may_be_down { &advice } else { "" }));
         }
         problems.extend(
             fleet.members.iter().filter_map(|it| Some(format!("{}: {}", it.host(), it.report.problem.as_ref()?))),
@@ -260,7 +276,10 @@ impl Apply {
         let archiving = fleet.members.iter().find(|member| member.replica.is_some() && fleet.layout.archive.is_some());
         let confirmed =
             archiving.map(|member| member.run(Step::Confirm { timeout_seconds: self.timeout, is_archived: true }));
-        confirmed.transpose().context("the machines match the folder and serve, but the store is not archived")?;
+        if let Some(Err(error)) = confirmed {
+            let finding = if error.is::<Failure>() { "could not be checked" } else { "was not confirmed" };
+            bail!("the machines match the folder and serve, but archiving {finding}: {error:#}");
+        }
         let hosts = Vec::from_iter(fleet.members.iter().map(|member| member.host())).join(", ");
         say!(
             "done: the folder is applied to {hosts}. The store sells{}",

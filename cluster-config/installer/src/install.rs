@@ -45,9 +45,16 @@ impl Install {
         let (_lock, user) = (system::lock()?, system::prepare()?);
         let machine = Machine::open(bundle, Edits::Keep)?;
         machine.ensure_current()?;
+        machine.token_change()?.ensure_none_is_lost()?;
         machine.ensure_same_store(self.restore.set_aside)?;
         let start = self.decide(&machine).await?;
         let archive_problem = checks::all(&machine).await?;
+        if start != Start::AsItIs || !units::servers_run()? {
+            checks::temporary_folders()?;
+        } else if let Err(error) = checks::temporary_folders() {
+            // No server restarts here, and the bundle may remove a token.
+            say!("WARNING: {error:#}");
+        }
         let backup = match start {
             Start::AsItIs => None,
             Start::NewStore => checks::ensure_archive_is_empty(&machine).await.map(|()| None)?,

@@ -13,6 +13,7 @@ pub mod previous;
 pub mod record;
 pub mod recovery;
 pub mod system;
+pub mod tokens;
 pub mod units;
 
 use std::{
@@ -23,17 +24,13 @@ use std::{
 
 use anyhow::{Context, ensure};
 use cluster_config::{CatalogNode, Layout};
-use cluster_tls::sha256;
-use server_kit::{
-    say,
-    security::token_file::{self, Token},
-};
+use server_kit::say;
 use tempfile::TempDir;
 
 use self::{
     files::Edits,
     plan::Start,
-    record::{Installed, TokenFile},
+    record::Installed,
     system::{DATA, ETC, User},
 };
 use crate::{
@@ -131,23 +128,6 @@ impl Machine {
         [ARCHIVE_KEY, FIREWALL].into_iter().filter(is_dropped).collect()
     }
 
-    pub fn token_file(&self) -> Option<TokenFile> {
-        let path = &self.before.as_ref()?.roles.as_ref()?.tokens;
-        let bytes = fs::read(path).ok().filter(|bytes| !bytes.trim_ascii().is_empty())?;
-        Some(TokenFile {
-            name: path.strip_prefix(ETC).ok()?.into(),
-            hash: sha256(&bytes),
-            tokens: token_file::read(path).ok()?,
-        })
-    }
-
-    /// The tokens that this machine accepts after the installation.
-    pub fn wanted_tokens(&self) -> anyhow::Result<Vec<Token>> {
-        let Some(roles) = &self.layout.roles else { return Ok(Vec::new()) };
-        let unchanged = self.name_of(&roles.tokens).filter(|name| !self.changes(name));
-        token_file::read(&unchanged.map_or_else(|| roles.tokens.clone(), |name| Path::new(ETC).join(name)))
-    }
-
     /// Refuses the bundle of another store, unless that one's data may be set aside.
     pub fn ensure_same_store(&self, may_set_aside: bool) -> anyhow::Result<()> {
         let is_same = self.installed.is_some() || self.before.is_some();
@@ -163,21 +143,7 @@ impl Machine {
     pub fn ensure_current(&self) -> anyhow::Result<()> {
         let Some(installed) = &self.installed else { return Ok(()) };
         installed.admit(&self.bundle)?;
-        installed.admit_tokens(self.token_file().as_ref(), &self.wanted_tokens()?)
-    }
-
-    /// Removes the tokens that the bundle lacks, and changes nothing else.
-    pub fn revoke_tokens(&self) -> anyhow::Result<()> {
-        let (Some(mut record), Some(before)) = (self.installed.clone(), self.token_file()) else { return Ok(()) };
-        let (wanted, path) = (self.wanted_tokens()?, Path::new(ETC).join(&before.name));
-        let old = fs::read(&path)?;
-        if !record.has_installed(&before.name, &old) {
-            say!("this machine's version of {} is kept as {}", path.display(), files::keep_copy(&path, &old)?);
-        }
-        token_file::retain(&path, |hash| wanted.iter().any(|token| token.sha256 == hash))?;
-        record.note_tokens(Some(&before), &token_file::read(&path)?);
-        record.hashes.insert(before.name, sha256(&fs::read(&path)?));
-        record.write(ETC.as_ref())
+        self.token_change()?.ensure_none_returns()
     }
 
     /// Puts the files in place, and lets the replica begin as `start` says. A restore moves the old data to `target`.
@@ -190,7 +156,8 @@ impl Machine {
         target: &aside::Target,
     ) -> anyhow::Result<Layout> {
         let aside = &target.folder;
-        let (before, after) = (self.token_file(), self.wanted_tokens()?);
+        let tokens = self.token_change()?;
+        tokens.ensure_none_is_lost()?;
         if start != Start::AsItIs {
             units::stop_all()?;
         }
@@ -223,7 +190,7 @@ impl Machine {
         }
         let mut record = self.installed.clone().unwrap_or_default();
         record.note_bundle(&self.bundle, &self.layout.cluster);
-        record.note_tokens(before.as_ref(), &after);
+        tokens.note_installed(&mut record, ETC.as_ref())?;
         record.write(ETC.as_ref())?;
         Ok(Layout::load(INSTALLED_LAYOUT)?)
     }

@@ -2,59 +2,75 @@
 //!
 //! Each remote command is one of the constant scripts below. Host names, paths and secrets travel on standard input.
 
+mod failure;
+mod fresh;
+mod shared;
+
 use std::{
+    ffi::OsStr,
     fs::File,
     io::{self, BufRead, BufReader, Read},
     path::Path,
-    process::{Command, Stdio},
+    process::{Child, Command, Stdio},
     thread,
 };
 
-use anyhow::{Context, anyhow, bail};
+use anyhow::{Context, bail};
 use serde::de::DeserializeOwned;
 use server_kit::{say, text::shell_word};
 
+pub use self::{failure::Failure, shared::Sharing};
 use crate::{
     machine::package::Package,
     step::messages::{RESPONSE, Request},
 };
 
 // The scripts have one line and no backslash, so that any login shell passes them on unchanged.
-const AS_ROOT: &str = r#"if [ "$(id -u)" = 0 ]; then exec sh -c "$1"; fi; exec sudo -n sh -c "$1""#;
+const AS_ROOT: &str =
+    r#"if [ "$(id -u)" = 0 ]; then exec sh -c "$1"; fi; exec sudo -n sh -c "$1" sh "$SSH_CONNECTION""#;
 const BEGIN: &str = "exec 2>&1; set -e; umask 022; export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; \
-    cd /; cache=/var/cache/catalog-store; folder=$cache/package";
+    SSH_CONNECTION=${1:-$SSH_CONNECTION}; cd /; cache=/var/cache/catalog-store; folder=$cache/package";
 const LOCK: &str = "(umask 077; : >>/run/catalog-store.lock); exec 9>>/run/catalog-store.lock; flock 9";
 const UNPACK_DEBIAN: &str =
     "cat >$folder/package.deb; dpkg-deb --extract $folder/package.deb $folder/root; bin=$folder/root/usr/bin";
 const UNPACK_TARBALL: &str =
     "tar --extract --gzip --no-same-owner --strip-components=1 --directory $folder/root --file -; bin=$folder/root/bin";
+/// Defines `knows`: whether the folder `$1` has a program that knows the steps. One that does not run at all ends the script.
+const KNOWS: &str = "knows() { [ -e $1/cluster-config ] || return 1; \
+    said=$($1/cluster-config --version 2>&1) || { echo; echo cluster-config-failure; echo \"$1/cluster-config does not run: $said\"; \
+    if findmnt -no OPTIONS -T $1 | grep -qw noexec; then \
+    echo \"$(findmnt -no TARGET -T $1) is mounted noexec: remount it with exec, or mount another folder at $cache\"; fi; exit 1; }; \
+    $1/cluster-config machine --help >/dev/null 2>&1; }";
 /// Keeps a program that knows the steps. The package's does not, in a rollback to 1.2.0.
-const KEEP_PROGRAM: &str = "for at in $bin /usr/local/bin /usr/bin; do if $at/cluster-config machine --help >/dev/null 2>&1; \
+const KEEP_PROGRAM: &str = "for at in $bin /usr/local/bin /usr/bin; do if knows $at; \
     then cp --remove-destination $at/cluster-config $cache/cluster-config; break; fi; done";
+/// What a script prints after this line is its error.
+const FAILURE: &str = "cluster-config-failure";
+/// These override the operator's configuration. A second connection could not bind the forwarded ports again, and the log level keeps
+/// the causes of failures while it drops banners.
+const OPTIONS: [&str; 5] =
+    ["ConnectTimeout=10", "ServerAliveInterval=10", "RemoteCommand=none", "ClearAllForwardings=yes", "LogLevel=ERROR"];
 const NO_PROGRAM: &str =
     "it has no release that knows cluster-config apply: add --package with the Debian package or the tarball";
 /// ssh's own exit status.
 const NOT_CONNECTED: i32 = 255;
 
-/// Marks the error of a machine that ssh has not reached, or has lost.
-#[derive(Debug)]
-pub struct Unreachable;
-
-impl std::fmt::Display for Unreachable {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("ssh has failed")
-    }
+#[derive(Debug, Clone, Copy)]
+pub enum Route {
+    Shared,
+    /// A new connection, whatever the operator's configuration says.
+    Fresh,
 }
 
 /// Unpacks a package on `host`, and installs nothing.
 pub fn upload(host: &str, package: Package, file: &Path) -> anyhow::Result<()> {
     let unpack = if package == Package::Debian { UNPACK_DEBIAN } else { UNPACK_TARBALL };
-    let script = format!("{LOCK}; rm -rf $folder; mkdir -p $folder/root; {unpack}; {KEEP_PROGRAM}");
-    run(host, &script, File::open(file)?).map(drop)
+    let script = format!("{LOCK}; rm -rf $folder; mkdir -p $folder/root; {unpack}; {KNOWS}; {KEEP_PROGRAM}");
+    run(host, Route::Shared, &script, File::open(file)?).map(drop)
 }
 
 pub fn remove_upload(host: &str) -> anyhow::Result<()> {
-    run(host, &format!("{LOCK}; rm -rf $folder"), io::empty()).map(drop)
+    run(host, Route::Shared, &format!("{LOCK}; rm -rf $folder"), io::empty()).map(drop)
 }
 
 /// Sends a request and then `rest`, and prints the machine's progress.
@@ -65,50 +81,92 @@ pub fn ask<T: DeserializeOwned>(host: &str, request: &Request, rest: impl Read +
         // They must work after a refused upgrade of 1.2.0 too.
         Request::Export | Request::Retire { .. } => "/usr/local/bin /usr/bin $cache",
     };
-    let script = format!(
-        "for at in {places}; do if $at/cluster-config machine --help >/dev/null 2>&1; then exec $at/cluster-config machine; fi; done"
-    );
+    let script =
+        format!("{KNOWS}; for at in {places}; do if knows $at; then exec $at/cluster-config machine; fi; done");
     let line = serde_json::to_string(request)? + "\n";
-    let response = run(host, &script, line.as_bytes().chain(rest))?.context(NO_PROGRAM)?;
+    let response = run(host, Route::Shared, &script, line.as_bytes().chain(rest))?.context(NO_PROGRAM)?;
     // The parser's message could quote a key.
     let response: Option<Result<T, String>> = serde_json::from_str(&response).ok();
     response.context("its response is not understood: use the same release here")?.map_err(anyhow::Error::msg)
 }
 
-fn command(host: &str, script: &str) -> Command {
+/// Runs a script of any length, and returns its response.
+pub fn evaluate(host: &str, route: Route, script: &str) -> anyhow::Result<String> {
+    run(host, route, r#"eval "$(cat)""#, script.as_bytes())?.context("the script has ended without a response")
+}
+
+fn command(host: &str, options: &[impl AsRef<OsStr>]) -> Command {
     let mut ssh = Command::new("ssh");
-    ssh.args(["-T", "-o", "ConnectTimeout=10", "-o", "ServerAliveInterval=10", "--", host]);
-    ssh.arg(format!("sh -c {} sh {}", shell_word(AS_ROOT), shell_word(&format!("{BEGIN}; {script}"))));
+    ssh.arg("-T").args(OPTIONS.iter().flat_map(|option| ["-o", option])).args(options).args(["--", host]);
     ssh
 }
 
+fn as_root(script: &str) -> String {
+    format!("sh -c {} sh {}", shell_word(AS_ROOT), shell_word(&format!("{BEGIN}; {script}")))
+}
+
+fn spawn(ssh: &mut Command) -> anyhow::Result<Child> {
+    let ssh = ssh.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn();
+    ssh.context("cannot run ssh: install the package openssh-client")
+}
+
+fn read_all(mut pipe: impl Read) -> String {
+    let mut bytes = Vec::new();
+    let _ = pipe.read_to_end(&mut bytes);
+    String::from_utf8_lossy(&bytes).into_owned()
+}
+
 /// Returns the response, if there is one.
-fn run(host: &str, script: &str, mut input: impl Read + Send) -> anyhow::Result<Option<String>> {
-    let ssh = command(host, script).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn();
-    let mut ssh = ssh.context("cannot run ssh: install the package openssh-client")?;
+fn run(host: &str, route: Route, script: &str, mut input: impl Read + Send) -> anyhow::Result<Option<String>> {
+    let options = match route {
+        Route::Shared => shared::options(host)?,
+        Route::Fresh => fresh::options(host),
+    };
+    let mut ssh = spawn(command(host, &options).arg(as_root(script)))?;
     let ((mut to, from), errors) =
         ssh.stdin.take().zip(ssh.stdout.take()).zip(ssh.stderr.take()).context("all three are pipes")?;
-    let (mut response, mut complaint) = (None, String::new());
-    thread::scope(|scope| {
+    let mut complaint = String::new();
+    let output = thread::scope(|scope| {
         // If ssh ends early, its status says why.
         scope.spawn(move || io::copy(&mut input, &mut to));
-        scope.spawn(|| { errors }.read_to_string(&mut complaint));
-        for line in BufReader::new(from).split(b'\n').map_while(Result::ok) {
-            match String::from_utf8_lossy(&line).trim_end() {
-                line if line.starts_with(RESPONSE) => response = Some(line[RESPONSE.len()..].to_owned()),
-                "" => {}
-                line => say!("  {host}: {line}"),
+        scope.spawn(|| complaint = read_all(errors));
+        Output::follow(host, from)
+    });
+    let status = ssh.wait()?;
+    let failure = Failure::new(&complaint);
+    match (status.code(), output.error) {
+        (Some(0), _) => Ok(output.response),
+        (_, Some(error)) => bail!(error),
+        (None | Some(NOT_CONNECTED), _) => Err(failure.into()),
+        _ if failure.is_of_sudo() => Err(failure.into()),
+        _ => bail!("the command has failed, with {status}. {}", (complaint + &output.last_line).trim()),
+    }
+}
+
+#[derive(Default)]
+struct Output {
+    response: Option<String>,
+    error: Option<String>,
+    last_line: String,
+}
+
+impl Output {
+    /// Prints the progress as it arrives.
+    fn follow(host: &str, from: impl Read) -> Self {
+        let mut output = Self::default();
+        let lines = BufReader::new(from).split(b'\n').map_while(Result::ok);
+        let mut lines = lines.map(|line| String::from_utf8_lossy(&line).trim_end().to_owned());
+        while let Some(line) = lines.next() {
+            if let Some(response) = line.strip_prefix(RESPONSE) {
+                output.response = Some(response.to_owned());
+            } else if line == FAILURE {
+                output.error = Some(Vec::from_iter(&mut lines).join("\n"));
+            } else if !line.is_empty() {
+                say!("  {host}: {line}");
+                output.last_line = line;
             }
         }
-    });
-    let (status, complaint) = (ssh.wait()?, complaint.trim().replace('\r', ""));
-    match status.code() {
-        Some(0) => Ok(response),
-        None | Some(NOT_CONNECTED) => Err(anyhow!(complaint).context(Unreachable)),
-        _ if complaint.contains("sudo") => {
-            bail!("{complaint}. Its user must be root, or may run sudo without a password")
-        }
-        _ => bail!("the command has failed, with {status}. {complaint}"),
+        output
     }
 }
 
@@ -118,9 +176,22 @@ mod tests {
 
     #[test]
     fn a_host_is_never_an_option_or_part_of_the_command() {
-        let ssh = command("-oProxyCommand=x", &[LOCK, UNPACK_DEBIAN, UNPACK_TARBALL, KEEP_PROGRAM].join("; "));
+        let mut ssh = command("-oProxyCommand=x", &["-S", "none"]);
+        ssh.arg(as_root(&[LOCK, UNPACK_DEBIAN, UNPACK_TARBALL, KNOWS, KEEP_PROGRAM].join("; ")));
         let arguments = Vec::from_iter(ssh.get_args().map(|argument| argument.to_str().unwrap()));
         let [.., "--", "-oProxyCommand=x", remote] = arguments[..] else { panic!("{arguments:?}") };
         assert!(!remote.contains(['\\', '\n', '!']) && !remote.contains("Proxy"), "{remote}");
+    }
+
+    #[test]
+    fn a_program_that_does_not_run_is_not_taken_for_a_missing_one() {
+        let folder = tempfile::tempdir().unwrap();
+        let error = || {
+            let output = Command::new("sh").args(["-c", &format!("{KNOWS}; knows .")]).current_dir(&folder).output();
+            Output::follow("a", &output.unwrap().stdout[..]).error
+        };
+        assert_eq!(error(), None);
+        File::create(folder.path().join("cluster-config")).unwrap();
+        assert!(error().unwrap().contains("Permission denied"));
     }
 }

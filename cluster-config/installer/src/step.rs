@@ -32,7 +32,7 @@ use crate::{
         record::Installed,
         recovery,
         system::{self, ETC},
-        units,
+        tokens, units,
     },
 };
 
@@ -55,7 +55,7 @@ async fn respond(set_members: impl AsyncFnOnce(Layout) -> anyhow::Result<()>) ->
         request.context("this machine's release does not understand the request: upgrade it with --package")?;
     let _lock = system::lock()?;
     match request {
-        Request::Export => Ok(json!(export()?)),
+        Request::Export => Ok(json!(export().await?)),
         Request::Retire { cluster, hosts } => Ok(json!(retire(&cluster, &hosts)?)),
         Request::Step { bundle, package, step } => {
             ensure!(bundle.is_whole(), "the bundle is not whole");
@@ -122,7 +122,7 @@ async fn run(
     Ok(Value::Null)
 }
 
-fn export() -> anyhow::Result<Option<Export>> {
+async fn export() -> anyhow::Result<Option<Export>> {
     let Some(installed) = Installed::read(ETC.as_ref())? else { return Ok(None) };
     let layout = Layout::load(INSTALLED_LAYOUT)?;
     let host = bundle::hosts(&layout).into_iter().find(|host| host::is_this_machine(host).unwrap_or(false));
@@ -131,12 +131,14 @@ fn export() -> anyhow::Result<Option<Export>> {
     let names = installed.hashes.keys().cloned().chain([bundle::FIREWALL.into()]);
     let files =
         names.filter_map(|name| Some((name.clone(), fs::read_to_string(Path::new(ETC).join(name)).ok()?))).collect();
+    let removals = Some(tokens::with_those_of_data(installed.removed_tokens.clone(), Some(&layout)).await);
     let tokens = layout.roles.map(|roles| {
         let hashes = token_file::read(&roles.tokens)?.into_iter().map(|token| token.sha256).collect();
         anyhow::Ok((roles.tokens.strip_prefix(ETC)?.to_owned(), hashes))
     });
-    let bundle = Bundle { host, serial: installed.serial, ancestors: Some(vec![installed.id()]), files };
-    Ok(Some(Export { bundle, tokens: tokens.transpose()? }))
+    let bundle =
+        Bundle { host, serial: installed.serial, ancestors: Some(vec![installed.id()]), files, records_removals: true };
+    Ok(Some(Export { bundle, tokens: tokens.transpose()?, removals }))
 }
 
 fn retire(cluster: &str, hosts: &[String]) -> anyhow::Result<bool> {

@@ -52,29 +52,33 @@ pub(super) struct Fleet {
 }
 
 impl Fleet {
-    /// Writes the bundles, and has each machine but those of `without` check its own.
+    /// Writes the bundles, and has each machine but those of `without` check its own. `uploaded` has the machines that have the
+    /// package already.
     pub fn survey(
         layout: &Path,
         without: &[String],
         package: Option<(Package, &Path)>,
+        uploaded: &mut Vec<String>,
         check: impl Fn() -> Step,
     ) -> anyhow::Result<Self> {
         let layout = Layout::load(&layout.to_string_lossy())?;
         let bundles = bundle::write_all(&layout, &Authority::open(&layout)?)?;
         let (mut members, mut failed) = (Vec::new(), Vec::new());
         for host in bundle::hosts(&layout).into_iter().filter(|host| !without.contains(host)) {
-            say!("{} {host}", if package.is_some() { "uploading the package, and checking" } else { "checking" });
+            let upload = package.filter(|_| !uploaded.contains(&host));
+            say!("{} {host}", if upload.is_some() { "uploading the package, and checking" } else { "checking" });
             let mut member = Member {
                 bundle: Bundle::read(&bundles.join(bundle::file_name(&host)))?,
                 package: package.map(|(kind, _)| kind),
                 replica: layout.catalogs.iter().find(|node| bundle::host_of(&layout, &node.name) == host).cloned(),
                 report: Report::default(),
             };
-            let uploaded = package.map_or(Ok(()), |(kind, file)| ssh::upload(&host, kind, file).context(host.clone()));
-            match uploaded.and_then(|()| member.ask(check(), io::empty())) {
+            let sent = upload.map_or(Ok(()), |(kind, file)| ssh::upload(&host, kind, file).context(host.clone()));
+            match sent.and_then(|()| member.ask(check(), io::empty())) {
                 Ok(report) => {
                     member.report = report;
                     members.push(member);
+                    uploaded.push(host);
                 }
                 Err(error) => failed.push((host, error)),
             }

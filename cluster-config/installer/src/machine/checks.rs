@@ -23,6 +23,9 @@ use crate::{
     bundle::{ARCHIVE_CA, ARCHIVE_ENV, FIREWALL},
 };
 
+/// The room that a temporary folder must have.
+const TEMPORARY_BYTES: usize = 1 << 20;
+
 /// Returns why this machine cannot archive, if the bundle does not change that. An outage of the bucket must not hold up other changes.
 pub async fn all(machine: &Machine) -> anyhow::Result<Option<String>> {
     servers(machine)?;
@@ -38,6 +41,18 @@ pub async fn all(machine: &Machine) -> anyhow::Result<Option<String>> {
     let is_new = url_before != Some(&archive.url) || machine.changes(ARCHIVE_ENV) || machine.changes(ARCHIVE_CA);
     ensure!(!is_new, "{error:#}. If a setting is wrong, correct layout.toml or {ARCHIVE_ENV} in the operator's folder");
     Ok(Some(format!("this machine cannot archive: {error:#}")))
+}
+
+/// apt writes there, and systemd starts no server without a private folder in both.
+pub fn temporary_folders() -> anyhow::Result<()> {
+    for parent in ["/tmp", "/var/tmp"] {
+        tempfile::tempdir_in(parent)
+            .and_then(|folder| fs::write(folder.path().join("test"), vec![1; TEMPORARY_BYTES]))
+            .with_context(|| {
+                format!("installing and starting servers needs room in {parent}, which cannot be written")
+            })?;
+    }
+    Ok(())
 }
 
 /// Has each server read its layout, certificates and tokens, as its user.

@@ -49,6 +49,8 @@ pub fn folders() -> anyhow::Result<Vec<PathBuf>> {
 pub fn stage(layout: &Layout, replica: &CatalogNode, backup: Option<File>, user: User) -> anyhow::Result<()> {
     let mut command = user.command(program("catalog-raft")?);
     command.arg("-c").args(&layout.file).args(["-i", &replica.id.to_string(), "--run-dir", DATA]);
+    // It then leaves out its advice to start the replicas.
+    command.env("RUN_BY_CLUSTER_CONFIG", "1");
     run(match backup {
         Some(backup) => command.args(["--restore", "-"]).stdin(backup),
         None => command.arg("--new-store"),

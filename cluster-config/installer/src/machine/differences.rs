@@ -29,7 +29,7 @@ pub fn describe(machine: &Machine) -> anyhow::Result<Vec<String>> {
             (LAYOUT | FIREWALL, _) => of_lines(&old, new),
             (ARCHIVE_ENV, _) => of_names(environment_file::parse(&old), environment_file::parse(new)),
             (_, Some(file)) if file.name == *name => {
-                of_names(by_name(&file.tokens), by_name(&machine.wanted_tokens()?))
+                of_names(by_name(&file.contents.tokens), by_name(&machine.wanted_tokens()?))
             }
             _ => Vec::new(),
         };

@@ -3,15 +3,17 @@
 use std::{path::Path, process::Command};
 
 use anyhow::{Context, ensure};
-use server_kit::say;
+use server_kit::{firewall::Firewall, say};
 
 use super::{
     system::{ETC, output},
-    units::systemctl,
+    units::{runs, systemctl},
 };
 use crate::bundle::FIREWALL;
 
 const UNIT: &str = "catalog-store-firewall.service";
+const WATCH: &str = "catalog-store-firewall-watch.service";
+pub const SCRIPT: &str = include_str!("firewall.sh");
 
 pub fn check(file: &Path) -> anyhow::Result<()> {
     let rules = std::fs::read_to_string(file)?;
@@ -23,9 +25,34 @@ pub fn check(file: &Path) -> anyhow::Result<()> {
     );
     output(Command::new("nft").arg("--version"))
         .with_context(|| format!("{FIREWALL} needs nft: install the package nftables"))?;
-    output(Command::new("nft").args(["--check", "--file"]).arg(file))
-        .map(drop)
-        .with_context(|| format!("correct {FIREWALL}"))
+    let names =
+        Command::new("sh").args(["-c", SCRIPT, "sh", "refuse_names"]).arg(file).output().context("cannot run sh")?;
+    ensure!(names.status.success(), "{}", String::from_utf8_lossy(&names.stderr).trim());
+    output(Command::new("nft").args(["--check", "--file"]).arg(file)).with_context(|| format!("correct {FIREWALL}"))?;
+    String::from_utf8_lossy(&names.stdout).lines().for_each(|warning| say!("{warning}"));
+    let without_network = output(Command::new("unshare").args(["--net", "nft", "--check", "--file"]).arg(file));
+    if without_network.is_err_and(|error| error.to_string().contains("Interface does not exist")) {
+        say!(
+            "WARNING: {FIREWALL} does not load at boot if an interface that it names appears later: use iifname and oifname"
+        );
+    }
+    Ok(())
+}
+
+/// Whether the installed file has a table that is not loaded.
+pub fn is_missing() -> bool {
+    Firewall::of_machine(output(Command::new("nft").args(["list", "tables"])).ok().as_deref()) == Firewall::Missing
+}
+
+/// Whether [`load`] would repair something.
+pub fn needs_loading() -> bool {
+    let has = |unit| systemctl(["cat", unit]).is_ok();
+    is_missing() || (has(UNIT) && systemctl(["is-enabled", UNIT]).is_err()) || (has(WATCH) && !runs(WATCH))
+}
+
+/// Returns whether the table existed. It does not if the file has named its table otherwise; that one stays until the next boot.
+pub fn unload() -> bool {
+    output(Command::new("nft").args(["delete", "table", "inet", "catalog_store"])).is_ok()
 }
 
 /// Loads the installed file, now and at each boot.
@@ -40,8 +67,10 @@ pub fn load() -> anyhow::Result<()> {
         (false, true) => drop(systemctl(["disable", "--now", UNIT])?),
         (false, false) => {}
     }
-    // It does not exist if the file has named its table otherwise. That one stays until the next boot.
-    if output(Command::new("nft").args(["delete", "table", "inet", "catalog_store"])).is_ok() {
+    if runs(WATCH) {
+        systemctl(["stop", WATCH])?;
+    }
+    if unload() {
         say!("removed the store's firewall, because there is no {FIREWALL}");
     }
     Ok(())

@@ -4,15 +4,19 @@ use std::{
     fs,
     path::{Path, PathBuf},
     process::{Command, Stdio},
+    time::Duration,
 };
 
 use anyhow::{Context, ensure};
+use rustix::process::{FlockType, fcntl_getlk};
 use serde::{Deserialize, Serialize};
 
-use super::system::output;
+use super::{health, system::output};
 
 /// Where the scripts of `ssh.rs` put it.
 const FOLDER: &str = "/var/cache/catalog-store/package";
+const DPKG_LOCKS: [&str; 2] = ["/var/lib/dpkg/lock-frontend", "/var/lib/dpkg/lock"];
+const DPKG_TIMEOUT: Duration = Duration::from_secs(300);
 pub const PROGRAMS: [&str; 5] = ["catalog-raft", "order", "frontend", "cluster-config", "catalogctl"];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -50,6 +54,15 @@ impl Package {
         Ok(version.context("the package's programs do not run on this machine")?.rsplit(' ').next().map(str::to_owned))
     }
 
+    /// apt would wait too, but its output is not shown.
+    pub async fn wait_for_dpkg(self) -> anyhow::Result<()> {
+        let check = async || {
+            let holder = DPKG_LOCKS.into_iter().filter(|_| self == Self::Debian).find_map(holder_of);
+            Ok(holder.map_or(Ok(()), |holder| Err(format!("dpkg's lock, which {holder} holds"))))
+        };
+        health::wait(DPKG_TIMEOUT, check).await
+    }
+
     /// It restarts nothing.
     pub fn install(self) -> anyhow::Result<()> {
         let mut command = match self {
@@ -70,4 +83,12 @@ impl Package {
         );
         Ok(())
     }
+}
+
+fn holder_of(lock: &str) -> Option<String> {
+    let held = fcntl_getlk(fs::File::open(lock).ok()?, &FlockType::WriteLock.into()).ok()??;
+    let named = held.pid.map(|pid| pid.as_raw_nonzero()).and_then(|pid| {
+        Some(format!("{} (process {pid})", fs::read_to_string(format!("/proc/{pid}/comm")).ok()?.trim()))
+    });
+    Some(named.unwrap_or_else(|| "another process".to_owned()))
 }

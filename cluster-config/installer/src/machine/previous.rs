@@ -14,7 +14,7 @@ use cluster_config::file::{Replacement, replace};
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Machine, files,
+    Machine, files, firewall,
     package::{PROGRAMS, Package},
     record::Installed,
     system::{ETC, User},
@@ -31,12 +31,19 @@ pub struct Previous {
     files: BTreeMap<PathBuf, Option<Vec<u8>>>,
     /// The package that replaces the saved programs.
     pub package: Option<Package>,
+    /// Whether the old firewall was not loaded. It has passed no trial then, and may lock the operator out.
+    #[serde(default)]
+    pub lacked_firewall: bool,
 }
 
 impl Previous {
     pub fn save(machine: &Machine, package: Option<Package>) -> anyhow::Result<Self> {
         let earlier = files::read(SAVED.as_ref())?.and_then(|bytes| serde_json::from_slice(&bytes).ok());
-        let mut previous = earlier.unwrap_or_else(|| Self { record: machine.installed.clone(), ..Self::default() });
+        let mut previous = earlier.unwrap_or_else(|| Self {
+            record: machine.installed.clone(),
+            lacked_firewall: firewall::is_missing(),
+            ..Self::default()
+        });
         // Tokens need no restart, and undoing a change must not bring one back.
         let tokens = machine.token_file().map(|file| file.name);
         let names = machine.bundle.files.keys().filter(|name| machine.changes(name) && Some(*name) != tokens.as_ref());

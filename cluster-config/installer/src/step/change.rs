@@ -40,6 +40,9 @@ pub(super) async fn install(
 ) -> anyhow::Result<()> {
     let (host, pending) = (machine.host(), package.map(Package::pending).transpose()?.flatten());
     let (package, restarts) = (package.filter(|_| pending.is_some()), restarts(machine, pending.is_some())?);
+    if let Some(package) = package {
+        package.wait_for_dpkg().await?;
+    }
     if restarts.iter().any(|unit| units::is_replica(unit)) {
         health::ensure_majority_without(machine).await?;
     }
@@ -63,7 +66,7 @@ pub(super) async fn install(
         let Some(timeout) = timeout else { return Ok(()) };
         sleep(RELOAD).await;
         health::wait(timeout, async || health::serves(layout, host).await).await?;
-        if previous.as_ref().is_some_and(|previous| previous.has(FIREWALL)) {
+        if previous.as_ref().is_some_and(|previous| previous.has(FIREWALL) || previous.lacked_firewall) {
             health::wait(FIREWALL_TIMEOUT, async || Ok(health::is_reached(layout, host).await)).await?;
         }
         anyhow::Ok(())
@@ -141,7 +144,9 @@ async fn conclude(
 
 async fn put_back(host: &str, previous: &Previous, timeout: Duration) -> anyhow::Result<()> {
     previous.put_back(system::prepare()?)?;
-    if previous.has(FIREWALL) {
+    if previous.lacked_firewall {
+        firewall::unload();
+    } else if previous.has(FIREWALL) {
         firewall::load()?;
     }
     let layout = &Layout::load(INSTALLED_LAYOUT)?;

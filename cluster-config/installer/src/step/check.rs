@@ -13,11 +13,12 @@ use super::messages::Report;
 use crate::{
     bundle::FIREWALL,
     machine::{
-        Machine, aside, checks, data, differences, health,
+        Machine, aside, checks, data, differences, firewall, health,
         package::Package,
         plan::Contents,
         previous,
         system::DATA,
+        tokens,
         units::{self, ARCHIVER},
     },
 };
@@ -29,12 +30,11 @@ pub(super) async fn report(
     put_back: Option<&str>,
 ) -> anyhow::Result<Report> {
     let text = |error: anyhow::Error| format!("{error:#}");
-    let (wanted, accepted) =
-        (machine.wanted_tokens()?, machine.token_file().map(|file| file.tokens).unwrap_or_default());
-    let removed = accepted.into_iter().filter(|old| wanted.iter().all(|token| token.sha256 != old.sha256));
+    let token_change = machine.token_change()?;
     let mut report = Report {
         stale: machine.ensure_current().err().map(text),
-        removed_tokens: removed.map(|token| token.name).collect(),
+        removed_tokens: token_change.revoked_names(),
+        removals: tokens::with_those_of_data(token_change.removals(), machine.before.as_ref()).await,
         changes_firewall: machine.changes(FIREWALL),
         was_installed: machine.installed.is_some(),
         aside: aside::Folders::read(),
@@ -42,6 +42,7 @@ pub(super) async fn report(
     };
     let checked = async {
         machine.ensure_same_store(may_set_aside)?;
+        token_change.ensure_none_is_lost()?;
         describe(machine, package, &mut report)?;
         ensure_common_authority(machine)?;
         let waits =
@@ -63,8 +64,14 @@ fn describe(machine: &Machine, package: Option<Package>, report: &mut Report) ->
     let restarts = restarts(machine, version.is_some())?;
     let starts =
         Vec::from_iter(units::of_host(&machine.layout, machine.host()).into_iter().filter(|unit| !units::runs(unit)));
+    if version.is_some() || !restarts.is_empty() || !starts.is_empty() {
+        checks::temporary_folders()?;
+    }
     report.changes.extend(version.map(|version| format!("gets version {version}")));
     report.changes.extend(differences::describe(machine)?);
+    if machine.bundle.files.contains_key(Path::new(FIREWALL)) && !report.changes_firewall && firewall::needs_loading() {
+        report.changes.push(format!("loads {FIREWALL} again"));
+    }
     for (verb, units) in [("restarts", &restarts), ("starts", &starts)] {
         report.changes.extend((!units.is_empty()).then(|| format!("{verb} {}", units::shown(units))));
     }

@@ -4,6 +4,7 @@
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
+use server_kit::security::token_file::Removals;
 
 use crate::{
     bundle::Bundle,
@@ -101,6 +102,9 @@ pub struct Report {
     pub restarts_replica: bool,
     pub changes_firewall: bool,
     pub removed_tokens: Vec<String>,
+    /// All that the machine, the bundle and the data know.
+    #[serde(default)]
+    pub removals: Removals,
     /// Whether an installation would not even change its record.
     pub is_current: bool,
     pub was_installed: bool,
@@ -120,4 +124,6 @@ pub struct Export {
     pub bundle: Bundle,
     /// The name of its file of tokens, and their hashes.
     pub tokens: Option<(PathBuf, Vec<String>)>,
+    /// Those in its record and in the data. Version 1.3.0 sends none.
+    pub removals: Option<Removals>,
 }

@@ -1,0 +1,100 @@
+//! Tries a machine's firewall rules before they are installed, so that they cannot lock the operator out.
+//!
+//! # Invariants
+//!
+//! - Rules on trial are only in the kernel and in `/run`, so a reboot ends the trial.
+//! - A transient unit loads them, and puts the old ones back however it ends. It needs neither `apply` nor the ssh session.
+//! - Only a connection that was opened during the trial passes it. Even then the old rules come back: the new ones are installed
+//!   with the machine's other files, after all machines have passed.
+
+use std::{
+    path::Path,
+    thread,
+    time::{Duration, Instant},
+};
+
+use anyhow::{Context, bail};
+use server_kit::{say, text::shell_word};
+
+use super::plan::Plan;
+use crate::{
+    bundle::FIREWALL,
+    machine::firewall::SCRIPT,
+    ssh::{self, Failure, Route},
+};
+
+/// It leaves time to type a password or to touch a key.
+const WINDOW: Duration = Duration::from_secs(45);
+/// Quicker attempts would keep a rate limit such as ufw's closed.
+const RETRY_PAUSE: Duration = Duration::from_secs(10);
+
+/// Each installation loads the rules, also unchanged ones, which somebody may have unloaded because they had locked them out.
+pub(super) fn try_all(plan: &Plan<'_>) -> anyhow::Result<()> {
+    for member in plan.together.iter().map(|(member, _)| member).chain(&plan.rolling) {
+        if let Some(rules) = member.bundle.files.get(Path::new(FIREWALL)) {
+            let trial =
+                Trial { host: member.host(), unit: format!("catalog-store-trial-{:08x}", rand::random::<u32>()) };
+            trial.run(rules).with_context(|| member.host().to_owned())?;
+        }
+    }
+    Ok(())
+}
+
+struct Trial<'a> {
+    host: &'a str,
+    unit: String,
+}
+
+impl Trial<'_> {
+    fn run(&self, rules: &str) -> anyhow::Result<()> {
+        let seconds = WINDOW.as_secs();
+        say!("trying the firewall of {}, for at most {seconds} s", self.host);
+        let verdict = match self.call(Route::Shared, &format!("begin {} {seconds}", self.unit), rules) {
+            Ok(state) if state == "unchanged" => return Ok(()),
+            Ok(_) => self.call(Route::Fresh, &format!("confirm {}", self.unit), ""),
+            Err(error) => Err(error),
+        };
+        let seen = match verdict {
+            Ok(verdict) if verdict == "confirmed" => return Ok(()),
+            Ok(verdict) if verdict == "tunnelled" => bail!(
+                "{FIREWALL} could not be tried, because ssh comes through a tunnel that was open already: connect directly, or \
+                 with ProxyJump. The machine has its old rules back"
+            ),
+            Ok(_) => "it arrived only after the trial".to_owned(),
+            Err(error) => {
+                error.downcast::<Failure>().with_context(|| format!("the trial of {FIREWALL} has failed"))?.said
+            }
+        };
+        say!("no new connection has reached {}: waiting for its old rules", self.host);
+        self.explain(&seen)
+    }
+
+    /// The new rules are to blame only if a new connection succeeds without them.
+    fn explain(&self, seen: &str) -> anyhow::Result<()> {
+        let end = |route| self.call(route, &format!("end {}", self.unit), "");
+        let deadline = Instant::now() + WINDOW + RETRY_PAUSE;
+        let mut ended = end(Route::Shared);
+        while ended.as_ref().is_err_and(|error| error.is::<Failure>()) && Instant::now() < deadline {
+            thread::sleep(RETRY_PAUSE);
+            ended = end(Route::Shared);
+        }
+        let address = ended.with_context(|| {
+            format!(
+                "no new ssh connection got through {FIREWALL} ({seen}). The machine drops those rules by itself, and at a reboot, \
+                 but that could not be confirmed"
+            )
+        })?;
+        end(Route::Fresh).with_context(|| {
+            format!("{FIREWALL} could not be tried. The machine has its old rules back, and a new connection fails with them too")
+        })?;
+        bail!(
+            "{FIREWALL} would lock you out: no new ssh connection got through it ({seen}). The machine has its old rules back. \
+             Allow ssh from your address, which it sees as {address}"
+        )
+    }
+
+    fn call(&self, route: Route, arguments: &str, rules: &str) -> anyhow::Result<String> {
+        let variables = format!("script={}; rules={}", shell_word(SCRIPT), shell_word(rules));
+        ssh::evaluate(self.host, route, &format!("{variables}; set -- {arguments}; eval \"$script\""))
+    }
+}
