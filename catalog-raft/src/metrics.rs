@@ -4,7 +4,9 @@ mod stages;
 mod waiting;
 
 use catalog_model::protocol::Refusal;
+use catalog_rules::HeldShare;
 use server_kit::metrics::{Counter, Gauge, Histogram};
+use tokio::sync::watch;
 
 pub use stages::{Micros, Point, Stages};
 pub use waiting::WaitingMetrics;
@@ -25,6 +27,8 @@ pub struct Metrics {
     pub clients: Gauge,
     /// Holds that ended because their time was over.
     pub ended_holds: Counter,
+    /// How much of the stock was held when that was last measured.
+    pub held: watch::Sender<HeldShare>,
     /// What became of places in waiting lists.
     pub waiting: WaitingMetrics,
     /// Requests to the receivers of webhooks.
@@ -42,6 +46,7 @@ impl Default for Metrics {
             peers: Gauge::default(),
             clients: Gauge::default(),
             ended_holds: Counter::default(),
+            held: watch::Sender::default(),
             waiting: WaitingMetrics::default(),
             webhooks: webhooks::Counters::default(),
             refusals: Default::default(),

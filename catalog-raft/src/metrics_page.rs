@@ -52,6 +52,8 @@ impl MetricsPage {
             this.disk(page);
             this.requests(page);
             this.state(page);
+            this.held_stock(page);
+            this.retention(page);
             this.webhooks(page);
             this.security.metrics("catalog", page);
         })
@@ -152,6 +154,26 @@ impl MetricsPage {
         page.gauge("catalog_client_connections", "Connections of HTTP clients.", clients);
     }
 
+    fn held_stock(&self, page: &mut Exposition<'_>) {
+        let held = *self.metrics().held.borrow();
+        page.gauge("catalog_units_held", "Units of tracked items in holds.", held.units);
+        page.gauge("catalog_items_mostly_held", "Items with more units held than available.", held.items);
+        page.number("catalog_items_mostly_held_ratio", "Their share of the items that are in stock.", held.ratio);
+    }
+
+    fn retention(&self, page: &mut Exposition<'_>) {
+        let status = self.state.retention().map(|(_, status)| status).unwrap_or_default();
+        let running = status.run.filter(|run| run.finished_ms.is_none());
+        let left = running.map_or(0, |run| run.due.saturating_sub(run.orders));
+        page.gauge("catalog_retention_orders_due", "Orders that the current erasure by age has yet to erase.", left);
+        let help = "Old orders that are not erased because they have units left to ship.";
+        page.gauge("catalog_retention_orders_waiting", help, status.run.map_or(0, |run| run.waiting));
+        let due_since_ms = running.map(|run| run.started_ms).or(status.next_run_ms);
+        let overdue_ms = due_since_ms.map_or(0, |since_ms| now_ms().saturating_sub(since_ms));
+        let lag = Duration::from_millis(status.behind_ms.saturating_add(overdue_ms));
+        page.seconds("catalog_retention_lag_seconds", "How far erasure by age is behind its schedule.", lag);
+    }
+
     fn webhooks(&self, page: &mut Exposition<'_>) {
         let (webhooks, now_ms) = (self.state.webhooks().map(|(_, all)| all).unwrap_or_default(), now_ms());
         let state_of = |webhook: &Webhook| match webhook.paused_by {
@@ -215,6 +237,9 @@ impl MetricsPage {
         page.seconds("catalog_archive_last_drill_timestamp_seconds", help, drill.map(Duration::from_millis));
         let help = "Whether the last drill has failed.";
         page.flag("catalog_archive_drill_failed", help, found.as_ref().map(|found| found.has_drill_failed));
+        let help = "Whether an archiver that takes turns could not do the work.";
+        let is_failing = self.archive.as_ref().map(|archive| !archive.archivers.problems().is_empty());
+        page.flag("catalog_archive_standby_failing", help, is_failing);
         let help = "Whether the archiver has found in the last day that all disks were rolled back.";
         page.flag("catalog_archive_forked", help, found.map(|found| found.is_forked));
         page.gauge("catalog_snapshot_bytes", "Bytes of the last snapshot.", self.state.snapshot_bytes());

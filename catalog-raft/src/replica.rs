@@ -31,14 +31,14 @@ use crate::{
         backlog,
         backups::Backups,
         clocks::now_ms,
-        deliveries, disk_check, founding, handover, hold_clock,
+        deliveries, disk_check, founding, handover, held_stock, hold_clock,
         integrity::{IntegrityMonitor, RefusedByGroup},
         leadership::Leadership,
         members::{Membership, Removed},
         preferred_leader,
         proposals::Proposals,
         reads::Reads,
-        rest,
+        rest, retention,
         scrubber::Scrubber,
         snapshots::Snapshots,
         symptoms::Symptoms,
@@ -136,7 +136,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
     let raft = Raft::new(node.id, config, network.clone(), log.clone(), machine).await?;
     let leadership = Leadership::new(raft.clone(), network.clone(), log.clone());
     let peers = catalog_client(&layout, &node.name, &security.transport);
-    let reads = Reads::new(&node.name, raft.clone(), leadership, state.clone(), peers, integrity.fault(), is_loaded);
+    let reads = Reads::new(&node.name, raft.clone(), leadership, state.clone(), peers, &integrity, is_loaded);
     let proposals =
         Proposals::new(&node.name, raft.clone(), state.clone(), space.clone(), metrics, integrity.clocks().clone());
     let failover = Failover::new(raft.clone(), elections, integrity.fault());
@@ -192,7 +192,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
             reads: reads.clone(),
             log: log.clone(),
             progress: archive.clone(),
-            queue: Default::default(),
+            queue: archive.as_ref().map(|archive| archive.archivers.clone()).unwrap_or_default(),
         },
         upgrades: upgrades.clone(),
         refusals: RefusalLog::default(),
@@ -211,6 +211,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
 
     let (shutdown, is_shut_down) = watch::channel(());
     let serving_peers = tokio::spawn(peers::serve(peers, peer_listener));
+    security.record_removed_tokens(reads.peers());
     let gate = Gate::new(&layout, security.clone(), None);
     let serving_clients = tokio::spawn(http::serve(api.clone(), client_listener, gate, async move {
         let mut is_shut_down = is_shut_down;
@@ -222,6 +223,8 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
     tokio::spawn(failover.run(roles));
     tokio::spawn(symptoms.run());
     tokio::spawn(scrubber.run());
+    tokio::spawn(retention::run(raft.clone(), reads.clone(), proposals.clone()));
+    tokio::spawn(held_stock::run(reads.clone()));
     if let Some(archive) = archive {
         let kept = layout.raft.log_kept_entries;
         tokio::spawn(archive.run(raft.clone(), reads.state().clone(), log.clone(), kept, purge_batch(kept)));

@@ -167,6 +167,16 @@ impl State {
         self.read_lock().meta().erased_at
     }
 
+    /// See [`Catalogue::scrub_to`].
+    pub fn scrub_to(&self) -> Revision {
+        self.read_lock().scrub_to()
+    }
+
+    /// See [`Catalogue::is_erasure_due`].
+    pub fn is_erasure_due(&self, time_ms: u64) -> bool {
+        self.read_lock().is_erasure_due(time_ms)
+    }
+
     /// The revision and its state hash.
     pub fn hash(&self) -> (Revision, u128) {
         let catalog = self.read_lock();

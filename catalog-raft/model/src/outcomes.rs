@@ -59,7 +59,7 @@ pub fn facts(outcome: &Outcome) -> Facts<'_> {
         Outcome::Held(ref hold) if hold.place.is_some() => done("waiting", Lines(&hold.lines)),
         Outcome::Held(ref hold) => done("held", Lines(&hold.lines)),
         Outcome::Refunded(ref details) => done("refunded", Lines(&details.order.lines)),
-        Outcome::Released => done("released", Unnamed),
+        Outcome::Released | Outcome::HoldsReleased(_) => done("released", Unnamed),
         Outcome::Voided => done("voided", Unnamed),
         Outcome::Unrecognized(ref outcome) if outcome.took_effect => done("unrecognized", Unnamed),
 

@@ -33,6 +33,7 @@ pub fn permitted_sender(action: &Action) -> Sender {
         | Action::CountStock(_)
         | Action::ChangeShop(_)
         | Action::Erase(_)
+        | Action::ReleaseHolds(_)
         | Action::Open(_)
         | Action::Ship(_)
         | Action::ChangeShipment(_)
@@ -41,7 +42,9 @@ pub fn permitted_sender(action: &Action) -> Sender {
         | Action::Transfer(_)
         | Action::ChangeLocation(_)
         | Action::ChangeWebhook(_) => Sender::FrontEnd,
-        Action::LoadItems { .. } | Action::ReportWebhook(_) => Sender::Operator,
+        Action::LoadItems { .. } | Action::ReportWebhook(_) | Action::EraseAged(_) | Action::RemoveTokens(_) => {
+            Sender::Operator
+        }
     }
 }
 

@@ -11,6 +11,7 @@ mod baskets;
 mod changes;
 mod channels;
 mod corrections;
+mod hold_release;
 mod journal;
 mod kits;
 pub mod legacy;
@@ -22,10 +23,12 @@ mod profile;
 mod query;
 mod read;
 mod records;
+mod retention;
 mod sales;
 mod sorting;
 #[cfg(test)]
 mod tests;
+mod tokens;
 mod waiting;
 mod warehouse;
 mod warnings;
@@ -43,6 +46,7 @@ pub use self::{
         is_channel_order_id,
     },
     corrections::{Reallocation, ShipmentChange},
+    hold_release::{HoldRelease, Holder, HoldsReleased},
     journal::{Cursor, EntryKind, InvalidCursor, JournalEntry, JournalLine, JournalPage, JournalQuery},
     kits::{KitPart, MAX_KITS_OF_PART, MAX_PARTS, NewPart},
     locations::{
@@ -65,8 +69,13 @@ pub use self::{
         Cancellation, CountRow, Erasure, HoldPurchase, ItemPatch, ItemValues, NewHold, NewItem, Purchase, Return,
         SkuLine, StockCount, Withdrawal,
     },
+    retention::{
+        ErasurePreviewQuery, ErasureRun, ErasureStep, ErasureSurvey, MAX_ERASE_AFTER_DAYS, RetentionStatus,
+        SurveyCursor,
+    },
     sales::{ItemSales, SALES_STEP_MS, Sales, SalesQuery, Sum, Totals},
     sorting::{Sort, SortField},
+    tokens::{MAX_REMOVED_TOKENS, MAX_TOKENS_IN_REMOVAL, RemovedTokenQuery, TokenHash, TokenRemoval},
     waiting::{DEFAULT_CLAIM_SECONDS, HoldState, MAX_PLACES, MAX_WAIT_SECONDS, Opening, SaleState, Wait, WaitingList},
     warehouse::{
         Allocation, Fulfilment, LocationStock, MAX_REFERENCES, MAX_SHIPMENT_LINES, MAX_SHIPMENTS, Shipment,

@@ -56,6 +56,7 @@ pub fn outcome_for_level(mut outcome: Outcome, level: u8) -> Option<Outcome> {
         Outcome::Reported(_) if level < 7 => Some(Outcome::Loaded(0)),
         Outcome::Reported(_) if level < 9 => Some(Outcome::Unrecognized(UnrecognizedOutcome::new(true))),
         Outcome::Refunded(order) if level < 10 => Some(Outcome::Returned(order)),
+        Outcome::HoldsReleased(_) if level < 10 => Some(Outcome::Released),
         Outcome::BasketRefused(_) if level < 7 => Some(Outcome::Invalid),
         Outcome::BasketRefused(_) if level < 10 => Some(Outcome::Unrecognized(UnrecognizedOutcome::new(false))),
         Outcome::Annotated(mut annotated) if level < 10 => {

@@ -245,6 +245,7 @@ impl Catalogue {
         Meta {
             journal: *journal,
             erased_at: *erased_at,
+            retention: self.selling.retention,
             must_pause_sales: *must_pause_sales,
             parent_group,
             ..Meta::new(horizon, orders, hashes, remembered, idempotency_keys, clock, level, group)

@@ -3,7 +3,7 @@
 use std::io;
 
 use catalog_model::{
-    Buyer, OrderId,
+    Buyer, OrderId, Version,
     v2::{Action, ChannelOrder, Command, Erasure, HoldState, MAX_ERASED_IDS, Outcome},
 };
 
@@ -20,10 +20,10 @@ pub(crate) fn erase(context: &mut Context<'_>, erasure: &Erasure) -> Result<Outc
     }
     let (mut orders, mut holds) = (0, 0);
     for &id in &erasure.ids {
-        holds += u64::from(erase_place(context, id) || erase_hold(context, id)?);
+        holds += u64::from(erase_hold_or_place(context, id)?);
         orders += u64::from(erase_order(context, id)?);
     }
-    context.selling.erased_at = context.changes.version.revision;
+    context.selling.request_scrub(context.changes.version.revision);
     Ok(Outcome::Erased { orders, holds })
 }
 
@@ -45,9 +45,14 @@ pub(crate) fn note_retry(context: &mut Context<'_>, command: &Command, outcome: 
         _ => false,
     };
     if is_erased {
-        context.selling.erased_at = context.changes.version.revision;
+        context.selling.request_scrub(context.changes.version.revision);
     }
     Ok(())
+}
+
+/// Returns whether there was anything to erase.
+pub(crate) fn erase_hold_or_place(context: &mut Context<'_>, id: OrderId) -> io::Result<bool> {
+    Ok(erase_place(context, id) || erase_hold(context, id)?)
 }
 
 fn erase_place(context: &mut Context<'_>, id: OrderId) -> bool {
@@ -75,20 +80,31 @@ fn erase_hold(context: &mut Context<'_>, id: OrderId) -> io::Result<bool> {
 
 fn erase_order(context: &mut Context<'_>, id: OrderId) -> io::Result<bool> {
     let Some(order) = context.order(id)? else { return Ok(false) };
-    let before = context.extras(&order)?;
+    let extras = context.extras(&order)?;
+    Ok(erase_extras(context, order.version, extras))
+}
+
+/// Erases the order that has these extras. Returns whether there was anything to erase.
+pub(crate) fn erase_extras(context: &mut Context<'_>, order: Version, before: OrderExtras) -> bool {
     let mut now = OrderExtras { buyer: Buyer::default(), ..before.clone() };
     if let Some(report) = now.report.as_deref_mut().filter(|_| context.changes.level >= Level::Ten) {
         erase_titles(&mut report.order);
     }
     if now == before {
-        return Ok(false);
+        return false;
     }
     // The fingerprint is a hash of the name. The mark also keeps the row from being the default, which is never stored.
     now.fingerprint = None;
     now.erased = true;
-    context.changes.selling.change(Table::OrderExtras, &version_key(order.version), Some(&before), Some(&now));
-    context.changes.erased.extend(before.buyer.customer.map(|customer| (customer, order.version)));
-    Ok(true)
+    context.changes.selling.change(Table::OrderExtras, &version_key(order), Some(&before), Some(&now));
+    context.changes.erased.extend(before.buyer.customer.map(|customer| (customer, order)));
+    true
+}
+
+/// Whether [`erase_extras`] would remove anything.
+pub(crate) fn has_personal_data(extras: &OrderExtras) -> bool {
+    let mut reported = extras.report.iter().flat_map(|report| report.order.all_lines());
+    extras.buyer != Buyer::default() || reported.any(|line| line.reported.title.is_some())
 }
 
 /// A channel's title for a line can have a name in it, as that of an engraved gift does.

@@ -1,5 +1,8 @@
 //! Holds: units that are kept for a customer who is about to pay.
 
+pub(crate) mod by_token;
+pub(crate) mod held_stock;
 mod page;
 pub(crate) mod rules;
 pub(crate) mod set;
+pub(crate) mod tally;

@@ -39,7 +39,8 @@ pub enum Level {
     /// while others wait, and a place outlasts the closing of the location that holds its units.
     Nine = 9,
     /// Baskets with exact amounts, returns by line, refunds, and kits. A channel's order keeps the units that have left,
-    /// and has corrections and warnings. Tracking an item accounts for all its shelves.
+    /// and has corrections and warnings. Tracking an item accounts for all its shelves. Erasure by age. Holds and
+    /// places keep the name of their token.
     Ten = 10,
 }
 

@@ -5,7 +5,7 @@
 //! chance. So replicas that apply the same log give the same answers, rows and hashes.
 //!
 //! [`Restore`] makes a catalogue from stored rows. The rules are grouped by subject, in `items`, `orders`, `holds`, `waiting`,
-//! `sale`, `baskets`, `kits`, `warehouse`, `channels`, `webhooks`, `journal` and `idempotency`.
+//! `sale`, `baskets`, `kits`, `warehouse`, `channels`, `webhooks`, `journal`, `retention` and `idempotency`.
 //! `commands` picks the rule, each rule works on a `Context`, and [`rows`] knows how its results are stored.
 
 mod baskets;
@@ -31,6 +31,7 @@ mod orders;
 mod reads;
 pub mod reports;
 mod restore;
+mod retention;
 pub mod rows;
 mod sale;
 mod schedule;
@@ -39,12 +40,14 @@ mod selling;
 mod selling_rows;
 #[cfg(test)]
 mod tests;
+mod tokens;
 mod units;
 mod waiting;
 mod warehouse;
 mod webhooks;
 
 pub use catalogue::{Applied, Catalogue};
+pub use holds::held_stock::{HeldShare, HeldStock};
 pub use items::{events::EncodedEvent, index_builder::IndexBuilder, range::ItemRange, view::View};
 pub use ledger::{IdempotencyKeyRow, Ledger};
 pub use level::Level;

@@ -3,8 +3,8 @@
 use std::{collections::BTreeMap, io, sync::Arc};
 
 use catalog_model::{
-    CommandId, Order, OrderId, Revision,
-    v2::{Command, Data, ReadScope, legacy::Downgrade},
+    CommandId, KeyOrigin, Order, OrderId, Revision,
+    v2::{Action, Command, Data, ReadScope, legacy::Downgrade},
 };
 
 use crate::{
@@ -62,6 +62,17 @@ impl MemoryStore {
         applied
     }
 
+    /// Takes all steps of erasure by age that are due at `time_ms`, as a leader does. Returns what each entry did.
+    pub fn erase_aged(&mut self, time_ms: u64) -> Vec<Applied> {
+        let mut entries = Vec::new();
+        while self.catalogue.is_erasure_due(time_ms) {
+            let step = Action::EraseAged(Box::new(self.reports().next_erasure_step().expect(INTACT)));
+            let command = Command::new(CommandId::new(), KeyOrigin::Made, self.catalogue.applied(), step);
+            entries.push(self.submit(time_ms, vec![command]));
+        }
+        entries
+    }
+
     pub(crate) fn tables(&self) -> &dyn Tables {
         &self.ledger
     }
@@ -105,13 +116,16 @@ impl MemoryStore {
                 let order = catalogue.order(*id, ledger).expect(INTACT);
                 Data::Order(order.map(|order| self.reports().mark_waiting(order).expect(INTACT)))
             }
-            ReadScope::Orders(_) | ReadScope::Journal(_) | ReadScope::Sales(_) => {
+            ReadScope::Orders(_) | ReadScope::Journal(_) | ReadScope::Sales(_) | ReadScope::ErasurePreview(_) => {
                 self.reports().read(scope, catalogue.applied(), Some(catalogue.items())).expect(INTACT).1
             }
             ReadScope::Hold(id) => Data::Hold(catalogue.hold(*id, ledger).expect(INTACT).map(Box::new)),
             ReadScope::Holds(query) => catalogue.hold_page(query),
             ReadScope::WaitingList(number) => Data::WaitingList(catalogue.waiting_list(*number)),
             ReadScope::Stock(number) => Data::Stock(catalogue.stock(*number)),
+            ReadScope::Retention => Data::Retention(Box::new(catalogue.retention())),
+            ReadScope::Holders => Data::Holders(catalogue.holders()),
+            ReadScope::RemovedTokens(query) => catalogue.removed_tokens(query),
             ReadScope::Shop => Data::Shop(catalogue.shop().clone()),
             ReadScope::Changes(query) => Data::Changes(catalogue.items().changes(catalogue.group(), query)),
             ReadScope::Webhooks => Data::Webhooks(catalogue.webhooks().map(|it| it.webhook.clone()).collect()),

@@ -13,6 +13,7 @@
 //! - The result for a revision does not depend on how far the indexer has come.
 //! - The indexes are derived: not hashed, in no snapshot, and never read by `apply`.
 
+mod aged_orders;
 mod channels;
 mod figures;
 mod indexer;
@@ -36,6 +37,7 @@ use catalog_model::{
 #[cfg(test)]
 pub(crate) use self::postings::bucket_of;
 pub use self::{
+    aged_orders::new_survey,
     indexer::IndexBatch,
     postings::{erased_rows, is_erased},
     sales::check_sales_query,
@@ -118,6 +120,8 @@ impl<'a> Reports<'a> {
             ReadScope::Orders(query) if !orders::is_filtered(query) || orders::wants_unshipped(query) => {
                 self.order_page(query)
             }
+            ReadScope::ErasurePreview(_) if self.meta.level < Level::Ten => Data::UpgradeRequired,
+            ReadScope::ErasurePreview(query) => Data::ErasurePreview(Box::new(self.preview_erasure(query))),
             _ if self.meta.level < Level::Six => Data::UpgradeRequired,
             ReadScope::Orders(query) if query.shipment_reference.is_some() => self.orders_by_shipment(query, at_least),
             ReadScope::Orders(query) => self.with_index(at_least, |reports| reports.order_page(query)),

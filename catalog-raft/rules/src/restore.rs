@@ -155,6 +155,11 @@ impl Restore {
             }
             Table::Holds => selling.holds.put(rows::read_id_key(key)?, rows::read_value(value)?),
             Table::Webhooks => drop(selling.webhooks.insert(rows::read_id_key(key)?, rows::read_value(value)?)),
+            Table::RemovedTokens => {
+                let hash =
+                    key.try_into().map_err(|_| rows::invalid(format!("a token's hash has {} bytes", key.len())))?;
+                selling.removed_tokens.insert(hash);
+            }
             Table::CustomerLimits => {
                 selling.limits.insert(rows::read_item_key(key)?, rows::read_value(value)?);
             }
@@ -259,6 +264,7 @@ impl Restore {
         let waiting = &catalogue.selling.waiting;
         catalogue.view.awaited = waiting.lists.keys().copied().filter(|item| waiting.count(*item) > 0).collect();
         catalogue.selling.clock = meta.clock;
+        catalogue.selling.retention = meta.retention;
         (catalogue.selling.journal, catalogue.selling.erased_at) = (meta.journal, meta.erased_at);
         (catalogue.level, catalogue.group, catalogue.parent_group) = (meta.level, meta.group, meta.parent_group);
         catalogue.selling.must_pause_sales = meta.must_pause_sales;

@@ -8,6 +8,7 @@ mod journal;
 mod keys;
 mod legacy;
 mod meta;
+mod retention;
 mod table;
 mod values;
 mod waiting;
@@ -23,6 +24,7 @@ pub use keys::{
 };
 pub use legacy::{Meta4, Meta5, MetaBefore};
 pub use meta::{Clock, Hashes, IdempotencyKeys, Meta, meta_value, read_meta};
+pub use retention::{Retention, Stage};
 pub use table::{Access, HashPart, Load, Table, TableSpec};
 pub use values::{
     CustomerLimit, DedupRecord, IdempotencyKeyRecords, OrderExtras, OrderSource, Remembered, Row, StoredHold,

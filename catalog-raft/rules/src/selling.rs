@@ -1,15 +1,15 @@
 //! The state in memory besides items and remembered commands: holds, waiting lists, limits, subscriptions and settings.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use catalog_model::{
     CommandId, ItemNumber, OrderId, Revision,
-    v2::{Absence, HoldDetails, Shop},
+    v2::{Absence, HoldDetails, Shop, TokenHash},
 };
 
 use crate::{
     holds::set::{Holds, as_answer},
-    rows::{Clock, CustomerLimit, JournalStart, StoredWebhook},
+    rows::{Clock, CustomerLimit, JournalStart, Retention, StoredWebhook},
     waiting::set::Waiting,
 };
 
@@ -26,6 +26,7 @@ pub(super) struct Selling {
     pub limits: BTreeMap<ItemNumber, CustomerLimit>,
     pub shop: Shop,
     pub webhooks: BTreeMap<CommandId, StoredWebhook>,
+    pub removed_tokens: BTreeSet<TokenHash>,
     pub voided: Voided,
     /// The most places, counted as the holds are.
     pub max_places: u64,
@@ -34,6 +35,7 @@ pub(super) struct Selling {
     pub waiting: Waiting,
     pub journal: JournalStart,
     pub erased_at: Revision,
+    pub retention: Option<Retention>,
     pub must_pause_sales: bool,
 }
 
@@ -44,6 +46,14 @@ impl Selling {
             Some(hold) if hold.released => Some(Err(Absence::Released)),
             Some(hold) => Some(Ok(as_answer(id, hold, self.clock.now_ms, &self.shop))),
             None => self.waiting.details(id, &self.shop),
+        }
+    }
+
+    /// Records an erasure, and has replicas scrub their files without waiting for the end of an erasure by age.
+    pub fn request_scrub(&mut self, revision: Revision) {
+        self.erased_at = revision;
+        if let Some(retention) = &mut self.retention {
+            retention.scrub_to = None;
         }
     }
 

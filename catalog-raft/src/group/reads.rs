@@ -30,7 +30,8 @@ pub use self::parts::Parts;
 use crate::{
     disk::Stall,
     group::{
-        integrity::Fault,
+        clocks::Clocks,
+        integrity::{Fault, IntegrityMonitor},
         leadership::{Leadership, Unconfirmed},
     },
     metrics::Metrics,
@@ -55,6 +56,7 @@ pub struct Reads {
     /// Reaches the leader, for linearizable reads at a follower.
     peers: CatalogClient,
     fault: Arc<Fault>,
+    clocks: Arc<Clocks>,
     /// Whether the first items are known to be loaded.
     is_loaded: Arc<AtomicBool>,
     /// Why they cannot be loaded. It is meant for the operator, so no refusal contains it.
@@ -69,14 +71,16 @@ impl Reads {
         leadership: Leadership,
         state: Arc<State>,
         peers: CatalogClient,
-        fault: Arc<Fault>,
+        integrity: &IntegrityMonitor,
         is_loaded: bool,
     ) -> Self {
         let (is_loaded, load_error) = (Arc::new(is_loaded.into()), Arc::default());
         let progress = state.watch_buffer().progress();
         let bulk = BulkPool::start(move || *progress.borrow());
         let indexer = Indexer::start(&state);
-        Self { name: name.into(), bulk, indexer, raft, leadership, state, peers, fault, is_loaded, load_error }
+        let fault = integrity.fault();
+        let clocks = integrity.clocks().clone();
+        Self { name: name.into(), bulk, indexer, raft, leadership, state, peers, fault, clocks, is_loaded, load_error }
     }
 
     /// Records that the first items are loaded.

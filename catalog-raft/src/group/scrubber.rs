@@ -46,7 +46,7 @@ impl Scrubber {
     pub async fn run(self) {
         loop {
             let scrubbed = scrub::scrubbed(self.state.db());
-            until(|| self.state.erased_at() > scrubbed).await;
+            until(|| self.state.scrub_to() > scrubbed).await;
             sleep(DELAY).await;
             let erased_at = self.state.erased_at();
             // After the purge, such a follower would need a whole snapshot, and the archive would have a gap.

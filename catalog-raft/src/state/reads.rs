@@ -4,9 +4,12 @@ use std::io;
 
 use catalog_model::{
     CommandId, ItemNumber, OrderId, Revision, Stock,
-    v2::{Absence, Data, HoldDetails, HoldQuery, ItemDetails, OrderDetails, Shop, Webhook},
+    v2::{
+        Absence, Data, HoldDetails, HoldQuery, ItemDetails, OrderDetails, RemovedTokenQuery, RetentionStatus, Shop,
+        Webhook,
+    },
 };
-use catalog_rules::{Catalogue, Level, View, rows::StoredWebhook};
+use catalog_rules::{Catalogue, HeldStock, Level, View, rows::StoredWebhook};
 
 use super::{
     Installing, State, fatal_read,
@@ -72,6 +75,23 @@ impl State {
         Ok((catalog.applied(), catalog.hold_page(query)))
     }
 
+    /// What each token holds and waits for.
+    pub fn holders(&self) -> Result<(Revision, Data), Installing> {
+        let catalog = self.readable()?;
+        Ok((catalog.applied(), Data::Holders(catalog.holders())))
+    }
+
+    /// See [`Catalogue::held_stock`].
+    pub fn held_stock(&self) -> Result<Option<HeldStock>, Installing> {
+        Ok(self.readable()?.held_stock())
+    }
+
+    /// How far erasure by age has come.
+    pub fn retention(&self) -> Result<(Revision, RetentionStatus), Installing> {
+        let catalog = self.readable()?;
+        Ok((catalog.applied(), catalog.retention()))
+    }
+
     /// How far the waiting list of an item has come.
     pub fn waiting_list(&self, item_number: ItemNumber) -> Result<(Revision, Data), Installing> {
         let catalog = self.readable()?;
@@ -99,6 +119,12 @@ impl State {
     /// A subscription with its secrets.
     pub fn webhook(&self, id: CommandId) -> Option<StoredWebhook> {
         self.read_lock().webhooks().find(|stored| stored.webhook.id == id).cloned()
+    }
+
+    /// See [`Catalogue::removed_tokens`].
+    pub fn removed_tokens(&self, query: &RemovedTokenQuery) -> Result<(Revision, Data), Installing> {
+        let catalog = self.readable()?;
+        Ok((catalog.applied(), catalog.removed_tokens(query)))
     }
 
     /// The settings of the shop.

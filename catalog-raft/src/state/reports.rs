@@ -8,7 +8,7 @@ use std::{io, sync::atomic::Ordering::SeqCst};
 
 use catalog_model::{
     OrderId, Revision,
-    v2::{Absence, Data, OrderDetails, ReadScope},
+    v2::{Absence, Data, ErasureStep, OrderDetails, ReadScope},
 };
 use catalog_rules::{
     Shortages, View,
@@ -69,6 +69,11 @@ impl State {
         shortages: Shortages,
     ) -> Result<(Revision, Data), Installing> {
         Ok(or_fatal(self.tables()?.reports().with_shortages(shortages).read(scope, at_least, items)))
+    }
+
+    /// See [`Reports::next_erasure_step`]. The rows of the previous step must be [written](State::written_revision).
+    pub fn next_erasure_step(&self) -> Result<ErasureStep, Installing> {
+        Ok(or_fatal(self.tables()?.reports().next_erasure_step()))
     }
 
     pub fn shortages(&self) -> Result<Shortages, Installing> {

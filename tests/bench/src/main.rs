@@ -10,6 +10,7 @@ mod chart;
 mod consistency;
 mod cost;
 mod drive;
+mod erasure;
 mod figure;
 mod fuzzy;
 mod growth;
@@ -105,6 +106,7 @@ async fn measure(settings: &Settings, folder: Arc<Folder>, driver: &Driver, repo
     report.attempt("fuzzy", async |report| fuzzy::run(settings, driver, report).await).await;
     report.attempt("watchers", async |report| watchers::run(settings, report).await).await;
     report.attempt("restore", async |report| backup::restore(settings, report).await).await;
+    report.attempt("erasure", async |report| erasure::run(settings, report).await).await;
     report.attempt("archive", async |report| archive::rate(settings, report).await).await;
     report.attempt("archive-loss", async |report| archive::loss(settings, report).await).await;
     report.attempt("replay", async |report| archive::replay(settings, report).await).await;

@@ -10,7 +10,7 @@ use crate::{
 };
 
 /// All rows, each with its groups.
-pub static ROWS: [(&str, &[&str]); 41] = [
+pub static ROWS: [(&str, &[&str]); 42] = [
     ("item", &["peers", "shop"]),
     ("stock", &["peers", "shop"]),
     ("order", &["peers", "shop"]),
@@ -48,6 +48,7 @@ pub static ROWS: [(&str, &[&str]); 41] = [
     ("archive", &["growth"]),
     ("archive-loss", &["growth"]),
     ("replay", &["growth"]),
+    ("erasure", &[]),
     ("cost", &[]),
     ("baseline", &[]),
     ("baseline-orders", &[]),

@@ -8,12 +8,15 @@ use super::{
     baskets::Refund,
     channels::ChannelReport,
     corrections::{Reallocation, ShipmentChange},
+    hold_release::HoldRelease,
     locations::LocationChange,
     profile::{ProfilePatch, ShopPatch},
     records::{
         Cancellation, CountRow, Erasure, HoldPurchase, ItemPatch, NewHold, NewItem, Purchase, Return, StockCount,
         Withdrawal,
     },
+    retention::ErasureStep,
+    tokens::TokenRemoval,
     waiting::Opening,
     warehouse::{Shipment, Transfer},
     webhooks::{WebhookChange, WebhookProgress, level_of_types},
@@ -120,6 +123,14 @@ pub enum Action {
     ReportOrder(Box<ChannelReport>),
     /// Records money that was paid back without goods.
     Refund(Refund),
+    /// Releases holds and places of one token.
+    ReleaseHolds(HoldRelease),
+    /// Advances erasure by age.
+    #[doc(hidden)]
+    EraseAged(Box<ErasureStep>),
+    /// Records that tokens are removed for good.
+    #[doc(hidden)]
+    RemoveTokens(TokenRemoval),
 }
 
 impl Action {
@@ -156,6 +167,9 @@ impl Action {
             }
             Self::ChangeWebhook(change) => change.min_level().max(change.types.as_deref().map_or(7, level_of_types)),
             Self::Refund(refund) => refund.min_level().max(10),
+            Self::ReleaseHolds(release) => release.min_level().max(10),
+            Self::EraseAged(step) => step.min_level().max(10),
+            Self::RemoveTokens(removal) => removal.min_level().max(10),
             Self::ReportWebhook(progress) => progress.min_level().max(7),
             Self::CountStock(count) => {
                 count.rows.iter().map(CountRow::min_level).fold(count.min_level().max(6), u8::max)
@@ -261,6 +275,9 @@ impl Action {
             // Its outcome has each line twice.
             Self::ReportOrder(_) => Shape::Edit { rows: 3 * MAX_LINES },
             Self::Transfer(transfer) => Shape::Edit { rows: transfer.lines.len() + transfer.sku_lines.len() },
+            Self::EraseAged(step) => Shape::Edit { rows: step.orders.len() },
+            Self::ReleaseHolds(_) => Shape::Edit { rows: 5 * MAX_LINES },
+            Self::RemoveTokens(removal) => Shape::Edit { rows: removal.hashes.len() },
             Self::Erase(erasure) => Shape::Edit { rows: erasure.ids.len() },
             Self::LoadItems { items } | Self::ImportItems { items, .. } => Shape::Edit {
                 rows: items.iter().map(|row| row_weight(row.profile.as_deref()) + row.elsewhere.len() / 12).sum(),

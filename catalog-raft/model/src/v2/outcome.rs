@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     baskets::BasketRefusal,
+    hold_release::HoldsReleased,
     notes::Notes,
     profile::Shop,
     read::{Absence, HoldDetails, ItemDetails, OrderDetails},
@@ -260,6 +261,8 @@ pub enum Outcome {
     Refunded(OrderDetails),
     /// The command does not fit a basket or a kit.
     BasketRefused(Box<BasketRefusal>),
+    /// Holds and places of one token were released.
+    HoldsReleased(HoldsReleased),
 }
 
 record! {

@@ -162,6 +162,8 @@ record! {
         strict_stock: bool = (tag 9, level 8),
         /// The other currencies in which channels have reported orders, by their first use.
         foreign_currencies: Vec<Arc<str>> = (tag 10, level 9),
+        /// The age at which the store erases orders: 1 to [`MAX_ERASE_AFTER_DAYS`](super::MAX_ERASE_AFTER_DAYS).
+        erase_after_days: Option<u32> = (tag 11, level 10),
     }
 }
 
@@ -193,5 +195,7 @@ record! {
         low_stock: Option<Option<u64>> = (tag 4, level 7),
         /// See [`Shop::strict_stock`].
         strict_stock: Option<bool> = (tag 5, level 8),
+        /// See [`Shop::erase_after_days`]. Any number starts a run, and confirms that the store's clock is right.
+        erase_after_days: Option<Option<u32>> = (tag 6, level 10),
     }
 }

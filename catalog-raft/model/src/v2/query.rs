@@ -8,8 +8,10 @@ use super::{
     changes::ChangeQuery,
     journal::{EntryKind, JournalQuery},
     locations::LocationCode,
+    retention::ErasurePreviewQuery,
     sales::SalesQuery,
     sorting::Sort,
+    tokens::RemovedTokenQuery,
     warehouse::Fulfilment,
 };
 use crate::{Item, ItemNumber, OrderId, Version, record};
@@ -47,6 +49,15 @@ pub enum ReadScope {
     Webhooks,
     /// How many items pass the filters of a query, in all and by topic. Its paging is ignored.
     ItemSummary(ItemQuery),
+    /// How many orders an erasure by age would erase.
+    ErasurePreview(ErasurePreviewQuery),
+    /// How far erasure by age has come.
+    Retention,
+    /// What each token holds and waits for.
+    Holders,
+    /// The hashes of the removed tokens.
+    #[doc(hidden)]
+    RemovedTokens(RemovedTokenQuery),
 }
 
 impl ReadScope {
@@ -63,6 +74,9 @@ impl ReadScope {
             Self::Sales(query) => query.min_level(),
             Self::Changes(query) => query.min_level().max(7),
             Self::Webhooks => 7,
+            Self::RemovedTokens(query) => query.min_level().max(10),
+            Self::ErasurePreview(query) => query.min_level().max(10),
+            Self::Retention | Self::Holders => 10,
             Self::ItemSummary(query) => query.min_level().max(7),
             Self::Item(_) | Self::Order(_) | Self::Hold(_) | Self::Stock(_) | Self::Shop | Self::WaitingList(_) => 0,
         }
@@ -199,6 +213,8 @@ record! {
         state: HoldFilter = (tag 3, level 6),
         /// Only those with this reference.
         reference: Option<String> = (tag 4, level 7),
+        /// Only those that the token with this name has made.
+        by: Option<Arc<str>> = (tag 5, level 10),
     }
 }
 

@@ -8,11 +8,14 @@ use super::{
     baskets::{Basket, Credits},
     changes::ChangeCursor,
     channels::ChannelOrder,
+    hold_release::Holder,
     journal::{Cursor, JournalPage},
     kits::KitPart,
     profile::{NamedTexts, Profile, Shop},
     query::OrderState,
+    retention::{ErasureSurvey, RetentionStatus},
     sales::Sales,
+    tokens::TokenHash,
     waiting::{HoldState, WaitingList},
     warehouse::{Allocation, Shipping, WarehouseStock},
     webhooks::Webhook,
@@ -83,6 +86,15 @@ pub enum Data {
     Webhooks(Vec<Webhook>),
     /// The numbers of items that pass some filters.
     ItemSummary(ItemSummary),
+    /// The count of old orders after one more page of the ledger.
+    ErasurePreview(Box<ErasureSurvey>),
+    /// How far erasure by age has come.
+    Retention(Box<RetentionStatus>),
+    /// At most [`CHUNK`](crate::protocol::CHUNK) tokens, the one that holds most units first.
+    Holders(Vec<Holder>),
+    /// The hashes of the removed tokens.
+    #[doc(hidden)]
+    RemovedTokens(Vec<TokenHash>),
 }
 
 /// The most topics in an [`ItemSummary`].
@@ -256,6 +268,8 @@ record! {
         from: Vec<Allocation> = (tag 7, level 7),
         /// As [`OrderDetails::terms`].
         terms: Option<Arc<Terms>> = (tag 8, level 7),
+        /// The name of the token that made it.
+        by: Option<Arc<str>> = (tag 9, level 10),
     }
 }
 

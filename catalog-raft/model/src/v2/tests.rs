@@ -96,11 +96,20 @@ fn actions_keep_their_bytes_and_their_levels() {
             "19016101620301020000",
         ),
         (Action::Refund(Refund { line: Some("a".into()), ..Refund::new(ID, 5) }), "1a0905010103010161"),
+        (Action::ReleaseHolds(HoldRelease { after: Some(ID), ..HoldRelease::new("a".into()) }), "1b01610101020109"),
+        (
+            Action::EraseAged(Box::new(ErasureStep { orders: vec![(VERSION, ID)], ..ErasureStep::new(5) })),
+            "1c0501020401030409",
+        ),
+        (
+            Action::RemoveTokens(TokenRemoval::new(vec![[7; 32]])),
+            "1d01070707070707070707070707070707070707070707070707070707070707070700",
+        ),
     ];
     variants_keep(&actions);
     assert_eq!(
         actions.each_ref().map(|(action, _)| action.min_level()),
-        [6, 4, 6, 1, 6, 1, 6, 4, 4, 4, 4, 6, 6, 6, 6, 6, 7, 7, 7, 7, 7, 7, 8, 8, 8, 9, 10]
+        [6, 4, 6, 1, 6, 1, 6, 4, 4, 4, 4, 6, 6, 6, 6, 6, 7, 7, 7, 7, 7, 7, 8, 8, 8, 9, 10, 10, 10, 10]
     );
     for (action, _) in actions {
         let back = action.to_legacy().map(Action::from);
@@ -181,6 +190,7 @@ fn outcomes_keep_their_bytes() {
         (Outcome::Reported(cancelled()), "35090304050000000001010101"),
         (Outcome::Refunded(cancelled()), "36090304050000000001010101"),
         (Outcome::BasketRefused(Box::new(BasketRefusal::new(BasketFault::TooManyKits))), "370c00"),
+        (Outcome::HoldsReleased(HoldsReleased::new(1, 2, Some(ID))), "380102010900"),
     ];
     variants_keep(&outcomes);
     for (outcome, _) in outcomes {
@@ -231,6 +241,10 @@ fn reads_keep_their_bytes() {
             }),
             "0d00000000040b01010c030102010d0201090e0101",
         ),
+        (ReadScope::ErasurePreview(ErasurePreviewQuery::new(5)), "0e0500"),
+        (ReadScope::Retention, "0f"),
+        (ReadScope::Holders, "10"),
+        (ReadScope::RemovedTokens(RemovedTokenQuery::new(5)), "110500"),
     ]);
     variants_keep(&[
         (Data::Item(None), "0000"),
@@ -250,6 +264,13 @@ fn reads_keep_their_bytes() {
         (Data::Changes(None), "0e00"),
         (Data::Webhooks(vec![]), "0f00"),
         (Data::ItemSummary(ItemSummary::new(3, vec![("a".into(), 2)])), "10030101610200"),
+        (Data::ErasurePreview(Box::new(ErasureSurvey::new(1, 2))), "11010200"),
+        (
+            Data::Retention(Box::new(RetentionStatus { run: Some(ErasureRun::new(2, 1)), ..RetentionStatus::new() })),
+            "1201020401020100",
+        ),
+        (Data::Holders(vec![Holder::new(None, 1, 2, 3)]), "13010001020300"),
+        (Data::RemovedTokens(vec![]), "1400"),
     ]);
     keeps(&ItemDetails { stock: Some(STOCK), ..item() }, "07016101620102030401010401020300");
 }

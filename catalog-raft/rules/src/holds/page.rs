@@ -19,9 +19,10 @@ impl Catalogue {
         let (holds, waiting) = (&self.selling.holds, &self.selling.waiting);
         let limit = CHUNK.min(query.limit as usize);
         let scan = if *query == HoldQuery::new(query.after, query.limit) { limit + 1 } else { MAX_SCAN };
-        let matches = |buyer: &Buyer, lines: &[OrderLine], terms: &Option<Arc<Terms>>| {
+        let matches = |buyer: &Buyer, lines: &[OrderLine], terms: &Option<Arc<Terms>>, by: &Option<Arc<str>>| {
             let reference = terms.as_ref().and_then(|terms| terms.reference.as_deref());
             query.reference.as_deref().is_none_or(|wanted| reference == Some(wanted))
+                && (query.by.is_none() || query.by == *by)
                 && query.customer.as_deref().is_none_or(|customer| buyer.customer.as_deref() == Some(customer))
                 && query.item.is_none_or(|item| Units::limited(lines, terms.as_deref()).of_item(item) > 0)
         };
@@ -29,11 +30,13 @@ impl Catalogue {
 
         let live = holds.live_after(query.after).take(count(HoldFilter::Held));
         let ended = holds.ended_after(query.after).take(count(HoldFilter::Any));
-        let mut seen: Vec<_> =
-            live.chain(ended).map(|(id, hold)| (id, matches(&hold.buyer, &hold.lines, &hold.terms))).collect();
+        let mut seen: Vec<_> = live
+            .chain(ended)
+            .map(|(id, hold)| (id, matches(&hold.buyer, &hold.lines, &hold.terms, &hold.by)))
+            .collect();
         seen.extend(waiting.after(query.after).take(count(HoldFilter::Waiting)).map(|(id, place)| {
             let is_listed = place.state == HoldState::Waiting || query.state == HoldFilter::Any;
-            (id, is_listed && matches(&place.buyer, std::slice::from_ref(&place.line), &place.terms))
+            (id, is_listed && matches(&place.buyer, std::slice::from_ref(&place.line), &place.terms, &place.by))
         }));
         seen.sort();
 

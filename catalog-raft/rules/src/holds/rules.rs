@@ -96,6 +96,7 @@ pub(crate) fn hold(context: &mut Context<'_>, id: OrderId, new: &NewHold, body: 
         grace_seconds,
         claim,
         erased: false,
+        by: context.holder(),
     };
     context.put_hold(id, Some(hold));
     Ok(context.held(id).expect("it was just made"))
@@ -204,6 +205,11 @@ fn is_duration(seconds: u32) -> bool {
 }
 
 impl Context<'_> {
+    /// The token's name to store with a new hold or place.
+    pub fn holder(&self) -> Option<Arc<str>> {
+        self.changes.by.clone().filter(|_| self.changes.level >= Level::Ten)
+    }
+
     /// The hold or place as it is now.
     pub fn held(&self, id: OrderId) -> Option<Outcome> {
         Some(self.selling.hold_or_place(id)?.map_or_else(Outcome::NoSuchHold, |hold| Outcome::Held(Arc::new(hold))))
@@ -251,6 +257,7 @@ impl Context<'_> {
             has_ended: true,
             released: true,
             claim: None,
+            by: None,
             ..*hold
         };
         self.put_hold(id, (self.changes.level >= Level::Six).then_some(mark));

@@ -10,6 +10,7 @@ use catalog_model::{
     v2::{HoldDetails, LocationCode, MAIN, MAX_GRACE_SECONDS, Shop},
 };
 
+use super::tally::Tally;
 use crate::{
     currencies::currency_of,
     rows::StoredHold,
@@ -36,6 +37,8 @@ pub(crate) struct Holds {
     elsewhere: BTreeMap<ItemNumber, BTreeMap<LocationCode, u64>>,
     /// The lines of kits in holds that have not ended.
     kit_lines: usize,
+    /// The holds that have not ended.
+    pub by_token: Tally,
 }
 
 impl Holds {
@@ -51,6 +54,11 @@ impl Holds {
     /// How many there are, with those that have ended.
     pub fn len(&self) -> usize {
         self.live.len() + self.ended.len()
+    }
+
+    /// The units in holds, for each item that has any.
+    pub fn held_items(&self) -> impl Iterator<Item = (ItemNumber, u64)> {
+        self.held.iter().map(|(item_number, units)| (*item_number, *units))
     }
 
     /// Units of an item in holds.
@@ -122,6 +130,7 @@ impl Holds {
             self.ended_by_id.insert(id, Box::new(hold));
         } else {
             self.live.insert((hold.ends_ms, id));
+            self.by_token.add(&hold.by, &hold.lines);
             self.kit_lines += kits_in(hold.terms.as_deref()).count();
             for line in &hold.lines {
                 *self.held.entry(line.item_number).or_default() += line.quantity;
@@ -141,6 +150,7 @@ impl Holds {
             return Some(*hold);
         };
         self.live.remove(&(hold.ends_ms, id));
+        self.by_token.subtract(&hold.by, &hold.lines);
         self.kit_lines -= kits_in(hold.terms.as_deref()).count();
         for line in &hold.lines {
             let held = self.held(line.item_number);
@@ -189,6 +199,7 @@ pub(crate) fn as_answer(id: OrderId, hold: &StoredHold, now_ms: u64, shop: &Shop
     let mut details =
         HoldDetails::new(Hold { id, version, time_ms, lines: lines.clone(), buyer: buyer.clone(), left_ms });
     details.skus = hold.skus.to_vec();
+    details.by.clone_from(&hold.by);
     details.terms.clone_from(&hold.terms);
     (details.options, details.currency) = (hold.options.to_vec(), currency_of(shop, version, hold.currency_era));
     if shop.had_locations_at(version) {

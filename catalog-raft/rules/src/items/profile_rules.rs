@@ -8,8 +8,8 @@ use std::{
 use catalog_model::{
     ItemNumber, Line,
     v2::{
-        EntryKind, LineOptions, LineSkus, Location, LocationCode, MAX_FORMER_CURRENCIES, MAX_IDENTIFIER, Outcome,
-        Profile, ProfilePatch, RowFault, Shop, ShopPatch, WarehouseFault, WarehouseRefusal,
+        EntryKind, LineOptions, LineSkus, Location, LocationCode, MAX_ERASE_AFTER_DAYS, MAX_FORMER_CURRENCIES,
+        MAX_IDENTIFIER, Outcome, Profile, ProfilePatch, RowFault, Shop, ShopPatch, WarehouseFault, WarehouseRefusal,
     },
 };
 
@@ -205,6 +205,10 @@ pub(crate) fn change_shop(context: &mut Context<'_>, patch: &ShopPatch) -> Outco
     shop.name = patch.name.clone().unwrap_or(shop.name);
     shop.currency = patch.currency.clone().unwrap_or(shop.currency);
     shop.low_stock = patch.low_stock.unwrap_or(shop.low_stock);
+    shop.erase_after_days = patch.erase_after_days.unwrap_or(shop.erase_after_days);
+    if shop.erase_after_days.is_some_and(|days| !(1..=MAX_ERASE_AFTER_DAYS).contains(&days)) {
+        return Outcome::Invalid;
+    }
     let is_code = |code: &str| code.len() == 3 && code.bytes().all(|byte| byte.is_ascii_uppercase());
     let is_name = |name: &str| (1..=MAX_IDENTIFIER).contains(&name.len());
     if !shop.name.as_deref().is_none_or(is_name) || !shop.currency.as_deref().is_none_or(is_code) {
@@ -231,6 +235,9 @@ pub(crate) fn change_shop(context: &mut Context<'_>, patch: &ShopPatch) -> Outco
         if refusal.units > 0 {
             return Outcome::WarehouseRefused(refusal);
         }
+    }
+    if patch.erase_after_days.is_some() {
+        context.reset_retention();
     }
     context.put_shop(shop.clone());
     Outcome::ShopChanged(shop)

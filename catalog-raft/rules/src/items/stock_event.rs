@@ -36,6 +36,7 @@ pub(crate) fn stock_event(view: &View, changes: &mut EntryChanges, rows: &[RowWr
             | Table::Sales
             | Table::Unshipped
             | Table::Webhooks
+            | Table::RemovedTokens
             | Table::Surpluses => {}
         }
     }

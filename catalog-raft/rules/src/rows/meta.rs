@@ -10,6 +10,7 @@ use crate::level::Level;
 use super::{
     encoding::{decode, encode_onto},
     journal::JournalStart,
+    retention::Retention,
     table::{HashPart, Table},
     write::row_hash,
 };
@@ -44,6 +45,8 @@ record! {
         must_pause_sales: bool = (tag 3, level 7),
         /// The group whose backup this one began with, or 0.
         parent_group: u128 = (tag 4, level 7),
+        /// Once the shop has set an age at which orders are erased.
+        retention: Option<Retention> = (tag 5, level 10),
     }
 }
 

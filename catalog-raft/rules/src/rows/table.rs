@@ -123,6 +123,8 @@ tables! {
     Webhooks = 21 { name: "webhooks", key_length: 16, hash: Some(Selling), access: InMemory, load: All, since: Seven }
     /// Item number → its last [`Surplus`](super::Surplus).
     Surpluses = 22 { name: "surpluses", key_length: 8, hash: Some(Selling), access: Lookup, load: Nothing, since: Ten }
+    /// The hash of a removed token → nothing.
+    RemovedTokens = 23 { name: "removed_tokens", key_length: 32, hash: Some(Selling), access: InMemory, load: All, since: Ten }
 }
 
 impl Table {

@@ -120,6 +120,8 @@ record! {
         sourcing: Option<Box<v2::Sourcing>> = (tag 9, level 7),
         /// Its reference and list prices, if it has any.
         terms: Option<Arc<v2::Terms>> = (tag 10, level 7),
+        /// The name of the token that made it.
+        by: Option<Arc<str>> = (tag 11, level 10),
     }
 }
 

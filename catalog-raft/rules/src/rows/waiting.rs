@@ -44,6 +44,8 @@ record! {
         erased: bool = (tag 2, level 7),
         /// Its reference and list prices, if it has any.
         terms: Option<Arc<Terms>> = (tag 3, level 7),
+        /// The name of the token that made it.
+        by: Option<Arc<str>> = (tag 4, level 10),
     }
 }
 

@@ -179,6 +179,7 @@ pub fn derived_rows(table: Table, key: &[u8], value: &[u8]) -> io::Result<Vec<Ro
         Table::Items
         | Table::Shelves
         | Table::Webhooks
+        | Table::RemovedTokens
         | Table::Surpluses
         | Table::Unshipped
         | Table::Profiles

@@ -11,7 +11,7 @@ use super::{
     shop::{Shop, buy, edit_profile, hold, join},
 };
 
-fn has_name(shop: &Shop) -> bool {
+pub(super) fn has_name(shop: &Shop) -> bool {
     let mut values = shop.replica.store.tables.values().flat_map(|rows| rows.values());
     values.any(|value| value.windows(3).any(|text| text == b"ada"))
 }

@@ -155,6 +155,8 @@ impl Choices for Run {
                 self.pick(&[1, 1, 2, 2, 3, 4, 5, 6])
             }
             "shipment" => 1,
+            "erase_after_days" => self.pick(&[1, 36_500]),
+            "sequence" => self.store.catalogue().meta().retention.map_or(0, |retention| retention.sequence),
             "version" if path[0] == "ReportOrder" => self.last_id as u64,
             "shipped" | "returned" | "unit_cost" if self.below(3) > 0 => 0,
             "add_quantity" if self.below(2) == 0 => self.pick(&VALID).wrapping_neg(),

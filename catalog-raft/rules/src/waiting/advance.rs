@@ -139,6 +139,7 @@ fn promote(context: &mut Context<'_>, id: OrderId, ticket: u64) -> io::Result<()
         grace_seconds: place.grace_seconds,
         skus: place.sku.map(|sku| (item_number, sku)).into_iter().collect(),
         options: place.options,
+        by: place.by,
         from: sale.from.into(),
         sourcing: None,
         terms: sale.terms,

@@ -74,6 +74,7 @@ pub(crate) fn join(
         grace_seconds: new.grace_seconds,
         options,
         erased: false,
+        by: context.holder(),
         terms,
     };
     context.put_place(id, Some(place));

@@ -14,6 +14,7 @@ use catalog_model::{
 use super::queue::Queue;
 use crate::{
     currencies::currency_of,
+    holds::tally::Tally,
     items::view::View,
     rows::{StoredList, StoredPlace, Turn},
 };
@@ -29,6 +30,8 @@ pub(crate) struct Waiting {
     pub ended: BTreeSet<(u64, OrderId)>,
     /// Includes each list that can advance. It has more after a restart, so looking at a list in vain must have no effect.
     pub due: BTreeSet<ItemNumber>,
+    /// The places that wait.
+    pub by_token: Tally,
 }
 
 /// The places that wait for one item.
@@ -93,6 +96,7 @@ impl Waiting {
         let deadline = place.deadline_ms.map(|at_ms| (at_ms, id));
         if place.state == HoldState::Waiting {
             self.timeouts.extend(deadline);
+            self.by_token.add(&place.by, &[]);
             self.due.insert(place.line.item_number);
             let list = self.lists.entry(place.line.item_number).or_default();
             list.queue.insert(place.turn, id);
@@ -113,6 +117,7 @@ impl Waiting {
             return Some(place);
         }
         self.timeouts.remove(&deadline);
+        self.by_token.subtract(&place.by, &[]);
         self.due.insert(place.line.item_number);
         let list = self.lists.get_mut(&place.line.item_number).expect("a waiting place is in a list");
         list.queue.remove(place.turn);
@@ -136,6 +141,7 @@ impl Waiting {
         details.skus.extend(sku.clone().map(|sku| (line.item_number, sku)));
         (details.options, details.currency) = (options.to_vec(), currency_of(shop, version, None));
         details.place = Some(state);
+        details.by.clone_from(&self.place(id)?.by);
         details.terms.clone_from(&self.place(id)?.terms);
         if let Turn::Ticket(ticket) = turn {
             details.ticket = Some(ticket);

@@ -83,6 +83,10 @@ impl Parts {
                 let (revision, data) = reads.read_reports(view, deadline).await?;
                 Ok(Self { revision, first: Some(data), rest: None })
             }
+            ReadScope::ErasurePreview(query) => {
+                let (revision, data) = reads.preview_erasure(query.clone(), deadline).await?;
+                Ok(Self { revision, first: Some(data), rest: None })
+            }
             ReadScope::Order(id) => {
                 let (revision, data) = reads.read_order(*id, deadline).await?;
                 Ok(Self { revision, first: Some(data), rest: None })
@@ -129,6 +133,7 @@ impl Parts {
             | ReadScope::Journal(_)
             | ReadScope::Sales(_)
             | ReadScope::Changes(_)
+            | ReadScope::ErasurePreview(_)
             | ReadScope::ItemSummary(_) => {
                 unreachable!("these are bulk reads")
             }
@@ -136,6 +141,12 @@ impl Parts {
                 let (revision, hold) = state.hold(*id).map_err(unavailable)?;
                 (revision, Data::Hold(hold.map(Box::new)))
             }
+            ReadScope::Retention => {
+                let (revision, status) = state.retention().map_err(unavailable)?;
+                (revision, Data::Retention(Box::new(status)))
+            }
+            ReadScope::Holders => state.holders().map_err(unavailable)?,
+            ReadScope::RemovedTokens(query) => state.removed_tokens(query).map_err(unavailable)?,
             ReadScope::Holds(query) => state.holds(query).map_err(unavailable)?,
             ReadScope::WaitingList(item_number) => state.waiting_list(*item_number).map_err(unavailable)?,
             ReadScope::Stock(item_number) => {

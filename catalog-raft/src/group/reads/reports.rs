@@ -5,9 +5,12 @@ use std::time::Duration;
 use catalog_model::{
     OrderId, Revision,
     protocol::Refusal,
-    v2::{ChangeQuery, Data, JournalQuery, ReadScope},
+    v2::{ChangeQuery, Data, ErasurePreviewQuery, JournalQuery, ReadScope},
 };
-use catalog_rules::{Shortages, reports::check_sales_query};
+use catalog_rules::{
+    Shortages,
+    reports::{check_sales_query, new_survey},
+};
 use tokio::time::{Instant, timeout_at};
 
 use super::{Reads, parts::unavailable};
@@ -63,6 +66,18 @@ impl Reads {
         };
         let query = query.clone();
         self.bulk.run(deadline, move || (view.applied(), Data::Changes(view.changes(group, &query)))).await
+    }
+
+    /// Counts by the agreed time, as the erasure would. The last entry of a quiet store may be days old.
+    pub(super) async fn preview_erasure(
+        &self,
+        mut query: ErasurePreviewQuery,
+        deadline: Instant,
+    ) -> Result<(Revision, Data), Refusal> {
+        if query.resume.is_none() {
+            query.resume = Some(Box::new(new_survey(query.days, self.clocks.agreed_ms().await)));
+        }
+        self.read_reports(&ReadScope::ErasurePreview(query), deadline).await
     }
 
     pub(super) async fn read_reports(&self, scope: &ReadScope, deadline: Instant) -> Result<(Revision, Data), Refusal> {

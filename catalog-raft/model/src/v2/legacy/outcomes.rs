@@ -105,6 +105,7 @@ impl Outcome {
             Self::Unrecognized(outcome) if outcome.took_effect => Old::Loaded(0),
             Self::Shipped(_) | Self::Transferred(_) | Self::WarehouseCounted(_) | Self::WebhookChanged(_) => Old::Loaded(0),
             Self::Reported(_) | Self::Refunded(_) => Old::Loaded(0),
+            Self::HoldsReleased(_) => Old::Released,
             Self::BasketRefused(_) => Old::Invalid,
             Self::Annotated(annotated) => annotated.outcome.into_legacy(form),
             // No frozen action has these outcomes.

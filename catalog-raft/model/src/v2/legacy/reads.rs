@@ -89,6 +89,10 @@ impl ReadScope {
             | Self::Sales(_)
             | Self::Changes(_)
             | Self::Webhooks
+            | Self::ErasurePreview(_)
+            | Self::Retention
+            | Self::RemovedTokens(_)
+            | Self::Holders
             | Self::ItemSummary(_) => Old::Item(0),
             Self::Order(id) => Old::FullOrder(id),
             Self::Orders(OrderQuery { after, limit, newest_first: false, .. }) => Old::FullOrders { after, limit },
@@ -105,6 +109,9 @@ impl ReadScope {
     pub(super) fn narrow(&self, data: Data) -> Data {
         match (self, data) {
             (Self::Journal(_) | Self::Sales(_) | Self::Items(ItemQuery { max_quantity: Some(_), .. }), _) => {
+                Data::UpgradeRequired
+            }
+            (Self::ErasurePreview(_) | Self::Retention | Self::RemovedTokens(_) | Self::Holders, _) => {
                 Data::UpgradeRequired
             }
             (Self::Changes(_) | Self::Webhooks | Self::ItemSummary(_), _) => Data::UpgradeRequired,
@@ -184,6 +191,10 @@ impl Data {
                 | Self::Changes(_)
                 | Self::Webhooks(_)
                 | Self::ItemSummary(_)
+                | Self::ErasurePreview(_)
+                | Self::Retention(_)
+                | Self::RemovedTokens(_)
+                | Self::Holders(_)
                 | Self::UpgradeRequired,
                 _,
             ) => Old::Item(None),

@@ -1,0 +1,82 @@
+//! The leader's part of erasure by age: while a step is due, it finds the orders and proposes it.
+//!
+//! Nothing is kept here between steps. `retention.rs` of the rules has the design.
+
+use std::time::Duration;
+
+use anyhow::{anyhow, ensure};
+use catalog_model::{
+    CommandId, KeyOrigin,
+    v2::{Action, Command, RetentionStatus},
+};
+use catalog_net::next_tick;
+use tokio::time::Instant;
+
+use super::{hold_clock::leadership, proposals::Proposals, reads::Reads};
+use crate::state::Raft;
+
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const TIMEOUT: Duration = Duration::from_secs(10);
+/// How often a long run, or one that cannot continue, is logged.
+const LOG_EVERY: Duration = Duration::from_secs(30);
+/// A quiet store counts its time only with the next entry. This bounds the time that is lost with a leader.
+const MAX_IDLE: Duration = Duration::from_secs(60 * 60);
+
+/// Never returns. A step that fails is computed again, here or by the next leader.
+pub async fn run(raft: Raft, reads: Reads, proposals: Proposals) {
+    let state = reads.state();
+    let status = || state.retention().map(|(_, status)| status).unwrap_or_default();
+    let mut logged = Instant::now();
+    loop {
+        let is_active = leadership(&raft) == Some(true) && status().erase_after_days.is_some();
+        if !is_active || !state.is_erasure_due(proposals.time_ms().await) {
+            if is_active && proposals.idle_time().add(Duration::ZERO) >= MAX_IDLE {
+                proposals.next_entry(TIMEOUT).await;
+            }
+            next_tick(POLL_INTERVAL).await;
+            logged = Instant::now();
+            continue;
+        }
+        let result = take_step(&reads, &proposals).await;
+        let status = status();
+        let has_finished = result.is_ok() && status.next_run_ms.is_some();
+        if has_finished || logged.elapsed() >= LOG_EVERY {
+            logged = Instant::now();
+            match &result {
+                Ok(()) => log_progress(&status),
+                Err(error) => tracing::warn!("a step of erasure by age has failed, and will be retried: {error}"),
+            }
+        }
+        if result.is_err() {
+            next_tick(POLL_INTERVAL).await;
+        }
+    }
+}
+
+/// Only one step is in flight, and the pool rests while the store is busy, so sales keep most of the time.
+async fn take_step(reads: &Reads, proposals: &Proposals) -> anyhow::Result<()> {
+    let state = reads.state().clone();
+    state.written_revision()?;
+    let step = reads.bulk().resume(move || state.next_erasure_step()).await?;
+    let action = Action::EraseAged(Box::new(step));
+    let command = Command::new(CommandId::new(), KeyOrigin::Made, reads.state().applied(), action);
+    let answers = proposals.submit(vec![command], TIMEOUT).await.map_err(|refusal| anyhow!("{refusal}"))?;
+    ensure!(answers.iter().all(|answer| answer.outcome.took_effect()), "the state has changed meanwhile");
+    Ok(())
+}
+
+fn log_progress(status: &RetentionStatus) {
+    let Some(run) = status.run else { return };
+    if run.finished_ms.is_none() {
+        tracing::info!("erasure by age has erased {} of the {} orders found so far", run.orders, run.due);
+        return;
+    }
+    tracing::info!(orders = run.orders, holds = run.holds, left_to_ship = run.waiting, "erasure by age has finished");
+    if status.behind_ms > 0 {
+        tracing::warn!(
+            "the clock is {} hours ahead of the time that the store has counted, so erasure by age does not follow it: \
+             check the clock, and if it is right, set erase_after_days again",
+            status.behind_ms / 3_600_000
+        );
+    }
+}
