@@ -36,7 +36,6 @@ use hyper::{
     Method,
     header::{CACHE_CONTROL, IF_MATCH, IF_NONE_MATCH},
 };
-use server_kit::http::trace;
 use tokio::time::Instant;
 use tower::Service;
 
@@ -164,19 +163,12 @@ fn finish(front: &Front, mut reply: Reply) -> Reply {
 pub async fn answer_and_log(front: Arc<Front>, request: hyper::Request<hyper::body::Incoming>) -> Reply {
     let begun = Instant::now();
     let line = format!("{} {}", request.method(), http_api::redact::target(request.uri()));
-    let ids = trace::current();
     let reply = match cached_reply(&front, &request) {
         Some(reply) => reply,
         None => answer(front, request).await,
     };
     let ms = begun.elapsed().as_millis();
-    tracing::info!(
-        status = reply.status().as_u16(),
-        ms,
-        request = ids.request,
-        traceparent = ids.traceparent,
-        "{line}"
-    );
+    tracing::info!(status = reply.status().as_u16(), ms, "{line}");
     reply
 }
 

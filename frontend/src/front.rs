@@ -118,6 +118,7 @@ impl Front {
     pub fn start(layout: Layout, node: &str, security: Arc<Security>) -> Arc<Self> {
         let catalog = catalog_client(&layout, node, &security.transport);
         catalog.use_relays();
+        security.follow_removed_tokens(&catalog);
         let servers = layout.orders.iter().map(|o| Server { name: o.name.clone(), address: o.address.clone() });
         let orders =
             Orders::with_transport(node.to_owned(), servers.collect(), layout.queue, security.transport.clone());

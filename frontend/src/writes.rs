@@ -3,6 +3,8 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
+    convert::Infallible,
+    iter, slice,
     sync::Arc,
 };
 
@@ -13,7 +15,8 @@ use catalog_model::{
 };
 use catalog_net::{
     batch::{Batcher, Limits, NoResult},
-    client::{self, CatalogClient},
+    client::CatalogClient,
+    timing::{Stage, Timing},
 };
 use http_api::{
     backend::{Author, Decided, NotPlaced, Placed},
@@ -40,7 +43,7 @@ const IN_FLIGHT: usize = 2;
 #[derive(Debug)]
 pub struct Writes {
     orders: Orders,
-    changes: Batcher<Command, Placed, client::Error>,
+    changes: Batcher<Command, (Decided, Timing), Infallible>,
     state: Arc<State>,
     isolation: Arc<Isolation>,
     catalog: CatalogClient,
@@ -59,12 +62,18 @@ impl Writes {
     ) -> Self {
         let limits = Limits { queued: queue, batch: BATCH, in_flight: IN_FLIGHT, gather: false, few: 0 };
         let client = catalog.clone();
-        let changes = Batcher::pipelined(limits, move |commands, deadline| {
+        let changes = Batcher::pipelined(limits, move |commands: Vec<Command>, deadline| {
             let catalog = client.clone();
             async move {
-                let submitted = catalog.submit_with_notes(commands, deadline).await?;
-                let placed = |answer| Placed { leader: submitted.leader, answer };
-                Ok(submitted.answers.into_iter().map(placed).collect())
+                let count = commands.len();
+                let mut timing = Timing::default();
+                Ok(match catalog.submit_timed(commands, deadline, &mut timing).await {
+                    Ok(submitted) => {
+                        let placed = |answer| (Ok(Placed { leader: submitted.leader, answer }), timing);
+                        submitted.answers.into_iter().map(placed).collect()
+                    }
+                    Err(error) => vec![(Err(NotPlaced::from(Refusal::from(error))), timing); count],
+                })
             }
         });
         Self { orders, changes, state, isolation, group: catalog.group(), catalog }
@@ -86,18 +95,23 @@ impl Writes {
     /// # Errors
     /// [`NotPlaced`] says whether the write may have taken effect.
     pub async fn decide(&self, action: Action, key: &Key, by: Author, deadline: Instant) -> Decided {
-        self.admit(action.is_order(), deadline).await?;
+        trace::begin_write(iter::once(key.id));
+        self.admit(action.is_order(), deadline).await.inspect_err(note_not_admitted)?;
         let issued_at = self.state.coherence().need(0);
         let (named, skus) = (items_in(&action), skus_in(&action));
         let (is_order, has_unnamed) = (action.is_order(), changes_unnamed(&action));
         audit::note_change(&action);
-        trace::note_command(key.id);
         let command = by.command(key, issued_at, action);
-        let placed = if is_order {
-            self.orders.place_with_notes(command, deadline).await
-        } else {
-            self.change(command, deadline).await
-        }?;
+        let mut timing = Timing::default();
+        let placed = {
+            let decided = if is_order {
+                self.orders.place_timed(command, deadline, &mut timing).await
+            } else {
+                self.change(command, deadline, &mut timing).await
+            };
+            trace::end_write(&timing, slice::from_ref(&decided));
+            decided?
+        };
         if placed.is_untimely() && self.was_reset(deadline).await {
             return placed.after_reset();
         }
@@ -123,18 +137,21 @@ impl Writes {
         by: Author,
         deadline: Instant,
     ) -> Vec<(Key, Decided)> {
+        trace::begin_write(orders.iter().map(|(key, _)| key.id));
         if let Err(why) = self.admit(true, deadline).await {
+            note_not_admitted(&why);
             return orders.into_iter().map(|(key, _)| (key, Err(why.clone()))).collect();
         }
         let issued_at = self.state.coherence().need(0);
         let named: Vec<_> = orders.iter().map(|(_, action)| (items_in(action), skus_in(action))).collect();
         let command = |(key, action): (Key, Action)| {
-            trace::note_command(key.id);
             let command = by.clone().command(&key, issued_at, action);
             (key, command)
         };
         let (keys, commands): (Vec<_>, Vec<_>) = orders.into_iter().map(command).unzip();
-        let mut decided = self.orders.place_all_with_notes(commands, deadline).await;
+        let mut timing = Timing::default();
+        let mut decided = self.orders.place_all_timed(commands, deadline, &mut timing).await;
+        trace::end_write(&timing, &decided);
         if decided.iter().flatten().any(Placed::is_untimely) && self.was_reset(deadline).await {
             decided = decided.into_iter().map(|decided| decided?.after_reset()).collect();
         }
@@ -178,15 +195,19 @@ impl Writes {
         self.catalog.read_index(deadline).await.is_err() || self.catalog.group() != self.group
     }
 
-    async fn change(&self, command: Command, deadline: Instant) -> Result<Placed, NotPlaced> {
+    async fn change(&self, command: Command, deadline: Instant, timing: &mut Timing) -> Decided {
         let weight = command.action.weight();
-        let decided = self.changes.run_weighing(weight, command, deadline).await;
+        let decided = self.changes.run_timed(weight, command, deadline, Stage::Queue, timing).await;
         decided.map_err(|no_result| match no_result {
             NoResult::Full => NotPlaced::Overloaded,
             NoResult::NotSent => NotPlaced::Unavailable("no leader with a quorum took it in time".to_owned()),
             NoResult::InFlight => NotPlaced::Unknown,
-            NoResult::Failed(error) => Refusal::from(error).into(),
+            NoResult::Failed(never) => match never {},
             NoResult::Closed => NotPlaced::Unavailable("shutting down".to_owned()),
-        })
+        })?
     }
+}
+
+fn note_not_admitted(why: &NotPlaced) {
+    trace::end_write(&Timing::default(), &[Err(why.clone())]);
 }

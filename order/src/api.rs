@@ -129,9 +129,7 @@ async fn every_request(State(shop): State<Arc<Shop>>, request: Request, next: Ne
         response.headers_mut().insert(header::CONNECTION, HeaderValue::from_static("close"));
     }
     if let Some(line) = line {
-        let (status, ids) = (response.status().as_u16(), server_kit::http::trace::current());
-        let ms = begun.elapsed().as_millis();
-        tracing::info!(status, ms, request = ids.request, traceparent = ids.traceparent, "{line}");
+        tracing::info!(status = response.status().as_u16(), ms = begun.elapsed().as_millis(), "{line}");
     }
     response
 }

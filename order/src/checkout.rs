@@ -15,6 +15,7 @@ use catalog_net::{
     batch::{Batcher, Limits, NoResult},
     client::CatalogClient,
     next_tick,
+    timing::{Stage, Timing},
 };
 use futures::future::join_all;
 use order_link::{
@@ -39,12 +40,15 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
 /// unready at once.
 const LEADER_KNOWN_FOR: Duration = Duration::from_secs(3);
 
+/// One result for each order, and the stages of their batch.
+type Timed = (Vec<Result<Placed, NotPlaced>>, Timing);
+
 /// A handle on the orders under way. Cheap to clone.
 #[derive(Debug, Clone)]
 pub(crate) struct Checkout {
     pub(crate) catalog: CatalogClient,
     /// Requests, each with its orders: weighed by them.
-    batcher: Batcher<Vec<Command>, Vec<Result<Placed, NotPlaced>>, Infallible>,
+    batcher: Batcher<Vec<Command>, Timed, Infallible>,
     seen: Arc<Seen>,
     results: Arc<Results>,
     sold: Arc<SalesLog>,
@@ -122,31 +126,32 @@ impl Checkout {
 
     /// Places one order, in a batch with others that wait.
     pub(crate) async fn place(&self, command: Command, deadline: Instant) -> Result<Placed, NotPlaced> {
-        let mut results = self.place_all(vec![command], deadline).await;
+        let (mut results, _) = self.place_all(vec![command], deadline).await;
         results.pop().unwrap_or(Err(NotPlaced::Unknown))
     }
 
     /// Places at most [`order_link::MAX_BATCH`] orders, in a batch with others that wait. Returns one result for each.
-    pub(crate) async fn place_all(&self, commands: Vec<Command>, deadline: Instant) -> Vec<Result<Placed, NotPlaced>> {
+    pub(crate) async fn place_all(&self, commands: Vec<Command>, deadline: Instant) -> Timed {
         let count = commands.len();
         if count == 0 {
-            return Vec::new();
+            return Timed::default();
         }
-        commands.iter().for_each(|command| trace::note_command(command.id));
-        let not_placed = match self.batcher.run_weighing(count, commands, deadline).await {
-            Ok(results) => {
-                results.iter().for_each(|result| self.results.count(result));
-                return results;
-            }
-            Err(NoResult::Full) => NotPlaced::Overloaded,
-            Err(NoResult::NotSent) => NotPlaced::Unavailable("timed out in the queue".to_owned()),
-            Err(NoResult::Closed) => NotPlaced::Unavailable("shutting down".to_owned()),
-            Err(NoResult::InFlight) => NotPlaced::Unknown,
-            Err(NoResult::Failed(never)) => match never {},
-        };
-        let results = vec![Err(not_placed); count];
+        trace::begin_write(commands.iter().map(|command| command.id));
+        let mut timing = Timing::default();
+        let results = self.batcher.run_timed(count, commands, deadline, Stage::OrderQueue, &mut timing).await;
+        let results = results.unwrap_or_else(|no_result| {
+            let not_placed = match no_result {
+                NoResult::Full => NotPlaced::Overloaded,
+                NoResult::NotSent => NotPlaced::Unavailable("timed out in the queue".to_owned()),
+                NoResult::Closed => NotPlaced::Unavailable("shutting down".to_owned()),
+                NoResult::InFlight => NotPlaced::Unknown,
+                NoResult::Failed(never) => match never {},
+            };
+            vec![Err(not_placed); count]
+        });
         results.iter().for_each(|result| self.results.count(result));
-        results
+        trace::end_write(&timing, &results);
+        (results, timing)
     }
 
     /// What became of the orders.
@@ -178,17 +183,21 @@ struct Submitter {
 
 impl Submitter {
     /// Submits the orders of many requests together, and gives each request its results.
-    async fn submit_all(&self, requests: Vec<Vec<Command>>, deadline: Instant) -> Vec<Vec<Result<Placed, NotPlaced>>> {
+    async fn submit_all(&self, requests: Vec<Vec<Command>>, deadline: Instant) -> Vec<Timed> {
         let counts: Vec<usize> = requests.iter().map(Vec::len).collect();
         let parts = parts_by_lines(requests.into_iter().flatten().collect(), |command| command);
         let submitted = parts.into_iter().map(|part| self.submit(part, deadline));
-        let mut results = join_all(submitted).await.into_iter().flatten();
-        counts.into_iter().map(|count| results.by_ref().take(count).collect()).collect()
+        let submitted = join_all(submitted).await;
+        let mut timing = Timing::default();
+        submitted.iter().for_each(|(_, of_part)| timing.keep_slower(*of_part));
+        let mut results = submitted.into_iter().flat_map(|(results, _)| results);
+        counts.into_iter().map(|count| (results.by_ref().take(count).collect(), timing)).collect()
     }
 
-    async fn submit(&self, commands: Vec<Command>, deadline: Instant) -> Vec<Result<Placed, NotPlaced>> {
+    async fn submit(&self, commands: Vec<Command>, deadline: Instant) -> Timed {
         let (count, group) = (commands.len(), self.catalog.group());
-        match self.catalog.submit_with_notes(commands, deadline).await {
+        let mut timing = Timing::default();
+        let results = match self.catalog.submit_timed(commands, deadline, &mut timing).await {
             Ok(submitted) => {
                 let leader = submitted.leader;
                 let newest = submitted.answers.iter().map(|answer| answer.version.revision).max();
@@ -201,13 +210,14 @@ impl Submitter {
                 let is_other_store = self.catalog.group() != group;
                 // Either store may have answered. Later reads must include these orders if the new one has.
                 if is_other_store && !self.seen.refresh(&self.catalog, deadline).await {
-                    return vec![Err(NotPlaced::Unknown); count];
+                    return (vec![Err(NotPlaced::Unknown); count], timing);
                 }
                 let placed = submitted.answers.into_iter().map(|answer| Placed { leader, answer });
                 placed.map(|placed| if is_other_store { placed.after_reset() } else { Ok(placed) }).collect()
             }
             Err(error) => vec![Err(Refusal::from(error).into()); count],
-        }
+        };
+        (results, timing)
     }
 }
 

@@ -35,6 +35,7 @@ pub async fn run(
 ) {
     let catalog = catalog_client(layout, node, &security.transport);
     security.retired.follow(&catalog);
+    security.follow_removed_tokens(&catalog);
     let shop = Shop::new(Checkout::new(catalog, layout.queue), security.clone(), layout.deadline, layout.log_requests);
     let closing = CancellationToken::new();
     let service = TowerToHyperService::new(api::router(shop.clone()));

@@ -1,5 +1,7 @@
 //! The servers' logs.
 
+use std::collections::BTreeSet;
+
 use tests::{Options, TestCluster, client::Request, eventually};
 
 use crate::shop::{BOUGHT, Shop};
@@ -86,5 +88,43 @@ async fn a_request_can_be_followed_through_all_three_servers() {
     }
     let unfit = Request::get(cluster.front() + "/lookup/1").header("x-request-id", "a".repeat(129));
     let response = http.send(unfit.header("traceparent", "00-1-2-3")).await.expect(200);
-    assert_eq!((response.header("x-request-id"), response.header("traceparent")), (None, None));
+    assert_eq!(response.header("x-request-id").map(str::len), Some(16));
+    assert_eq!(response.header("traceparent"), None);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn without_any_setting_responses_have_ids_and_stages_and_a_refused_order_has_a_line() {
+    let cluster = TestCluster::start("ids", Options::single().secure()).await;
+    let shop = Shop::new(&cluster);
+    let mut ids = BTreeSet::new();
+    shop.warm("/lookup/1").await;
+    for (node, path) in [("frontend-1", "/lookup/1"), ("order-1", "/nowhere"), ("catalog-1", "/livez")].repeat(2) {
+        let response = shop.get_at(node, path).await;
+        assert!(ids.insert(response.header("x-request-id").expect("an id").to_owned()), "{response:?}");
+    }
+
+    shop.order_with_retries("ada-17", 1).await;
+    let too_many = r#"{"lines": [{"item_number": 1, "quantity": 9999}]}"#;
+    let batch = format!(r#"{{"orders": [{too_many}]}}"#);
+    // The last two are audited, and so handled by a task of their own.
+    for (node, path, body, queue) in [
+        ("frontend-1", "/v1/orders", too_many, "order_queue"),
+        ("order-1", "/v1/orders", too_many, "order_queue"),
+        ("frontend-1", "/v1/orders:batch", &batch, "order_queue"),
+        ("frontend-1", "/v1/orders/ada-17/cancel", "{}", "order_queue"),
+        ("frontend-1", "/v1/items", r#"{"title": "New", "topic": "Books", "cost": 1, "quantity": 1}"#, "queue"),
+    ] {
+        let request = Request::post(cluster.url(node) + path, body.to_owned()).header("x-server-timing", "true");
+        let response = shop.client.send(request).await;
+        let stages = response.header("server-timing").expect("stages");
+        for stage in [queue, "leader_network", "sync", "apply", "total"] {
+            assert!(stages.contains(&format!(" {stage};dur=")), "{path} lacks {stage}: {response:?}");
+        }
+        if body == too_many {
+            let id = format!("request={:?}", response.header("x-request-id").expect("an id"));
+            cluster.wait_for_log(node, &id).await;
+            let log = cluster.log(node);
+            assert!(log.lines().any(|line| line.contains(&id) && line.contains(r#"problem="out-of-stock""#)), "{log}");
+        }
+    }
 }

@@ -17,6 +17,7 @@ mod seeded;
 mod sick_machine;
 mod silent_leader;
 mod skus;
+mod slow_orders;
 mod stalls;
 
 /// Resident memory of a process in kilobytes, or 0 if it has ended.

@@ -17,13 +17,14 @@ use tokio::{
 
 use self::{
     flights::Room,
-    queue::{InFlight, Next, Queue, QueuedItem},
+    queue::{InFlight, Next, Queue, QueuedItem, Ticket},
 };
 pub use self::{
     limits::{APART, Limits},
     pace::MAX_IN_FLIGHT,
     queue::NoResult,
 };
+use crate::timing::{Stage, Timing};
 
 /// Sends items of type `T` in batches. A call returns one `R` for each item, or one `E` for all. Cheap to clone.
 ///
@@ -99,20 +100,9 @@ where
     /// # Errors
     /// As [`Batcher::run`].
     pub async fn run_weighing(&self, weight: usize, item: T, deadline: Instant) -> Result<R, NoResult<E>> {
-        let queue = &*self.0.0;
-        let (reply, mut result) = oneshot::channel();
-        let mut ticket = queue.push(QueuedItem { weight, item, deadline, reply })?;
-        let answered = match timeout_at(deadline, &mut result).await {
-            Ok(answered) => answered.ok(),
-            Err(_) if ticket.withdraw() => return Err(NoResult::NotSent),
-            Err(_) => result.try_recv().ok(),
-        };
-        ticket.queued = false;
-        match answered {
-            Some(Ok(result)) => Ok(result),
-            Some(Err(error)) => Err(NoResult::Failed(error)),
-            None => Err(NoResult::InFlight),
-        }
+        let (reply, result) = oneshot::channel();
+        let mut ticket = self.0.0.push(QueuedItem { weight, item, deadline, reply })?;
+        wait_for(&mut ticket, result, deadline).await
     }
 
     /// The total weight of the queued items.
@@ -138,6 +128,52 @@ where
             finished.as_mut().await;
             finished.set(queue.finished.notified());
         }
+    }
+}
+
+impl<T, R, E> Batcher<T, (R, Timing), E> {
+    /// As [`Batcher::run_weighing`], for calls that time themselves. Sets `timing` to that of the call, with the rest
+    /// of the wait as the stage `queue`.
+    #[doc(hidden)]
+    pub async fn run_timed(
+        &self,
+        weight: usize,
+        item: T,
+        deadline: Instant,
+        queue: Stage,
+        timing: &mut Timing,
+    ) -> Result<R, NoResult<E>> {
+        let began = Instant::now();
+        let (reply, result) = oneshot::channel();
+        let mut ticket = self.0.0.push(QueuedItem { weight, item, deadline, reply }).inspect_err(|why| {
+            timing.full_queue = matches!(why, NoResult::Full).then_some(queue);
+        })?;
+        let result = wait_for(&mut ticket, result, deadline).await;
+        match &result {
+            Ok((_, of_call)) => *timing = *of_call,
+            Err(NoResult::NotSent) => {}
+            Err(_) => timing.add(Stage::NoResponse, ticket.sent_at().unwrap_or(began).elapsed()),
+        }
+        timing.fill(queue, began.elapsed());
+        result.map(|(result, _)| result)
+    }
+}
+
+async fn wait_for<T, R, E>(
+    ticket: &mut Ticket<'_, T, R, E>,
+    mut result: oneshot::Receiver<Result<R, E>>,
+    deadline: Instant,
+) -> Result<R, NoResult<E>> {
+    let answered = match timeout_at(deadline, &mut result).await {
+        Ok(answered) => answered.ok(),
+        Err(_) if ticket.withdraw() => return Err(NoResult::NotSent),
+        Err(_) => result.try_recv().ok(),
+    };
+    ticket.queued = false;
+    match answered {
+        Some(Ok(result)) => Ok(result),
+        Some(Err(error)) => Err(NoResult::Failed(error)),
+        None => Err(NoResult::InFlight),
     }
 }
 
@@ -212,3 +248,5 @@ async fn finish<T, R, E: Clone>(
 mod slow_disk_tests;
 #[cfg(test)]
 mod tests;
+#[cfg(test)]
+mod timing_tests;

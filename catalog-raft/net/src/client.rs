@@ -21,6 +21,7 @@ use crate::{
     frame::{Hello, Purpose},
     round_trips::Distance,
     route::Witness,
+    timing::Timing,
 };
 
 mod backup;
@@ -264,6 +265,17 @@ impl CatalogClient {
         commands: Vec<v2::Command>,
         deadline: Instant,
     ) -> Result<v2::Submitted, Error> {
+        self.submit_timed(commands, deadline, &mut Timing::default()).await
+    }
+
+    /// As [`CatalogClient::submit_with_notes`], and `timing` gets the stages.
+    #[doc(hidden)]
+    pub async fn submit_timed(
+        &self,
+        commands: Vec<v2::Command>,
+        deadline: Instant,
+        timing: &mut Timing,
+    ) -> Result<v2::Submitted, Error> {
         let count = commands.len();
         if !(1..=MAX_SUBMIT).contains(&count) {
             return Err(Error::Refused(Refusal::Invalid(format!(
@@ -273,7 +285,7 @@ impl CatalogClient {
         self.deliveries().sizes.observe(count as u64);
         let group = self.group();
         let mut request = v2::Request::Submit { commands, wait_ms: 0 };
-        match leader::ask(&self.0.shared, &mut request, None, deadline).await? {
+        match leader::ask(&self.0.shared, &mut request, None, deadline, timing).await? {
             v2::Response::Submitted(submitted) if submitted.answers.len() == count => {
                 let newest = submitted.answers.iter().map(|answer| answer.version.revision).max();
                 self.0.shared.newest.learn(group, newest.unwrap_or(0));
@@ -344,7 +356,7 @@ impl CatalogClient {
     #[doc(hidden)]
     pub async fn read_index_with(&self, witness: Option<Witness>, deadline: Instant) -> Result<Revision, Error> {
         let mut request = v2::Request::Control(Request::ReadIndex { wait_ms: 0 });
-        let response = leader::ask(&self.0.shared, &mut request, witness, deadline).await;
+        let response = leader::ask(&self.0.shared, &mut request, witness, deadline, &mut Timing::default()).await;
         match response.map(|response| ResponseForm::default().response(response)) {
             Ok(Response::ReadIndex(revision)) => Ok(revision),
             // This request changes nothing, so it cannot leave a write in doubt.

@@ -19,6 +19,7 @@ mod sockets;
 mod stream;
 pub mod symptoms;
 mod tick;
+pub mod timing;
 mod transport;
 pub mod watch;
 

@@ -4,17 +4,19 @@
 mod fairness;
 mod gate;
 mod idle;
+mod ids;
 mod origins;
 mod over_limit;
 mod parse_errors;
 mod refusal;
+mod request_log;
 mod revocation;
 mod rights;
 #[cfg(test)]
 mod tests;
 pub mod trace;
 
-use std::{convert::Infallible, error::Error, future::Future, net::SocketAddr, sync::Arc, time::Duration};
+use std::{convert::Infallible, error::Error, future::Future, net::SocketAddr, pin::pin, sync::Arc, time::Duration};
 
 use catalog_net::{Port, Stream, TcpListener, TcpStream};
 use cluster_tls::Peer;
@@ -29,8 +31,9 @@ use hyper_util::{rt::TokioIo, server::graceful::GracefulShutdown};
 use rustix::process::{Resource, getrlimit};
 use tokio::{
     sync::{Semaphore, watch},
-    time::{Instant, sleep, timeout},
+    time::{sleep, timeout},
 };
+use tracing::Instrument;
 
 pub use self::gate::Gate;
 
@@ -40,6 +43,7 @@ use self::{
     over_limit::OverLimit,
     parse_errors::{ExplainedErrors, MAX_HEAD},
     rights::Caller,
+    trace::Trace,
 };
 use crate::{memory::Usage, metrics::Gauge};
 
@@ -118,7 +122,7 @@ where
                 biased;
                 Ok(place) = places.clone().acquire_owned() => place,
                 Ok(turn) = over_limit.turns.clone().acquire_owned() => {
-                    over_limit.refuse(gate.security().transport.clone(), socket, turn);
+                    over_limit.refuse(gate.clone(), socket, turn);
                     continue;
                 }
             };
@@ -135,25 +139,33 @@ where
                 let caller =
                     Caller { from, is_plain: stream.is_plain(), holder: peer.as_ref().map(|peer| peer.holder) };
                 let activity = Activity::default();
+                let trace = Arc::new(Trace::new(gate.request_log().logs_all));
                 let service = service_fn({
                     let (fairness, activity, service) =
                         (fairness.clone(), activity.clone(), gate.before(service, caller));
                     let gate = &gate;
+                    let trace = &*trace;
                     move |request: Request<Incoming>| {
-                        let (answering, began) = (activity.begin_answer(), Instant::now());
+                        let answering = activity.begin_answer();
                         let route = http_api::routes::label(request.uri().path());
                         let series = gate.security().requests.series(route, request.method());
                         let revocation = revocation::watch(gate, &caller, route, request.headers());
-                        fairness.answer(&service, request).map_ok(move |answer| {
-                            if let Some(series) = series {
-                                series.record(answer.status(), began.elapsed());
-                            }
-                            answer.map(|body| Answer { body, revocation, answering })
-                        })
+                        let mut open = gate.request_log().open(trace, route, &request);
+                        let span = open.handler_span();
+                        span.in_scope(|| fairness.answer(&service, request)).instrument(span).map_ok(
+                            move |mut answer| {
+                                let took = open.close(&mut answer);
+                                if let Some(series) = series {
+                                    series.record(answer.status(), took);
+                                }
+                                answer.map(|body| Answer { body, revocation, answering })
+                            },
+                        )
                     }
                 });
                 let stream = ExplainedErrors::new(TokioIo::new(stream), activity.clone(), !caller.is_plain);
-                let connection = watcher.watch(http.serve_connection(stream, service));
+                let connection = pin!(watcher.watch(http.serve_connection(stream, service)));
+                let connection = trace::scope(trace.clone(), connection);
                 tokio::select! {
                     biased;
                     () = gate.security().transport.distrusts(peer.as_ref()) => tracing::debug!("a certificate is no longer trusted"),

@@ -7,6 +7,7 @@ mod json;
 mod log;
 #[cfg_attr(feature = "simulation", path = "server/simulated.rs")]
 mod outside;
+mod spans;
 mod systemd;
 
 use std::{path::PathBuf, process::ExitCode};

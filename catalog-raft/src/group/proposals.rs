@@ -20,7 +20,10 @@ use catalog_model::{
     protocol::{MAX_SUBMIT, Refusal},
     v2::{Action, Answer, Command, Secret, legacy::Downgrade},
 };
-use catalog_net::batch::{Batcher, Limits, NoResult};
+use catalog_net::{
+    batch::{Batcher, Limits, NoResult},
+    timing::Timing,
+};
 use catalog_rules::{LONGEST_STEP_MS, Level};
 use openraft::{
     error::{ClientWriteError, ForwardReason},
@@ -45,13 +48,15 @@ const IN_FLIGHT: usize = 2;
 
 /// When commands arrived, and the commands.
 type Submission = (Micros, Vec<Command>);
+/// Answers, and the stages of their entry.
+type Committed = (Vec<Answer>, Timing);
 
 /// Proposes commands to the log. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Proposals {
     raft: Arc<Raft>,
     state: Arc<State>,
-    waiting: Batcher<Submission, Vec<Answer>, Refusal>,
+    waiting: Batcher<Submission, Committed, Refusal>,
     name: Arc<str>,
     space: Arc<Space>,
     metrics: Arc<Metrics>,
@@ -110,7 +115,12 @@ impl Proposals {
     ///
     /// # Errors
     /// After [`Refusal::Unknown`] the commands may still take effect; after any other refusal they never will.
-    pub async fn submit(&self, mut commands: Vec<Command>, wait: Duration) -> Result<Vec<Answer>, Refusal> {
+    pub async fn submit(&self, commands: Vec<Command>, wait: Duration) -> Result<Vec<Answer>, Refusal> {
+        self.submit_timed(commands, wait).await.map(|(answers, _)| answers)
+    }
+
+    /// As [`Proposals::submit`], with the stages of the entry.
+    pub async fn submit_timed(&self, mut commands: Vec<Command>, wait: Duration) -> Result<Committed, Refusal> {
         if commands.is_empty() || commands.len() > MAX_SUBMIT {
             return Err(Refusal::Invalid(format!("{} commands in one request, not 1 to {MAX_SUBMIT}", commands.len())));
         }
@@ -137,11 +147,12 @@ impl Proposals {
         let level = self.state.level() as u8;
         commands.iter_mut().for_each(|command| command.action.drop_hints_above(level));
         let downgrade = Downgrade::to_level(&mut commands, level);
-        let answers = if commands.is_empty() { Vec::new() } else { self.commit(commands, deadline).await? };
-        Ok(downgrade.complete(answers, self.state.applied()))
+        let (answers, timing) =
+            if commands.is_empty() { Committed::default() } else { self.commit(commands, deadline).await? };
+        Ok((downgrade.complete(answers, self.state.applied()), timing))
     }
 
-    async fn commit(&self, commands: Vec<Command>, deadline: Instant) -> Result<Vec<Answer>, Refusal> {
+    async fn commit(&self, commands: Vec<Command>, deadline: Instant) -> Result<Committed, Refusal> {
         // A command that carries many items weighs more than one.
         let weight = commands.iter().map(|command| command.action.weight()).sum::<usize>().max(1);
         let submission = (self.metrics.stages.now(), commands);
@@ -204,15 +215,16 @@ async fn propose_all(
     time: &EntryTime,
     level: Level,
     submissions: Vec<Submission>,
-) -> Result<Vec<Vec<Answer>>, Refusal> {
+) -> Result<Vec<Committed>, Refusal> {
     let lengths: Vec<_> = submissions.iter().map(|(_, commands)| commands.len()).collect();
     let mut gathered = Vec::with_capacity(lengths.iter().sum());
     for (arrived, mut commands) in submissions {
         metrics.stages.taken(arrived);
         gathered.append(&mut commands);
     }
-    let mut answers = propose(raft, metrics, time, level, gathered).await?.into_iter();
-    Ok(lengths.into_iter().map(|length| answers.by_ref().take(length).collect()).collect())
+    let (answers, timing) = propose(raft, metrics, time, level, gathered).await?;
+    let mut answers = answers.into_iter();
+    Ok(lengths.into_iter().map(|length| (answers.by_ref().take(length).collect(), timing)).collect())
 }
 
 /// Proposes one entry and waits until it is applied.
@@ -222,7 +234,7 @@ async fn propose(
     time: &EntryTime,
     level: Level,
     commands: Vec<Command>,
-) -> Result<Vec<Answer>, Refusal> {
+) -> Result<Committed, Refusal> {
     let count = commands.len();
     let taken = metrics.stages.now();
     let turn = time.turn.acquire().await.expect("the semaphore is never closed");
@@ -241,11 +253,12 @@ async fn propose(
     };
     match result {
         Ok(response) if response.data.0.len() == count => {
+            let mut timing = Timing::default();
             if count > 0 {
                 metrics.commands.observe(count as u64);
-                metrics.stages.answered(response.log_id.index, taken);
+                timing = metrics.stages.answered(response.log_id.index, taken);
             }
-            Ok(response.data.0)
+            Ok((response.data.0, timing))
         }
         Ok(response) => {
             let found = response.data.0.len();

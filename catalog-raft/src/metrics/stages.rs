@@ -3,12 +3,15 @@
 
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
+use catalog_net::timing::{Stage, Timing};
 use server_kit::metrics::Histogram;
 use tokio::time::Instant;
 
 /// Entries whose times are kept: more than are ever in progress at once.
 const SLOTS: usize = 2 * catalog_net::batch::MAX_IN_FLIGHT;
 const POINTS: usize = 4;
+/// An entry that is older than this, and not applied, holds up the others.
+const OVERDUE: Micros = 100_000;
 
 /// A point that each entry passes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -96,17 +99,18 @@ impl Stages {
     }
 
     /// Records that the proposer has the answers to the entry at `index`, which it began to propose at `taken`.
-    pub fn answered(&self, index: u64, taken: Micros) {
-        self.answered_at(index, taken, self.now());
+    pub fn answered(&self, index: u64, taken: Micros) -> Timing {
+        self.answered_at(index, taken, self.now())
     }
 
-    fn answered_at(&self, index: u64, taken: Micros, now: Micros) {
+    fn answered_at(&self, index: u64, taken: Micros, now: Micros) -> Timing {
+        let mut timing = Timing::default();
         let slot = self.slot(index);
         let at = |point: Point| slot.at[point as usize].load(Relaxed);
         let [appended, synced, committed, applied] =
             [Point::Appended, Point::Synced, Point::Committed, Point::Applied].map(at);
         if slot.index.load(Relaxed) != index || [appended, committed, applied].contains(&0) {
-            return;
+            return timing;
         }
         // Both followers may be faster than this disk. Then its sync took at least until now.
         let synced = if synced == 0 { now } else { synced };
@@ -119,6 +123,31 @@ impl Stages {
         ];
         for (stage, from, to) in spans {
             stage.observe(to.saturating_sub(from));
+        }
+        timing.add_micros(Stage::Append, appended.saturating_sub(taken));
+        timing.add_micros(Stage::Sync, synced.min(committed).saturating_sub(appended));
+        timing.add_micros(Stage::Replication, committed.saturating_sub(synced));
+        timing.add_micros(Stage::Apply, applied.saturating_sub(committed));
+        timing
+    }
+
+    /// What submissions wait for at present: the stage of the oldest unapplied entry, or their turn if the log advances.
+    pub fn bottleneck(&self) -> Stage {
+        self.bottleneck_at(self.now())
+    }
+
+    fn bottleneck_at(&self, now: Micros) -> Stage {
+        let oldest = self.upto[Point::Applied as usize].load(Relaxed) + 1;
+        let has_passed = |point: Point| self.upto[point as usize].load(Relaxed) >= oldest;
+        let appended = self.slot(oldest).at[Point::Appended as usize].load(Relaxed);
+        if !has_passed(Point::Appended) || now < appended + OVERDUE {
+            Stage::LeaderQueue
+        } else if has_passed(Point::Committed) {
+            Stage::Apply
+        } else if has_passed(Point::Synced) {
+            Stage::Quorum
+        } else {
+            Stage::Sync
         }
     }
 
@@ -155,10 +184,22 @@ mod tests {
     }
 
     #[test]
+    fn the_bottleneck_is_what_an_overdue_entry_waits_for() {
+        let stages = Stages::default();
+        for (point, next) in ALL.into_iter().zip([Stage::Sync, Stage::Quorum, Stage::Apply, Stage::LeaderQueue]) {
+            stages.reached_at(point, 1, 1);
+            assert_eq!(stages.bottleneck_at(OVERDUE), Stage::LeaderQueue);
+            assert_eq!(stages.bottleneck_at(OVERDUE + 1), next);
+        }
+    }
+
+    #[test]
     fn each_stage_starts_where_the_one_before_ends_and_syncing_overlaps_committing() {
         let stages = Stages::default();
         ALL.iter().zip([102, 105, 109, 114]).for_each(|(point, now)| stages.reached_at(*point, 70, now));
-        stages.answered_at(70, 100, 120);
+        let timing = stages.answered_at(70, 100, 120);
+        let reported = [Stage::Append, Stage::Sync, Stage::Replication, Stage::Apply];
+        assert_eq!(reported.map(|stage| timing.get(stage).as_micros()), [2, 3, 4, 5], "these do not overlap");
         assert_eq!(seen(&stages), [(1, 2), (1, 3), (1, 7), (1, 5), (1, 6)]);
     }
 
@@ -176,7 +217,9 @@ mod tests {
         let stages = Stages::default();
         stages.reached_at(Point::Appended, 10, 1);
         ALL.iter().for_each(|point| stages.reached_at(*point, 12, 2));
-        (10..=12).for_each(|index| stages.answered_at(index, 1, 3));
+        for index in 10..=12 {
+            stages.answered_at(index, 1, 3);
+        }
         assert_eq!(count(&stages), [3; 5]);
     }
 

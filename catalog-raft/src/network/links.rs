@@ -71,6 +71,14 @@ impl Links {
         round_trips.pop().unwrap_or_default().min(LONGEST_ROUND_TRIP)
     }
 
+    /// How long a sync has recently taken at the slowest of the fastest replicas that make a majority with this one.
+    pub fn sync_of_majority(&self) -> Duration {
+        let links = self.lock();
+        let syncs = links.values().filter(|link| link.failure.is_none()).map(|link| link.condition.sync);
+        let is_enough = |sync: &Duration| syncs.clone().filter(|other| other <= sync).count() * 2 >= links.len();
+        syncs.clone().filter(is_enough).min().unwrap_or_default()
+    }
+
     /// The timeout of a request to a replica, if `nearby` is enough on a local network.
     pub fn timeout(&self, id: NodeId, nearby: Duration) -> Duration {
         nearby + self.round_trip(id) * ROUND_TRIPS_PER_REQUEST
@@ -120,6 +128,17 @@ impl Links {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_slow_disk_counts_only_if_a_majority_needs_it() {
+        let links = Links::default();
+        for (id, ms) in [(2, 900), (3, 1)] {
+            links.received(id, Duration::ZERO, Condition { sync: Duration::from_millis(ms), ..Condition::default() });
+        }
+        assert_eq!(links.sync_of_majority().as_millis(), 1);
+        links.failed(3, ErrorKind::ConnectionRefused);
+        assert_eq!(links.sync_of_majority().as_millis(), 900);
+    }
 
     #[test]
     fn timeouts_grow_and_shrink_with_the_round_trip_but_ignore_an_outlier() {

@@ -211,8 +211,8 @@ impl Api {
         if self.log_requests {
             let key = response.headers().get(IDEMPOTENCY_KEY).and_then(|key| key.to_str().ok());
             let (status, took) = (response.status().as_u16(), began.elapsed());
-            let (ms, http::trace::Ids { request, traceparent }) = (took.as_secs_f64() * 1e3, http::trace::current());
-            tracing::info!(%method, path, status, request_id = key, ms, request, traceparent, "request");
+            let ms = took.as_secs_f64() * 1e3;
+            tracing::info!(%method, path, status, request_id = key, ms, "request");
         }
     }
 }

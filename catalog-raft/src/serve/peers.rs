@@ -5,6 +5,7 @@ mod keep_alive;
 mod requests;
 mod rights;
 mod routed;
+mod timed;
 mod watchers;
 
 use std::{io, net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};

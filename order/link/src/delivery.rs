@@ -15,19 +15,20 @@ use catalog_model::{
     v2::{Answer, Command, FIRST_LEVEL, Outcome},
     wire::NEWEST_LEVEL,
 };
+use catalog_net::timing::{Stage, Timing};
 use futures::{StreamExt, future::join_all, stream::FuturesUnordered};
 use tokio::time::{Instant, sleep_until};
 
 use crate::{
     NotPlaced, PlaceBatch,
+    attempts::{Attempt, Attempts, STUCK},
     exchange::Failure,
     servers::Servers,
-    v2::{Batch, Placed, parts_by_lines},
+    v2::{Batch, Placed, Results, parts_by_lines},
 };
 
-/// A batch was stuck at its first server if that had it for this much longer than another one needed.
-const STUCK: Duration = Duration::from_millis(400);
-/// For how long a server is the last choice after that. Its health checks are small, and may succeed all along.
+/// For how long a server is the last choice after a batch was stuck there. Its health checks are small, and may succeed
+/// all along.
 const AVOIDED_AFTER_STUCK: Duration = Duration::from_secs(10);
 /// The same after it was overloaded.
 const AVOIDED_AFTER_OVERLOAD: Duration = Duration::from_secs(1);
@@ -76,20 +77,19 @@ impl Tries {
     }
 }
 
-/// Delivers a batch; one result an item, in order.
-pub(crate) async fn deliver(
-    servers: Arc<Servers>,
-    items: Vec<Item>,
-    deadline: Instant,
-) -> Vec<Result<Placed, NotPlaced>> {
+/// Delivers a batch; one result an item, in order. The timing is that of its slowest part.
+pub(crate) async fn deliver(servers: Arc<Servers>, items: Vec<Item>, deadline: Instant) -> (Results, Timing) {
     let parts = parts_by_lines(items, |item| &item.command);
     let sizes = &servers.deliveries.sizes;
     parts.iter().for_each(|part| sizes.observe(part.len() as u64));
     let delivered = parts.into_iter().map(|part| Delivery::new(servers.clone(), part, deadline).run());
     let mut parts = join_all(delivered).await.into_iter();
-    let mut results = parts.next().unwrap_or_default();
-    results.extend(parts.flatten());
-    results
+    let (mut results, mut timing) = parts.next().unwrap_or_default();
+    for (more, of_part) in parts {
+        results.extend(more);
+        timing.keep_slower(of_part);
+    }
+    (results, timing)
 }
 
 struct Delivery {
@@ -110,14 +110,16 @@ struct Delivery {
     next_try: Option<Instant>,
     /// What went wrong last.
     why: String,
+    attempts: Attempts,
 }
 
 /// A try that came back: the server, when it began, the places of the orders sent, the answer.
-type Back = (usize, Instant, Vec<usize>, Result<Vec<Result<Placed, NotPlaced>>, Failure>);
+type Back = (usize, Instant, Vec<usize>, Result<(Results, Option<Timing>), Failure>);
 
 impl Delivery {
     fn new(servers: Arc<Servers>, items: Vec<Item>, deadline: Instant) -> Self {
         let count = servers.len();
+        let now = Instant::now();
         Self {
             turn: servers.next_turn(),
             results: items.iter().map(|_| None).collect(),
@@ -128,12 +130,13 @@ impl Delivery {
             failed: vec![false; count],
             first_try: None,
             pause: FIRST_PAUSE,
-            next_try: Some(Instant::now()),
+            next_try: Some(now),
+            attempts: Attempts::new(now),
             why: "there is no order server".to_owned(),
         }
     }
 
-    async fn run(mut self) -> Vec<Result<Placed, NotPlaced>> {
+    async fn run(mut self) -> (Results, Timing) {
         let mut tries = FuturesUnordered::new();
         while self.results.iter().any(Option::is_none) && Instant::now() < self.deadline {
             if self.next_try.is_some_and(|at| at <= Instant::now()) {
@@ -148,12 +151,14 @@ impl Delivery {
                 () = sleep_until(wake) => {}
             }
         }
+        let timing = self.attempts.timing(self.under_way.iter().position(|is_silent| *is_silent), Instant::now());
         let Self { items, results, why, .. } = self;
         let unanswered = |item: &Item| match item.tries.may_have_effect() {
             true => NotPlaced::Unknown,
             false => NotPlaced::Unavailable(why.clone()),
         };
-        results.into_iter().zip(&items).map(|(result, item)| result.unwrap_or_else(|| Err(unanswered(item)))).collect()
+        let results = results.into_iter().zip(&items);
+        (results.map(|(result, item)| result.unwrap_or_else(|| Err(unanswered(item)))).collect(), timing)
     }
 
     /// Sends what has no answer yet to the next server; nothing when there is no server left to try, or no time.
@@ -223,15 +228,22 @@ impl Delivery {
     fn end_try(&mut self, (server, began, sent, result): Back) {
         self.under_way[server] = false;
         self.failed[server] = true;
-        let result = result.and_then(|answers| match answers.len() == sent.len() {
-            true => Ok(answers),
+        let result = result.and_then(|(answers, report)| match answers.len() == sent.len() {
+            true => Ok((answers, report)),
             false => Err(Failure::Lost("responded with the wrong number of results".to_owned())),
         });
         match result {
-            Ok(answers) => {
-                if answers.iter().any(Result::is_ok) {
-                    self.note_decided(server, began);
+            Ok((answers, report)) => {
+                let took = began.elapsed();
+                let has_decided = answers.iter().any(Result::is_ok);
+                if has_decided {
+                    self.note_decided(server, began, took);
                 }
+                let mut timing = Timing::of_call(report, Stage::OrderServer, took);
+                timing.order_server = server.try_into().ok();
+                let is_first = self.first_try == Some((server, began));
+                let has_overtaken = self.first_try.is_some_and(|(first, _)| self.under_way[first]);
+                self.attempts.add(Attempt { timing, began, took, is_first, has_decided, has_overtaken });
                 if answers.iter().any(|answer| matches!(answer, Err(NotPlaced::Overloaded))) {
                     self.servers.round_trips(server).avoid_for(AVOIDED_AFTER_OVERLOAD);
                 }
@@ -252,8 +264,7 @@ impl Delivery {
         self.plan_next_try();
     }
 
-    fn note_decided(&self, server: usize, began: Instant) {
-        let took = began.elapsed();
+    fn note_decided(&self, server: usize, began: Instant, took: Duration) {
         self.servers.note_decided(took);
         if let Some((first, _)) = self.first_try.filter(|(first, at)| *first != server && began - *at > took + STUCK) {
             self.servers.round_trips(first).avoid_for(AVOIDED_AFTER_STUCK);

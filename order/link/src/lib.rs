@@ -4,6 +4,7 @@
 
 #![warn(missing_docs)]
 
+mod attempts;
 mod delivery;
 mod exchange;
 mod orders;

@@ -10,6 +10,7 @@ use catalog_net::{
     Transport,
     batch::{Batcher, Limits, NoResult},
     deliveries::Deliveries,
+    timing::{Stage, Timing},
 };
 use futures::future::join_all;
 use tokio::{task::JoinSet, time::Instant};
@@ -18,6 +19,7 @@ use crate::{
     MAX_BATCH, NotPlaced, Placed, Server,
     delivery::{Item, Tries, deliver},
     servers::{Servers, Trouble},
+    v2::Results,
 };
 
 /// The orders in flight, in full batches.
@@ -26,8 +28,6 @@ const IN_FLIGHT: usize = 2;
 /// batches need not.
 const GROUP: usize = MAX_BATCH;
 
-type Results = Vec<Result<crate::v2::Placed, NotPlaced>>;
-
 /// A handle on the order service. Cheap to clone; its background tasks end with the last handle.
 #[derive(Clone)]
 pub struct Orders(Arc<Inner>);
@@ -35,7 +35,7 @@ pub struct Orders(Arc<Inner>);
 struct Inner {
     servers: Arc<Servers>,
     /// Groups of orders, weighed by their number.
-    batcher: Batcher<Vec<Item>, Results, Infallible>,
+    batcher: Batcher<Vec<Item>, (Results, Timing), Infallible>,
     /// How many orders may wait.
     queue: usize,
     /// Aborted when dropped.
@@ -69,8 +69,9 @@ impl Orders {
             let servers = to.clone();
             async move {
                 let sizes: Vec<_> = groups.iter().map(Vec::len).collect();
-                let mut results = deliver(servers, groups.into_iter().flatten().collect(), deadline).await.into_iter();
-                Ok(sizes.into_iter().map(|size| results.by_ref().take(size).collect()).collect())
+                let (results, timing) = deliver(servers, groups.into_iter().flatten().collect(), deadline).await;
+                let mut results = results.into_iter();
+                Ok(sizes.into_iter().map(|size| (results.by_ref().take(size).collect(), timing)).collect())
             }
         });
         Self(Arc::new(Inner { servers, batcher, queue, _health: health }))
@@ -101,13 +102,29 @@ impl Orders {
         command: v2::Command,
         deadline: Instant,
     ) -> Result<crate::v2::Placed, NotPlaced> {
-        self.place_group([command], deadline).await.pop().unwrap_or(Err(NotPlaced::Unknown))
+        self.place_timed(command, deadline, &mut Timing::default()).await
     }
 
-    async fn place_group(&self, commands: impl IntoIterator<Item = v2::Command>, deadline: Instant) -> Results {
+    /// As [`Orders::place_with_notes`], and `timing` gets the stages.
+    #[doc(hidden)]
+    pub async fn place_timed(
+        &self,
+        command: v2::Command,
+        deadline: Instant,
+        timing: &mut Timing,
+    ) -> Result<crate::v2::Placed, NotPlaced> {
+        self.place_group([command], deadline, timing).await.pop().unwrap_or(Err(NotPlaced::Unknown))
+    }
+
+    async fn place_group(
+        &self,
+        commands: impl IntoIterator<Item = v2::Command>,
+        deadline: Instant,
+        timing: &mut Timing,
+    ) -> Results {
         let items: Vec<_> = commands.into_iter().map(|command| Item { command, tries: Tries::default() }).collect();
         let tries: Vec<_> = items.iter().map(|item| item.tries.clone()).collect();
-        let no_result = match self.0.batcher.run_weighing(items.len(), items, deadline).await {
+        let no_result = match self.0.batcher.run_timed(items.len(), items, deadline, Stage::Queue, timing).await {
             Ok(results) => return results,
             Err(no_result) => no_result,
         };
@@ -145,13 +162,28 @@ impl Orders {
         commands: Vec<v2::Command>,
         deadline: Instant,
     ) -> Vec<Result<crate::v2::Placed, NotPlaced>> {
+        self.place_all_timed(commands, deadline, &mut Timing::default()).await
+    }
+
+    /// As [`Orders::place_all_with_notes`], and `timing` gets the stages.
+    #[doc(hidden)]
+    pub async fn place_all_timed(
+        &self,
+        commands: Vec<v2::Command>,
+        deadline: Instant,
+        timing: &mut Timing,
+    ) -> Vec<Result<crate::v2::Placed, NotPlaced>> {
         // Near the end of the queue, each order takes its own place, so that as many get in as there is room for.
         let size = if self.queued() + commands.len() <= self.0.queue { GROUP } else { 1 };
-        let (mut commands, mut groups) = (commands.into_iter(), Vec::new());
-        while commands.len() > 0 {
-            groups.push(self.place_group(commands.by_ref().take(size).collect::<Vec<_>>(), deadline));
+        let mut timings = vec![Timing::default(); commands.len().div_ceil(size)];
+        let mut commands = commands.into_iter();
+        let mut groups = Vec::new();
+        for of_group in &mut timings {
+            groups.push(self.place_group(commands.by_ref().take(size).collect::<Vec<_>>(), deadline, of_group));
         }
-        join_all(groups).await.into_iter().flatten().collect()
+        let results = join_all(groups).await.into_iter().flatten().collect();
+        timings.into_iter().for_each(|of_group| timing.keep_slower(of_group));
+        results
     }
 
     /// Each server and whether it is live.

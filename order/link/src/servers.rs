@@ -15,14 +15,15 @@ use catalog_net::{
     deliveries::Deliveries,
     next_tick,
     round_trips::{RoundTrips, nearest},
+    timing::Timing,
 };
 use hyper::StatusCode;
 use tokio::time::Instant;
 
 use crate::{
-    BATCH_PATH, BatchAnswer, NotPlaced, Server,
+    BATCH_PATH, BatchAnswer, Server,
     exchange::{Failure, Http},
-    v2::{Placed, decode_results},
+    v2::{Placed, Results, decode_results},
 };
 
 /// How often each server is asked for its health.
@@ -179,7 +180,7 @@ impl Servers {
         body: Bytes,
         level: u8,
         timeout: Duration,
-    ) -> Result<Vec<Result<Placed, NotPlaced>>, Failure> {
+    ) -> Result<(Results, Option<Timing>), Failure> {
         let (begun, is_legacy) = (Instant::now(), level < FIRST_LEVEL);
         let exchanged = self.http.post(&self.entries[index].server, BATCH_PATH, body, timeout).await;
         if !is_legacy && matches!(exchanged, Ok((StatusCode::BAD_REQUEST, _))) {
@@ -196,7 +197,8 @@ impl Servers {
             return Err(if no_effect { Failure::NoEffect(why) } else { Failure::Lost(why) });
         }
         let converted = |batch: BatchAnswer| batch.answers.into_iter().map(|result| result.map(Placed::from)).collect();
-        let results = if is_legacy { decode(&body).map(converted) } else { decode_results(&body) };
+        let results =
+            if is_legacy { decode(&body).map(|batch| (converted(batch), None)) } else { decode_results(&body) };
         results.map_err(|e| Failure::Lost(format!("sent an invalid response: {e}")))
     }
 }

@@ -3,16 +3,20 @@
 //! They use the same route as those of the frozen types. Their body begins with a byte that bincode never writes there, so an order
 //! server of an earlier release refuses them with 400 and does nothing. The sender announces its level in a header, which such servers
 //! ignore. A response whose outcomes carry their lengths begins with the same byte.
+//! From level 10 on, the timing of the batch may follow the outcomes.
 
 use std::io;
 
 use catalog_model::{
     NodeId,
-    encoding::{decode, encode},
+    encoding::{decode, decode_first, encode},
     v2::{Answer, Command, FIRST_LEVEL, legacy::OrderForm},
     wire::{SIZED_LEVEL, SizedAnswer, outcome_for_level},
 };
-use catalog_net::long_responses::{first_beyond_frame, may_be_long};
+use catalog_net::{
+    long_responses::{first_beyond_frame, may_be_long},
+    timing::{TIMING_LEVEL, Timing},
+};
 pub use http_api::backend::Placed;
 
 use crate::{BatchAnswer, MAX_BATCH_LINES, NotPlaced, PlaceBatch};
@@ -21,6 +25,8 @@ const MARKER: u8 = 0xff;
 /// The request header with the newest level that the sender knows.
 pub const LEVEL_HEADER: &str = "catalog-level";
 
+/// One result for each command.
+pub(crate) type Results = Vec<Result<Placed, NotPlaced>>;
 type SizedResult = Result<(NodeId, SizedAnswer), NotPlaced>;
 
 pub(crate) fn into_legacy(Placed { leader, answer }: Placed, form: OrderForm) -> crate::Placed {
@@ -105,11 +111,21 @@ impl Encoding {
     }
 }
 
+/// As [`Encoding::encode`], with the timing if the sender can read it.
+pub fn encode_timed(encoding: &Encoding, results: Results, timing: &Timing) -> Vec<u8> {
+    let mut body = encoding.encode(results);
+    if encoding.level >= TIMING_LEVEL {
+        timing.encode_onto(&mut body);
+    }
+    body
+}
+
 /// Decodes the response to [`Batch::encode`].
-pub(crate) fn decode_results(body: &[u8]) -> io::Result<Vec<Result<Placed, NotPlaced>>> {
-    let [MARKER, rest @ ..] = body else { return decode(body) };
+pub(crate) fn decode_results(body: &[u8]) -> io::Result<(Results, Option<Timing>)> {
+    let [MARKER, rest @ ..] = body else { return Ok((decode(body)?, None)) };
     let placed = |(leader, answer): (_, SizedAnswer)| Placed { leader, answer: answer.into() };
-    Ok(decode::<Vec<SizedResult>>(rest)?.into_iter().map(|result| result.map(placed)).collect())
+    let (results, timing) = decode_first::<Vec<SizedResult>>(rest)?;
+    Ok((results.into_iter().map(|result| result.map(placed)).collect(), Timing::decode(timing)))
 }
 
 /// Cuts a batch, in order, into parts whose answers have at most [`MAX_BATCH_LINES`] lines.
@@ -145,6 +161,20 @@ mod tests {
     use super::*;
 
     #[test]
+    fn only_a_sender_that_knows_timings_gets_one() {
+        let request = Batch::encode(&PlaceBatch { commands: Vec::new(), wait_ms: 1 });
+        let results = vec![Err(NotPlaced::Unknown)];
+        let mut timing = Timing::default();
+        timing.leader = 3;
+        for level in FIRST_LEVEL..=TIMING_LEVEL {
+            let encoding = Batch::decode(&request).unwrap().encoding.for_level(level);
+            let body = encode_timed(&encoding, results.clone(), &timing);
+            assert_eq!(body == encoding.encode(results.clone()), level < 10);
+            assert_eq!(decode_results(&body).unwrap(), (results.clone(), (level == 10).then_some(timing)));
+        }
+    }
+
+    #[test]
     fn each_sender_gets_outcomes_of_its_level() {
         let placed =
             |outcome| Ok(Placed { leader: 1, answer: Answer { version: Version { revision: 3, n: 4 }, outcome } });
@@ -152,7 +182,7 @@ mod tests {
         let results = vec![placed(Outcome::Released), later(false), later(true), Err(NotPlaced::Overloaded)];
         let request = Batch::encode(&PlaceBatch { commands: Vec::new(), wait_ms: 1 });
         let encoding = || Batch::decode(&request).unwrap().encoding;
-        assert_eq!(decode_results(&encoding().for_level(7).encode(results.clone())).unwrap(), results);
+        assert_eq!(decode_results(&encoding().for_level(7).encode(results.clone())).unwrap().0, results);
 
         let nearest = [results[0].clone(), placed(Outcome::Invalid), Err(NotPlaced::Unknown), results[3].clone()];
         assert_eq!(encoding().encode(results), encode(&nearest.to_vec()));

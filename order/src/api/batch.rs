@@ -11,7 +11,7 @@ use axum::{
 };
 use catalog_model::{
     MAX_LINES,
-    v2::{Command, FIRST_LEVEL},
+    v2::{Command, FIRST_LEVEL, Outcome},
 };
 use http_api::{
     backend::{Author, request::Call},
@@ -19,7 +19,7 @@ use http_api::{
 };
 use order_link::{
     BATCH_CONTENT_TYPE, MAX_BATCH, MAX_BATCH_BODY,
-    v2::{Batch, LEVEL_HEADER},
+    v2::{Batch, LEVEL_HEADER, encode_timed},
 };
 use server_kit::security::audit;
 use tokio::time::Instant;
@@ -42,7 +42,7 @@ pub(super) async fn place(
         return Err(bad(format!("each command must be about an order or a hold, of 1 to {MAX_LINES} lines")));
     }
     // Only front ends may name the authors of their commands. The gate names every other sender.
-    if let Some(Extension(Author(name))) = author {
+    if let Some(Extension(Author(name))) = &author {
         // This route needs only the right to buy. A front end has checked the rights of its own clients.
         if batch.commands.iter().any(|command| command.action.goes_ahead()) {
             let detail = "an order ahead of a waiting list needs the right edit: send it to /v1/orders?ahead=true";
@@ -52,18 +52,30 @@ pub(super) async fn place(
             let detail = "a price, a discount or a refund needs the right price: send it to its route under /v1/orders";
             return Err(Refused::new(403, "not-permitted", detail));
         }
-        batch.commands.iter_mut().for_each(|command| command.by.clone_from(&name));
+        batch.commands.iter_mut().for_each(|command| command.by.clone_from(name));
     }
     let wait = Duration::from_millis(batch.wait_ms.into()).min(shop.deadline);
     let deadline = Instant::now() + wait;
     audit::note_batch(&batch.commands);
-    let answers = shop.checkout.place_all(batch.commands, deadline).await;
+    let (mut answers, timing) = shop.checkout.place_all(batch.commands, deadline).await;
     audit::note_batch_answers(|index| Some(&answers.get(index)?.as_ref().ok()?.answer));
+    if author.is_some() {
+        answers.iter_mut().flatten().for_each(|placed| hide_holder(&mut placed.answer.outcome));
+    }
     let level = call.header(HeaderName::from_static(LEVEL_HEADER)).and_then(|text| text.parse().ok());
     let encoding = batch.encoding.for_level(level.unwrap_or(FIRST_LEVEL));
-    let mut response = Response::new(encoding.encode(answers).into());
+    let mut response = Response::new(encode_timed(&encoding, answers, &timing).into());
     response.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static(BATCH_CONTENT_TYPE));
     Ok(response)
+}
+
+/// The names of tokens need the right `read`, and this route does not.
+fn hide_holder(outcome: &mut Outcome) {
+    let notes = outcome.take_notes();
+    if let Outcome::Held(hold) = outcome {
+        Arc::make_mut(hold).by = None;
+    }
+    outcome.annotate(notes);
 }
 
 /// Whether a command belongs here, with as many lines as it can have. Only what takes units needs any.

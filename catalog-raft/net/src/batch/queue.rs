@@ -1,7 +1,7 @@
 //! The queue of a batcher: items that wait for the next batch, and what is in flight.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, VecDeque},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
@@ -13,7 +13,11 @@ use tokio::{
 use super::{
     flights::{Flights, Room, Wait},
     limits::Limits,
+    pace::MAX_IN_FLIGHT,
 };
+
+/// So many batches are remembered: those in flight, and as many that have overtaken them.
+const DEPARTURES: usize = 2 * MAX_IN_FLIGHT;
 
 /// Why an item has no result.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -49,6 +53,8 @@ pub(super) struct State<T, R, E> {
     /// The weight at which a new item notifies the task.
     notify_at: usize,
     flights: Flights,
+    /// The number of the first item of each recent batch, and when it left.
+    departures: VecDeque<(u64, Instant)>,
     /// The batches whose callers have no results yet.
     pub unfinished: usize,
     pub closed: bool,
@@ -79,8 +85,16 @@ impl<T, R, E> Queue<T, R, E> {
     pub fn new(limits: Limits, room: Room) -> Self {
         let limits = Limits { batch: limits.batch.max(1), ..limits };
         let flights = Flights::new(limits, room);
-        let state =
-            State { waiting: BTreeMap::new(), weight: 0, next: 0, notify_at: 0, flights, unfinished: 0, closed: false };
+        let state = State {
+            waiting: BTreeMap::new(),
+            weight: 0,
+            next: 0,
+            notify_at: 0,
+            flights,
+            departures: VecDeque::new(),
+            unfinished: 0,
+            closed: false,
+        };
         Self { limits, state: Mutex::new(state), work: Notify::new(), finished: Notify::new() }
     }
 
@@ -124,6 +138,12 @@ impl<T, R, E> Queue<T, R, E> {
 
     fn take_batch(self: &Arc<Self>, state: &mut State<T, R, E>, now: Instant) -> Next<T, R, E> {
         let mut batch = Vec::with_capacity(state.waiting.len().min(self.limits.batch));
+        if state.departures.len() == DEPARTURES {
+            state.departures.pop_front();
+        }
+        if let Some((first, _)) = state.waiting.first_key_value() {
+            state.departures.push_back((*first, now));
+        }
         let mut weight = 0;
         while weight < self.limits.batch
             && let Some(first) = state.waiting.first_entry()
@@ -153,6 +173,11 @@ pub(super) struct Ticket<'a, T, R, E> {
 }
 
 impl<T, R, E> Ticket<'_, T, R, E> {
+    /// When the item was sent, if that is still known.
+    pub fn sent_at(&self) -> Option<Instant> {
+        self.queue.lock().departures.iter().rfind(|(first, _)| *first <= self.number).map(|(_, left)| *left)
+    }
+
     /// Removes the item. Returns false if it was already sent.
     pub fn withdraw(&mut self) -> bool {
         self.queued = false;

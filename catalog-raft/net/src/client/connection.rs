@@ -34,6 +34,7 @@ use crate::{
     long_responses::JOINING_LEVEL,
     route::{ROUTED_REQUEST, ROUTING_LEVEL, Route},
     send,
+    timing::{TIMING, Timing},
 };
 
 /// The maximum number of bytes waiting to be written. Further requests fail.
@@ -87,7 +88,9 @@ struct State {
 
 #[derive(Debug)]
 struct Waiting {
-    reply: oneshot::Sender<Response>,
+    reply: oneshot::Sender<(Response, Option<Timing>)>,
+    /// What the leader has last reported of a submission.
+    timing: Option<Timing>,
     /// The parts of the answer so far.
     so_far: Option<(Revision, Data)>,
     parts: u32,
@@ -171,13 +174,21 @@ impl Connection {
         put_frame(&mut state.outbox, kind, &payload);
         state.waiting.insert(
             id,
-            Waiting { reply, so_far: None, parts: 0, has_advanced: false, answers: Vec::new(), expected_answers },
+            Waiting {
+                reply,
+                timing: None,
+                so_far: None,
+                parts: 0,
+                has_advanced: false,
+                answers: Vec::new(),
+                expected_answers,
+            },
         );
         drop(state);
         if was_empty {
             self.calls.ready.notify_one();
         }
-        Ok(OpenRequest { calls: self.calls.clone(), id, answer, replica: self.replica, downgrade })
+        Ok(OpenRequest { calls: self.calls.clone(), id, answer, timing: None, replica: self.replica, downgrade })
     }
 
     /// How long nothing has arrived from the replica.
@@ -197,7 +208,8 @@ impl Connection {
 pub(super) struct OpenRequest {
     calls: Arc<Calls>,
     id: u64,
-    answer: oneshot::Receiver<Response>,
+    answer: oneshot::Receiver<(Response, Option<Timing>)>,
+    timing: Option<Timing>,
     replica: NodeId,
     downgrade: Downgrade,
 }
@@ -205,8 +217,14 @@ pub(super) struct OpenRequest {
 impl OpenRequest {
     /// The complete answer; `None` if the connection was lost. Cancel-safe.
     pub(super) async fn answer(&mut self) -> Option<Response> {
-        let response = (&mut self.answer).await.ok()?;
+        let (response, timing) = (&mut self.answer).await.ok()?;
+        self.timing = timing;
         Some(self.downgrade.response(self.replica, response))
+    }
+
+    /// What the leader has last reported of a submission, with its response or without one.
+    pub(super) fn timing(&self) -> Option<Timing> {
+        self.timing.or_else(|| self.calls.lock().waiting.get(&self.id)?.timing)
     }
 
     /// Whether bytes of the response have arrived since the last call.
@@ -242,6 +260,14 @@ impl Calls {
         }
     }
 
+    fn note_timing(&self, payload: &[u8]) -> io::Result<()> {
+        let (id, timing) = decode_first::<u64>(payload)?;
+        if let Some(waiting) = self.lock().waiting.get_mut(&id) {
+            waiting.timing = Timing::decode(timing);
+        }
+        Ok(())
+    }
+
     fn dispatch(&self, Envelope { id, mut body }: Envelope<Response>) -> io::Result<()> {
         let mut state = self.lock();
         if let Response::Submitted(submitted) = &mut body
@@ -256,7 +282,7 @@ impl Calls {
         }
         let Response::Read { revision, data, last } = body else {
             if let Some(waiting) = state.waiting.remove(&id) {
-                let _gone = waiting.reply.send(body);
+                let _gone = waiting.reply.send((body, waiting.timing));
             }
             return Ok(());
         };
@@ -273,7 +299,7 @@ impl Calls {
             && let Some(waiting) = state.waiting.remove(&id)
             && let Some((revision, data)) = waiting.so_far
         {
-            let _gone = waiting.reply.send(Response::Read { revision, data, last });
+            let _gone = waiting.reply.send((Response::Read { revision, data, last }, None));
         }
         Ok(())
     }
@@ -337,7 +363,10 @@ async fn read(calls: &Calls, mut reader: FrameReader<OwnedReadHalf>) -> io::Resu
             return Err(io::Error::new(io::ErrorKind::UnexpectedEof, "the connection was closed"));
         };
         calls.note_bytes();
-        calls.dispatch(decode_response(frame.kind, &frame.payload)?)?;
+        match frame.kind {
+            TIMING => calls.note_timing(&frame.payload)?,
+            kind => calls.dispatch(decode_response(kind, &frame.payload)?)?,
+        }
     }
 }
 

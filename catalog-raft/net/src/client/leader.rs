@@ -11,7 +11,10 @@ use catalog_model::{
 use tokio::time::{Instant, sleep_until, timeout_at};
 
 use super::{Error, Shared, connection::NotSent, millis_until, pause_between_tries, relay::poll_until};
-use crate::route::{Route, Witness};
+use crate::{
+    route::{Route, Witness},
+    timing::{Stage, Timing},
+};
 
 /// How long an attempt may spend on connecting before it tries another replica.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
@@ -73,10 +76,12 @@ pub(super) async fn control(
     request: protocol::Request,
     deadline: Instant,
 ) -> Result<protocol::Response, Error> {
-    Ok(ResponseForm::default().response(ask(shared, &mut Request::Control(request), None, deadline).await?))
+    let response = ask(shared, &mut Request::Control(request), None, deadline, &mut Timing::default()).await?;
+    Ok(ResponseForm::default().response(response))
 }
 
 /// Sends `request` to the leader, and retries until `deadline`. The returned response is never a refusal.
+/// `timing` gets the stages of a submission.
 ///
 /// # Errors
 /// [`Error::Refused`] only if no attempt can have taken effect; otherwise [`Error::Unknown`].
@@ -85,7 +90,10 @@ pub(super) async fn ask(
     request: &mut Request,
     witness: Option<Witness>,
     deadline: Instant,
+    timing: &mut Timing,
 ) -> Result<Response, Error> {
+    let began = Instant::now();
+    let mut is_retry = false;
     let mut search = LeaderSearch::new(shared, witness, deadline);
     let min_wait = MIN_WAIT_MS.min(millis_until(deadline) / 4);
     while Instant::now() < deadline {
@@ -96,20 +104,38 @@ pub(super) async fn ask(
         }
         set_wait(request, wait);
         let started = Instant::now();
-        let tried = search.attempt(request).await;
+        let mut report = None;
+        let tried = search.attempt(request, &mut report).await;
         if let Request::Submit { .. } = request {
             let answered = matches!(tried, Attempt::Answered(Response::Submitted(_)));
-            shared.deliveries.tried(started.elapsed(), answered);
+            let took = started.elapsed();
+            shared.deliveries.tried(took, answered);
+            let attempt = tried.timing(report, took);
+            if is_retry {
+                timing.extend(&attempt);
+            } else {
+                *timing = attempt;
+            }
         }
         match search.next_step(tried) {
-            Next::Done(result) => return result,
+            Next::Done(result) => {
+                if is_retry {
+                    timing.fill(search.obstacle(), began.elapsed());
+                }
+                if matches!(result, Err(Error::Refused(Refusal::Overloaded))) {
+                    timing.full_queue = Some(Stage::LeaderQueue);
+                }
+                return result;
+            }
             Next::Now(target) => search.target = target,
             Next::AfterPause(target) => {
                 pause_between_tries(deadline).await;
                 search.resume(target);
             }
         }
+        is_retry = true;
     }
+    timing.fill(search.obstacle(), began.elapsed());
     Err(search.out_of_time())
 }
 
@@ -128,6 +154,10 @@ struct LeaderSearch<'a> {
     shared: &'a Shared,
     witness: Option<Witness>,
     deadline: Instant,
+    /// What was known when the search began.
+    known_before: Leadership,
+    /// Whether the last replica that was asked for the leader knew none.
+    is_leaderless: bool,
     /// The index of the replica to try.
     target: usize,
     /// Whether an attempt without an answer may have reached a leader.
@@ -157,6 +187,22 @@ enum Attempt {
     OutOfTime,
 }
 
+impl Attempt {
+    /// What a failed attempt does not explain is left to [`LeaderSearch::obstacle`].
+    fn timing(&self, report: Option<Timing>, took: Duration) -> Timing {
+        let mut timing = report.unwrap_or_default();
+        match self {
+            Self::Answered(Response::Submitted(submitted)) => {
+                timing = Timing::of_call(report, Stage::LeaderNetwork, took);
+                timing.leader = submitted.leader;
+            }
+            Self::OutOfTime => timing.fill(Stage::NoResponse, took),
+            _ => {}
+        }
+        timing
+    }
+}
+
 #[allow(clippy::large_enum_variant, reason = "nearly every value is the large one")]
 enum Next {
     Done(Result<Response, Error>),
@@ -166,11 +212,14 @@ enum Next {
 
 impl<'a> LeaderSearch<'a> {
     fn new(shared: &'a Shared, witness: Option<Witness>, deadline: Instant) -> Self {
-        let leader = shared.leader().and_then(|id| shared.index_of(id));
+        let known_before = *shared.leadership.borrow();
+        let leader = known_before.leader.and_then(|id| shared.index_of(id));
         Self {
             shared,
             witness,
             deadline,
+            known_before,
+            is_leaderless: false,
             target: leader.unwrap_or_else(|| shared.links.at_turn(shared.next_turn())),
             maybe_reached: false,
             redirects: 0,
@@ -180,16 +229,23 @@ impl<'a> LeaderSearch<'a> {
         }
     }
 
-    async fn attempt(&self, request: &Request) -> Attempt {
+    /// Why one attempt was not enough.
+    fn obstacle(&self) -> Stage {
+        let known = *self.shared.leadership.borrow();
+        let has_changed = known.term != self.known_before.term || known.leader != self.known_before.leader;
+        if has_changed || self.is_leaderless { Stage::Election } else { Stage::LeaderRetry }
+    }
+
+    async fn attempt(&self, request: &Request, report: &mut Option<Timing>) -> Attempt {
         let link = self.shared.links.at(self.target);
         if link.has_lost_entries() {
             return Attempt::NotReached("it leads, but has lost committed entries".to_owned());
         }
         let Some(relay) = self.shared.relay_for(self.target, request) else {
-            return self.exchange(self.target, self.witness.map(Route::From), request).await;
+            return self.exchange(self.target, self.witness.map(Route::From), request, report).await;
         };
         let id = link.replica.id;
-        let failed = match self.exchange(relay, Some(Route::To(id)), request).await {
+        let failed = match self.exchange(relay, Some(Route::To(id)), request, report).await {
             Attempt::Answered(Response::Refused(Refusal::NotLeader { leader })) if leader == Some(id) => {
                 Attempt::NotRelayed
             }
@@ -202,7 +258,13 @@ impl<'a> LeaderSearch<'a> {
     }
 
     /// Sends the request to `receiver`, which is the target or a relay.
-    async fn exchange(&self, receiver: usize, route: Option<Route>, request: &Request) -> Attempt {
+    async fn exchange(
+        &self,
+        receiver: usize,
+        route: Option<Route>,
+        request: &Request,
+        report: &mut Option<Timing>,
+    ) -> Attempt {
         let link = self.shared.links.at(receiver);
         let has_better_way =
             || link.is_cut() && (receiver != self.target || self.shared.relay_for(self.target, request).is_some());
@@ -223,13 +285,15 @@ impl<'a> LeaderSearch<'a> {
             Err(error @ NotSent::TooLong(_)) => return Attempt::TooLong(error),
             Err(error) => return Attempt::NotReached(error.to_string()),
         };
-        tokio::select! {
+        let attempt = tokio::select! {
             biased;
             answer = pending.answer() => answer.map_or(Attempt::Lost, Attempt::Answered),
             leader = &mut superseded => Attempt::Superseded { leader, was_sent: true },
             () = sleep_until(self.deadline) => Attempt::OutOfTime,
             () = poll_until(has_better_way), if self.shared.uses_relays() => Attempt::Lost,
-        }
+        };
+        *report = pending.timing();
+        attempt
     }
 
     /// Returns when another replica leads. A newly elected leader counts at once, because the target's machine may be
@@ -307,6 +371,7 @@ impl<'a> LeaderSearch<'a> {
     }
 
     fn handle_redirect(&mut self, leader: Option<NodeId>) -> Next {
+        self.is_leaderless = leader.is_none();
         let named = leader.and_then(|id| self.shared.index_of(id));
         if leader.is_some() && named.is_none() {
             // The leader has joined recently, so ask for the members now.

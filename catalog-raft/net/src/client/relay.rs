@@ -15,6 +15,7 @@ use super::{CatalogClient, Shared};
 use crate::{
     round_trips::nearest,
     route::{Route, Witness},
+    timing::Timing,
 };
 
 /// How often a waiting request looks whether its link is cut.
@@ -63,6 +64,7 @@ impl CatalogClient {
     }
 
     /// Serves a [`Route::To`]. The leader must have this `incarnation`: the asker could not tell a response of another group.
+    /// `report` gets what the leader reports of a submission.
     #[doc(hidden)]
     pub async fn relay(
         &self,
@@ -71,6 +73,7 @@ impl CatalogClient {
         request: &Request,
         witness: Option<Witness>,
         deadline: Instant,
+        report: impl Fn(&Timing),
     ) -> Response {
         let not_sent = || Response::Refused(Refusal::NotLeader { leader: Some(leader) });
         let Some(link) = self.link(leader).filter(|link| !link.is_cut() && !link.has_lost_entries()) else {
@@ -86,6 +89,9 @@ impl CatalogClient {
             () = poll_until(|| link.is_cut()) => None,
             () = sleep_until(deadline) => None,
         };
+        if let Some(timing) = pending.timing() {
+            report(&timing);
+        }
         response.unwrap_or(Response::Refused(Refusal::Unknown))
     }
 }

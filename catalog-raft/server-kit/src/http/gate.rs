@@ -34,7 +34,8 @@ use tokio::{task::JoinError, time::Instant};
 use super::{
     origins::{Decision, FETCHED_AHEAD, FOREIGN_PAGE, Origins},
     refusal,
-    rights::{ACCESS_PATH, Caller, Credential, NOT_PERMITTED, RATE_EXCEEDED, TOKEN_NEEDED},
+    request_log::RequestLog,
+    rights::{ACCESS_PATH, Caller, Credential, NOT_PERMITTED, RATE_EXCEEDED, TOKEN_NEEDED, UNAVAILABLE},
     trace,
 };
 use crate::security::{
@@ -61,7 +62,7 @@ pub struct Gate(Arc<State>);
 #[derive(Debug)]
 struct State {
     origins: Origins,
-    log_requests: bool,
+    request_log: RequestLog,
     security: Arc<Security>,
     servers_route: Option<&'static str>,
     refusals: [Counter; CODES.len()],
@@ -74,7 +75,7 @@ impl Gate {
     pub fn new(layout: &Layout, security: Arc<Security>, servers_route: Option<&'static str>) -> Self {
         Self(Arc::new(State {
             origins: Origins::of(layout),
-            log_requests: layout.log_requests,
+            request_log: RequestLog::new(layout, servers_route),
             security,
             servers_route,
             refusals: Default::default(),
@@ -85,6 +86,10 @@ impl Gate {
     /// The server's certificates, tokens and audit log.
     pub fn security(&self) -> &Security {
         &self.0.security
+    }
+
+    pub(super) fn request_log(&self) -> &RequestLog {
+        &self.0.request_log
     }
 
     /// How many requests were refused here, by the code of the refusal.
@@ -121,21 +126,16 @@ impl Gate {
                 Decision::Refuse(problem) => (None, Err(gate.refuse(&request, &problem))),
             };
             let routed = |request| service.call(request).map_ok(|answer| answer.map(EitherBody::Left));
-            let traced = trace::Headers::of(request.headers());
-            let ids = gate.0.log_requests.then(|| traced.ids());
             let answering = match admitted {
-                Ok(None) if ids.is_some() => Either::Right(trace::scope(ids, routed(request)).boxed()),
                 Ok(None) => Either::Left(routed(request)),
                 Ok(Some(line)) => {
                     let is_batch = gate.0.servers_route == Some(request.uri().path());
-                    Either::Right(gate.clone().audited(*line, is_batch, trace::scope(ids, routed(request))).boxed())
+                    Either::Right(gate.clone().audited(*line, is_batch, trace::inherit(routed(request))).boxed())
                 }
                 Err(answer) => {
-                    if let Some(ids) = ids {
+                    if gate.0.request_log.logs_all {
                         tracing::info!(
                             status = answer.status().as_u16(),
-                            request = ids.request,
-                            traceparent = ids.traceparent,
                             "{} {}",
                             request.method(),
                             http_api::redact::target(request.uri())
@@ -149,7 +149,6 @@ impl Gate {
                 }
             };
             answering.map_ok(move |mut answer| {
-                traced.echo(answer.headers_mut());
                 if is_shared {
                     share(answer.headers_mut(), reader);
                 }
@@ -182,7 +181,7 @@ impl Gate {
             Credential::of(tokens.as_ref(), caller, request.headers()),
         );
         if let Some(Err(problem)) = tokens.as_ref().map(|tokens| credential.check(tokens, access, caller, request)) {
-            if problem.code != RATE_EXCEEDED {
+            if ![RATE_EXCEEDED, UNAVAILABLE].contains(&problem.code) {
                 audit.refusal(&credential.actor(caller.from), &what(), Some(problem.status), &problem.detail);
             }
             return Err(problem);
@@ -206,13 +205,16 @@ impl Gate {
         if let Some(tokens) = tokens {
             if path == ACCESS_PATH {
                 request.extensions_mut().insert(credential.permissions(tokens));
-            } else if is_audited || (access == Access::Buy && self.0.servers_route != Some(path)) {
+            } else if is_audited
+                || (matches!(access, Access::Buy | Access::ReadById) && self.0.servers_route != Some(path))
+            {
                 request.extensions_mut().insert(Author(credential.name()));
                 let lacks = |right| !credential.may(right) && !tokens.anyone_may(right);
                 let read_and_buy = lacks(Right::Buy) && lacks(Right::Read);
                 request.extensions_mut().insert(Lacks {
                     edit: lacks(Right::Edit),
                     price: lacks(Right::Price),
+                    read: lacks(Right::Read),
                     read_and_buy,
                 });
             }
@@ -262,7 +264,9 @@ impl Gate {
         let mut answer = refusal::answer(request.uri().path(), problem, &problem.detail);
         match problem.code {
             TOKEN_NEEDED => drop(answer.headers_mut().insert(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"))),
-            RATE_EXCEEDED => drop(answer.headers_mut().insert(RETRY_AFTER, HeaderValue::from_static("1"))),
+            RATE_EXCEEDED | UNAVAILABLE => {
+                drop(answer.headers_mut().insert(RETRY_AFTER, HeaderValue::from_static("1")))
+            }
             FOREIGN_PAGE if self.may_log(Instant::now()) => {
                 tracing::warn!("{} {} was refused: {}", request.method(), request.uri().path(), problem.detail);
             }

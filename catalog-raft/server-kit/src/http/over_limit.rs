@@ -2,7 +2,7 @@
 
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
-use catalog_net::{Port, TcpStream, Transport};
+use catalog_net::{Port, TcpStream};
 use http_api::problem::{Problem, nothing_done};
 use http_body_util::Full;
 use hyper::{
@@ -18,7 +18,7 @@ use tokio::{
     time::{Instant, timeout},
 };
 
-use super::refusal;
+use super::{Gate, refusal, trace::Trace};
 
 /// Connections that are refused at a time. Further ones wait to be accepted.
 const AT_A_TIME: usize = 64;
@@ -42,7 +42,7 @@ impl OverLimit {
     }
 
     /// Answers the first request that no connection is free, and closes.
-    pub fn refuse(&mut self, transport: Transport, socket: TcpStream, turn: OwnedSemaphorePermit) {
+    pub fn refuse(&mut self, gate: Gate, socket: TcpStream, turn: OwnedSemaphorePermit) {
         let limit = self.limit;
         self.refused += 1;
         if Instant::now() >= self.next_log {
@@ -51,22 +51,25 @@ impl OverLimit {
             self.next_log = Instant::now() + LOG_EVERY;
         }
         tokio::spawn(async move {
+            let transport = &gate.security().transport;
             let Ok(Ok((stream, _))) = timeout(TIMEOUT, transport.accept(socket, Port::Http)).await else { return };
             let stream = TokioIo::new(stream);
-            let service = service_fn(move |request| answer(limit, request));
+            let service = service_fn(|request| answer(&gate, limit, request));
             let _ = timeout(TIMEOUT, http1::Builder::new().keep_alive(false).serve_connection(stream, service)).await;
             drop(turn);
         });
     }
 }
 
-async fn answer(limit: usize, request: Request<Incoming>) -> Result<Response<Full<Bytes>>, Infallible> {
+async fn answer(gate: &Gate, limit: usize, request: Request<Incoming>) -> Result<Response<Full<Bytes>>, Infallible> {
     // The keys of a batch of orders are in its body.
     let may_have_key = request.headers().contains_key("idempotency-key") || request.uri().path() == "/v1/orders:batch";
     let detail = format!("all {limit} connections of this server are in use; {}", nothing_done(may_have_key));
     let problem = Problem::new(503, "unavailable", detail);
     let mut answer = refusal::answer(request.uri().path(), &problem, &problem.to_string());
     answer.headers_mut().insert(RETRY_AFTER, HeaderValue::from_static("1"));
+    let route = http_api::routes::label(request.uri().path());
+    gate.request_log().open(&Trace::default(), route, &request).close(&mut answer);
     refusal::read_body(request, TIMEOUT).await;
     Ok(answer)
 }

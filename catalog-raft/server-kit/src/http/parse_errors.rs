@@ -13,7 +13,7 @@ use hyper::{
     rt::{Read, ReadBuf, ReadBufCursor, Write},
 };
 
-use super::idle::Activity;
+use super::{idle::Activity, ids::new_id};
 
 /// The longest request target, in bytes: hyper's own limit.
 const MAX_TARGET: usize = 65_534;
@@ -75,8 +75,8 @@ fn explained(bytes: &[u8]) -> Option<Bytes> {
     // The target was not parsed, so the body has the fields of both surfaces.
     let body = Problem::new(status.parse().ok()?, code, detail.as_str()).with("error", detail).body();
     let head = text.trim_end().replace("content-length: 0", &format!("content-length: {}", body.len()));
-    let more = format!("content-type: {}\r\ncache-control: no-store", problem::CONTENT_TYPE);
-    Some([head.as_bytes(), b"\r\n", more.as_bytes(), b"\r\n\r\n", &body].concat().into())
+    let more = format!("content-type: {}\r\ncache-control: no-store\r\nx-request-id: ", problem::CONTENT_TYPE);
+    Some([head.as_bytes(), b"\r\n", more.as_bytes(), new_id().as_bytes(), b"\r\n\r\n", &body].concat().into())
 }
 
 impl<T: Read + Write + Unpin> Write for ExplainedErrors<T> {

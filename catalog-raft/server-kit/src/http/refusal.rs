@@ -6,6 +6,7 @@ use http_api::{
     body::MAX_BODY,
     compat::error_body,
     problem::{self, Problem},
+    response::ProblemCode,
 };
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::{
@@ -26,6 +27,7 @@ pub(super) fn answer(path: &str, problem: &Problem, message: &str) -> Response<F
     *answer.status_mut() = StatusCode::from_u16(problem.status).unwrap_or(StatusCode::FORBIDDEN);
     answer.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(content_type));
     answer.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+    answer.extensions_mut().insert(ProblemCode(problem.code));
     answer
 }
 

@@ -14,6 +14,7 @@ use tokio::time::Instant;
 
 use crate::security::{
     audit::Actor,
+    removed_tokens,
     tokens::{KnownToken, Tokens},
 };
 
@@ -21,6 +22,7 @@ use crate::security::{
 pub(super) const TOKEN_NEEDED: &str = "token-needed";
 pub(super) const NOT_PERMITTED: &str = "not-permitted";
 pub(super) const RATE_EXCEEDED: &str = "rate-exceeded";
+pub(super) const UNAVAILABLE: &str = "unavailable";
 
 /// The route that tells a client its rights.
 pub(super) const ACCESS_PATH: &str = "/v1/access";
@@ -98,6 +100,14 @@ impl Credential {
     ) -> Result<(), Problem> {
         if let Self::Token(known) = self {
             known.count_request();
+            // Monitoring must work while no replica does.
+            let is_exempt =
+                access == Access::Monitor || (access == Access::Public && request.uri().path() != ACCESS_PATH);
+            // The removals may have arrived since the token was looked up.
+            if !is_exempt && (!tokens.knows_removals() || known.is_removed()) {
+                let detail = format!("{}; {}", removed_tokens::UNKNOWN, nothing_done(may_have_key(request)));
+                return Err(Problem::new(503, UNAVAILABLE, detail));
+            }
         }
         let (path, headers) = (request.uri().path(), request.headers());
         let is_local =
@@ -142,14 +152,18 @@ impl Credential {
             Self::None if !may => refuse(401, TOKEN_NEEDED, ": send one in the header `Authorization: Bearer TOKEN`"),
             _ if !may => refuse(403, NOT_PERMITTED, ""),
             Self::Token(known) if !known.admits(Instant::now()) => {
-                let may_have_key = headers.contains_key("idempotency-key") || path == "/v1/orders:batch";
                 let rate = known.token.rate.map_or(0, u32::from);
-                let detail = format!("this token may send {rate} requests a second; {}", nothing_done(may_have_key));
+                let detail =
+                    format!("this token may send {rate} requests a second; {}", nothing_done(may_have_key(request)));
                 Err(Problem::new(429, RATE_EXCEEDED, detail))
             }
             _ => Ok(()),
         }
     }
+}
+
+fn may_have_key<B>(request: &Request<B>) -> bool {
+    request.headers().contains_key("idempotency-key") || request.uri().path() == "/v1/orders:batch"
 }
 
 /// The token of a request. Other schemes are meant for a proxy.

@@ -13,7 +13,7 @@ use cluster_config::Layout;
 use hyper::{Response, service::service_fn};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
-    time::timeout,
+    time::{Instant, timeout},
 };
 
 use super::*;
@@ -67,9 +67,13 @@ thread_local! {
 
 /// The subscriber is global because `tracing` caches for all threads whether a call site is enabled. A test without a subscriber
 /// that got there first would disable it for the others.
-fn capture_log() {
+pub(super) fn capture_log() {
     static INSTALLED: Once = Once::new();
     INSTALLED.call_once(|| tracing_subscriber::fmt().with_ansi(false).with_writer(|| Log).init());
+}
+
+pub(super) fn take_log() -> String {
+    String::from_utf8(LOGGED.take()).expect("text")
 }
 
 struct Log;
@@ -97,14 +101,15 @@ async fn beyond_the_limit_of_connections_clients_are_told_at_once_and_the_log_on
     for (path, kind) in [("/lookup/1", "application/json"), ("/v1/items", "application/problem+json")].repeat(5) {
         let answer = ask(&address, &get(path, "")).await;
         assert!(answer.starts_with("HTTP/1.1 503 "), "{answer}");
-        for part in ["retry-after: 1\r\n", &format!("content-type: {kind}\r\n"), "all 2 connections"] {
+        for part in ["retry-after: 1\r\n", &format!("content-type: {kind}\r\n"), "all 2 connections", "x-request-id: "]
+        {
             assert!(answer.contains(part), "{part} is not in {answer}");
         }
     }
     let body = "x".repeat(50_000);
     let post = format!("POST /buy/ HTTP/1.1\r\nhost: x\r\ncontent-length: {}\r\n\r\n{body}", body.len());
     assert!(ask(&address, &post).await.starts_with("HTTP/1.1 503 "), "with a body, too");
-    let lines = String::from_utf8(LOGGED.take()).expect("text");
+    let lines = take_log();
     assert_eq!(lines.matches("all connections are in use").count(), 1, "{lines}");
     drop(held);
     let served = async {
@@ -143,6 +148,7 @@ async fn what_cannot_be_taken_in_is_refused_by_a_sentence_that_names_the_limit()
         let (head, body) = answer.split_once("\r\n\r\n").expect("a head");
         assert!(head.starts_with(&format!("HTTP/1.1 {status} ")), "{head}");
         assert!(body.contains(sentence) && head.contains(&format!("content-length: {}", body.len())), "{answer}");
+        assert!(head.contains("\r\nx-request-id: "), "{head}");
         if status != 200 {
             let problem: serde_json::Value = serde_json::from_str(body).expect("JSON");
             assert_eq!((&problem["status"], &problem["error"]), (&status.into(), &problem["detail"]));

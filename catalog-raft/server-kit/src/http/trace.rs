@@ -1,110 +1,97 @@
-//! Follows a request through the servers. Its `X-Request-Id` and `traceparent` are echoed. With `log_requests` they are logged with
-//! the ids of its commands, which the order server and the leader log too: commands travel in batches, and headers do not.
+//! Lets a handler say what became of its write, for the line of `request_log.rs`.
+//!
+//! A connection handles one request at a time, so its requests share one [`Trace`], and a request that writes nothing
+//! never touches it.
 
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use catalog_model::CommandId;
-use hyper::{
-    HeaderMap,
-    header::{HeaderName, HeaderValue},
-};
-
-const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
-const TRACEPARENT: HeaderName = HeaderName::from_static("traceparent");
-/// The longest value of either header, in bytes. A longer one is ignored.
-const MAX_LENGTH: usize = 128;
+use catalog_model::{CommandId, v2::Outcome};
+use catalog_net::timing::Timing;
+use http_api::backend::{Decided, NotPlaced};
+use tokio::time::Instant;
+use tracing::Instrument;
 
 tokio::task_local! {
-    static CURRENT: Option<Ids>;
+    static CURRENT: Arc<Trace>;
 }
 
-/// The valid headers of a request.
-#[derive(Debug)]
-pub(super) struct Headers {
-    request_id: Option<HeaderValue>,
-    traceparent: Option<HeaderValue>,
+/// The latest write of a connection.
+#[derive(Debug, Default)]
+pub(super) struct Trace {
+    logs_commands: bool,
+    write: Mutex<Option<Write>>,
 }
 
-/// What the log calls a request.
-#[derive(Debug, Clone, Default)]
-pub struct Ids {
-    /// The client's `X-Request-Id`, or else a number.
-    pub request: String,
-    pub traceparent: Option<String>,
+#[derive(Debug, Clone)]
+pub(super) struct Write {
+    pub began: Instant,
+    pub commands: usize,
+    /// The id of the first command, or of the channel's order that it has reported.
+    pub id: CommandId,
+    /// `None` until it has ended.
+    pub timing: Option<Timing>,
+    /// Why the first command without an outcome has none.
+    pub failure: Option<NotPlaced>,
 }
 
-impl Headers {
-    pub fn of(headers: &HeaderMap) -> Self {
-        let get = |name, is_valid: fn(&str) -> bool| {
-            headers.get(name).filter(|value| value.len() <= MAX_LENGTH && value.to_str().is_ok_and(is_valid)).cloned()
-        };
-        Self { request_id: get(REQUEST_ID, |id| !id.is_empty()), traceparent: get(TRACEPARENT, is_traceparent) }
+impl Trace {
+    pub fn new(logs_commands: bool) -> Self {
+        Self { logs_commands, write: Mutex::default() }
     }
 
-    pub fn ids(&self) -> Ids {
-        static NEXT: AtomicU64 = AtomicU64::new(1);
-        let text = |value: &Option<HeaderValue>| Some(value.as_ref()?.to_str().ok()?.to_owned());
-        let request = text(&self.request_id).unwrap_or_else(|| NEXT.fetch_add(1, Relaxed).to_string());
-        Ids { request, traceparent: text(&self.traceparent) }
+    /// The write of the request that `began` then.
+    pub fn write_since(&self, began: Instant) -> Option<Write> {
+        self.write().as_ref().filter(|write| write.began >= began).cloned()
     }
 
-    pub fn echo(self, response: &mut HeaderMap) {
-        for (name, value) in [(REQUEST_ID, self.request_id), (TRACEPARENT, self.traceparent)] {
-            if let Some(value) = value {
-                response.insert(name, value);
-            }
-        }
+    pub fn has_failed_since(&self, began: Instant) -> bool {
+        self.write().as_ref().is_some_and(|write| write.failure.is_some() && write.began >= began)
+    }
+
+    fn write(&self) -> MutexGuard<'_, Option<Write>> {
+        self.write.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-/// W3C Trace Context, section 3.2. Later versions may have more fields.
-fn is_traceparent(text: &str) -> bool {
-    let fields: Vec<_> = text.split('-').collect();
-    let [version, trace, parent, flags, more @ ..] = &fields[..] else { return false };
-    let is_hex =
-        |field: &str, digits| field.len() == digits && field.bytes().all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'));
-    let is_id = |field: &str, digits| is_hex(field, digits) && field.bytes().any(|b| b != b'0');
-    let is_version = is_hex(version, 2) && *version != "ff" && (*version != "00" || more.is_empty());
-    is_version && is_id(trace, 32) && is_id(parent, 16) && is_hex(flags, 2)
+/// Drives a connection whose handlers write to `trace`.
+pub(super) fn scope<F: Future>(trace: Arc<Trace>, connection: F) -> impl Future<Output = F::Output> {
+    CURRENT.scope(trace, connection)
 }
 
-/// Handles a request. `ids` is `None` if requests are not logged.
-pub(super) fn scope<F: Future>(ids: Option<Ids>, handling: F) -> impl Future<Output = F::Output> {
-    CURRENT.scope(ids, handling)
+/// Keeps the trace and the span of the current request for a handler that moves to another task.
+pub(super) fn inherit<F: Future>(handling: F) -> impl Future<Output = F::Output> {
+    scope(CURRENT.try_with(Arc::clone).unwrap_or_default(), handling.in_current_span())
 }
 
-/// The ids of the request that is being handled, if requests are logged.
-pub fn current() -> Ids {
-    CURRENT.try_with(Clone::clone).ok().flatten().unwrap_or_default()
-}
-
-/// Logs that the request that is being handled sends this command, if requests are logged. Call it before the command is sent, so
-/// that the line is there even if the client hangs up.
+/// With `log_requests`, logs that the current request sends this command. The order server and the leader log its id
+/// too: commands travel in batches, and headers do not.
 pub fn note_command(command: CommandId) {
-    let _outside_a_request = CURRENT.try_with(|ids| {
-        if let Some(Ids { request, traceparent }) = ids {
-            tracing::info!(request, traceparent, %command, "sending a command");
+    if CURRENT.try_with(|trace| trace.logs_commands).unwrap_or(false) {
+        tracing::info!(%command, "sending a command");
+    }
+}
+
+/// Notes that the current request sends these commands. It includes [`note_command`].
+pub fn begin_write(ids: impl ExactSizeIterator<Item = CommandId> + Clone) {
+    let _outside_a_request = CURRENT.try_with(|trace| {
+        let write = |id| Write { began: Instant::now(), commands: ids.len(), id, timing: None, failure: None };
+        *trace.write() = ids.clone().next().map(write);
+        if trace.logs_commands {
+            ids.for_each(note_command);
         }
     });
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_a_valid_traceparent_is_accepted() {
-        let good = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
-        assert!(is_traceparent(good) && is_traceparent(&format!("01{}-more", &good[2..])));
-        for bad in [
-            String::new(),
-            good.to_uppercase(),
-            format!("{good}-more"),
-            format!("ff{}", &good[2..]),
-            good.replace("00f067aa0ba902b7", "0000000000000000"),
-            good.replace("4bf9", "4bf"),
-        ] {
-            assert!(!is_traceparent(&bad), "{bad}");
+/// Notes what became of the commands of [`begin_write`].
+pub fn end_write(timing: &Timing, results: &[Decided]) {
+    let _outside_a_request = CURRENT.try_with(|trace| {
+        let Some(write) = &mut *trace.write() else { return };
+        write.timing = Some(*timing);
+        write.failure = results.iter().find_map(|result| result.as_ref().err()).cloned();
+        if let [Ok(placed)] = results
+            && let Outcome::Reported(details) = placed.answer.outcome.plain()
+        {
+            write.id = details.order.id;
         }
-    }
+    });
 }

@@ -15,6 +15,7 @@ use tracing_subscriber::{
     registry::LookupSpan,
 };
 
+use super::spans::SpanFields;
 use crate::text::{shown, shown_lines};
 
 /// The time in UTC (RFC 3339) with milliseconds, the level, the thread, the message, and its fields as `name=value`. Of a field
@@ -34,26 +35,28 @@ where
     S: Subscriber + for<'a> LookupSpan<'a>,
     N: for<'a> FormatFields<'a> + 'static,
 {
-    fn format_event(&self, _: &FmtContext<'_, S, N>, mut log: Writer<'_>, event: &Event<'_>) -> fmt::Result {
+    fn format_event(&self, context: &FmtContext<'_, S, N>, mut log: Writer<'_>, event: &Event<'_>) -> fmt::Result {
+        let span = SpanFields::of(context);
         if !self.has_priority {
-            return self.write(log, event);
+            return self.write(log, event, &span);
         }
         let mut text = String::new();
-        self.write(Writer::new(&mut text), event)?;
+        self.write(Writer::new(&mut text), event, &span)?;
         log.write_str(&super::systemd::with_priority(*event.metadata().level(), &text))
     }
 }
 
 impl Entry {
-    fn write(&self, mut log: Writer<'_>, event: &Event<'_>) -> fmt::Result {
+    fn write(&self, mut log: Writer<'_>, event: &Event<'_>, span: &SpanFields) -> fmt::Result {
         if self.format == LogFormat::Json {
-            return super::json::write(&mut log, &self.server, event);
+            return super::json::write(&mut log, &self.server, event, span);
         }
         let now = humantime::format_rfc3339_millis(SystemTime::now());
         let thread = std::thread::current();
         let head = format!("{now} {:>5} {} ", event.metadata().level(), thread.name().unwrap_or("?"));
         let mut fields = Fields::default();
         event.record(&mut fields);
+        span.record(&mut fields);
         // Titles and requests are logged: a line break in them would look like another entry.
         let text = shown(&fields.text);
         let text = Some(text.trim_start()).filter(|text| !text.is_empty());

@@ -10,6 +10,7 @@ use tracing::{
 };
 use tracing_subscriber::fmt::format::Writer;
 
+use super::spans::SpanFields;
 use crate::text::shown_json;
 
 #[derive(Serialize)]
@@ -22,7 +23,7 @@ struct Record<'a> {
     fields: &'a Map<String, Value>,
 }
 
-pub(super) fn write(log: &mut Writer<'_>, server: &str, event: &Event<'_>) -> fmt::Result {
+pub(super) fn write(log: &mut Writer<'_>, server: &str, event: &Event<'_>, span: &SpanFields) -> fmt::Result {
     let time = &humantime::format_rfc3339_millis(SystemTime::now()).to_string();
     let (level, thread) = (event.metadata().level().as_str(), std::thread::current());
     let mut write = |fields: &Map<String, Value>| {
@@ -31,6 +32,7 @@ pub(super) fn write(log: &mut Writer<'_>, server: &str, event: &Event<'_>) -> fm
     };
     let mut fields = Fields::default();
     event.record(&mut fields);
+    span.record(&mut fields);
     let Some(Value::String(lines)) = fields.0.remove("lines") else { return write(&fields.0) };
     lines.lines().try_for_each(|line| {
         fields.0.insert("message".to_owned(), line.into());

@@ -15,7 +15,7 @@ use cluster_config::LogFormat;
 use tracing_appender::non_blocking::{ErrorCounter, NonBlocking, NonBlockingBuilder, WorkerGuard};
 use tracing_subscriber::{EnvFilter, fmt, layer::SubscriberExt, util::SubscriberInitExt};
 
-use super::{Args, entry::Entry, outside, systemd};
+use super::{Args, entry::Entry, outside, spans::RequestSpans, systemd};
 use crate::{log_file::LogFile, output::note, security::audit};
 
 /// A log file is rotated when it is this large, in bytes.
@@ -63,6 +63,7 @@ pub fn start_log(args: &Args, node: &str, format: LogFormat) -> anyhow::Result<L
     let lost = stderr.iter().chain([&file]).map(NonBlocking::error_counter).collect();
     tracing_subscriber::registry()
         .with(filter)
+        .with(RequestSpans)
         .with(fmt::layer().event_format(entry(false)).with_ansi(false).with_writer(file))
         .with(
             stderr.map(|stderr| {

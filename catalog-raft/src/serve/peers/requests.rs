@@ -4,7 +4,7 @@ use std::{io, sync::Arc, time::Duration};
 
 use bytes::BytesMut;
 use catalog_model::{
-    encoding::{decode, decode_first, encode},
+    encoding::{decode, decode_first, encode, encode_with_room},
     frame::{MAX_PAYLOAD, put_frame},
     protocol::{self, Refusal},
     v2::{self, Request, Response, Submitted, legacy::ResponseForm},
@@ -16,6 +16,7 @@ use catalog_net::{
     long_responses::cut,
     route::{ROUTED_REQUEST, Route},
     symptoms::SYMPTOMS,
+    timing::{TIMING, TIMING_LEVEL, Timing},
 };
 use cluster_tls::Principal;
 use server_kit::security::audit::Actor;
@@ -184,12 +185,13 @@ struct Reply {
 impl Reply {
     /// The larger futures are boxed, because a task is copied several times, and most are submissions.
     async fn request(&self, peers: &Peers, route: Option<Route>, request: Request, audit_events: AuditEvents) {
-        let Peers { proposals, reads, security, .. } = peers;
+        let Peers { reads, security, .. } = peers;
+        let report = |timing: &Timing| self.report(timing);
         let response = match (route, request) {
-            (Some(route), request) => Box::pin(peers.routed(route, &request, MAX_WAIT)).await,
+            (Some(route), request) => Box::pin(peers.routed(route, &request, MAX_WAIT, report)).await,
             (None, Request::Submit { commands, wait_ms }) => {
                 let logged: Vec<_> = commands.iter().filter(|_| peers.log_requests).map(|command| command.id).collect();
-                match proposals.submit(commands, wait(wait_ms)).await {
+                match peers.submit(commands, wait(wait_ms), report).await {
                     Ok(answers) => {
                         for (command, answer) in logged.iter().zip(&answers) {
                             tracing::info!(%command, revision = answer.version.revision, "decided a command");
@@ -216,6 +218,15 @@ impl Reply {
         }
         audit_events.answered(&response, || reads.state().applied()).for_each(|line| security.audit.act(line));
         self.send(response).await;
+    }
+
+    fn report(&self, timing: &Timing) {
+        if matches!(self.encoding, ResponseEncoding::Level(TIMING_LEVEL..)) {
+            let mut payload = encode_with_room(&self.id, 2 * Timing::BYTES);
+            timing.encode_onto(&mut payload);
+            // If the queue is full, responses go first.
+            let _ = self.answers.try_send((TIMING, payload));
+        }
     }
 
     /// Sends all parts; false when the connection is closed.

@@ -6,7 +6,7 @@ use catalog_model::{
     protocol::{self, Refusal},
     v2::{Request, Response},
 };
-use catalog_net::route::Route;
+use catalog_net::{route::Route, timing::Timing};
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::time::Instant;
 
@@ -14,7 +14,13 @@ use super::Peers;
 
 impl Peers {
     /// The sender's rights must have been checked: the leader sees only those of this replica.
-    pub(super) async fn routed(&self, route: Route, request: &Request, max_wait: Duration) -> Response {
+    pub(super) async fn routed(
+        &self,
+        route: Route,
+        request: &Request,
+        max_wait: Duration,
+        report: impl Fn(&Timing),
+    ) -> Response {
         let invalid = || Response::Refused(Refusal::Invalid("this request must go directly to the leader".to_owned()));
         let (wait_ms, is_read) = match request {
             Request::Submit { wait_ms, .. } => (*wait_ms, false),
@@ -29,7 +35,7 @@ impl Peers {
                     return Response::Refused(Refusal::NotLeader { leader: Some(leader) });
                 };
                 let witness = self.reads.witness().filter(|_| is_read);
-                self.reads.peers().relay(leader, peer.incarnation, request, witness, deadline).await
+                self.reads.peers().relay(leader, peer.incarnation, request, witness, deadline, report).await
             }
             Route::From(witness) if is_read => match self.reads.read_index_for(witness, deadline).await {
                 Ok(revision) => protocol::Response::ReadIndex(revision).into(),
