@@ -227,6 +227,18 @@ tests:
         exp_samples:
           - {labels: '{alertname="CatalogArchiveDrillFailed", cluster="bad"}', value: 1}
 
+  - name: an archiver cannot take over
+    interval: 1m
+    input_series:
+      - {series: 'catalog_archive_standby_failing{cluster="bad", instance="a"}', values: 0 1x10}
+      - {series: 'catalog_archive_standby_failing{cluster="good", instance="z"}', values: 1x6 0x4}
+    promql_expr_test:
+      - {eval_time: 10m, exp_samples: [], expr: *firing}
+      - eval_time: 11m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CatalogArchiveStandbyFailing", cluster="bad"}', value: 1}
+
   - name: the disks are rolled back
     interval: 1m
     input_series:
@@ -394,6 +406,31 @@ tests:
         exp_samples:
           - {labels: '{alertname="CatalogMemoryNearLimit", cluster="bad"}', value: 1}
 
+  - name: orders are slow; slow searches and one slow minute do not count
+    interval: 1m
+    input_series:
+      - {series: 'frontend_http_request_duration_seconds_bucket{cluster="bad", instance="a", route="/v1/orders", method="POST", le="0.524288"}', values: 0+90x15}
+      - {series: 'frontend_http_request_duration_seconds_bucket{cluster="bad", instance="a", route="/v1/orders", method="POST", le="1.048576"}', values: 0+100x15}
+      - {series: 'frontend_http_request_duration_seconds_bucket{cluster="bad", instance="a", route="/v1/orders", method="POST", le="+Inf"}', values: 0+100x15}
+      - {series: 'frontend_http_request_duration_seconds_bucket{cluster="bad", instance="b", route="/buy", method="GET", le="0.524288"}', values: 0+90x15}
+      - {series: 'frontend_http_request_duration_seconds_bucket{cluster="bad", instance="b", route="/buy", method="GET", le="1.048576"}', values: 0+100x15}
+      - {series: 'frontend_http_request_duration_seconds_bucket{cluster="bad", instance="b", route="/buy", method="GET", le="+Inf"}', values: 0+100x15}
+      - {series: 'frontend_http_request_duration_seconds_bucket{cluster="bad", instance="c", route="/v1/holds/{id}/order", method="POST", le="0.524288"}', values: 0+90x15}
+      - {series: 'frontend_http_request_duration_seconds_bucket{cluster="bad", instance="c", route="/v1/holds/{id}/order", method="POST", le="1.048576"}', values: 0+100x15}
+      - {series: 'frontend_http_request_duration_seconds_bucket{cluster="bad", instance="c", route="/v1/holds/{id}/order", method="POST", le="+Inf"}', values: 0+100x15}
+      - {series: 'frontend_http_request_duration_seconds_bucket{cluster="good", instance="z", route="/v1/orders", method="GET", le="0.524288"}', values: 0x15}
+      - {series: 'frontend_http_request_duration_seconds_bucket{cluster="good", instance="z", route="/v1/orders", method="GET", le="1.048576"}', values: 0+100x15}
+      - {series: 'frontend_http_request_duration_seconds_bucket{cluster="good", instance="z", route="/v1/orders", method="GET", le="+Inf"}', values: 0+100x15}
+      - {series: 'frontend_http_request_duration_seconds_bucket{cluster="good", instance="z", route="/v1/orders", method="POST", le="0.524288"}', values: 0+100x8 800+100x6}
+      - {series: 'frontend_http_request_duration_seconds_bucket{cluster="good", instance="z", route="/v1/orders", method="POST", le="1.048576"}', values: 0+100x15}
+      - {series: 'frontend_http_request_duration_seconds_bucket{cluster="good", instance="z", route="/v1/orders", method="POST", le="+Inf"}', values: 0+100x15}
+    promql_expr_test:
+      - {eval_time: 9m, exp_samples: [], expr: *firing}
+      - eval_time: 12m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CatalogSlowOrders", cluster="bad"}', value: 3}
+
   - name: a webhook fails; one that an operator has paused does not count
     interval: 1m
     input_series:
@@ -432,3 +469,21 @@ tests:
         expr: *firing
         exp_samples:
           - {labels: '{alertname="CatalogHistoryChanged", cluster="bad"}', value: 1}
+
+  - name: stock stays held, and erasure by age is late; a short rush and one wrong clock do not count
+    interval: 1m
+    input_series:
+      - {series: 'catalog_items_mostly_held_ratio{cluster="bad", instance="a"}', values: 0.9x40}
+      - {series: 'catalog_items_mostly_held{cluster="large", instance="b"}', values: 100x40}
+      - {series: 'catalog_items_mostly_held_ratio{cluster="good", instance="z"}', values: 1x20 0.1x20}
+      - {series: 'catalog_retention_lag_seconds{cluster="bad", instance="a"}', values: 200000x40}
+      - {series: 'catalog_retention_lag_seconds{cluster="good", instance="y"}', values: 200000x40}
+      - {series: 'catalog_retention_lag_seconds{cluster="good", instance="z"}', values: 0x40}
+    promql_expr_test:
+      - {eval_time: 14m, exp_samples: [], expr: *firing}
+      - eval_time: 31m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CatalogStockMostlyHeld", cluster="bad"}', value: 1}
+          - {labels: '{alertname="CatalogStockMostlyHeld", cluster="large"}', value: 1}
+          - {labels: '{alertname="CatalogRetentionLate", cluster="bad"}', value: 1}

@@ -181,6 +181,14 @@ groups:
           summary: "The latest drill of the archive of {{ $labels.cluster }} has failed."
           runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-drill-has-failed
 
+      - alert: CatalogArchiveStandbyFailing
+        expr: max by (cluster) (catalog_archive_standby_failing) == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "An archiver of {{ $labels.cluster }} cannot take over."
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#an-archiver-cannot-take-over
+
       - alert: CatalogArchiveForked
         expr: max by (cluster) (catalog_archive_forked) == 1
         labels: {severity: critical}
@@ -231,6 +239,20 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.instance }} fail."
           runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#requests-fail
 
+      - alert: CatalogSlowOrders
+        # Batches are left out, because their time depends on their size. Clients send /buy with either method.
+        # A bucket ends at 0.524 s. With a lower limit, interpolation would count orders of 0.3 s.
+        expr: |
+          histogram_quantile(0.95, sum by (cluster, instance, le) (
+            rate(frontend_http_request_duration_seconds_bucket{route=~"/v1/orders|/v1/holds|/v1/holds/.id./order", method="POST"}[5m])
+            or rate(frontend_http_request_duration_seconds_bucket{route="/buy"}[5m])
+          )) > 0.525
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "More than 5% of the orders at {{ $labels.instance }} take over half a second."
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#orders-are-slow
+
       - alert: CatalogWebhookNotDelivering
         expr: max by (cluster) (catalog_webhooks{state=~"failing|stopped"}) > 0
         for: 1m
@@ -246,3 +268,19 @@ groups:
         annotations:
           summary: "The files of {{ $labels.instance }} still hold an erased customer."
           runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#an-erasure-stays-pending
+
+      - alert: CatalogStockMostlyHeld
+        expr: max by (cluster) (catalog_items_mostly_held_ratio) > 0.5 or max by (cluster) (catalog_items_mostly_held) >= 100
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Holds keep most of the stock of many items in {{ $labels.cluster }}."
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#most-of-the-stock-is-held
+
+      - alert: CatalogRetentionLate
+        expr: min by (cluster) (catalog_retention_lag_seconds) > 86400
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.cluster }} erases old orders more than a day late, or its clocks are ahead."
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#erasure-by-age-is-late

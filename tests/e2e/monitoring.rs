@@ -123,6 +123,7 @@ async fn all_queries_find_series_and_losing_two_replicas_fires_the_alert() {
     let (shop, prometheus) = (Shop::new(&cluster), Prometheus::start(&cluster));
     prometheus.finds("sum(up) == 6").await;
     shop.buy(1).await.expect(200);
+    shop.order_with_retries("first", 1).await;
     shop.warm("/lookup/1").await;
 
     let dashboard = read("dashboard.json").replace("$cluster", "bookshop").replace("$__rate_interval", "5m");
@@ -136,8 +137,8 @@ async fn all_queries_find_series_and_losing_two_replicas_fires_the_alert() {
     prometheus.finds(r#"ALERTS{alertname="CatalogBackupTooOld"}"#).await;
     cluster.backup(&cluster.data("first.backup"), "catalog-2").await;
     archive.start(&cluster).expect("an archiver");
-    // Nothing is even pending now, except the first drill, and about the disk of the machine that runs the test.
-    prometheus.finds(r#"absent(ALERTS{alertname!~"CatalogDisk.*|CatalogSlowSyncs|.*DrillOverdue"})"#).await;
+    // Nothing is even pending now, except the first drill, and about the disk and speed of the machine that runs the test.
+    prometheus.finds(r#"absent(ALERTS{alertname!~"CatalogDisk.*|CatalogSlow.*|.*DrillOverdue"})"#).await;
     prometheus.finds(r#"ALERTS{alertname="CatalogArchiveDrillOverdue", alertstate="pending"}"#).await;
 
     // The leader survives, which is the harder case to notice.
