@@ -3,7 +3,9 @@
 
 mod credentials;
 mod folder;
+mod multipart;
 mod object;
+mod response;
 mod retry;
 mod s3;
 mod xml;
@@ -18,13 +20,14 @@ pub use self::{
     credentials::Variables,
     folder::Unreadable,
     object::Object,
+    response::Forbidden,
     retry::{RETRY_SECONDS, Unavailable},
-    s3::Forbidden,
 };
 use self::{
     folder::{Draft, Folder},
+    multipart::Multipart,
     retry::Retries,
-    s3::{Multipart, S3},
+    s3::S3,
 };
 use crate::{
     checksum::{Checksum, Hasher},
@@ -75,7 +78,8 @@ impl Store {
         history: Option<HistoryId>,
         writer: u128,
     ) -> anyhow::Result<Option<anyhow::Error>> {
-        let key = format!("{}/access-{writer:032x}", history.map_or("checks".to_owned(), |id| id.to_string()));
+        // It sorts last in its history, so that a listing of the histories need not pass its delete markers.
+        let key = format!("{}/write-check-{writer:032x}", history.map_or("checks".to_owned(), |id| id.to_string()));
         self.create(&key, Bytes::new()).await?;
         Ok(self.delete(&key).await.err())
     }
@@ -150,7 +154,7 @@ impl Store {
     pub async fn upload(&self, key: &str) -> anyhow::Result<Upload<'_>> {
         let parts = match &self.backend {
             Backend::Folder(folder) => folder.draft(key).await.map(Parts::Folder),
-            Backend::S3(s3) => s3.multipart(key).await.map(Parts::S3),
+            Backend::S3(s3) => Multipart::begin(s3, key).await.map(Parts::S3),
         };
         Ok(Upload { store: self, parts: parts.with_context(|| format!("{self} cannot be written"))? })
     }
@@ -196,10 +200,11 @@ impl Upload<'_> {
         written.with_context(|| format!("{} cannot be written", self.store))
     }
 
-    pub async fn finish(self) -> anyhow::Result<()> {
+    /// This can take minutes. `checksum` is that of all parts, and identifies the object if a response is lost.
+    pub async fn finish(self, checksum: Checksum) -> anyhow::Result<()> {
         let finished = match self.parts {
             Parts::Folder(draft) => draft.finish().await,
-            Parts::S3(multipart) => multipart.finish().await,
+            Parts::S3(multipart) => multipart.finish(checksum).await,
         };
         finished.with_context(|| format!("{} cannot be written", self.store))
     }

@@ -2,6 +2,7 @@
 
 use std::{
     io::{self, Read, Write},
+    pin::pin,
     time::Duration,
 };
 
@@ -13,10 +14,10 @@ use catalog_net::client::{BackupPart, BackupStream, ReplicaAddress};
 use server_kit::text::grouped;
 use tokio::{
     sync::{mpsc, oneshot},
-    time::{sleep, timeout},
+    time::{Instant, sleep, timeout},
 };
 
-use super::{link::Link, shared::Session};
+use super::{link::Link, log::Log, shared::Session};
 
 /// How long a replica may take to write its snapshot.
 const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(30 * 60);
@@ -27,6 +28,8 @@ const LOWEST_PRIORITY: i32 = 19;
 /// The pause after a base or a failure. It doubles while more are wanted, because each attempt may cost a replica a snapshot.
 const FIRST_PAUSE: Duration = Duration::from_millis(500);
 const MAX_PAUSE: Duration = Duration::from_secs(10 * 60);
+/// Between two lines of the log while the archive joins the parts.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Uploads a base whenever the checker wants one. Never returns.
 pub(crate) async fn run(session: &Session<'_>) {
@@ -133,21 +136,32 @@ async fn transfer(session: &Session<'_>, backup: Backup) -> anyhow::Result<Revis
         tokio::try_join!(receive(&mut stream, first, bytes, chunk_sender), send)?;
         let checksum = packed.await.map_err(io::Error::other).flatten().context("the replica's backup")?;
         let note = Note::BaseChecksum { revision: name.revision, uploaded_ms: name.uploaded_ms.unwrap_or(0), checksum };
-        archiver.store.note(session.id, note).await.map(|()| checksum.bytes)
+        archiver.store.note(session.id, note).await.map(|()| checksum)
     };
-    let stored = match sent.await {
-        Ok(bytes) => bytes,
+    let checksum = match sent.await {
+        Ok(checksum) => checksum,
         Err(error) => {
             upload.abort().await;
             return Err(error);
         }
     };
-    upload.finish().await?;
+    finish(upload, checksum, &archiver.log).await?;
     // A base is a backup too. If the group does not hear of it, it is still complete.
     let _ = stream.note_kept().await;
-    let megabytes = grouped(stored.div_ceil(1_000_000));
+    let megabytes = grouped(checksum.bytes.div_ceil(1_000_000));
     archiver.log.info(format_args!("uploaded a base at revision {}, {megabytes} MB", name.revision));
     Ok(name.revision)
+}
+
+async fn finish(upload: Upload<'_>, checksum: Checksum, log: &Log) -> anyhow::Result<()> {
+    let began = Instant::now();
+    let mut finished = pin!(upload.finish(checksum));
+    loop {
+        if let Ok(result) = timeout(PROGRESS_INTERVAL, &mut finished).await {
+            return result;
+        }
+        log.info(format_args!("waiting for the archive to confirm the base, {} s so far", began.elapsed().as_secs()));
+    }
 }
 
 /// Passes on `chunk` and those after it, `missing` bytes in all.

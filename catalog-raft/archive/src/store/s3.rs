@@ -1,28 +1,28 @@
 //! Objects in a bucket of S3, or of a server that speaks its protocol.
 
-use std::{fmt, io::Write, time::Duration};
+use std::{io::Write, time::Duration};
 
-use anyhow::{Context, anyhow, bail};
+use anyhow::{Context, anyhow};
 use bytes::Bytes;
 use jiff::Timestamp;
 use reqwest::{Certificate, Client, RequestBuilder, Response, StatusCode, Url, header, redirect};
 use rusty_s3::{
     Bucket, Credentials, S3Action, UrlStyle,
-    actions::{CreateMultipartUpload, ListObjectsV2, ListObjectsV2Response},
+    actions::{ListObjectsV2, ListObjectsV2Response},
 };
 use tokio::time::timeout;
 
 use super::{
     credentials::{self, Variables},
     object::Object,
+    response::{self, BODY_TIMEOUT, Failure, hide_url, refusal},
     retry::Retries,
-    xml::{self, Document, element},
 };
 use crate::checksum::Checksum;
 
 const CONTENT_MD5: &str = "content-md5";
 /// How long a signature is valid. It allows for a clock that is behind.
-const VALID: Duration = Duration::from_secs(15 * 60);
+pub(super) const VALID: Duration = Duration::from_secs(15 * 60);
 /// How long a request may take until its response begins, beside the time for its body.
 const TIMEOUT: Duration = Duration::from_secs(15);
 /// The slowest upload that does not time out.
@@ -30,34 +30,15 @@ const MIN_BYTES_PER_SECOND: u64 = 64 << 10;
 /// A listing may have to pass the delete markers of months, so each timeout quadruples the next, up to this.
 const MAX_LISTING_TIMEOUT: Duration = Duration::from_secs(16 * 60);
 
-/// The error of a request that the credentials do not allow.
-#[derive(Debug)]
-pub struct Forbidden(String);
-
-impl fmt::Display for Forbidden {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}; check the credentials, their permissions, and this machine's clock", self.0)
-    }
-}
-
-impl std::error::Error for Forbidden {}
-
 /// The part of a bucket below a prefix.
 #[derive(Debug)]
 pub(super) struct S3 {
-    http: Client,
-    bucket: Bucket,
+    pub http: Client,
+    pub bucket: Bucket,
     /// Empty, or with a slash at its end.
     prefix: String,
     variables: Variables,
     pub retries: Retries,
-}
-
-/// Why an attempt has failed.
-enum Failure {
-    Timeout(anyhow::Error),
-    Transient(anyhow::Error),
-    Permanent(anyhow::Error),
 }
 
 impl S3 {
@@ -79,7 +60,7 @@ impl S3 {
     }
 
     /// Sends a request once. Its response must begin within `limit`.
-    async fn attempt(
+    pub async fn attempt(
         &self,
         limit: Duration,
         request: impl Fn(&Credentials) -> RequestBuilder,
@@ -89,44 +70,50 @@ impl S3 {
         match self.retries.reporting("a response of the bucket", timeout(limit, request.send())).await {
             Ok(Ok(response)) if response.status().is_success() => Ok(response),
             Ok(Ok(response)) => Err(refusal(response).await),
-            Ok(Err(error)) => Err(Failure::Transient(hide_url(error).context(format!("no response from {server}")))),
+            Ok(Err(error)) => Err(Failure::Lost(hide_url(error).context(format!("no response from {server}")))),
             Err(_) => Err(Failure::Timeout(anyhow!("no response from {server} within {} s", limit.as_secs()))),
         }
     }
 
     /// Sends a request with a body of `bytes`, and retries after a failure that may pass.
-    async fn send(&self, bytes: usize, request: impl Fn(&Credentials) -> RequestBuilder) -> anyhow::Result<Response> {
+    pub async fn send(
+        &self,
+        bytes: usize,
+        request: impl Fn(&Credentials) -> RequestBuilder,
+    ) -> anyhow::Result<Response> {
         let limit = TIMEOUT + Duration::from_secs(bytes as u64 / MIN_BYTES_PER_SECOND);
         let mut attempts = self.retries.begin();
         loop {
             match self.attempt(limit, &request).await {
                 Ok(response) => return Ok(response),
                 Err(Failure::Permanent(error)) => return Err(error),
-                Err(Failure::Timeout(error) | Failure::Transient(error)) => attempts.failed(error).await?,
+                Err(Failure::Timeout(error) | Failure::Lost(error) | Failure::Transient(error)) => {
+                    attempts.failed(error).await?
+                }
             }
         }
     }
 
     /// As [`S3::send`], for a response that is an XML document with the element `root`. It also retries if the body is cut off.
-    async fn document(&self, root: &str, request: impl Fn(&Credentials) -> RequestBuilder) -> anyhow::Result<String> {
+    pub async fn document(
+        &self,
+        root: &str,
+        request: impl Fn(&Credentials) -> RequestBuilder,
+    ) -> anyhow::Result<String> {
         let (mut attempts, mut limit) = (self.retries.begin(), TIMEOUT);
         loop {
-            let body = match self.attempt(limit, &request).await {
-                Ok(response) => self.retries.reporting("the rest of a response", text(response)).await,
+            let once = async {
+                let body = response::document(self.attempt(limit, &request).await?, root, BODY_TIMEOUT);
+                self.retries.reporting("the rest of a response", body).await
+            };
+            let failure = match once.await {
+                Ok(text) => return Ok(text),
                 Err(Failure::Permanent(error)) => return Err(error),
-                Err(Failure::Transient(error)) => Err(error),
+                Err(Failure::Lost(error) | Failure::Transient(error)) => error,
                 Err(Failure::Timeout(error)) => {
                     limit = (limit * 4).min(MAX_LISTING_TIMEOUT);
-                    Err(error)
+                    error
                 }
-            };
-            let failure = match body.map(|body| (xml::normalize(&body, root), body)) {
-                Ok((Document::Whole(text), _)) => return Ok(text),
-                Ok((Document::CutOff, _)) => anyhow!("a response was cut off"),
-                // A request can fail after its status 200 was sent.
-                Ok((Document::Other, body)) if body.contains("<Code>") => anyhow!("{}", element(&body, "Message")),
-                Ok((Document::Other, _)) => bail!("the response is not one of S3: check AWS_ENDPOINT_URL"),
-                Err(error) => error,
             };
             attempts.failed(failure).await?;
         }
@@ -229,16 +216,6 @@ impl S3 {
         response.await.map(drop)
     }
 
-    pub async fn multipart(&self, key: &str) -> anyhow::Result<Multipart<'_>> {
-        let path = self.path(key);
-        let response = self.document("InitiateMultipartUploadResult", |credentials| {
-            let url = self.bucket.create_multipart_upload(Some(credentials), &path).sign(VALID);
-            self.http.post(url).header(header::CONTENT_LENGTH, 0)
-        });
-        let id = CreateMultipartUpload::parse_response(&response.await?)?.upload_id().to_owned();
-        Ok(Multipart { s3: self, path, id, etags: Vec::new() })
-    }
-
     pub async fn delete(&self, key: &str) -> anyhow::Result<()> {
         let path = self.path(key);
         let request =
@@ -247,61 +224,14 @@ impl S3 {
     }
 
     /// The server refuses a body that does not have this hash.
-    fn put<'a>(&self, mut action: impl S3Action<'a>, md5: &'a str, body: &Bytes) -> RequestBuilder {
+    pub fn put<'a>(&self, mut action: impl S3Action<'a>, md5: &'a str, body: &Bytes) -> RequestBuilder {
         action.headers_mut().insert(CONTENT_MD5, md5);
         let request = self.http.put(action.sign(VALID)).header(CONTENT_MD5, md5);
         request.header(header::CONTENT_LENGTH, body.len()).body(body.clone())
     }
 
-    fn path(&self, key: &str) -> String {
+    pub fn path(&self, key: &str) -> String {
         format!("{}{key}", self.prefix)
-    }
-}
-
-#[derive(Debug)]
-pub(super) struct Multipart<'a> {
-    s3: &'a S3,
-    path: String,
-    id: String,
-    etags: Vec<String>,
-}
-
-impl Multipart<'_> {
-    pub async fn write(&mut self, part: Bytes) -> anyhow::Result<()> {
-        let (s3, number, md5) = (self.s3, u16::try_from(self.etags.len() + 1)?, Checksum::of(&part).header());
-        let response = s3.send(part.len(), |credentials| {
-            s3.put(s3.bucket.upload_part(Some(credentials), &self.path, number, &self.id), &md5, &part)
-        });
-        let etag = response.await?.headers().get(header::ETAG).context("a part got no ETag")?.to_str()?.to_owned();
-        self.etags.push(etag);
-        Ok(())
-    }
-
-    pub async fn finish(self) -> anyhow::Result<()> {
-        let completed = self.complete().await;
-        if completed.is_err() {
-            self.abort().await;
-        }
-        completed
-    }
-
-    async fn complete(&self) -> anyhow::Result<()> {
-        let S3 { http, bucket, .. } = self.s3;
-        let response = self.s3.document("CompleteMultipartUploadResult", |credentials| {
-            let etags = self.etags.iter().map(String::as_str);
-            let action = bucket.complete_multipart_upload(Some(credentials), &self.path, &self.id, etags);
-            http.post(action.sign(VALID)).body(action.body())
-        });
-        response.await.map(drop).context("the upload was not completed")
-    }
-
-    pub async fn abort(self) {
-        let S3 { http, bucket, .. } = self.s3;
-        let request = |credentials: &_| {
-            http.delete(bucket.abort_multipart_upload(Some(credentials), &self.path, &self.id).sign(VALID))
-        };
-        // If this fails, a lifecycle rule of the bucket removes the parts.
-        let _ = self.s3.send(0, request).await;
     }
 }
 
@@ -319,32 +249,6 @@ fn client(is_https: bool, authorities: Option<String>) -> anyhow::Result<Client>
         None => return client.build().context("no authorities to trust: name a file of them with AWS_CA_BUNDLE"),
     };
     Ok(client.tls_certs_only(authorities).build()?)
-}
-
-async fn text(response: Response) -> anyhow::Result<String> {
-    timeout(TIMEOUT * 4, response.text()).await.context("the response has stalled")?.map_err(hide_url)
-}
-
-/// A signed URL is a credential, and must not reach a log.
-fn hide_url(error: reqwest::Error) -> anyhow::Error {
-    error.without_url().into()
-}
-
-async fn refusal(response: Response) -> Failure {
-    let status = response.status();
-    let body = text(response).await.unwrap_or_default();
-    let code = element(&body, "Code");
-    let said = format!("{status}, {code}: {}", element(&body, "Message").trim_end_matches('.'));
-    match (code, status.as_u16()) {
-        // 409: another archiver is creating the same object.
-        ("RequestTimeout", _) | (_, 408 | 409 | 429 | 500..) => Failure::Transient(anyhow!(said)),
-        ("NoSuchBucket", _) => Failure::Permanent(anyhow!("{said}; create the bucket, or correct the URL")),
-        ("AuthorizationQueryParametersError", _) | (_, 301 | 307) => {
-            Failure::Permanent(anyhow!("{said}; set AWS_REGION to the bucket's region"))
-        }
-        (_, 401 | 403) => Failure::Permanent(Forbidden(said).into()),
-        _ => Failure::Permanent(anyhow!(said)),
-    }
 }
 
 #[cfg(test)]
