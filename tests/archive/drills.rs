@@ -4,7 +4,7 @@ use std::fs;
 
 use local_cluster::launch::ARCHIVER;
 use serde_json::Value;
-use tests::{Options, archive::TestArchive, eventually, shop::Shop};
+use tests::{Options, archive::TestArchive, shop::Shop};
 
 use crate::support::{self, assert_ctl, buy_archived, files, flip_bit};
 
@@ -15,13 +15,7 @@ async fn a_drill_recovers_the_stores_state_and_fails_on_any_problem() {
     buy_archived(&cluster, 3).await;
     let (shop, key) = (Shop::new(&cluster), archive.key().display().to_string());
     let drill = ["verify", "--identity", &key, "--scratch", scratch.path().to_str().unwrap(), "-o", "json"];
-    let wait_failed = async |failed: f64| {
-        eventually("the replica hears of the drill", || async {
-            let found = shop.metric("catalog-1", "catalog_archive_drill_failed").await;
-            if found == failed { Ok(()) } else { Err(found) }
-        })
-        .await;
-    };
+    let wait_failed = |failed| support::wait_for_metric(&cluster, "catalog_archive_drill_failed", failed);
 
     assert_ctl(&archive, &cluster, &["verify"], 0, "not checked: whether your key opens it").await;
     let wrong_key = TestArchive::new();

@@ -12,6 +12,7 @@ use tests::{
         TestArchive,
         minio::{self, Minio},
     },
+    eventually,
     shop::Shop,
 };
 
@@ -65,6 +66,15 @@ pub async fn restore(cluster: &TestCluster, backup: &Path) {
 
 pub async fn status(archive: &TestArchive, cluster: &TestCluster) -> Value {
     archive.status(cluster).await.unwrap()
+}
+
+/// Waits until the first replica has this value of a metric.
+pub async fn wait_for_metric(cluster: &TestCluster, name: &str, value: f64) {
+    eventually(&format!("{name} is {value}"), || async {
+        let found = Shop::new(cluster).metric("catalog-1", name).await;
+        if found == value { Ok(()) } else { Err(found) }
+    })
+    .await;
 }
 
 /// The id of the store's history.

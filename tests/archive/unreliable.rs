@@ -114,6 +114,34 @@ async fn a_drill_that_cannot_read_the_bucket_has_not_failed() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_good_drill_clears_the_alert_although_deletions_are_refused() {
+    let Some((proxy, minio, archive, cluster)) = start("s3-drill-kept").await else { return };
+    proxy.set_rule(|seen| if seen.method == Method::DELETE { DENIED } else { Fault::None });
+    let other = TestArchive::new();
+    for (key, status, words) in [(other.key(), 1, "another key"), (archive.key(), 0, "recovered revision")] {
+        assert_ctl(&archive, &cluster, &["verify", "--identity", key.to_str().unwrap()], status, words).await;
+        // It checks at its start, and otherwise only once a minute.
+        cluster.stop(ARCHIVER).await;
+        archive.start(&cluster).unwrap();
+        support::wait_for_metric(&cluster, "catalog_archive_drill_failed", status.into()).await;
+    }
+    assert!(cluster.archive_status("catalog-1").await.unwrap()["drilled_seconds_ago"].is_u64());
+    assert!(minio.list().await.unwrap().iter().any(|(key, _)| key.ends_with("failed-true")));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_base_whose_confirmation_is_lost_is_not_sent_again() {
+    let Some((proxy, _minio, archive, cluster)) = start("s3-completion").await else { return };
+    cluster.stop(ARCHIVER).await;
+    Shop::new(&cluster).buy(1).await.expect(200);
+    let is_completion = |seen: &Seen| seen.method == Method::POST && seen.parameter("uploadId").is_some();
+    proxy.set_rule(move |seen| if is_completion(seen) { Fault::Cut } else { Fault::None });
+    assert_ctl(&archive, &cluster, &["base"], 0, "has a base").await;
+    assert_eq!(proxy.seen().into_iter().filter(is_completion).count(), 1);
+    assert_eq!(recovered(&archive, &[]).await, cluster.wait_equal_hashes().await);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_namespace_of_a_response_does_not_matter() {
     let Some((proxy, _minio, archive, cluster)) = start("s3-namespace").await else { return };
     minio::fill_two_parts(&cluster, 1).await.unwrap();

@@ -150,24 +150,6 @@ impl History {
         self.notes.iter().filter_map(|note| if let Note::Heartbeat(beat) = note { Some(*beat) } else { None }).max()
     }
 
-    /// The time of the last drill that has failed, or of the last that has not.
-    pub fn last_drill_ms(&self, failed: bool) -> Option<u64> {
-        let times = self.notes.iter().filter_map(|note| match *note {
-            Note::Drill { time_ms, has_failed } if has_failed == failed => Some(time_ms),
-            _ => None,
-        });
-        times.max()
-    }
-
-    /// The time of the last good drill that had a key of these recipients.
-    pub fn last_drill_with_ms(&self, keys: Keys) -> Option<u64> {
-        let times = self.notes.iter().filter_map(|note| match *note {
-            Note::DrilledKeys { time_ms, keys: tested } if tested == keys => Some(time_ms),
-            _ => None,
-        });
-        times.max()
-    }
-
     /// The last revision of a base or a segment.
     pub fn last_object(&self) -> Revision {
         self.newest_base().max(self.segments.last().map_or(0, |segment| segment.name.last))

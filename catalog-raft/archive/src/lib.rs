@@ -5,6 +5,7 @@
 //! without a key.
 
 mod checksum;
+mod drills;
 mod encryption;
 mod history;
 mod names;

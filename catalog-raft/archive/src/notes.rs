@@ -41,7 +41,7 @@ pub enum Note {
         uploaded_ms: u64,
         checksum: Checksum,
     },
-    /// The result of `archive verify`. A good one deletes all earlier ones.
+    /// The result of `archive verify`. A good one replaces all earlier ones.
     Drill {
         time_ms: u64,
         has_failed: bool,
@@ -50,6 +50,10 @@ pub enum Note {
     DrilledKeys {
         time_ms: u64,
         keys: Keys,
+    },
+    /// The drill of this time no longer counts, even if its notes cannot be deleted. 1.3.0 ignores this note.
+    DrillReplaced {
+        time_ms: u64,
     },
     Heartbeat(Heartbeat),
     Origin(Origin),
@@ -64,6 +68,7 @@ impl Note {
             }
             Self::Drill { time_ms, has_failed } => ("drill", time_ms, part("failed", Some(has_failed))),
             Self::DrilledKeys { time_ms, keys } => ("drill", time_ms, format!("_to-{keys}")),
+            Self::DrillReplaced { time_ms } => ("drill", time_ms, "_replaced".to_owned()),
             Self::Heartbeat(Heartbeat { revision, time_ms }) => ("heartbeat", time_ms, format!("_revision-{revision}")),
             Self::Origin(Origin { parent, shared, erasures_after, time_ms }) => {
                 ("origin", time_ms, format!("_of-{parent}_revision-{shared}_erasures-{erasures_after}"))
@@ -77,6 +82,7 @@ impl Note {
         let (time_ms, revision) = (find(&parts, "at")?, find(&parts, "revision"));
         let note = match parts[0] {
             "base" => Self::BaseChecksum { revision: revision?, uploaded_ms: time_ms, checksum: find(&parts, "sum")? },
+            "drill" if parts.contains(&"replaced") => Self::DrillReplaced { time_ms },
             "drill" => match find(&parts, "failed") {
                 Some(has_failed) => Self::Drill { time_ms, has_failed },
                 None => Self::DrilledKeys { time_ms, keys: find(&parts, "to")? },
@@ -103,6 +109,7 @@ mod tests {
             "base_at-9_revision-7_sum-3-900150983cd24fb0d6963f7d28e17f72".to_owned(),
             "drill_at-9_failed-true".to_owned(),
             "drill_at-9_to-0000abcd".to_owned(),
+            "drill_at-9_replaced".to_owned(),
             "drill_at-9_to-none".to_owned(),
             "heartbeat_at-9_revision-7".to_owned(),
             format!("origin_at-9_of-{history}_revision-7_erasures-8"),

@@ -1,0 +1,125 @@
+//! The results of drills, which `archive verify` leaves in the archive for the archiver.
+//!
+//! A drill names the results that it replaces, so no clock decides which is the last, and nothing depends on a deletion,
+//! which a bucket may refuse.
+
+use crate::{encryption::Keys, history::History, notes::Note, store::Store};
+
+/// The steps that record a drill, in their order. They may end at any point.
+struct Steps {
+    write: Vec<Note>,
+    delete: Vec<Note>,
+}
+
+impl History {
+    /// The time of the last drill that has failed, or of the last that has not.
+    pub fn last_drill_ms(&self, failed: bool) -> Option<u64> {
+        let times = self.notes.iter().filter_map(|note| match *note {
+            Note::Drill { time_ms, has_failed } if has_failed == failed => Some(time_ms),
+            _ => None,
+        });
+        times.filter(|time_ms| !self.is_replaced(*time_ms)).max()
+    }
+
+    /// The time of the last good drill that had a key of these recipients.
+    pub fn last_drill_with_ms(&self, keys: Keys) -> Option<u64> {
+        let times = self.notes.iter().filter_map(|note| match *note {
+            Note::DrilledKeys { time_ms, keys: tested } if tested == keys => Some(time_ms),
+            _ => None,
+        });
+        times.filter(|time_ms| !self.is_replaced(*time_ms)).max()
+    }
+
+    /// Records a drill that began with this listing. A good one replaces all results, and a failed one the failures.
+    pub async fn record_drill(&self, store: &Store, time_ms: u64, has_failed: bool) -> anyhow::Result<()> {
+        let steps = self.drill_steps(time_ms, has_failed);
+        for note in steps.write {
+            store.note(self.id, note).await?;
+        }
+        for note in steps.delete {
+            // The next drill deletes the rest. The archiver warns of a bucket that refuses deletions.
+            if store.delete(&note.key(self.id)).await.is_err() {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    fn drill_steps(&self, mut time_ms: u64, has_failed: bool) -> Steps {
+        // The time is the drill's name, so it must be new.
+        while self.notes.iter().any(|note| drill_time_ms(note) == Some(time_ms)) {
+            time_ms += 1;
+        }
+        // The recovery began with this base.
+        let keys = self.bases.last().map(|base| base.name.keys).filter(|keys| !has_failed && *keys != Keys::Unknown);
+        let mut write = vec![Note::Drill { time_ms, has_failed }];
+        write.extend(keys.map(|keys| Note::DrilledKeys { time_ms, keys }));
+        let mut delete = Vec::new();
+        for old in &self.notes {
+            let Some(old_ms) = drill_time_ms(old) else { continue };
+            if self.is_replaced(old_ms) {
+                delete.push(*old);
+            } else if !has_failed || matches!(old, Note::Drill { has_failed: true, .. }) {
+                delete.push(*old);
+                let mark = Note::DrillReplaced { time_ms: old_ms };
+                if !write.contains(&mark) {
+                    write.push(mark);
+                    delete.push(mark);
+                }
+            }
+        }
+        // A result that outlived its mark would count again.
+        delete.sort_by_key(|note| matches!(note, Note::DrillReplaced { .. }));
+        Steps { write, delete }
+    }
+
+    fn is_replaced(&self, time_ms: u64) -> bool {
+        self.notes.contains(&Note::DrillReplaced { time_ms })
+    }
+}
+
+fn drill_time_ms(note: &Note) -> Option<u64> {
+    match *note {
+        Note::Drill { time_ms, .. } | Note::DrilledKeys { time_ms, .. } | Note::DrillReplaced { time_ms } => {
+            Some(time_ms)
+        }
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::history::tests::history;
+
+    /// Tries all sequences of `depth` more drills. `good_ms` is the time of the last good one so far.
+    fn explore(before: &History, good_ms: Option<u64>, depth: u32) {
+        for (clock_ms, has_failed) in [(100, true), (100, false), (900, true), (900, false)] {
+            let steps = before.drill_steps(clock_ms, has_failed);
+            let time_ms = drill_time_ms(&steps.write[0]);
+            let good_ms = if has_failed { good_ms } else { time_ms };
+            for deletions in 0..=steps.delete.len() {
+                let mut after = before.clone();
+                after.notes.extend(&steps.write);
+                after.notes.retain(|note| !steps.delete[..deletions].contains(note));
+                after.notes.sort_by_key(|note| note.key(before.id));
+                let notes = &after.notes;
+                assert_eq!(after.last_drill_ms(true), time_ms.filter(|_| has_failed), "{notes:?}");
+                assert_eq!(after.last_drill_ms(false), good_ms, "{notes:?}");
+                assert_eq!(after.last_drill_with_ms(Keys::None), good_ms, "{notes:?}");
+                if deletions == steps.delete.len() {
+                    // Only what counts is left, which is what 1.3.0 relies on.
+                    assert_eq!(notes.len(), usize::from(has_failed) + good_ms.map_or(0, |_| 2), "{notes:?}");
+                }
+                if depth > 1 {
+                    explore(&after, good_ms, depth - 1);
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn the_last_drill_counts_whatever_the_clocks_say_and_wherever_deletions_stop() {
+        explore(&history(&[5], &[]), None, 4);
+    }
+}
