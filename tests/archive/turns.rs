@@ -9,12 +9,15 @@ use local_cluster::launch::Process;
 use rustix::process::Signal;
 use tests::{
     Options, TestCluster,
-    archive::{TestArchive, guard},
+    archive::{
+        TestArchive, guard,
+        minio::{self, Minio},
+    },
     try_eventually,
 };
 use tokio::process::Child;
 
-use crate::support::{buy_archived, recovered};
+use crate::support::{buy_archived, recovered, wait_for_metric};
 
 fn start(cluster: &TestCluster, archive: &TestArchive, name: &str, layout: &str) -> Child {
     let mut command = archive.command("catalogctl");
@@ -63,4 +66,34 @@ async fn one_that_cannot_write_gives_way() {
     let _second = start(&cluster, &archive, "second", layout);
     wait_for(&cluster, "first", "standing by", 2).await;
     cluster.wait_archive_checked().await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_standbys_wrong_key_shows_before_its_takeover() {
+    let Some(mut archive) = minio::archive() else { return };
+    let cluster = TestCluster::start("archive-standby", archive.add_to(Options::single())).await;
+    let _minio = Minio::start(&cluster, &mut archive).await.unwrap();
+    let _first = start(&cluster, &archive, "first", &cluster.cluster.selector);
+    cluster.wait_archived().await.unwrap();
+    wait_for_metric(&cluster, "catalog_archive_standby_failing", 0.0).await;
+
+    let [key, secret] = [1, 2].map(|at| std::mem::take(&mut archive.environment[at].1));
+    let file = std::path::absolute(cluster.data("credentials")).unwrap();
+    let set_secret = |secret: &str| {
+        fs::write(&file, format!("[default]\naws_access_key_id = {key}\naws_secret_access_key = {secret}\n")).unwrap();
+    };
+    set_secret("mistyped");
+    archive.environment.push(("AWS_SHARED_CREDENTIALS_FILE", file.display().to_string()));
+    archive.environment.push(("AWS_PROFILE", "default".to_owned()));
+    let _second = start(&cluster, &archive, "second", &cluster.cluster.selector);
+    // Before `status`, which asks for a check.
+    wait_for_metric(&cluster, "catalog_archive_standby_failing", 1.0).await;
+    wait_for(&cluster, "second", "this archiver cannot archive", 1).await;
+    let status = cluster.ctl(&["status"]).await;
+    let warning = status.lines().find(|line| line.starts_with("catalog-1: the archiver on"));
+    assert!(warning.is_some_and(|line| line.contains("SignatureDoesNotMatch")), "{status}");
+
+    set_secret(&secret);
+    wait_for_metric(&cluster, "catalog_archive_standby_failing", 0.0).await;
+    wait_for(&cluster, "second", "can archive again", 1).await;
 }

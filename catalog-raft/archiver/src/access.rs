@@ -1,30 +1,88 @@
-//! Checks whether this archiver could do the work, whenever `catalogctl status` asks. Otherwise a wrong key or a missing mount on a
-//! machine that stands by would show only when the working archiver is lost.
+//! Checks whether this archiver could do the work: whenever `catalogctl status` asks, and every few minutes if it takes
+//! turns. Otherwise a wrong key or a missing mount on a machine that stands by would show only when the working
+//! archiver is lost.
 
-use std::{fs, os::unix::fs::MetadataExt, path::Path, time::Duration};
+use std::{fs, os::unix::fs::MetadataExt, path::Path, pin::pin, time::Duration};
 
 use anyhow::Context;
 use archive::{History, wire::Standing};
 use cluster_config::ArchiveUrl;
-use tokio::time::{Instant, sleep};
+use tokio::{
+    sync::Notify,
+    time::{Instant, sleep, timeout},
+};
 
 use super::shared::Archiver;
 
 /// The shortest pause, however often checks are requested.
 const MIN_PAUSE: Duration = Duration::from_millis(500);
+/// The pause after a check that has passed.
+const INTERVAL: Duration = Duration::from_secs(5 * 60);
+/// After a failure the pause doubles from the shortest up to this, so that a passing error is soon taken back.
+const MAX_RETRY_PAUSE: Duration = Duration::from_secs(60);
+/// A check that takes longer is reported as a problem.
+const OVERDUE: Duration = Duration::from_secs(2 * 60);
 /// The system's disk, and that of the data under systemd.
 const OWN_DISKS: [&str; 2] = ["/", "/var/lib/catalog-store"];
 
 /// Never returns.
 pub(crate) async fn run(archiver: &Archiver) {
-    let Archiver { store, recipients, replicas, .. } = archiver;
+    let Archiver { store, recipients, replicas, log, .. } = archiver;
     let settings = Standing { url: store.to_string(), keys: recipients.keys().to_string(), ..Standing::default() };
     replicas.standing.replace(Some((settings.clone(), None)));
-    loop {
-        replicas.needs_access_check.notified().await;
-        let (began, mut standing) = (Instant::now(), settings.clone());
-        standing.problem = check(archiver, &mut standing).await.err().map(|error| format!("{error:#}"));
+    // Until the working archiver has begun the archive, there is nothing to find.
+    let is_scheduled = || {
+        let details = replicas.history().into_iter().flat_map(|group| replicas.details(group));
+        let mut archives = details.filter_map(|(_, details)| details.archived);
+        replicas.ticket.get().is_some() && archives.any(|(url, _)| url == settings.url)
+    };
+    let publish = |standing: Standing, began| {
+        match &standing.problem {
+            Some(problem) => log.warn("access", format_args!("this archiver cannot archive: {problem}")),
+            None if log.clear("access") => log.info("this archiver can archive again"),
+            None => {}
+        }
         replicas.standing.replace(Some((standing, Some(began))));
+    };
+    let check = async |standing: &mut Standing| check(archiver, standing).await;
+    repeat(&settings, &replicas.needs_access_check, is_scheduled, check, publish).await;
+}
+
+/// Runs `check` on request, and by itself while `is_scheduled`. Publishes each result with the time from which it holds.
+async fn repeat(
+    settings: &Standing,
+    requested: &Notify,
+    is_scheduled: impl Fn() -> bool,
+    check: impl AsyncFn(&mut Standing) -> anyhow::Result<()>,
+    publish: impl Fn(Standing, Instant),
+) {
+    let mut due = Instant::now();
+    let mut retry_pause = MIN_PAUSE;
+    loop {
+        let is_requested = timeout(MIN_PAUSE, requested.notified()).await.is_ok();
+        if !is_requested && (Instant::now() < due || !is_scheduled()) {
+            continue;
+        }
+        let mut began = Instant::now();
+        let mut checked = pin!(async {
+            let mut standing = settings.clone();
+            standing.problem = check(&mut standing).await.err().map(|error| format!("{error:#}"));
+            standing
+        });
+        // An overdue check goes on: on a mount that hangs, each new one would block another thread.
+        let standing = loop {
+            if let Ok(standing) = timeout(OVERDUE, &mut checked).await {
+                break standing;
+            }
+            began = Instant::now();
+            let problem = format!("{} could not be checked within {} s", settings.url, OVERDUE.as_secs());
+            publish(Standing { problem: Some(problem), ..settings.clone() }, began);
+        };
+        let has_failed = standing.problem.is_some();
+        publish(standing, began);
+        // Whoever has asked may be repairing it, so the pauses begin again.
+        retry_pause = if has_failed && !is_requested { (retry_pause * 2).min(MAX_RETRY_PAUSE) } else { MIN_PAUSE };
+        due = Instant::now() + if has_failed { retry_pause } else { INTERVAL };
         sleep(MIN_PAUSE).await;
     }
 }
@@ -50,4 +108,53 @@ async fn check(archiver: &Archiver, standing: &mut Standing) -> anyhow::Result<(
 fn is_on_own_disk(folder: &Path) -> bool {
     let disk = |path: &Path| Some(fs::metadata(path).ok()?.dev());
     folder.ancestors().find_map(disk).is_some_and(|its| OWN_DISKS.iter().any(|own| disk(own.as_ref()) == Some(its)))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::{Cell, RefCell};
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_revoked_key_and_a_hung_mount_are_found_without_a_request() {
+        let settings = Standing::default();
+        let requested = Notify::new();
+        let is_scheduled = Cell::new(false);
+        let is_revoked = Cell::new(false);
+        let delay = Cell::new(Duration::ZERO);
+        let checks = Cell::new(0);
+        let problem = RefCell::new(None);
+        let check = async |_: &mut Standing| {
+            checks.set(checks.get() + 1);
+            sleep(delay.get()).await;
+            anyhow::ensure!(!is_revoked.get(), "InvalidAccessKeyId");
+            Ok(())
+        };
+        let publish = |standing: Standing, _| *problem.borrow_mut() = standing.problem;
+        let mut running = pin!(repeat(&settings, &requested, || is_scheduled.get(), check, publish));
+        let mut problem_after = async |seconds| {
+            timeout(Duration::from_secs(seconds), &mut running).await.unwrap_err();
+            problem.borrow().clone()
+        };
+
+        requested.notify_one();
+        problem_after(1000).await;
+        assert_eq!(checks.take(), 1, "only the requested one");
+        is_scheduled.set(true);
+        assert_eq!(problem_after(610).await, None);
+        assert_eq!(checks.take(), 3);
+
+        is_revoked.set(true);
+        assert_eq!(problem_after(301).await.unwrap(), "InvalidAccessKeyId");
+        problem_after(600).await;
+        assert!(checks.get() < 20, "retries back off");
+        is_revoked.set(false);
+        assert_eq!(problem_after(61).await, None);
+
+        checks.set(0);
+        delay.set(Duration::from_secs(3600));
+        assert!(problem_after(1000).await.unwrap().contains("could not be checked"));
+        assert_eq!(checks.get(), 1);
+    }
 }

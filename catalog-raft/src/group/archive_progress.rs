@@ -15,7 +15,7 @@ use openraft::async_runtime::watch::WatchReceiver;
 use server_kit::archive_status::ArchiveStatus;
 use tokio::time::{Instant, sleep};
 
-use super::clocks::now_ms;
+use super::{archiver_queue::ArchiverQueue, clocks::now_ms};
 use crate::{
     disk::start::write_archived,
     log::LogStore,
@@ -43,7 +43,10 @@ const MAX_SAMPLES: usize = 3_600;
 
 /// The progress of the archive.
 #[derive(Debug, Default)]
-pub struct ArchiveProgress(Mutex<Known>);
+pub struct ArchiveProgress {
+    known: Mutex<Known>,
+    pub archivers: Arc<ArchiverQueue>,
+}
 
 #[derive(Debug, Default)]
 struct Known {
@@ -130,7 +133,7 @@ impl ArchiveProgress {
         });
         let drill =
             findings.has_drill_failed.then(|| "the last drill has failed: run catalogctl archive verify".into());
-        [lag, findings.warning, drill].into_iter().flatten()
+        [lag, findings.warning, drill].into_iter().flatten().chain(self.archivers.problems())
     }
 
     /// Measures the lag, and purges what is archived and more than `kept` entries before the snapshot, at least `batch` entries at a
@@ -172,7 +175,7 @@ impl ArchiveProgress {
     }
 
     fn lock(&self) -> MutexGuard<'_, Known> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

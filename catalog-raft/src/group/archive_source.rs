@@ -54,7 +54,7 @@ pub struct ArchiveSource {
     pub log: LogStore,
     /// `None` if the layout has no `[archive]`.
     pub progress: Option<Arc<ArchiveProgress>>,
-    pub queue: ArchiverQueue,
+    pub queue: Arc<ArchiverQueue>,
 }
 
 impl ArchiveSource {
@@ -192,6 +192,11 @@ fn times_of(entries: &[Entry]) -> io::Result<Vec<u64>> {
     entries.iter().map(time).collect()
 }
 
+/// Whether a recovery to an earlier revision must apply it too.
+fn counts_as_erasure(action: &Action) -> bool {
+    matches!(action, Action::Erase(_) | Action::EraseAged(_) | Action::RemoveTokens(_))
+}
+
 /// Ends early if a clock has gone back. The name has only the greatest time, which must be that of the last write: an earlier one may
 /// be shared with another timeline.
 fn segment(history: HistoryId, after: Revision, entries: &[Entry], state_hash: Option<u128>) -> io::Result<Segment> {
@@ -204,7 +209,7 @@ fn segment(history: HistoryId, after: Revision, entries: &[Entry], state_hash: O
             } else if batch.time_ms > 0 {
                 cut.get_or_insert(position);
             }
-            if batch.commands.iter().any(|command| matches!(command.action, Action::Erase(_))) {
+            if batch.commands.iter().any(|command| counts_as_erasure(&command.action)) {
                 first_erasure.get_or_insert(position);
             }
         }
