@@ -87,12 +87,12 @@ pub fn lay_ready(layout: &Layout, node: &CatalogNode, run_dir: &Path, backup: &P
     note(format_args!("copying {shown}"));
     let draft = copy(&mut source, &data).with_context(|| format!("{shown} cannot be copied to {}", data.display()))?;
     note(format_args!("checking {} MB", grouped(draft.as_file().metadata()?.len().div_ceil(1_000_000))));
-    let Checked { contents, sales, webhooks, removed_tokens } = match snapshot_file::check_for_restore(draft.as_file())
-    {
-        Ok(checked) => checked,
-        Err(error) if error.kind() == io::ErrorKind::InvalidData => bail!("{shown} {error}: take another backup"),
-        Err(error) => return Err(error).with_context(|| format!("the copy of {shown} cannot be read")),
-    };
+    let Checked { contents, sales, webhooks, removed_tokens, erase_after_days } =
+        match snapshot_file::check_for_restore(draft.as_file()) {
+            Ok(checked) => checked,
+            Err(error) if error.kind() == io::ErrorKind::InvalidData => bail!("{shown} {error}: take another backup"),
+            Err(error) => return Err(error).with_context(|| format!("the copy of {shown} cannot be read")),
+        };
     refuse_data(node, &data, draft.path())?;
     refuse_neighbours_data(layout, node, run_dir)?;
     let staged = data.join(READY);
@@ -114,6 +114,12 @@ pub fn lay_ready(layout: &Layout, node: &CatalogNode, run_dir: &Path, backup: &P
         ));
     }
     list_subscriptions(&webhooks);
+    if let Some(days) = erase_after_days {
+        note(format_args!(
+            "the backup has erase_after_days = {days}, so the store will go on erasing the personal data of older orders. \
+             After the start, confirm or change that with catalogctl shop --erase-after-days"
+        ));
+    }
     if let Some(roles) = &layout.roles {
         tokens::describe(&roles.tokens, &removed_tokens);
     }

@@ -163,7 +163,7 @@ async fn a_removal_whose_segment_is_lost_is_found_in_a_later_base() {
     let before = store.moment().await;
     store.cluster.kill(ARCHIVER).await;
     store.remove("till-1").await;
-    let (code, _, said) = store.archive.ctl(&store.cluster, &["archive", "base"]).await.unwrap();
+    let (code, _, said) = store.archive.ctl(&store.cluster, &["base"]).await.unwrap();
     assert_eq!(code, 0, "{said}");
     store.lose_all().await;
     let said = store.restore(store.recover(&before).await, &before.file).await;

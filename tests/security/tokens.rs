@@ -72,7 +72,11 @@ async fn tokens_that_a_server_has_not_applied_are_reported() {
     let failed = metrics(&cluster, "frontend-1").await;
     assert_eq!(failed.get("frontend_reload_failing{file=\"tokens\"}"), 1.0);
     assert_eq!(failed.total("frontend_reload_failures_total"), 2.0);
-    assert_eq!(buy().await, 200);
+    // It keeps its other tokens, and learns the removal from the data.
+    let admin = client(&cluster).get(cluster.front() + "/buy/1").bearer_auth(cluster.token.as_ref().unwrap());
+    assert_eq!(status(admin).await, 200);
+    logs(&cluster, "frontend-1", "till was removed").await;
+    assert_eq!(buy().await, 401);
 
     symlink(&file, &copy).unwrap();
     logs(&cluster, "frontend-1", "till is removed").await;

@@ -8,7 +8,7 @@ use std::{
 
 use catalog_model::{
     NodeId, Revision,
-    v2::{TokenHash, Webhook},
+    v2::{Shop, TokenHash, Webhook},
 };
 use catalog_rules::{
     SalesInBackup,
@@ -59,22 +59,26 @@ pub struct Checked {
     pub sales: SalesInBackup,
     pub webhooks: Vec<Webhook>,
     pub removed_tokens: Vec<TokenHash>,
+    pub erase_after_days: Option<u32>,
 }
 
 /// As [`check`], with more results.
 pub fn check_for_restore(file: impl Read) -> io::Result<Checked> {
     let mut removed_tokens = Vec::new();
+    let mut erase_after_days = None;
     let (mut reader, mut sales, mut webhooks) = (Reader::new(file)?, SalesInBackup::default(), Vec::new());
     let header: Header<LogId, Members> = Header::decode(reader.header())?;
     reader.verify_with(header.state.hashes, |table, key, value| {
         if table == Table::Webhooks {
             webhooks.push(read_value::<StoredWebhook>(value)?.webhook);
+        } else if table == Table::Shop {
+            erase_after_days = read_value::<Shop>(value)?.erase_after_days;
         } else if table == Table::RemovedTokens {
             removed_tokens.extend(TokenHash::try_from(key).ok());
         }
         sales.row(table, key, value)
     })?;
-    Ok(Checked { contents: contents(header), sales, webhooks, removed_tokens })
+    Ok(Checked { contents: contents(header), sales, webhooks, removed_tokens, erase_after_days })
 }
 
 /// What the header of a snapshot or backup says. The rest is not read.

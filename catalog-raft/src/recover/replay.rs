@@ -145,6 +145,12 @@ impl Replay {
         if missing.is_empty() {
             return Ok(());
         }
+        if self.machine.state().level() < Level::Ten {
+            note(
+                "WARNING: the later removals of tokens raise this backup to level 10, which 1.3.0 cannot restore. To go back to \
+                 that release, restore before-level-10.backup from a replica's folder, with the newest file of tokens",
+            );
+        }
         for hashes in missing.chunks(MAX_TOKENS_IN_REMOVAL) {
             self.append(Action::RemoveTokens(TokenRemoval::new(hashes.to_vec())), Level::Ten).await?;
         }
