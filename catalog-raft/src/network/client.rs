@@ -45,7 +45,7 @@ const HEARTBEAT_INTERVALS: u32 = 4;
 const INSTALL_TIMEOUT: Duration = Duration::from_secs(600);
 /// After a snapshot that could not be sent, before the next attempt.
 const SNAPSHOT_PAUSE: Duration = Duration::from_secs(2);
-/// How long a follower may take to store one chunk of a snapshot.
+/// The longest time that a follower may take to store one chunk of a snapshot.
 const CHUNK_TIMEOUT: Duration = Duration::from_secs(30);
 
 type RpcResult<T> = Result<T, RPCError<TypeConfig>>;
@@ -132,6 +132,7 @@ impl PeerClient {
         let mut window = transfers.new_window();
         let mut unsent = Bytes::new();
         let mut at = 0;
+        let began = Instant::now();
         loop {
             if unsent.is_empty() && at < file.len() {
                 unsent = file.read_at(at, MAX_CHUNK).await.inspect_err(|_| file.suspect())?.into();
@@ -144,9 +145,11 @@ impl PeerClient {
             } else if window.is_empty() {
                 return Ok(());
             } else {
+                // A follower that has lost power closes no connection. Starting again costs the time spent so far.
+                let limit = began.elapsed().clamp(STORE_TIMEOUT, CHUNK_TIMEOUT);
                 let receipt = tokio::select! {
                     biased;
-                    receipt = timeout(CHUNK_TIMEOUT, read(connected, kind::SNAPSHOT_CHUNK_ANSWER)) => receipt,
+                    receipt = timeout(limit, read(connected, kind::SNAPSHOT_CHUNK_ANSWER)) => receipt,
                     () = window.due() => continue,
                 };
                 receipt.map_err(|_| timed_out("a chunk of a snapshot"))??;

@@ -1,6 +1,6 @@
 //! Directed cases beyond three replicas with small entries: five replicas, a cut link, megabytes over narrow links, slow disks.
 //!
-//! Twelve consecutive seeds have each case once. Every other dozen has TLS.
+//! Consecutive seeds take the cases in turn. Every other round has TLS.
 
 mod cases;
 mod stage;
@@ -23,7 +23,7 @@ pub fn run(folder: &Path, seed: u64) -> anyhow::Result<ExitCode> {
     let layer = Layer::of_this_process()?;
     let cases = Case::ALL.len() as u64;
     let case = Case::ALL[(seed % cases) as usize];
-    let layout = one::layout(case.machines(), case.machines(), case == Case::CatchUpBySnapshot, folder)?;
+    let layout = one::layout(case.machines(), case.machines(), case.needs_snapshots(), folder)?;
     let layout = if (seed / cases) % 2 == 1 { one::with_tls(layout, folder)? } else { layout };
     let mut world = World::new(&layer, &layout, seed);
     let shared = Rc::new(stage::Shared::default());

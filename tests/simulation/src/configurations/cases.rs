@@ -40,10 +40,11 @@ pub enum Case {
     LargestBatch,
     HandoverToLaggard,
     SlowSyncs,
+    PowerLossDuringSnapshot,
 }
 
 impl Case {
-    pub const ALL: [Self; 12] = [
+    pub const ALL: [Self; 13] = [
         Self::LeaderLosesMajority,
         Self::MinorityRefused,
         Self::TwoSlowMachines,
@@ -56,10 +57,15 @@ impl Case {
         Self::LargestBatch,
         Self::HandoverToLaggard,
         Self::SlowSyncs,
+        Self::PowerLossDuringSnapshot,
     ];
 
     pub fn machines(self) -> u64 {
         if matches!(self, Self::LeaderLosesMajority | Self::MinorityRefused | Self::TwoSlowMachines) { 5 } else { 3 }
+    }
+
+    pub fn needs_snapshots(self) -> bool {
+        matches!(self, Self::CatchUpBySnapshot | Self::PowerLossDuringSnapshot)
     }
 
     pub async fn play(self, stage: &Stage<'_>) -> anyhow::Result<String> {
@@ -76,6 +82,7 @@ impl Case {
             Self::LargestBatch => largest_batch(stage).await,
             Self::HandoverToLaggard => handover_to_laggard(stage).await,
             Self::SlowSyncs => slow_syncs(stage).await,
+            Self::PowerLossDuringSnapshot => power_loss_during_snapshot(stage).await,
         }
     }
 }
@@ -138,15 +145,16 @@ async fn one_link_cut(stage: &Stage<'_>) -> anyhow::Result<String> {
     slowest(&history)
 }
 
-async fn replica_returns(stage: &Stage<'_>, case: Case) -> anyhow::Result<String> {
+/// Replica 2 misses an import, and then starts behind a narrow link.
+async fn miss_import(stage: &Stage<'_>, case: Case) -> anyhow::Result<History> {
     stage.impose("replica 2 is killed", Effect { down: vec!["catalog-2".to_owned()], ..Effect::default() });
     sleep(SECOND).await;
-    let mut history = if case == Case::CatchUpByOneEntry {
+    let history = if case == Case::CatchUpByOneEntry {
         stage.import_at_once().await?
     } else {
         stage.import(IMPORT_BYTES).await?
     };
-    if case == Case::CatchUpBySnapshot {
+    if case.needs_snapshots() {
         let imported = stage.status(1).await?.applied;
         let deadline = Instant::now() + TIMEOUT;
         while stage.status(1).await?.purged < imported {
@@ -156,6 +164,34 @@ async fn replica_returns(stage: &Stage<'_>, case: Case) -> anyhow::Result<String
     }
     sleep(SECOND).await;
     stage.impose("replica 2 returns over a narrow link", stage.links(Link::narrow(NARROW), |one, _| one == 2));
+    Ok(history)
+}
+
+/// The leader waits for a receipt on a connection that the replica no longer knows.
+async fn power_loss_during_snapshot(stage: &Stage<'_>) -> anyhow::Result<String> {
+    miss_import(stage, Case::PowerLossDuringSnapshot).await?;
+    let target = stage.status(1).await?.applied;
+    sleep(4 * SECOND).await;
+    ensure!(stage.status(2).await?.applied < target, "the snapshot has arrived too early");
+    // A simulated cut of this kind loses all packets in transit, and so also those that would close the connection.
+    let cut = stage.links(Link::cut(Cut::Refused), |one, _| one == 2);
+    stage.impose("machine 2 is cut off", cut.clone());
+    sleep(SECOND / 10).await;
+    stage.impose("replica 2 is killed", Effect { down: vec!["catalog-2".to_owned()], ..cut });
+    sleep(SECOND).await;
+    stage.impose("machine 2 returns", Effect::default());
+    let began = Instant::now();
+    while !stage.status(2).await.is_ok_and(|status| status.applied >= target) {
+        ensure!(began.elapsed() < 10 * SECOND, "replica 2 has not caught up after 10 s");
+        sleep(SECOND / 10).await;
+    }
+    let took = began.elapsed();
+    stage.sell_during(&[1, 2, 3], PROMISED, sleep(SECOND)).await?;
+    Ok(format!("the replica caught up in {took:.1?}"))
+}
+
+async fn replica_returns(stage: &Stage<'_>, case: Case) -> anyhow::Result<String> {
+    let mut history = miss_import(stage, case).await?;
     let measuring = catch_up::measure(&stage.catalog, NARROW, Duration::ZERO);
     let measured = stage.sell_during(&[1, 3], PROMISED, measuring).await?.1?;
     history.catch_ups.push(measured);
