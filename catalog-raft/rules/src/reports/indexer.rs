@@ -55,7 +55,18 @@ impl Reports<'_> {
     fn index(&self, span: Span) -> IndexBatch {
         let mut progress = Progress { watermark: span.end.revision, ..self.progress };
         let (mut postings, mut sales, mut returned) = (NewPostings::default(), NewSales::default(), BTreeSet::new());
-        let mut extras = BTreeMap::from_iter(self.values::<OrderExtras>(Table::OrderExtras, span));
+        let mut customers = Vec::new();
+        let mut references = Vec::new();
+        let mut with_returns = Vec::new();
+        let mut add_extras = |(version, extras): &(Version, OrderExtras)| {
+            let reference = extras.terms.as_ref().and_then(|terms| terms.reference.as_ref());
+            references.extend(channel_rows(extras, *version));
+            references.extend(reference.map(|reference| reference_row(reference, *version)));
+            customers.extend(extras.buyer.customer.as_ref().map(|customer| customer_key(customer, *version)));
+            with_returns.extend((!extras.returned.is_empty()).then_some(*version));
+        };
+        // They are large, so they are indexed as they pass instead of being collected.
+        let mut all_extras = self.values::<OrderExtras>(Table::OrderExtras, span).inspect(&mut add_extras).peekable();
         let mut reported = BTreeSet::new();
         for (version, row, order) in span.join(self.journal_rows(span), self.orders(span)) {
             if let Some(row) = row {
@@ -69,7 +80,11 @@ impl Reports<'_> {
                 returned.extend(self.returned_orders(&row));
                 reported.extend(self.reported_orders(&row));
             }
-            let (Some(order), extras) = (order, extras.get(&version)) else { continue };
+            let Some(order) = order else { continue };
+            while all_extras.peek().is_some_and(|(at, _)| *at < version) {
+                all_extras.next();
+            }
+            let extras = all_extras.peek().filter(|(at, _)| *at == version).map(|(_, extras)| extras);
             if extras.is_some_and(|extras| extras.report.is_some()) {
                 progress.orders += 1;
                 sales.add_order(order.time_ms, version);
@@ -83,18 +98,11 @@ impl Reports<'_> {
                 self.kit_sales_of(&order, extras).into_iter().for_each(|sale| sales.add(sale));
             }
         }
-        extras.extend(
-            reported.into_iter().filter(|order| !span.contains(*order)).map(|order| (order, self.extras(order))),
-        );
-        let (mut customers, mut references) = (Vec::new(), Vec::new());
-        for (version, extras) in extras {
-            references.extend(channel_rows(&extras, version));
-            customers.extend(extras.buyer.customer.map(|customer| customer_key(&customer, version)));
-            references.extend(extras.terms.and_then(|terms| Some(reference_row(terms.reference.as_ref()?, version))));
-            if !extras.returned.is_empty() {
-                returned.insert(version);
-            }
+        all_extras.for_each(drop);
+        for order in reported.into_iter().filter(|order| !span.contains(*order)) {
+            add_extras(&(order, self.extras(order)));
         }
+        returned.extend(with_returns);
         // A write buffer takes sorted keys faster.
         customers.sort_unstable();
         let customers = customers.iter().map(|key| RowWrite::put(Table::CustomerOrders, key, &(), 24)).collect();
