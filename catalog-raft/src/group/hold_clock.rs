@@ -54,7 +54,6 @@ pub async fn run(raft: Raft, state: &State, proposals: Proposals) {
 pub(super) fn leadership(raft: &Raft) -> Option<bool> {
     let receiver = raft.metrics();
     let metrics = receiver.borrow_watched();
-    let is_alone = metrics.membership_config.voter_ids().count() == 1;
-    let has_majority = is_alone || metrics.last_quorum_acked.is_some_and(|at| at.elapsed() < OUTAGE);
-    (metrics.state == ServerState::Leader).then_some(has_majority)
+    let is_followed = metrics.last_quorum_acked.is_some_and(|at| at.elapsed() < OUTAGE);
+    (metrics.state == ServerState::Leader).then(|| is_followed || metrics.membership_config.voter_ids().count() == 1)
 }
