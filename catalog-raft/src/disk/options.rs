@@ -8,13 +8,13 @@ use super::keys::CF_LOG;
 /// Bytes of a write buffer. Families that are rarely written are flushed earlier, by [`MAX_WAL`].
 const WRITE_BUFFER: usize = 16 << 20;
 /// The same for the items, the journal and its index, which an import fills beside the log.
-const SMALL_WRITE_BUFFER: usize = 6 << 20;
+const SMALL_WRITE_BUFFER: usize = 4 << 20;
 /// Write buffers of each column family: one is filled while two are flushed. When a family has none left, RocksDB stops the writes of
 /// all families, and so Raft with its heartbeats.
 const WRITE_BUFFERS: i32 = 3;
 /// The same for the families that an import fills quickly, while it keeps the cores from flushing them. Spare buffers take no memory,
 /// so many small ones need less than a few large ones.
-const IMPORT_WRITE_BUFFERS: i32 = 16;
+const IMPORT_WRITE_BUFFERS: i32 = 24;
 /// Each WAL file records where the one before it ended, and a start ignores everything after a file that is missing or too short.
 /// Only syncs order the files: after a power failure a file may exist while the end of the one before is lost. RocksDB calls this
 /// option experimental, and the crate has no setter for it. The alternative, recording the lengths of finished files in the manifest,
