@@ -7,7 +7,7 @@ use archiver::link::Link;
 use catalog_net::client::{CatalogClient, ReplicaAddress};
 use cluster_config::Layout;
 use futures::future::join_all;
-use installer::bundle::{self, ARCHIVE_KEY};
+use installer::bundle::{self, ARCHIVE_KEY, FIREWALL};
 use server_kit::security::{inspect, report::Report, transport};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -24,6 +24,8 @@ pub(super) struct Evidence {
     pub archivers: Vec<(String, Vec<(IpAddr, Standing)>)>,
     /// Whether the key in the operator's folder is none of the recipients'.
     pub has_wrong_key: bool,
+    /// Whether the layout's folder has rules that each machine should have loaded.
+    pub wants_firewall: bool,
 }
 
 impl Evidence {
@@ -38,6 +40,7 @@ impl Evidence {
             reports: reports.into_iter().filter_map(|(node, report)| Some((node.to_owned(), report.ok()?))).collect(),
             archivers: archivers.into_iter().flatten().collect(),
             has_wrong_key: opens_archive(layout) == Some(false),
+            wants_firewall: layout.file.as_ref().is_some_and(|file| file.with_file_name(FIREWALL).exists()),
         }
     }
 }

@@ -9,6 +9,7 @@ use cluster_config::{Layout, Right, layout::is_loopback};
 use installer::bundle;
 use server_kit::{
     archive_status::ArchiveStatus,
+    firewall::Firewall,
     security::{reachability::peers_of, report},
     server::settings_digest,
     version,
@@ -45,6 +46,7 @@ pub(super) fn verdict(layout: Option<&Layout>, is_https: bool, servers: &[Server
         Some(layout) => {
             check_settings(&mut verdict, layout);
             check_servers(&mut verdict, layout, servers, evidence);
+            check_firewalls(&mut verdict, layout, evidence);
             check_archivers(&mut verdict, layout, servers, evidence, is_kubernetes);
         }
         None => verdict
@@ -125,6 +127,24 @@ fn check_servers(verdict: &mut Verdict, layout: &Layout, servers: &[Server], evi
     }
     if !unknown.is_empty() {
         verdict.skip(format!("the settings and the network of {}", unknown.join(", ")), ASK_FROM_INSIDE);
+    }
+}
+
+fn check_firewalls(verdict: &mut Verdict, layout: &Layout, evidence: &Evidence) {
+    for (node, report) in &evidence.reports {
+        let firewall = format!("the firewall of {}", bundle::host_of(layout, node));
+        match (report.firewall, evidence.wants_firewall) {
+            (Some(Firewall::Loaded), _) | (Some(Firewall::Unused) | None, false) => {}
+            (Some(Firewall::Missing), _) | (Some(Firewall::Unused), true) => verdict.gap(
+                format!("{firewall} is not loaded"),
+                "run cluster-config apply; journalctl -u catalog-store-firewall shows an error at boot",
+            ),
+            (Some(Firewall::Unknown), _) => verdict.skip(
+                firewall,
+                "start catalog-store-firewall-watch there, and declare the table in firewall.nft itself",
+            ),
+            (None, true) => verdict.skip(firewall, "upgrade its servers, or run this again if they have just started"),
+        }
     }
 }
 

@@ -38,6 +38,7 @@ impl Store {
             settings: Some(settings_digest(&layout, node)),
             peers: peers_of(&layout, node).into_iter().map(|(peer, _)| (peer.into(), true)).collect(),
             peer_check_age: Some(Duration::ZERO),
+            firewall: Some(Firewall::Loaded),
             ..Report::default()
         };
         let (url, keys, recent) = ("s3://b".into(), "none".into(), Some(5));
@@ -54,6 +55,7 @@ impl Store {
             reports: layout.names().into_iter().map(|node| (node.clone(), report(&node))).collect(),
             archivers: layout.catalogs.iter().map(|node| (node.name.clone(), archivers.clone())).collect(),
             has_wrong_key: false,
+            wants_firewall: true,
         };
         Self { servers: servers.collect(), evidence, layout }
     }
@@ -96,6 +98,8 @@ fn each_gap_is_found_alone() {
         (Store::with_replicas(|_, status| status.archive = Some(silent.clone())), "the archive is not kept up to date"),
         (Store::with_replicas(|node, status| status.state_hash = node.into()), "the replicas' states differ"),
         (Store::with(|it| it.evidence.reports[4].1.orders_public = true), "servers have warnings"),
+        (Store::with(|it| it.evidence.reports[1].1.firewall = Some(Firewall::Missing)), "the firewall of b is not"),
+        (Store::with(|it| it.evidence.reports[1].1.firewall = Some(Firewall::Unused)), "the firewall of b is not"),
         (Store::with(|it| it.evidence.has_wrong_key = true), "archive.key does not open"),
         (
             Store::with(|it| it.evidence.reports[1].1.peers[1].1 = false),
@@ -129,6 +133,8 @@ fn what_was_not_checked_is_no_yes() {
         Store::with(|it| drop(it.evidence.reports.pop())),
         Store::with(|it| it.evidence.reports[0].1.version = Some("0.9.0".into())),
         Store::with(|it| it.evidence.reports[0].1.peer_check_age = None),
+        Store::with(|it| it.evidence.reports[0].1.firewall = Some(Firewall::Unknown)),
+        Store::with(|it| it.evidence.reports[0].1.firewall = None),
         Store::with(|it| it.servers[1].replica = Some(Replica::Viewed { role: None, term: None, applied: None })),
         Store::with(|it| drop(it.evidence.archivers.pop())),
         Store::with_standby(|it| it.checked_ms_ago = None),
