@@ -3,7 +3,7 @@
 use std::{fmt, io::ErrorKind, path::Path, process::Stdio};
 
 use anyhow::{Context, anyhow, ensure};
-use archive::{Forbidden, History, Identities, Keys, Listed, Note, Unavailable};
+use archive::{Forbidden, History, Identities, Keys, Listed, Unavailable};
 use archiver::{contents::Contents, own_clock_ms};
 use catalog_model::Revision;
 use serde::Serialize;
@@ -109,7 +109,7 @@ async fn run(subject: &Subject, options: &Verify, has_key: bool, scratch: &Path)
             Err(error) => report.problems.push(format!("{error:#}")),
         }
     }
-    if let Err(error) = record(subject, &history, !report.problems.is_empty()).await {
+    if let Err(error) = history.record_drill(&subject.store, own_clock_ms(), !report.problems.is_empty()).await {
         warn(format_args!("the replicas will not hear of this drill: {error:#}"));
     }
     Ok(report)
@@ -186,28 +186,6 @@ async fn recover(subject: &Subject, history: &History, options: &Verify, scratch
     ensure!(status.success(), "the recovery has failed: {PROGRAM} has said why");
     let (revision, state) = snapshot_file::peek_state(std::fs::File::open(backup)?)?;
     Ok(Recovered { revision, orders: state.orders, state_hash: state.hashes.state_hash() })
-}
-
-/// Leaves the result in the archive, where the archiver finds it. What it replaces is deleted, so no clock decides which is the last.
-async fn record(subject: &Subject, history: &History, has_failed: bool) -> anyhow::Result<()> {
-    let time_ms = own_clock_ms();
-    // The recovery began with this base.
-    let keys = history.bases.last().map(|base| base.name.keys).filter(|keys| !has_failed && *keys != Keys::Unknown);
-    let new = [Some(Note::Drill { time_ms, has_failed }), keys.map(|keys| Note::DrilledKeys { time_ms, keys })];
-    for note in new.into_iter().flatten() {
-        subject.store.note(history.id, note).await?;
-    }
-    for old in history.notes.iter().filter(|old| !new.contains(&Some(**old))) {
-        let is_replaced = match *old {
-            Note::Drill { has_failed: had_failed, .. } => had_failed || !has_failed,
-            Note::DrilledKeys { .. } => !has_failed,
-            _ => false,
-        };
-        if is_replaced {
-            subject.store.delete(&old.key(history.id)).await?;
-        }
-    }
-    Ok(())
 }
 
 fn print(out: &mut Output, report: &Report) -> Result<(), Failure> {
