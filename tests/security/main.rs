@@ -6,6 +6,7 @@ mod certificates;
 mod changing;
 mod commands;
 mod customers;
+mod hoarding;
 mod operations;
 mod profiles;
 mod rights;

@@ -26,7 +26,7 @@ const TOKENS: [&str; 11] = [
 const OPERATIONS: [(&str, &str); 11] = [
     ("", "describeProblem getAccess isAlive isReady getDescription"),
     ("browse read", "listItems countItems getItem getStock getShop getWaitingList listLocations watchItems"),
-    ("read", "listChangedItems exportItems listOrders listHolds readJournal getSales"),
+    ("read", "listChangedItems exportItems listOrders listHolds countHolds getRetention readJournal getSales"),
     ("read buy", "getOrder getHold listShipments getChannelOrder"),
     ("buy,stock buy,edit", "reportOrder"),
     ("buy,price buy,edit", "refundOrder"),
@@ -37,7 +37,7 @@ const OPERATIONS: [(&str, &str); 11] = [
     ),
     (
         "edit",
-        "addItem importItems withdrawItem changeShop eraseCustomer eraseOrder openSale putLocation removeLocation",
+        "addItem importItems withdrawItem changeShop eraseCustomer eraseOrder previewErasure releaseHolds openSale putLocation removeLocation",
     ),
     ("operate", "getCluster getMetrics"),
     (

@@ -29,6 +29,12 @@ async fn items_off_sale_are_listed_only_with_read_and_changes_are_audited() {
         ),
         ("POST", "/v1/stock:batch", count.clone(), count),
         ("PATCH", "/v1/shop", shop.clone(), shop),
+        (
+            "PATCH",
+            "/v1/shop",
+            json!({"erase_after_days": 30, "confirm_erasure": true}),
+            json!({"erase_after_days": 30}),
+        ),
         ("POST", "/v1/customers:erase", json!({"customer": "ada"}), json!({"erased": 0})),
     ] {
         for (token, expected) in [(&window, 403), (&office, 200)] {

@@ -93,11 +93,12 @@ impl Author {
     }
 }
 
-/// What the sender of a write may not do, although its route lets it in. The gate adds it to the request as an extension.
+/// What the sender of a request may not do, although its route lets it in. The gate adds it to the request as an extension.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Lacks {
     pub edit: bool,
     pub price: bool,
+    pub read: bool,
     /// Both rights with which an order can be read.
     pub read_and_buy: bool,
 }

@@ -11,6 +11,7 @@ mod changes;
 mod channels;
 mod corrections;
 mod customers;
+mod holders;
 mod holds;
 mod imports;
 mod items;
@@ -22,6 +23,7 @@ mod orders;
 mod preview;
 mod problem;
 mod profile;
+mod retention;
 mod sales;
 pub mod schema;
 mod shipments;
@@ -36,10 +38,10 @@ mod watch;
 mod webhooks;
 
 pub use self::{
-    access::*, baskets::*, changes::*, channels::*, corrections::*, customers::*, holds::*, imports::*, items::*,
-    journal::*, kits::*, movements::*, order_batches::*, orders::*, preview::*, problem::*, profile::Options, sales::*,
-    shipments::*, shop::*, stock::*, summary::*, time::Time, waiting::*, warehouse::*, warnings::*, watch::*,
-    webhooks::*,
+    access::*, baskets::*, changes::*, channels::*, corrections::*, customers::*, holders::*, holds::*, imports::*,
+    items::*, journal::*, kits::*, movements::*, order_batches::*, orders::*, preview::*, problem::*, profile::Options,
+    retention::*, sales::*, shipments::*, shop::*, stock::*, summary::*, time::Time, waiting::*, warehouse::*,
+    warnings::*, watch::*, webhooks::*,
 };
 pub use crate::number::Integer;
 

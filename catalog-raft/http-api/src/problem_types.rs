@@ -26,6 +26,7 @@ pub const PROBLEM_TYPES: &[(&str, u16, &str)] = &[
     ("delivery-unclear", 409, "Units are `promised`. Say in `arrived` whether the delivery is of those."),
     ("discount-too-large", 422, "The lines cost only `left` together. Send at most that as `discount`."),
     ("edit-conflict", 409, "The item no longer has the values of `if_unchanged`. Read it again."),
+    ("erasure-unconfirmed", 409, "`preview` shows what `erase_after_days` would erase. Send `confirm_erasure`."),
     ("expired", 422, "The request came too late to be told from a retry. Check whether it took effect."),
     ("fetched-ahead", 403, "A browser sent the request before anybody clicked. Open the address itself."),
     ("foreign-page", 403, "A page of another site sent the request. Add the site to `allowed_origins`."),

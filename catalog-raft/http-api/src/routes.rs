@@ -8,12 +8,14 @@ mod changes;
 mod channels;
 mod customers;
 mod files;
+mod holders;
 mod holds;
 mod items;
 mod local;
 mod orders;
 mod problems;
 mod reports;
+mod retention;
 mod shipments;
 mod shop;
 mod stock;
@@ -57,7 +59,9 @@ pub(crate) static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         orders::routes(),
         channels::routes(),
         customers::routes(),
+        retention::routes(),
         holds::routes(),
+        holders::routes(),
         waiting::routes(),
         warehouse::routes(),
         shipments::routes(),

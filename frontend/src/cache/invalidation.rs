@@ -135,6 +135,9 @@ pub fn items_in(action: &Action) -> Vec<ItemNumber> {
         | Action::Cancel(_)
         | Action::Refund(_)
         | Action::Erase(_)
+        | Action::RemoveTokens(_)
+        | Action::EraseAged(_)
+        | Action::ReleaseHolds(_)
         | Action::ChangeShop(_) => Vec::new(),
         _ => Vec::new(),
     }

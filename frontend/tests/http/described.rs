@@ -15,7 +15,8 @@ use crate::{
 };
 
 /// Headers that the document does not have to describe.
-const PLAIN: [&str; 6] = ["cache-control", "content-type", "content-length", "transfer-encoding", "connection", "date"];
+const PLAIN: [&str; 7] =
+    ["cache-control", "content-type", "content-length", "transfer-encoding", "connection", "date", "x-request-id"];
 
 /// The front end, its document, and the answers that were seen.
 pub struct Described {

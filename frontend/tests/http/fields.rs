@@ -4,7 +4,8 @@
 mod requests;
 
 use catalog_model::v2::{
-    Action, HoldDetails, ItemDetails, JournalEntry, Location, NewItem, OrderDetails, Profile, ProfilePatch, Shop,
+    Action, HoldDetails, ItemDetails, JournalEntry, Location, NewItem, OrderDetails, Profile, ProfilePatch,
+    RetentionStatus, Shop,
 };
 use fuzzing::assert_uses_all_fields;
 use http_api::json;
@@ -55,6 +56,8 @@ fn the_audit_log_has_every_field_of_a_change() {
         "Open.if_due",
         "is_from_now",
         "ReportWebhook",
+        "EraseAged",
+        "RemoveTokens",
     ];
     assert_uses_all_fields::<Action, _>(audit::describe, &exempt);
 }
@@ -114,6 +117,11 @@ fn the_json_of_the_shop_has_every_field() {
         |shop| json::to_vec(&documents(shop)),
         &["former_currencies.0", "foreign_currencies", "former_locations", "locations_since", "locations.updating"],
     );
+}
+
+#[test]
+fn the_json_of_the_retention_has_every_field() {
+    assert_uses_all_fields(|status: &RetentionStatus| json::to_vec(&json::Retention::from(status)), &[]);
 }
 
 #[test]

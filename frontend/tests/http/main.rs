@@ -20,6 +20,7 @@ mod pairs;
 mod profiles;
 mod proxies;
 mod released;
+mod retention;
 mod sales;
 mod schema;
 mod script;

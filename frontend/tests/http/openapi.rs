@@ -166,7 +166,7 @@ async fn the_described_bodies_are_accepted() {
         }
         bodies += 1;
     }
-    assert_eq!(bodies, 25);
+    assert_eq!(bodies, 26);
 }
 
 #[tokio::test]

@@ -23,6 +23,9 @@ async fn answers_have_the_described_form() {
         ("/v1/shop", "/v1/shop"),
         ("/v1/journal", "/v1/journal"),
         ("/v1/sales", "/v1/sales"),
+        ("/v1/retention", "/v1/retention"),
+        ("/v1/retention/{days}/preview", "/v1/retention/30/preview"),
+        ("/v1/holds:summary", "/v1/holds:summary"),
         ("/v1/access", "/v1/access"),
         ("/v1/items:changes", "/v1/items:changes"),
         ("/v1/items:summary", "/v1/items:summary"),
@@ -75,6 +78,8 @@ async fn answers_have_the_described_form() {
     {
         described.send(200, Method::POST, preview, frontend.request(Method::POST, preview).body(file)).await;
     }
+    let release = "/v1/holds:release";
+    described.json(200, Method::POST, release, release, &json!({"by": "till"})).await;
     let erase = "/v1/customers:erase";
     described.json(200, Method::POST, erase, erase, &json!({"customer": "ada"})).await;
     described.json(422, Method::POST, erase, erase, &json!({"customer": ""})).await;

@@ -116,8 +116,9 @@ impl TestFrontend {
 
 impl Reply {
     async fn of(mut response: Response) -> Self {
-        // Replies are compared, and the second may change between two.
+        // Replies are compared, and the second and the id may change between two.
         response.headers_mut().remove("date");
+        response.headers_mut().remove("x-request-id");
         let header = |name: &str| response.headers().get(name).and_then(|v| v.to_str().ok()).unwrap_or_default();
         Self {
             status: response.status().as_u16(),

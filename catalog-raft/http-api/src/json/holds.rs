@@ -146,6 +146,10 @@ pub struct Hold {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub discount: Option<u64>,
+    /// The name of the token that made it. Only the right `read` sees it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub by: Option<String>,
 }
 
 /// `held` and `ended` are holds. `waiting` is a place in a waiting list, and the others are places that got no units.

@@ -170,6 +170,10 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::ItemNumber)]
     pub kit: Option<u64>,
+    /// With `erasure-unconfirmed`: what the setting would erase.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = super::ErasurePreview)]
+    pub preview: Option<super::ErasurePreview>,
 }
 
 /// A refused row of a batch.

@@ -43,6 +43,10 @@ pub struct Shop {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub strict_stock: Option<bool>,
+    /// The store erases the personal data of orders that are older than this.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub erase_after_days: Option<u32>,
 }
 
 /// A change of the shop's settings, with at least one field. Null removes a setting.
@@ -69,6 +73,13 @@ pub struct ShopChange {
     /// Turn it on together with `shipments`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub strict_stock: Option<bool>,
+    /// Erases the personal data of older orders, now and then daily. A number needs `confirm_erasure`.
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<u32>, minimum = 1, maximum = 36500)]
+    pub erase_after_days: Option<Option<Integer>>,
+    /// Unless this is true, a number in `erase_after_days` gets 409 with a `preview`, and nothing is changed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub confirm_erasure: Option<bool>,
 }
 
 impl From<&v2::Shop> for Shop {
@@ -82,6 +93,7 @@ impl From<&v2::Shop> for Shop {
             shipments: shop.shipments.then_some(true),
             strict_stock: shop.strict_stock.then_some(true),
             low_stock: shop.low_stock,
+            erase_after_days: shop.erase_after_days,
             image_origins: Vec::new(),
             currency: code.map(Into::into),
             decimals: code.and_then(Currency::from_code).map(|currency| currency.decimals().into()),
@@ -93,6 +105,14 @@ impl From<&v2::ShopPatch> for ShopChange {
     fn from(patch: &v2::ShopPatch) -> Self {
         let [name, currency] = [&patch.name, &patch.currency].map(|to| Some(to.as_ref()?.as_deref().map(Into::into)));
         let low_stock = patch.low_stock.map(|to| to.map(Into::into));
-        Self { name, currency, shipments: patch.shipments, low_stock, strict_stock: patch.strict_stock }
+        Self {
+            name,
+            currency,
+            shipments: patch.shipments,
+            low_stock,
+            strict_stock: patch.strict_stock,
+            erase_after_days: patch.erase_after_days.map(|to| to.map(|days| u64::from(days).into())),
+            confirm_erasure: None,
+        }
     }
 }

@@ -1,6 +1,6 @@
 //! The parameters of routes, for `params(…)`. A route accepts exactly the query parameters that it declares.
 
-use catalog_model::{MAX_NUMBER, MAX_TOPIC};
+use catalog_model::{MAX_NUMBER, MAX_TOPIC, v2::MAX_ERASE_AFTER_DAYS};
 use serde_json::json;
 use utoipa::{
     IntoParams,
@@ -43,6 +43,8 @@ parameters! {
     HoldId = Path("id", named("Key"), "0198c5e0-0000-7000-8000-000000000002");
     /// The shipment's number in its order.
     ShipmentId = Path("shipment", integer(1), 1);
+    /// The value of `erase_after_days` to try.
+    RetentionDays = Path("days", integer(1).maximum(Some(MAX_ERASE_AFTER_DAYS)), 730);
     /// The location's code.
     LocationCode = Path("code", named("LocationCode"), "berlin");
     /// The channel's code.
@@ -137,6 +139,10 @@ parameters! {
     HoldCustomer = Query("customer", named("BuyerText"));
     /// Only those with this item.
     HoldItem = Query("item", named("ItemNumber"));
+    /// Only those that the token with this name has made. The token may have been removed since.
+    HeldBy = Query("by", named("Identifier"));
+    /// `next` of the previous response.
+    AfterPreview = Query("after", string());
     /// Holds that have not ended, places that wait, or all that the store remembers.
     HoldStates = Query("state", one_of(&["held", "waiting", "any"]).default(Some("held".into())));
     /// The last revision that the client knows.

@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     backend::{Read, request::Call},
-    body::{MAX_BODY, parse},
+    body::{MAX_BODY, check_identifier, parse},
     json::{Hold, HoldChange, HoldPage, HoldPurchase, HoldState, NewHold, Order},
     openapi::{parameters::*, problems::*},
     page::{parse_customer, parse_hold_query, parse_number, parse_reference},
@@ -37,7 +37,7 @@ pub(super) fn routes() -> Vec<Route> {
 /// A filtered page may be short or empty and still have a `next`.
 #[utoipa::path(
     get, path = "/v1/holds", operation_id = "listHolds", tag = "holds",
-    params(Limit, AfterHold, Consistency, MinRevision, HoldCustomer, HoldItem, HoldStates, WithReference),
+    params(Limit, AfterHold, Consistency, MinRevision, HoldCustomer, HoldItem, HoldStates, HeldBy, WithReference),
     responses((status = 200, description = "The page.", body = HoldPage), (status = 409, description = UPGRADE_REQUIRED)),
 )]
 async fn list(call: Call) -> Handled {
@@ -57,6 +57,10 @@ fn query_of(call: &Call) -> Result<HoldQuery, Problem> {
     query.customer = parse_customer(call.query("customer"))?;
     query.reference = parse_reference(call.query("reference"))?;
     query.item = call.query("item").map(parse_number).transpose()?;
+    if let Some(by) = call.query("by") {
+        check_identifier("by", by).map_err(bad_request)?;
+        query.by = Some(by.into());
+    }
     query.state = match call.query("state") {
         None | Some("held") => HoldFilter::Held,
         Some("waiting") => HoldFilter::Waiting,
@@ -64,6 +68,11 @@ fn query_of(call: &Call) -> Result<HoldQuery, Problem> {
         Some(_) => return Err(bad_request("state must be held, waiting or any")),
     };
     Ok(query)
+}
+
+/// The names of tokens need the right `read`, as in the journal.
+fn visible(call: &Call, hold: Hold) -> Hold {
+    if call.lacks.read { Hold { by: None, ..hold } } else { hold }
 }
 
 /// Returns a hold, or a place in a waiting list
@@ -80,7 +89,7 @@ async fn get(call: Call) -> Handled {
         return Err(Refused::unexpected_data());
     };
     let draft = match hold {
-        Ok(hold) => Ok(ok(&Hold::from(&*hold))),
+        Ok(hold) => Ok(ok(&visible(&call, Hold::from(&*hold)))),
         Err(absence @ Absence::Bought) => Err(absent_hold(absence).with("order", id.to_string())),
         Err(absence) => Err(absent_hold(absence)),
     };
@@ -115,7 +124,7 @@ async fn get(call: Call) -> Handled {
 async fn create(mut call: Call) -> Handled {
     let (key, body) = (call.key()?, call.body().await?);
     call.write(selling::parse_hold(call.content_type(), &body)?, Some(&key), |answer| {
-        let hold = selling::hold_of(key.id, &answer.outcome)?;
+        let hold = visible(&call, selling::hold_of(key.id, &answer.outcome)?);
         let located = || created(ok(&hold), &["/v1/holds/", &hold.id].concat());
         Ok(match hold.state {
             None | Some(HoldState::Held | HoldState::Ended) => located(),
@@ -142,7 +151,7 @@ async fn create(mut call: Call) -> Handled {
 async fn extend(mut call: Call) -> Handled {
     let (id, key, body) = (call.id()?, call.key()?, call.body().await?);
     let action = selling::parse_extension(id, call.content_type(), &body)?;
-    call.write(action, Some(&key), |answer| Ok(ok(&selling::hold_of(id, &answer.outcome)?))).await
+    call.write(action, Some(&key), |answer| Ok(ok(&visible(&call, selling::hold_of(id, &answer.outcome)?)))).await
 }
 
 /// Releases a hold, so that others can buy its units, or leaves a waiting list

@@ -9,7 +9,7 @@ use catalog_model::{
 use money::Currency;
 use utoipa_axum::routes;
 
-use super::{Access, FRONTEND, Route, submit::ok};
+use super::{Access, FRONTEND, Route, retention, submit::ok};
 use crate::{
     backend::{Read, request::Call},
     body::{MAX_BODY, check_identifier, parse},
@@ -44,15 +44,27 @@ async fn get(call: Call) -> Handled {
 #[utoipa::path(
     patch, path = "/v1/shop", operation_id = "changeShop", tag = "items",
     params(IdempotencyKey),
-    request_body(content = ShopChange, example = json!({"name": "Ada's Books", "currency": "EUR", "shipments": false, "strict_stock": false, "low_stock": 2})),
+    request_body(content = ShopChange, example = json!({
+        "name": "Ada's Books", "currency": "EUR", "shipments": false, "strict_stock": false, "low_stock": 2,
+        "erase_after_days": null, "confirm_erasure": false,
+    })),
     responses(
         (status = 200, description = "The settings after the change.", body = Shop),
-        (status = 409, description = format!("`units-committed`: `committed` units are left to ship. {UPGRADE_REQUIRED}")),
+        (status = 409, description = format!("`units-committed`: `committed` units are left to ship. \
+            `erasure-unconfirmed`: `preview` shows what `erase_after_days` would erase. {UPGRADE_REQUIRED}")),
     ),
 )]
 async fn change(mut call: Call) -> Handled {
-    let action = parse_change(&call.json_body(MAX_BODY).await?)?;
-    call.write(action, Some(&call.key()?), |answer| match &answer.outcome {
+    let change: ShopChange = parse("a change of the shop", MAX_BODY, &call.json_body(MAX_BODY).await?)?;
+    let is_confirmed = change.confirm_erasure == Some(true);
+    let patch = patch_of(change)?;
+    let key = call.key()?;
+    if let Some(Some(days)) = patch.erase_after_days
+        && !is_confirmed
+    {
+        return Err(retention::unconfirmed(&call, days).await?.into());
+    }
+    call.write(Action::ChangeShop(patch), Some(&key), |answer| match &answer.outcome {
         Outcome::ShopChanged(shop) => Ok(ok(&document(&call, shop))),
         outcome @ Outcome::TooLarge => {
             Err(Problem::of(outcome, format!("the currency can be changed only {MAX_FORMER_CURRENCIES} times")))
@@ -66,11 +78,7 @@ fn document(call: &Call, shop: &v2::Shop) -> Shop {
     Shop { image_origins: call.image_origins().to_vec(), ..shop.into() }
 }
 
-fn parse_change(body: &[u8]) -> Result<Action, Problem> {
-    let change: ShopChange = parse("a change of the shop", MAX_BODY, body)?;
-    if change == ShopChange::default() {
-        return Err(bad_request("nothing to change: give name, currency, shipments, strict_stock or low_stock"));
-    }
+fn patch_of(change: ShopChange) -> Result<ShopPatch, Problem> {
     let name = |name: String| check_identifier("name", &name).map(|()| Arc::from(name)).map_err(invalid);
     let code = |code: String| match Currency::from_code(&code) {
         Some(currency) => Ok(Arc::from(currency.code())),
@@ -84,5 +92,12 @@ fn parse_change(body: &[u8]) -> Result<Action, Problem> {
         units.at_least(0).ok_or_else(|| invalid(format!("low_stock must be an integer from 0 to {MAX_NUMBER}")))
     };
     patch.low_stock = change.low_stock.map(|to| to.map(units).transpose()).transpose()?;
-    Ok(Action::ChangeShop(patch))
+    let days = |days: Integer| retention::check_days(days.at_least(1)).map_err(invalid);
+    patch.erase_after_days = change.erase_after_days.map(|to| to.map(days).transpose()).transpose()?;
+    if patch == ShopPatch::default() {
+        return Err(bad_request(
+            "nothing to change: give name, currency, shipments, strict_stock, low_stock or erase_after_days",
+        ));
+    }
+    Ok(patch)
 }

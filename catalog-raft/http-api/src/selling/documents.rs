@@ -162,6 +162,7 @@ impl From<&HoldDetails> for json::Hold {
             ticket: hold.ticket,
             basket: basket_of(hold.basket(), &hold.skus, None),
             discount: discount_of(hold.basket()),
+            by: hold.by.as_deref().map(Into::into),
         }
     }
 }

@@ -39,6 +39,8 @@ const MORE_REQUESTS: &str = r#"
     DELETE /v1/items/sku:A?end_holds=true
     POST /v1/items/sku:A/open
     DELETE /v1/locations/north
+    PATCH /v1/shop {"erase_after_days": 30, "confirm_erasure": true}
+    POST /v1/holds:release {"by": "till", "after": "0198c5e0-0000-7000-8000-000000000002"}
 "#;
 
 /// Each field of `value` by its path, with a copy of `value` in which that field is changed or left out.
@@ -135,6 +137,8 @@ async fn requests_and_commands_have_the_same_fields() {
         // An erasure sends the ids of the customer's orders in place of the name.
         "/v1/customers:erase.customer",
         "Erasure.ids",
+        // It decides whether there is a command.
+        "/v1/shop.confirm_erasure",
         // It becomes the id of the command.
         "idempotency_key",
         // These come from a header, and from the text of a cursor.

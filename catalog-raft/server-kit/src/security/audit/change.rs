@@ -141,6 +141,10 @@ pub fn describe(action: &Action) -> Option<Value> {
             "new_secret": change.secret.map(|_| true), "test": change.test.then_some(true), "removed": change.remove.then_some(true),
         }),
         Action::Erase(erasure) => json!({"erased": erasure.ids.len()}),
+        Action::ReleaseHolds(release) => {
+            json!({"released_holds_of": release.by, "after": release.after.map(|id| id.to_string())})
+        }
+        Action::RemoveTokens(removal) => json!({"removed_tokens": removal.hashes.len()}),
         Action::Cancel(cancel) => json!({
             "order": cancel.order.to_string(), "cancelled": true, "unless_bought": cancel.unless_bought.then_some(true),
             "reason": cancel.reason, "restock_shipped": cancel.restock_shipped,
@@ -159,6 +163,7 @@ pub fn describe(action: &Action) -> Option<Value> {
         | Action::BuyHoldWith(_)
         | Action::ExtendHold { .. }
         | Action::ReportWebhook(_)
+        | Action::EraseAged(_)
         | Action::ReleaseHold { .. } => return None,
         _ => json!({}),
     };

@@ -1,0 +1,69 @@
+//! Erasure by age and holds by token: the confirmation, bad input, and a store that lacks them.
+
+use catalog_rules::Level;
+
+use crate::{described::Described, script::play, test_frontend::book};
+
+#[tokio::test]
+async fn erasure_by_age_is_set_only_after_its_preview() {
+    let shop = play(
+        r#"
+        POST /v1/orders old {"lines": [{"sku": "B", "quantity": 1}], "customer": "ada", "shipped": true} => 201
+        POST /v1/orders {"lines": [{"sku": "B", "quantity": 1}], "customer": "bob"} => 201
+        PUT /v1/channels/etsy/orders/7 {"version": 1, "customer": "cy", "lines": [{"sku": "B", "quantity": 1, "shipped": 1}]} => 200
+        "#,
+    )
+    .await;
+    shop.frontend.catalog.with(|state| state.time_ms += 40 * 86_400_000);
+    shop.play(
+        r#"
+        POST /v1/orders {"lines": [{"sku": "B", "quantity": 1}], "customer": "dee", "shipped": true} => 201
+        GET /v1/retention/30/preview => 200 {"orders": 2, "waiting": 1, "next": null}
+        GET /v1/retention/36500/preview => 200 {"orders": 0, "waiting": 0}
+        PATCH /v1/shop k {"erase_after_days": 30, "name": "A"} => 409 {"preview": {"orders": 2, "waiting": 1}}
+        PATCH /v1/shop {"erase_after_days": 30, "confirm_erasure": false} => 409 {"type": "/problems/erasure-unconfirmed"}
+        GET /v1/shop => 200 {"erase_after_days": null, "name": null}
+        # The refusal has not used up its key.
+        PATCH /v1/shop k {"erase_after_days": 30, "confirm_erasure": true} => 200 {"erase_after_days": 30}
+        PATCH /v1/shop {"name": "A"} => 200 {"erase_after_days": 30}
+        GET /v1/retention => 200 {"erase_after_days": 30}
+        PATCH /v1/shop {"erase_after_days": null} => 200 {"erase_after_days": null}
+        "#,
+    )
+    .await;
+}
+
+#[tokio::test]
+async fn bad_days_names_and_cursors_are_refused() {
+    play(
+        r#"
+        PATCH /v1/shop {"erase_after_days": 0, "confirm_erasure": true} => 422
+        PATCH /v1/shop {"erase_after_days": 4294967297, "confirm_erasure": true} => 422
+        PATCH /v1/shop {"confirm_erasure": true} => 400
+        GET /v1/retention/36501/preview => 400
+        GET /v1/retention/30/preview?after=30.ff => 400
+        GET /v1/holds?by= => 400
+        POST /v1/holds:release {"by": ""} => 422
+        POST /v1/holds:release {"by": null} => 400
+        POST /v1/holds:release {"by": "till", "after": "x"} => 400
+        "#,
+    )
+    .await;
+}
+
+#[tokio::test]
+async fn erasure_by_age_and_holds_by_token_wait_for_the_upgrade() {
+    let shop = Described::open("").await;
+    shop.frontend.catalog.with(|state| state.reset(Level::Nine, vec![book(3, "x", 5)]));
+    shop.play(r#"POST /v1/holds {"lines": [{"item_number": 3, "quantity": 1}]} => 201"#).await;
+    // No hold names its token yet, and the filter must not be dropped.
+    shop.play(r#"GET /v1/holds?by=till => 200 {"holds": []}"#).await;
+    for request in [
+        r#"PATCH /v1/shop {"erase_after_days": 30}"#,
+        r#"PATCH /v1/shop {"erase_after_days": 30, "confirm_erasure": true}"#,
+        r#"POST /v1/holds:release {"by": "till"}"#,
+        "GET /v1/retention/30/preview",
+    ] {
+        shop.play(&format!(r#"{request} => 409 {{"type": "/problems/upgrade-required"}}"#)).await;
+    }
+}
