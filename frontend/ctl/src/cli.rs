@@ -16,6 +16,7 @@ mod opening;
 mod report_lines;
 mod reports;
 mod security;
+mod shop;
 mod values;
 mod warehouse;
 mod webhooks;
@@ -39,6 +40,7 @@ pub use self::{
     report_lines::*,
     reports::*,
     security::*,
+    shop::*,
     values::{CountOptions, CustomerLimit, KeyOption, ReasonOption},
     warehouse::*,
     webhooks::*,
@@ -149,8 +151,11 @@ pub enum Command {
     /// End a hold, so that others can buy its units at once, or leave a waiting list
     Release {
         /// Id of the hold, or the key under which it was sent
-        #[arg(value_parser = key::parse)]
-        hold: String,
+        #[arg(value_parser = key::parse, required_unless_present = "by")]
+        hold: Option<String>,
+        /// Release all holds and places that the token with this name has made. Needs the right edit
+        #[arg(long, value_name = "NAME", conflicts_with = "hold", value_parser = values::identifier)]
+        by: Option<String>,
     },
     /// Record a return: take back units of an order
     Return(Return),
@@ -260,24 +265,10 @@ pub enum Command {
         #[command(flatten)]
         key: KeyOption,
     },
-    /// Show the shop's settings, set its name, or turn shipments on
-    Shop {
-        /// The name that the shop's page shows. '' removes the name
-        #[arg(long, value_name = "TEXT", value_parser = identifier_or_empty)]
-        name: Option<String>,
-        /// Keep sold units on the shelf until catalogctl ship records that they have left
-        #[arg(long, value_name = "yes|no", value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
-        shipments: Option<bool>,
-        /// Refuse requests that leave open where sold units are, or which price a returned unit had, instead of warning
-        #[arg(long, value_name = "yes|no", value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
-        strict_stock: Option<bool>,
-        /// The web page marks an item as low on stock at this many available units
-        #[arg(long, value_name = "UNITS", value_parser = values::count())]
-        low_stock: Option<u64>,
-        /// The key of this change.
-        #[command(flatten)]
-        key: KeyOption,
-    },
+    /// Show or change the shop's settings: name, shipments, erasure by age
+    Shop(Shop),
+    /// Show how far the erasure of old personal data has come
+    Retention(Retention),
     /// Delete items permanently. Their numbers are never used again
     Withdraw(Box<Withdraw>),
     /// Follow changes of items as they are committed. Reconnects by itself

@@ -11,6 +11,7 @@ pub mod edits;
 pub mod effects;
 pub mod erase;
 pub mod export;
+mod holders;
 pub mod holds;
 pub mod import;
 pub mod items;
@@ -23,6 +24,7 @@ pub mod order_list;
 pub mod orders;
 pub mod refunds;
 pub mod reported;
+mod retention;
 pub mod returns;
 pub mod sales;
 pub mod selection;
@@ -146,9 +148,8 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Add(add) => items::add(&mut tools, &add).await,
         Command::Change(args) => edits::change(&mut tools, &args).await,
         Command::Currency { code, key } => shop::currency(&mut tools, code, &key.get()).await,
-        Command::Shop { name, shipments, strict_stock, low_stock, key } => {
-            shop::shop(&mut tools, name, shipments, strict_stock, low_stock, &key.get()).await
-        }
+        Command::Shop(args) => shop::shop(&mut tools, args).await,
+        Command::Retention(args) => retention::show(&mut tools, args.preview).await,
         Command::Location { action } => warehouse::location(&mut tools, action.unwrap_or(LocationAction::List)).await,
         Command::Transfer(args) => warehouse::transfer(&mut tools, args).await,
         Command::Ship(args) => shipments::ship(&mut tools, args).await,
@@ -161,11 +162,13 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Buy(args) => orders::buy(&mut tools, &args).await,
         Command::Hold(hold) => holds::hold(&mut tools, &hold).await,
         Command::Holds(Holds { id: Some(id), follow, .. }) => holds::show(&mut tools, &id, follow).await,
+        Command::Holds(Holds { summary: true, .. }) => holders::summary(&mut tools).await,
         Command::Holds(args) => holds::list(&mut tools, args).await,
         Command::WaitingList { item } => waiting::show(&mut tools, &item).await,
         Command::Open { item } => waiting::open(&mut tools, &item).await,
         Command::Extend { hold, duration } => holds::extend(&mut tools, &hold, duration.seconds).await,
-        Command::Release { hold } => holds::release(&mut tools, &hold).await,
+        Command::Release { hold: None, by } => holders::release(&mut tools, &by.expect("clap requires it")).await,
+        Command::Release { hold: Some(hold), .. } => holds::release(&mut tools, &hold).await,
         Command::Return(units) => returns::take_back(&mut tools, &units).await,
         Command::Refund(args) => refunds::refund(&mut tools, args).await,
         Command::Cancel { order, unless_bought, restock_shipped, why } => {

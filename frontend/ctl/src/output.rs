@@ -125,3 +125,8 @@ pub fn local_time(time: &str) -> String {
     let local = |time: Timestamp| time.to_zoned_datetime(TimeZone::system()).strftime("%F %T %Z").to_string();
     time.parse().map_or_else(|_| time.to_owned(), local)
 }
+
+/// `1 order`, `2 orders`.
+pub fn many(count: u64, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}

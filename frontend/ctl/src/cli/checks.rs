@@ -11,7 +11,7 @@ impl Cli {
         let has_csv = matches!(
             self.command,
             Command::Orders(Orders { id: None, .. })
-                | Command::Holds(Holds { id: None, .. })
+                | Command::Holds(Holds { id: None, summary: false, .. })
                 | Command::Journal(_)
                 | Command::Sales(_)
         );

@@ -35,6 +35,7 @@ const EDIT: Group = Group {
         ("currency EUR", "Show all prices in euros"),
         ("shop --name 'Valley Outfitters'", "Name the shop"),
         ("shop --shipments yes", "Keep sold units on the shelf until they are shipped"),
+        ("shop --erase-after-days 730", "Erase the personal data of orders after two years"),
     ],
 };
 
@@ -86,9 +87,11 @@ const SELL: Group = Group {
         ("hold sku:CAN x3 total=1000 --discount 100", "Reserve units for the amounts that the customer will pay"),
         ("hold 7 --customer ada --wait --follow", "Join the waiting list if the item is sold out, and wait"),
         ("holds --item sku:MUG", "The holds on one item"),
+        ("holds --summary", "Which token holds the most units"),
         ("holds cart-17", "One hold, named by its id or its key"),
         ("extend cart-17 --seconds 300", "Keep the units for five minutes from now"),
         ("release cart-17", "Free the units of an abandoned checkout"),
+        ("release --by partner", "Free all that the token named partner holds"),
         ("channel report etsy 1042 sku:MUG x2@1200 --order-version 1", "Record a marketplace's order of two units"),
         ("channel report etsy 1042 sku:MUG x2@1200 --order-version 2 --cancelled", "Record its cancellation"),
         ("channel report etsy 7 4x3 id=a total=1000 --discount 100 --order-version 1", "A line id and exact amounts"),
@@ -207,6 +210,8 @@ const SECURITY: Group = Group {
         ("cert new-authority -c shop/layout.toml", "Replace the certificate authority after a key was stolen"),
         ("erase-customer ada@example.com", "Fulfil a request for erasure, as under the GDPR"),
         ("erase-order order-1042", "Remove a note with personal data from one order"),
+        ("retention", "What the last run has erased, and when the next one starts"),
+        ("retention --preview 730", "How many orders are due for erasure after two years"),
     ],
 };
 

@@ -3,7 +3,10 @@
 use catalog_model::{MAX_HOLD_SECONDS, v2::MAX_WAIT_SECONDS};
 use clap::{Args, value_parser};
 
-use super::{ItemRef, values::buyer_text};
+use super::{
+    ItemRef,
+    values::{buyer_text, identifier},
+};
 use crate::key;
 
 /// How `hold` waits for units.
@@ -32,7 +35,7 @@ pub struct Holds {
     #[arg(value_parser = key::parse)]
     pub id: Option<String>,
     /// Keep running until the place becomes a hold. Exits with 1 if it gets no units. Ctrl-C keeps the place
-    #[arg(long, requires = "id", conflicts_with_all = ["customer", "reference", "item", "state", "limit", "after"])]
+    #[arg(long, requires = "id", conflicts_with_all = ["customer", "reference", "item", "state", "limit", "after", "by", "summary"])]
     pub follow: bool,
     /// Only those of this customer
     #[arg(long, value_name = "NAME", conflicts_with = "id", value_parser = buyer_text)]
@@ -43,6 +46,12 @@ pub struct Holds {
     /// Only those with this item: its number, or sku:TEXT
     #[arg(long, conflicts_with = "id")]
     pub item: Option<ItemRef>,
+    /// Only those that the token with this name has made
+    #[arg(long, value_name = "NAME", conflicts_with = "id", value_parser = identifier)]
+    pub by: Option<String>,
+    /// Show how much each token holds, the most first
+    #[arg(long, conflicts_with_all = ["id", "customer", "reference", "item", "by", "state", "limit", "after"])]
+    pub summary: bool,
     /// List holds that have not ended, places that wait, or all that the store remembers
     #[arg(long, conflicts_with = "id", default_value = "held", value_parser = ["held", "waiting", "any"])]
     pub state: String,

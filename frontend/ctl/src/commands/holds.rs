@@ -3,7 +3,7 @@
 use http_api::json::{Hold, HoldChange, HoldPage, HoldPurchase, HoldState, NewHold};
 use jiff::tz::TimeZone;
 use serde::Serialize;
-use server_kit::table::Align;
+use server_kit::{table::Align, text::shown};
 
 use super::{
     Tools, baskets, body,
@@ -140,13 +140,15 @@ async fn print(tools: &mut Tools, hold: &Hold) -> Result<(), Failure> {
     tools.out.line(format_args!("{kind} {}, {status}, total {}", hold.id, prices.format(hold.total)))?;
     orders::print_lines(tools, &hold.basket, &hold.lines, prices)?;
     orders::print_amount(tools, "discount", hold.discount, prices)?;
-    orders::print_texts(tools, [&hold.channel, &hold.reference, &hold.customer, &hold.note])
+    orders::print_texts(tools, [&hold.channel, &hold.reference, &hold.customer, &hold.note])?;
+    hold.by.as_deref().map_or(Ok(()), |by| tools.out.line(format_args!("by: {}", shown(by))))
 }
 
 pub async fn list(tools: &mut Tools, args: cli::Holds) -> Result<(), Failure> {
     let filters = vec![
         ("customer", args.customer),
         ("reference", args.reference),
+        ("by", args.by),
         ("item", tools.item_filter(args.item.as_ref()).await?.map(|number| number.to_string())),
         // The default is not sent, because older servers know no filter.
         ("state", (args.state != "held").then_some(args.state)),
@@ -162,35 +164,37 @@ pub async fn list(tools: &mut Tools, args: cli::Holds) -> Result<(), Failure> {
     }
 }
 
-impl Listed<6> for Hold {
-    const COLUMNS: [(&'static str, Align); 6] = [
+impl Listed<7> for Hold {
+    const COLUMNS: [(&'static str, Align); 7] = [
         ("HOLD", Align::Left),
         ("SECONDS LEFT", Align::Right),
         ("TOTAL", Align::Right),
         ("ITEMS", Align::Left),
         ("CUSTOMER", Align::Left),
         ("STATE", Align::Left),
+        ("BY", Align::Left),
     ];
     const CSV_HEADER: &'static str = "hold,time,state,seconds_left,position,customer,note,item_number,sku,title,quantity,unit_price,amount,currency,options,reference";
 
-    const CSV_LATER: &'static str = ",line,kit";
+    const CSV_LATER: &'static str = ",line,kit,by";
 
     fn csv_later(&self, at: usize, row: CsvRow, _prices: Prices) -> CsvRow {
-        baskets::with_line_and_kit(row, &self.lines[at], &self.basket)
+        baskets::with_line_and_kit(row, &self.lines[at], &self.basket).text(self.by.as_deref())
     }
 
     fn time_and_currency(&self) -> (&str, Option<&str>) {
         (&self.time, self.currency.as_deref())
     }
 
-    fn table_rows(&self, prices: Prices) -> Vec<[String; 6]> {
+    fn table_rows(&self, prices: Prices) -> Vec<[String; 7]> {
         let items = orders::ordered_items(&self.basket, &self.lines);
         let customer = self.customer.clone().unwrap_or_default();
         let state = match state(self) {
             HoldState::Waiting => waiting::standing(self),
             other => other.to_string(),
         };
-        vec![[self.id.clone(), self.seconds_left.to_string(), prices.format(self.total), items, customer, state]]
+        let by = self.by.clone().unwrap_or_default();
+        vec![[self.id.clone(), self.seconds_left.to_string(), prices.format(self.total), items, customer, state, by]]
     }
 
     fn csv_rows(&self, prices: Prices) -> Vec<CsvRow> {

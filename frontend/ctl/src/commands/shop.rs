@@ -3,40 +3,37 @@
 use http_api::json::{ItemPage, OrderPage, Shop, ShopChange};
 use server_kit::text::shown;
 
-use super::{Tools, body, lookup::Prices};
+use super::{Tools, body, lookup::Prices, retention};
 use crate::{
-    cli::NewCurrency,
+    cli::{self, NewCurrency},
     failure::Failure,
     http::StoreRequest,
     key::Key,
-    output::{note, warn},
+    output::{many, note, warn},
 };
 
 /// The cost that is shown if the shop has no priced item.
 const EXAMPLE_COST: u64 = 1250;
 
-pub async fn shop(
-    tools: &mut Tools,
-    name: Option<String>,
-    shipments: Option<bool>,
-    strict_stock: Option<bool>,
-    low_stock: Option<u64>,
-    key: &Key,
-) -> Result<(), Failure> {
-    let name = name.map(|name| Some(name).filter(|name| !name.is_empty()));
-    let shop = read_or_change(
-        tools,
-        &ShopChange {
-            name,
-            currency: None,
-            shipments,
-            strict_stock,
-            low_stock: low_stock.map(|units| Some(units.into())),
-        },
-        key,
-    )
-    .await?;
-    if shipments == Some(true) && strict_stock.or(shop.strict_stock).is_none() {
+pub async fn shop(tools: &mut Tools, args: cli::Shop) -> Result<(), Failure> {
+    let days = args.erase_after_days.and_then(|to| to.0);
+    if let Some(days) = days {
+        retention::confirm(tools, days, args.yes).await?;
+    }
+    let change = ShopChange {
+        name: args.name.map(|name| Some(name).filter(|name| !name.is_empty())),
+        currency: None,
+        shipments: args.shipments,
+        strict_stock: args.strict_stock,
+        low_stock: args.low_stock.map(|units| Some(units.into())),
+        erase_after_days: args.erase_after_days.map(|to| to.0.map(|days| u64::from(days).into())),
+        confirm_erasure: days.map(|_| true),
+    };
+    let shop = read_or_change(tools, &change, &args.key.get()).await?;
+    if days.is_some() {
+        note("the store erases in the background: catalogctl retention shows how far it is");
+    }
+    if args.shipments == Some(true) && args.strict_stock.or(shop.strict_stock).is_none() {
         note("--strict-stock yes refuses the counts and cancellations that could sell a unit twice");
     }
     if tools.out.is_json() {
@@ -46,6 +43,9 @@ pub async fn shop(
         tools.out.line(format_args!("{label:<10}{}", shown(value.as_deref().unwrap_or("-"))))?;
     }
     shop.low_stock.map_or(Ok(()), |units| tools.out.line(format_args!("low stock {units}")))?;
+    if let Some(days) = shop.erase_after_days {
+        tools.out.line(format_args!("erasure   after {}", many(days.into(), "day")))?;
+    }
     shop.shipments.map_or(Ok(()), |_| tools.out.line("shipments yes"))?;
     shop.strict_stock.map_or(Ok(()), |_| tools.out.line("strict    yes"))
 }

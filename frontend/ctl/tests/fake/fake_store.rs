@@ -62,6 +62,10 @@ pub struct StoreState {
     pub replies: VecDeque<Reply>,
     /// Whether requests about stock are refused as by a front end from before level 6.
     pub has_old_front_end: bool,
+    /// The time of the next log entries.
+    pub time_ms: u64,
+    /// Whether each request's deadline is over when it arrives.
+    pub is_out_of_time: bool,
     store: MemoryStore,
     /// Mixed into the ids of commands. After it changes, the catalogue recognizes no earlier key.
     key_epoch: u128,
@@ -223,6 +227,9 @@ impl Backend for Shared {
     }
 
     fn deadline(&self) -> Instant {
+        if self.lock().is_out_of_time {
+            return Instant::now();
+        }
         Instant::now() + Duration::from_secs(60)
     }
 
@@ -267,7 +274,7 @@ impl StoreState {
 
     fn submit(&mut self, id: CommandId, origin: KeyOrigin, action: Action) -> Answer {
         let command = Command::new(CommandId(id.0 ^ self.key_epoch), origin, self.store.catalogue().applied(), action);
-        let mut applied = self.store.submit(0, vec![command]);
+        let mut applied = self.store.submit(self.time_ms, vec![command]);
         let mut answer = applied.answers.remove(0);
         if let Some((_, notes)) = applied.notes.pop() {
             answer.outcome.annotate(notes);
@@ -282,9 +289,22 @@ impl StoreState {
         assert!(outcome.took_effect(), "{outcome:?}");
     }
 
+    /// Applies many copies of a command of the token `by`.
+    pub fn apply_many(&mut self, count: usize, by: &str, action: &Action) {
+        let revision = self.store.catalogue().applied();
+        let command = |_| Author(Some(by.into())).command(&Key::made(), revision, action.clone());
+        let applied = self.store.submit(self.time_ms, (0..count).map(command).collect());
+        assert!(applied.answers.iter().all(|answer| answer.outcome.took_effect()));
+    }
+
+    /// Does the leader's part of erasure by age.
+    pub fn erase_aged(&mut self) {
+        self.store.erase_aged(self.time_ms);
+    }
+
     pub fn skip_revisions(&mut self, count: u64) {
         for _ in 0..count {
-            self.store.submit(0, Vec::new());
+            self.store.submit(self.time_ms, Vec::new());
         }
     }
 

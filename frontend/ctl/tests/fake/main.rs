@@ -18,6 +18,7 @@ mod questions;
 mod ready_orders;
 mod reports;
 mod requests;
+mod retention;
 mod selling;
 mod skus;
 mod stock;
