@@ -131,6 +131,36 @@ class Routes(Scenario):
         self.fails("AlreadyBought", "holds.release", key)
         self.fails("NoSuchHold", "holds.release", new_key())
 
+    def test_holds_by_token(self) -> None:
+        items = [cluster.new_item(100) for _ in range(100)]
+        token = cluster.new_token("buy")
+        name = cluster.send("GET", "/v1/access", token=token)["name"]
+        own = self.call("holds.create", lines(items[0]), key=new_key())
+        self.connect(token=token)
+        for _ in range(30):
+            self.call("holds.create", [lines(item)[0] for item in items], key=new_key())
+        self.fails("NotPermitted", "holds.release_by", own["by"])
+        self.connect()
+        summary = self.call("holds.summary", read="linearizable")
+        self.assertIn({"by": name, "holds": 30, "units": 3000, "places": 0}, summary["holders"])
+        self.assertEqual([hold["by"] for hold in self.iterate("holds.list", by=name)], [name] * 30)
+        self.fails("misuse", "holds.page", by=None)
+        self.proxies.seen.clear()
+        self.proxies.script.append(lose_response)
+        self.assertEqual(self.call("holds.release_by", name)["holds"], 30)
+        self.assertGreater(len(self.proxies.seen), 2, "it took one step only")
+        self.assertEqual(self.call("stock.get", items[0]["sku"])["held"], 1)
+        self.call("holds.release", own["id"])
+
+    def test_erasure_by_age(self) -> None:
+        self.assertEqual(self.call("shop.preview_erasure", 30)["orders"], 0)
+        error = self.fails("ErasureUnconfirmed", "shop.update", erase_after_days=30)
+        self.assertEqual(error["problem"]["preview"]["orders"], 0)
+        self.assertEqual(self.call("shop.retention"), {})
+        self.call("shop.update", erase_after_days=30, confirm_erasure=True)
+        cluster.eventually(lambda: "next_run_at" in self.call("shop.retention"))
+        self.assertNotIn("erase_after_days", self.call("shop.update", erase_after_days=None))
+
     def test_stock_locations_and_shipments(self) -> None:
         item, key, code = cluster.new_item(), new_key(), f"shop-{uuid.uuid4().hex[:8]}"
         self.call("stock.count", item["sku"], on_hand=8, if_on_hand=10)

@@ -4,7 +4,7 @@ const [TOKENS, CALLS_PER_TOKEN] = [5, 10];
 const [PROBE_INTERVAL, QUIET] = [1, 5];
 const LATENCY_DECAY = 0.9;
 /** These are slow on a healthy store too, and expensive to do twice. */
-export const HEAVY = /^[^?]*(\/v1\/sales|:(batch|erase|export|import)|\/webhooks\/[^/]+\/test)(\?|$)/;
+export const HEAVY = /^[^?]*(\/v1\/sales|\/preview|:(batch|erase|export|import)|\/webhooks\/[^/]+\/test)(\?|$)/;
 
 /**
  * `index` is that of its front end. At `halfway`, it has used half of the time that its call had left.

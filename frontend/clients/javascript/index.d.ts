@@ -128,6 +128,10 @@ export class Store {
     extend(id: string, options: { seconds: number } & Key): Promise<T.Hold>;
     /** Safe to repeat. */
     release(id: string, options?: CallOptions): Promise<void>;
+    /** Releases all holds and waiting places of the token with this name. Safe to repeat. */
+    releaseBy(name: string, options?: CallOptions): Promise<T.HoldsReleased>;
+    /** What each token holds, the most units first. */
+    summary(options?: Read): Promise<T.HoldSummary>;
     get(id: string, options?: Read): Promise<T.Hold>;
     list(filters?: T.HoldFilter & CallOptions): List<T.Hold>;
     page(filters?: T.HoldFilter & CallOptions): Promise<Page<T.Hold>>;
@@ -153,8 +157,12 @@ export class Store {
 
   shop: {
     get(options?: CallOptions): Promise<T.Shop>;
-    /** null removes a member. */
+    /** null removes a member. Without `confirm_erasure`, `erase_after_days` throws `ErasureUnconfirmed`. */
     update(change: T.ShopChange & Key): Promise<T.Shop>;
+    /** Counts the orders that this `erase_after_days` would erase now. It changes nothing. */
+    previewErasure(days: number, options?: CallOptions): Promise<T.ErasurePreview>;
+    /** How far erasure by age has come. */
+    retention(options?: Read): Promise<T.Retention>;
   };
 
   customers: {

@@ -13,6 +13,7 @@ export interface HoldFilter {
   customer?: string;
   item?: number | string;
   state?: "held" | "waiting" | "any";
+  by?: string;
   reference?: string;
   min_revision?: number | null;
 }
@@ -317,6 +318,8 @@ export interface ShopChange {
   shipments?: boolean | null;
   low_stock?: number | null;
   strict_stock?: boolean | null;
+  erase_after_days?: number | null;
+  confirm_erasure?: boolean | null;
 }
 
 export interface StockCount {

@@ -27,6 +27,7 @@ export class CustomerNeeded extends Refused {}
 export class DeliveryUnclear extends Refused {}
 export class DiscountTooLarge extends Refused {}
 export class EditConflict extends Refused {}
+export class ErasureUnconfirmed extends Refused {}
 export class Expired extends Refused {}
 export class FetchedAhead extends Refused {}
 export class ForeignPage extends Refused {}

@@ -26,6 +26,7 @@ export const CustomerNeeded = refusalClass("CustomerNeeded", "customer-needed");
 export const DeliveryUnclear = refusalClass("DeliveryUnclear", "delivery-unclear");
 export const DiscountTooLarge = refusalClass("DiscountTooLarge", "discount-too-large");
 export const EditConflict = refusalClass("EditConflict", "edit-conflict");
+export const ErasureUnconfirmed = refusalClass("ErasureUnconfirmed", "erasure-unconfirmed");
 export const Expired = refusalClass("Expired", "expired");
 export const FetchedAhead = refusalClass("FetchedAhead", "fetched-ahead");
 export const ForeignPage = refusalClass("ForeignPage", "foreign-page");

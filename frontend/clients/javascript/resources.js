@@ -130,8 +130,19 @@ export function resources(http) {
       });
     },
     get: async (id, query = {}) => http.read(`/holds/${segment(id)}`, query),
-    list: (filters = {}) => list("/holds", "holds", filters),
-    page: (filters = {}) => firstPage("/holds", "holds", filters),
+    async *list(filters = {}) {
+      yield* list("/holds", "holds", checked(filters, ["by"]));
+    },
+    page: async (filters = {}) => firstPage("/holds", "holds", checked(filters, ["by"])),
+    summary: async (query = {}) => http.read("/holds:summary", query),
+    async releaseBy(name) {
+      let total = { holds: 0, places: 0, next: null, revision: 0 };
+      do {
+        const step = await http.write("POST", "/holds:release", { by: name, after: total.next });
+        total = { ...step, holds: total.holds + step.holds, places: total.places + step.places };
+      } while (total.next);
+      return total;
+    },
   };
 
   /** @type {Declared["journal"]} */
@@ -153,7 +164,16 @@ export function resources(http) {
   };
 
   /** @type {Declared["shop"]} */
-  const shop = { get: () => http.read("/shop", {}), update: ({ key, ...change }) => http.write("PATCH", "/shop", change, key) };
+  const shop = {
+    get: () => http.read("/shop", {}),
+    update: ({ key, ...change }) => http.write("PATCH", "/shop", change, key),
+    async previewErasure(days) {
+      let last;
+      for await (const count of http.pages(`/retention/${segment(String(days))}/preview`, {})) last = count;
+      return last;
+    },
+    retention: async (query = {}) => http.read("/retention", query),
+  };
 
   /** @type {Declared["customers"]} */
   const customers = {

@@ -49,6 +49,25 @@ export interface Counted {
   warnings?: Array<StockWarning>;
 }
 
+export interface ErasurePreview {
+  orders: number;
+  waiting: number;
+  before: string;
+  scanned: number;
+  next: string | null;
+}
+
+export interface ErasureRun {
+  started_at: string;
+  finished_at?: string;
+  before: string;
+  due: number;
+  orders: number;
+  holds: number;
+  waiting: number;
+  revision?: number;
+}
+
 export interface Hold {
   id: string;
   lines: Array<OrderLine>;
@@ -66,6 +85,26 @@ export interface Hold {
   channel?: string;
   basket?: Array<BasketLine>;
   discount?: number;
+  by?: string;
+}
+
+export interface HoldSummary {
+  holders: Array<Holder>;
+  revision: number;
+}
+
+export interface Holder {
+  by?: string;
+  holds: number;
+  units: number;
+  places: number;
+}
+
+export interface HoldsReleased {
+  holds: number;
+  places: number;
+  next: string | null;
+  revision: number;
 }
 
 export interface Imported {
@@ -327,6 +366,7 @@ export interface Problem {
   version?: number;
   line?: string;
   kit?: number;
+  preview?: ErasurePreview;
 }
 
 export interface ProblemRow {
@@ -371,6 +411,13 @@ export interface RestoreEvent {
 
 export interface RestoreNotice {
   resume_after: string;
+}
+
+export interface Retention {
+  erase_after_days?: number;
+  run?: ErasureRun;
+  next_run_at?: string;
+  behind_seconds?: number;
 }
 
 export interface SalesCorrections {
@@ -437,6 +484,7 @@ export interface Shop {
   low_stock?: number;
   image_origins?: Array<string>;
   strict_stock?: boolean;
+  erase_after_days?: number;
 }
 
 export interface ShortLine {

@@ -10,7 +10,7 @@ TOKENS, CALLS_PER_TOKEN = 5, 10
 PROBE_INTERVAL, QUIET_SECONDS = 1, 5
 LATENCY_DECAY = 0.9
 # These are slow on a healthy store too, and expensive to do twice.
-HEAVY = re.compile(r"[^?]*(/v1/sales|:(batch|erase|export|import)|/webhooks/[^/]+/test)(\?|$)")
+HEAVY = re.compile(r"[^?]*(/v1/sales|/preview|:(batch|erase|export|import)|/webhooks/[^/]+/test)(\?|$)")
 
 
 @dataclass(frozen=True)

@@ -23,6 +23,7 @@ class HoldFilter(TypedDict, total=False):
     customer: str
     item: int | str
     state: Literal["held", "waiting", "any"]
+    by: str
     reference: str
     min_revision: int | None
 
@@ -327,6 +328,8 @@ class ShopChange(TypedDict, total=False):
     shipments: bool | None
     low_stock: int | None
     strict_stock: bool | None
+    erase_after_days: int | None
+    confirm_erasure: bool | None
 
 
 class StockCount(TypedDict, total=False):

@@ -52,6 +52,25 @@ class Counted(Document):
     warnings: list[StockWarning] | None
 
 
+class ErasurePreview(Document):
+    orders: int
+    waiting: int
+    before: str
+    scanned: int
+    next: str | None
+
+
+class ErasureRun(Document):
+    started_at: str
+    finished_at: str | None
+    before: str
+    due: int
+    orders: int
+    holds: int
+    waiting: int
+    revision: int | None
+
+
 class Hold(Document):
     id: str
     lines: list[OrderLine]
@@ -69,6 +88,26 @@ class Hold(Document):
     channel: str | None
     basket: list[BasketLine] | None
     discount: int | None
+    by: str | None
+
+
+class HoldSummary(Document):
+    holders: list[Holder]
+    revision: int
+
+
+class Holder(Document):
+    by: str | None
+    holds: int
+    units: int
+    places: int
+
+
+class HoldsReleased(Document):
+    holds: int
+    places: int
+    next: str | None
+    revision: int
 
 
 class Imported(Document):
@@ -330,6 +369,7 @@ class Problem(Document):
     version: int | None
     line: str | None
     kit: int | None
+    preview: ErasurePreview | None
 
 
 class ProblemRow(Document):
@@ -374,6 +414,13 @@ class RestoreEvent(WebhookEvent):
 
 class RestoreNotice(Document):
     resume_after: str
+
+
+class Retention(Document):
+    erase_after_days: int | None
+    run: ErasureRun | None
+    next_run_at: str | None
+    behind_seconds: int | None
 
 
 class SalesCorrections(Document):
@@ -440,6 +487,7 @@ class Shop(Document):
     low_stock: int | None
     image_origins: list[str] | None
     strict_stock: bool | None
+    erase_after_days: int | None
 
 
 class ShortLine(Document):

@@ -244,14 +244,30 @@ class Holds(Resource):
             if not (error.released or error.cancelled):
                 raise
 
+    async def release_by(self, name: str) -> types.HoldsReleased:
+        """Releases all holds and waiting places of the token with this name. Safe to repeat."""
+        holds = places = 0
+        after = None
+        while True:
+            step = await self._http.write("POST", "/holds:release", {"by": name, "after": after})
+            holds += step["holds"]
+            places += step["places"]
+            after = step["next"]
+            if after is None:
+                return types.HoldsReleased({**step, "holds": holds, "places": places})
+
+    async def summary(self, **recency: Unpack[Recency]) -> types.HoldSummary:
+        """What each token holds, the most units first."""
+        return types.HoldSummary(await self._http.read("/holds:summary", recency))
+
     async def get(self, id: Key, **recency: Unpack[Recency]) -> types.Hold:
         return types.Hold(await self._http.read(f"/holds/{segment(id)}", recency))
 
     async def page(self, **filters: Unpack[params.HoldFilter]) -> Page[types.Hold]:
-        return await self._http.page("/holds", "holds", filters, types.Hold)
+        return await self._http.page("/holds", "holds", checked(filters, {"by"}), types.Hold)
 
     async def list(self, **filters: Unpack[params.HoldFilter]) -> AsyncGenerator[types.Hold, None]:
-        async for page in self._http.pages("/holds", filters):
+        async for page in self._http.pages("/holds", checked(filters, {"by"})):
             for hold in page["holds"]:
                 yield types.Hold(hold)
 
@@ -301,8 +317,17 @@ class Shop(Resource):
         return types.Shop(await self._http.read("/shop", {}))
 
     async def update(self, *, key: Key | None = None, **change: Unpack[params.ShopChange]) -> types.Shop:
-        """None removes a member."""
+        """None removes a member. Without `confirm_erasure`, `erase_after_days` raises `ErasureUnconfirmed`."""
         return types.Shop(await self._http.write("PATCH", "/shop", change, key))
+
+    async def preview_erasure(self, days: int) -> types.ErasurePreview:
+        """Counts the orders that `erase_after_days=days` would erase now. It changes nothing."""
+        counts = [count async for count in self._http.pages(f"/retention/{segment(str(days))}/preview", {})]
+        return types.ErasurePreview(counts[-1])
+
+    async def retention(self, **recency: Unpack[Recency]) -> types.Retention:
+        """How far erasure by age has come."""
+        return types.Retention(await self._http.read("/retention", recency))
 
 
 class Customers(Resource):

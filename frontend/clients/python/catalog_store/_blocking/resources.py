@@ -245,14 +245,30 @@ class Holds(Resource):
             if not (error.released or error.cancelled):
                 raise
 
+    def release_by(self, name: str) -> types.HoldsReleased:
+        """Releases all holds and waiting places of the token with this name. Safe to repeat."""
+        holds = places = 0
+        after = None
+        while True:
+            step = self._http.write("POST", "/holds:release", {"by": name, "after": after})
+            holds += step["holds"]
+            places += step["places"]
+            after = step["next"]
+            if after is None:
+                return types.HoldsReleased({**step, "holds": holds, "places": places})
+
+    def summary(self, **recency: Unpack[Recency]) -> types.HoldSummary:
+        """What each token holds, the most units first."""
+        return types.HoldSummary(self._http.read("/holds:summary", recency))
+
     def get(self, id: Key, **recency: Unpack[Recency]) -> types.Hold:
         return types.Hold(self._http.read(f"/holds/{segment(id)}", recency))
 
     def page(self, **filters: Unpack[params.HoldFilter]) -> Page[types.Hold]:
-        return self._http.page("/holds", "holds", filters, types.Hold)
+        return self._http.page("/holds", "holds", checked(filters, {"by"}), types.Hold)
 
     def list(self, **filters: Unpack[params.HoldFilter]) -> Generator[types.Hold, None, None]:
-        for page in self._http.pages("/holds", filters):
+        for page in self._http.pages("/holds", checked(filters, {"by"})):
             for hold in page["holds"]:
                 yield types.Hold(hold)
 
@@ -302,8 +318,17 @@ class Shop(Resource):
         return types.Shop(self._http.read("/shop", {}))
 
     def update(self, *, key: Key | None = None, **change: Unpack[params.ShopChange]) -> types.Shop:
-        """None removes a member."""
+        """None removes a member. Without `confirm_erasure`, `erase_after_days` raises `ErasureUnconfirmed`."""
         return types.Shop(self._http.write("PATCH", "/shop", change, key))
+
+    def preview_erasure(self, days: int) -> types.ErasurePreview:
+        """Counts the orders that `erase_after_days=days` would erase now. It changes nothing."""
+        counts = [count for count in self._http.pages(f"/retention/{segment(str(days))}/preview", {})]
+        return types.ErasurePreview(counts[-1])
+
+    def retention(self, **recency: Unpack[Recency]) -> types.Retention:
+        """How far erasure by age has come."""
+        return types.Retention(self._http.read("/retention", recency))
 
 
 class Customers(Resource):
