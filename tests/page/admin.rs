@@ -14,6 +14,7 @@ mod orders;
 mod packing;
 mod product_form;
 mod products;
+mod retention;
 mod scan;
 mod screen_pairs;
 mod warehouse;

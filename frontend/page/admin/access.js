@@ -13,6 +13,8 @@ let access = { tokens_required: false, name: null, rights: [] };
 /** @type {(right: string) => boolean} */
 export const may = (right) => access.rights.includes(right) || (right === "browse" && may("read")) || (["stock", "price"].includes(right) && may("edit"));
 
+export const hasTokens = () => access.tokens_required;
+
 /** @param {AbortSignal} signal */
 export async function loadAccess(signal) {
   const sent = authorization();

@@ -3,9 +3,10 @@
 import { count, h } from "../dom.js";
 import { money } from "../settings.js";
 import { partsText, soldLines } from "../sold.js";
-import { may } from "./access.js";
+import { hasTokens, may } from "./access.js";
 import { openForm } from "./dialogs.js";
 import { duration } from "./format.js";
+import { holdersPanel } from "./holders.js";
 import { itemFilter } from "./item-search.js";
 import { Filters, PAGE_SIZE, pagedList } from "./lists.js";
 import { contents, customerOf } from "./purchases.js";
@@ -38,7 +39,11 @@ const totalOf = ({ total, discount = 0, currency }) =>
 function columns(areWaiting) {
   /** @type {Column[]} */
   const shown = [
-    ["Customer", (hold) => [customerOf(hold), h("div", { class: "on-phone muted" }, hold.basket ? [...heldLines(hold), "Total ", ...totalOf(hold)] : contents(hold))], "clip"],
+    ["Customer", (hold) => [
+      customerOf(hold),
+      h("div", { class: "on-phone muted" }, hold.basket ? [...heldLines(hold), "Total ", ...totalOf(hold)] : contents(hold)),
+      hold.by && h("div", { class: "hint" }, `by ${hold.by}`),
+    ], "clip"],
     ["Items", heldLines, "text extra"],
     ["Total", totalOf, "number extra"],
     areWaiting
@@ -55,11 +60,11 @@ export function holdsPage(page) {
   const list = pagedList(page, {
     load: async (signal) => {
       const item = await itemFilter(query.item, signal);
-      return getRows("holds", { customer: query.q, item, state: areWaiting() && "waiting", after: query.after, limit: PAGE_SIZE }, signal);
+      return getRows("holds", { customer: query.q, item, by: query.by, state: areWaiting() && "waiting", after: query.after, limit: PAGE_SIZE }, signal);
     },
     draw: (holds) => table("Holds", columns(areWaiting()), holds, (hold) => hold.id),
     empty: () => {
-      if (query.q || query.item) return "Nothing matches these filters.";
+      if (query.q || query.item || query.by) return "Nothing matches these filters.";
       return areWaiting() ? "Nobody is waiting." : "No live holds. A hold keeps units for a customer who is about to pay.";
     },
     noun: "result",
@@ -68,9 +73,12 @@ export function holdsPage(page) {
   return [
     filters.search("Search by customer"),
     titleBar(page.title("Holds")),
+    hasTokens() && holdersPanel(page).element,
     h("div", { class: "card" },
       h("div", { class: "filters" },
-        filters.input("item", "Item", { placeholder: "SKU or #number" }), filters.select("state", "Show", [["", "Live holds"], ["waiting", "Waiting list"]])),
+        filters.input("item", "Item", { placeholder: "SKU or #number" }),
+        (hasTokens() || query.by) && filters.input("by", "Token name", { placeholder: "All", size: 12, autocapitalize: "off", spellcheck: "false" }),
+        filters.select("state", "Show", [["", "Live holds"], ["waiting", "Waiting list"]])),
       list.element),
   ];
 }

@@ -9,6 +9,7 @@ import { decimal } from "./format.js";
 import { Panel } from "./live.js";
 import { locationsCard } from "./location-settings.js";
 import { Problem, get } from "./requests.js";
+import { retentionCard } from "./retention.js";
 import { button, card, facts, muted, toast } from "./widgets.js";
 
 /** @type {(value?: string) => import("./fields.js").Field} */
@@ -84,5 +85,5 @@ export function settingsPage(page) {
       ["Pictures from", imageOrigins().join(", ") || muted("Nowhere. Whoever runs the store can allow origins with “image_origins” in its layout.")],
     )];
   });
-  return [page.title("Settings"), card("Shop", may("edit") && button("Edit", () => editSettings()), panel.element), locationsCard(page)];
+  return [page.title("Settings"), card("Shop", may("edit") && button("Edit", () => editSettings()), panel.element), locationsCard(page), retentionCard(page)];
 }

@@ -77,7 +77,7 @@
 /** @typedef {{id?: string, total?: number, location?: string, taken_back?: number}} ReportedTerms */
 /** @typedef {{item_number?: number, sku?: string, source_id?: string, title?: string, quantity: number, unit_cost?: number, shipped: number, returned: number, unmatched: boolean} & ReportedTerms} ReportedLine */
 /** @typedef {{id: number, lines: (Units & UnitsAt)[], time?: string, reference?: string, cancelled?: boolean}} Shipment */
-/** @typedef {Purchase & {seconds_left: number, position?: number}} Hold */
+/** @typedef {Purchase & {seconds_left: number, position?: number, by?: string}} Hold */
 
 /** @typedef {{location: string, on_hand_change: number, quantity?: number}} ChangeAt */
 /** @typedef {{committed_change?: number, owed_change?: number, promised_change?: number}} Changes */

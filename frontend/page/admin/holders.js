@@ -1,0 +1,86 @@
+//! Which token holds how much, and releasing all that one holds.
+
+import { newKey } from "../api.js";
+import { count, h, many } from "../dom.js";
+import { may } from "./access.js";
+import { openForm } from "./dialogs.js";
+import { RETRIES, showProgress } from "./job.js";
+import { Panel } from "./live.js";
+import { Problem, get, retrying } from "./requests.js";
+import { button, card, link, muted, table } from "./widgets.js";
+import { attempt } from "./writes.js";
+
+/** @typedef {{by?: string, holds: number, units: number, places: number}} Holder */
+
+/** @type {(counts: {holds: number, places: number}) => string} */
+const holdsAndPlaces = ({ holds, places }) => `${many(holds, "hold")}${places ? ` and ${many(places, "waiting place")}` : ""}`;
+
+/** @param {Holder} holder */
+function release({ by, holds, places }) {
+  const released = { holds: 0, places: 0 };
+  /** @type {string | null | undefined} `null` after the last step */
+  let after;
+  let key = newKey();
+  showProgress({
+    title: "Release holds",
+    noun: "holds and places",
+    measure: () => {
+      const done = released.holds + released.places;
+      const total = Math.max(done, holds + places);
+      return { total, left: total - done, isDone: after === null };
+    },
+    sendNext: async () => {
+      const step = await retrying(RETRIES, () => attempt({ method: "POST", path: "/v1/holds:release", body: { by, after } }, key));
+      released.holds += step.holds;
+      released.places += step.places;
+      after = step.next;
+      key = newKey();
+    },
+    success: () => `Released ${holdsAndPlaces(released)} of “${by}”.`,
+    remarks: () => [h("p", {}, "A token can hold again until it is removed with ", h("code", {}, `catalogctl token remove ${by}`), ".")],
+  });
+}
+
+/** @param {Holder} holder */
+function askToRelease(holder) {
+  openForm({
+    title: "Release all holds of this token?",
+    intro: `“${holder.by}” loses ${holdsAndPlaces(holder)}. Its customers may be paying right now.`,
+    submit: "Release all",
+    isDestructive: true,
+    write: () => {
+      release(holder);
+      return null;
+    },
+  });
+}
+
+/** @type {(signal: AbortSignal) => Promise<Holder[]>} */
+async function readHolders(signal) {
+  try {
+    return (await get("/v1/holds:summary", {}, signal)).holders;
+  } catch (error) {
+    // Until the upgrade is finished, no hold names its token.
+    if (error instanceof Problem && ["upgrade-required", "not-found"].includes(error.code)) return [];
+    throw error;
+  }
+}
+
+/** @param {import("./types.js").Page} page */
+export function holdersPanel(page) {
+  /** @type {Holder[]} A button outlives the figures that it was drawn with. */
+  let holders = [];
+  const releaseButton = (/** @type {Holder} */ drawn) =>
+    drawn.by && button("Release all", () => askToRelease(holders.find(({ by }) => by === drawn.by) ?? drawn));
+  const name = (/** @type {Holder} */ { by, holds }) => (by ? link(by, "holds", { by, state: holds === 0 && "waiting" }) : muted("Not recorded"));
+  /** @type {import("./widgets.js").Column<Holder>[]} */
+  const columns = [
+    ["Token", (holder) => [name(holder), h("div", { class: "hint" }, holdsAndPlaces(holder))], "text stretch"],
+    ["Units", ({ units }) => count(units), "number"],
+  ];
+  if (may("edit")) columns.push(["Action", releaseButton, "number"]);
+  return new Panel(page, async (signal) => {
+    holders = await readHolders(signal);
+    return [holders.some(({ by }) => by) && card("By token", null, table("Holds by token", columns, holders, ({ by }) => by ?? ""))];
+  });
+}
