@@ -89,6 +89,9 @@ fn no_order_is_erased_early_and_each_is_in_the_end() {
             history.check_none_is_early();
             history.shop.pass(80_000 + history.draws.below(20_000) as u32);
         }
+        // Orders that are dated before an earlier one need a later order to prove their age.
+        history.shop.pass_days(2);
+        history.place(0);
         let History { mut shop, orders, .. } = history;
         shop.finish_run();
         shop.pass_days(DAYS + 2);
