@@ -173,9 +173,13 @@ impl Apply {
         changed.map_err(|error| anyhow!("{error:#}\napply has stopped: correct the cause, and run it again"))?;
         retire(fleet)?;
         if self.restore.restore.is_some() || self.put_back.is_some() {
-            tokens::adopt_after_restore(path).context("the store is restored and sells, but the folder may lack its removals of tokens: run cluster-config apply")?;
+            let restored = tokens::adopt_after_restore(path).context(
+                "the store is restored and sells, but the folder may lack its removals of tokens: run cluster-config apply",
+            )?;
+            self.confirm(&restored)?;
+        } else {
+            self.confirm(fleet)?;
         }
-        self.confirm(fleet)?;
         revoked.map(drop)
     }
 

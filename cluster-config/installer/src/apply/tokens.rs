@@ -47,9 +47,10 @@ pub(super) fn adopt_removals(mut fleet: Fleet, is_dry_run: bool, check: impl Fn(
 }
 
 /// Restored data may know more removals. The folder and the machines keep them, in case older data is restored later.
-pub(super) fn adopt_after_restore(layout: &Path) -> anyhow::Result<()> {
+/// Later steps must use the returned bundles, because the machines now refuse one that has such a token.
+pub(super) fn adopt_after_restore(layout: &Path) -> anyhow::Result<Fleet> {
     let check = || Step::Check { is_dry_run: true, may_set_aside: false, put_back: None };
-    let fleet = adopt_removals(Fleet::survey(layout, &[], None, &mut Vec::new(), check)?, false, check)?;
+    let mut fleet = adopt_removals(Fleet::survey(layout, &[], None, &mut Vec::new(), check)?, false, check)?;
     fleet.members.iter().try_for_each(|member| member.run(Step::RevokeTokens))?;
-    fleet.failed.into_iter().next().map_or(Ok(()), |(_, error)| Err(error))
+    fleet.failed.pop().map_or(Ok(fleet), |(_, error)| Err(error))
 }
