@@ -9,7 +9,7 @@ use std::{
 };
 
 use catalog_model::{
-    ItemNumber, Revision,
+    ItemNumber, NodeId, Revision,
     protocol::Refusal,
     v2::{Action, Command},
 };
@@ -103,12 +103,14 @@ impl Writes {
         audit::note_change(&action);
         let command = by.command(key, issued_at, action);
         let mut timing = Timing::default();
+        let leader = self.catalog.leader();
         let placed = {
             let decided = if is_order {
                 self.orders.place_timed(command, deadline, &mut timing).await
             } else {
                 self.change(command, deadline, &mut timing).await
             };
+            blame_election(&mut timing, leader);
             trace::end_write(&timing, slice::from_ref(&decided));
             decided?
         };
@@ -150,7 +152,9 @@ impl Writes {
         };
         let (keys, commands): (Vec<_>, Vec<_>) = orders.into_iter().map(command).unzip();
         let mut timing = Timing::default();
+        let leader = self.catalog.leader();
         let mut decided = self.orders.place_all_timed(commands, deadline, &mut timing).await;
+        blame_election(&mut timing, leader);
         trace::end_write(&timing, &decided);
         if decided.iter().flatten().any(Placed::is_untimely) && self.was_reset(deadline).await {
             decided = decided.into_iter().map(|decided| decided?.after_reset()).collect();
@@ -210,4 +214,34 @@ impl Writes {
 
 fn note_not_admitted(why: &NotPlaced) {
     trace::end_write(&Timing::default(), &[Err(why.clone())]);
+}
+
+/// A second order server that gets a write just after an election knows nothing of it, and the first one would get the blame.
+fn blame_election(timing: &mut Timing, leader_before: Option<NodeId>) {
+    if timing.leader != 0 && leader_before != Some(timing.leader) {
+        for retry in [Stage::OrderRetry, Stage::LeaderRetry] {
+            timing.shift(retry, Stage::Election, timing.get(retry));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn retries_count_as_an_election_only_if_the_leader_has_changed() {
+        for (before, after, blamed) in [
+            (Some(1), 2, Stage::Election),
+            (None, 2, Stage::Election),
+            (Some(1), 1, Stage::OrderRetry),
+            (Some(1), 0, Stage::OrderRetry),
+        ] {
+            let mut timing = Timing::default();
+            timing.leader = after;
+            timing.add_micros(Stage::OrderRetry, 1_500_000);
+            blame_election(&mut timing, before);
+            assert_eq!(timing.longest(), blamed);
+        }
+    }
 }
