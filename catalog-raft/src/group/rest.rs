@@ -10,7 +10,7 @@ use crate::{disk::Db, log::LogStore, threads};
 /// The store is quiet if in this time fewer bytes than this are appended.
 const QUIET: (Duration, u64) = (Duration::from_secs(3), 64 << 10);
 /// Smaller buffers stay, so that a quiet shop does not write many small files.
-const MIN_BYTES: usize = 1 << 20;
+const MIN_BYTES: usize = 4 << 20;
 
 /// Never returns.
 pub async fn run(db: Db, log: LogStore) {
