@@ -1,6 +1,6 @@
 //! Lets a handler say what became of its write, for the line of `request_log.rs`.
 //!
-//! A connection handles one request at a time, so its requests share one [`Trace`], and a request that writes nothing
+//! A connection handles one request at a time, so its requests share one `Trace`, and a request that writes nothing
 //! never touches it.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
