@@ -111,6 +111,13 @@ impl Store {
             let status = eventually("the front end listens", || access().send()).await.status().as_u16();
             assert_eq!(status, if file.contains(name) { 503 } else { 401 }, "{name}");
         }
+        let order = || {
+            let request = shop.client.http().post(self.cluster.front() + "/v1/orders");
+            request.bearer_auth(&self.secrets[&live[0]]).header("idempotency-key", "early").send()
+        };
+        let refused = eventually("the front end listens", order).await;
+        assert_eq!(refused.status(), 503);
+        assert_eq!(refused.headers()["idempotency-key"], "early");
         self.cluster.start_all().await.unwrap();
         for node in self.cluster.cluster.nodes() {
             for (name, status) in self.statuses(&node).await.unwrap() {

@@ -15,6 +15,7 @@ use futures::{FutureExt, TryFutureExt, future::Either};
 use http_api::{
     backend::{Author, Lacks},
     problem::Problem,
+    response::IDEMPOTENCY_KEY,
     routes::{self, Access},
 };
 use http_body_util::{Either as EitherBody, Full};
@@ -262,6 +263,10 @@ impl Gate {
             self.0.refusals[at].inc();
         }
         let mut answer = refusal::answer(request.uri().path(), problem, &problem.detail);
+        // The routes' own 503s name the key under which to retry.
+        if let Some(key) = request.headers().get(IDEMPOTENCY_KEY).filter(|_| problem.code == UNAVAILABLE) {
+            answer.headers_mut().insert(IDEMPOTENCY_KEY, key.clone());
+        }
         match problem.code {
             TOKEN_NEEDED => drop(answer.headers_mut().insert(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"))),
             RATE_EXCEEDED | UNAVAILABLE => {
