@@ -304,7 +304,8 @@ pub(super) fn text(path: &Path) -> anyhow::Result<String> {
 
 fn parse(text: &str, path: &Path) -> anyhow::Result<Vec<Token>> {
     let checked = || {
-        let (mut tokens, mut seen) = (syntax::parse::<Tables>(text).map_err(anyhow::Error::msg)?.token, HashSet::new());
+        let mut tokens = syntax::parse::<Tables>(text).map_err(anyhow::Error::msg)?.token;
+        let mut seen = HashSet::new();
         for Token { name, sha256, .. } in &mut tokens {
             check_name(name)?;
             sha256.make_ascii_lowercase();

@@ -1,3 +1,5 @@
+//! Tests what `apply` and `pull` do with tokens that were missed, deleted by hand, or removed by 1.3.0.
+
 use std::fs;
 
 use server_kit::security::token_file;
