@@ -216,8 +216,8 @@ impl Reads {
         Some(Witness { id: self.id(), incarnation: self.state.db().incarnation(), term: self.leadership.term_voted() })
     }
 
-    /// A revision that reflects every write acknowledged before the call (ReadIndex: Raft dissertation, section 6.4).
-    /// A lease would not do: it does not hold after a follower has restarted quickly.
+    /// A committed revision that reflects every write acknowledged before the call (ReadIndex: Raft dissertation,
+    /// section 6.4). A lease would not do: it does not hold after a follower has restarted quickly.
     ///
     /// # Errors
     /// [`Refusal::NotLeader`], or no quorum answered by the deadline.
@@ -231,7 +231,7 @@ impl Reads {
             Ok((read_log_id, _)) => {
                 let term = read_log_id.committed_leader_id().term;
                 match self.leadership.confirm(term, deadline).await {
-                    Ok(()) => Ok(read_log_id.index()),
+                    Ok(()) => self.once_committed(read_log_id.index(), term, deadline).await,
                     Err(Unconfirmed::Superseded) => Err(Refusal::NotLeader { leader: None }),
                     Err(Unconfirmed::NoQuorum) => Err(no_quorum()),
                 }
@@ -246,6 +246,29 @@ impl Reads {
                 Err(Refusal::Unavailable(why))
             }
             Err(error) => Err(Refusal::Unavailable(error.to_string())),
+        }
+    }
+
+    /// Returns `revision` once it is committed.
+    ///
+    /// A new leader's read index is that of its first entry, which a successor with a shorter log may never reach. Servers date
+    /// their commands by read indexes, and the rules refuse a command from a later revision, even the retry of a placed order.
+    async fn once_committed(&self, revision: Revision, term: u64, deadline: Instant) -> Result<Revision, Refusal> {
+        let mut receiver = self.raft.metrics();
+        loop {
+            let (committed, current_term) = {
+                let metrics = receiver.borrow_watched();
+                (metrics.local_committed.map_or(0, |id| id.index), metrics.current_term)
+            };
+            if committed >= revision {
+                return Ok(revision);
+            }
+            if current_term > term {
+                return Err(Refusal::NotLeader { leader: None });
+            }
+            if !matches!(timeout_at(deadline, receiver.changed()).await, Ok(Ok(()))) {
+                return Err(Refusal::Unavailable("the new leader has not committed an entry yet".to_owned()));
+            }
         }
     }
 

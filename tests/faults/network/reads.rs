@@ -1,7 +1,9 @@
 //! Read indexes and changes that reach the leader through another replica.
 
 use serde_json::json;
+use server_kit::security::transport::catalog_client;
 use tests::shop::Shop;
+use tokio::time::Instant;
 
 use super::*;
 
@@ -44,4 +46,37 @@ async fn a_leader_and_one_follower_of_five_confirm_no_read() {
     assert_eq!(cluster.status(&minority[0]).await.role, "leader", "the read would prove nothing");
     let response = read().await;
     assert_eq!(response.status, 503, "a linearizable read lacks an acknowledged order: {}", response.text());
+}
+
+/// The only follower votes and answers heartbeats, but cannot get the long entry that comes before the new leader's first.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_new_leader_gives_no_read_index_that_is_not_committed() {
+    let cluster = TestCluster::start("uncommitted-index", Options::new().proxied().steady()).await;
+    // A restarted replica without orders would first wait for its first items.
+    Shop::new(&cluster).order_with_retries("first", 1).await;
+    cluster.wait_caught_up().await;
+    let leader = cluster.leader().await;
+    let followers = cluster.followers().await;
+    cluster.net().set(&leader, &followers[0], Link { largest: Some(1_400), ..Link::default() });
+    let description = "long ".repeat(700);
+    let item = json!({"title": "T", "topic": "t", "cost": 1, "quantity": 1, "attributes": {"text": description}});
+    Shop::new(&cluster).post("/v1/items", item).await.expect(201);
+    cluster.kill(&followers[1]).await;
+    cluster.kill(&leader).await;
+    cluster.launch(&leader);
+    eventually("it leads again", || async {
+        let status = cluster.try_status(&leader).await?;
+        ensure!(status.role == "leader", "{status:?}");
+        Ok(())
+    })
+    .await;
+
+    let catalog = catalog_client(&cluster.cluster.layout, "tests", &Default::default());
+    let early = catalog.read_index(Instant::now() + STRETCH * 2).await;
+    let status = cluster.status(&leader).await;
+    assert!(status.committed < status.last_log, "the read would prove nothing: {status:?}");
+    assert!(early.is_err(), "{early:?} is beyond {status:?}");
+    cluster.net().heal();
+    let index = catalog.read_index(Instant::now() + tests::TIMEOUT).await.expect("a read index");
+    assert!(index >= status.last_log);
 }
