@@ -158,7 +158,7 @@ pub struct Hold {
 pub enum HoldState {
     /// The units are kept.
     Held,
-    /// The hold's time is over.
+    /// The hold's time is over, and its units are free.
     Ended,
     /// Its turn has not come.
     Waiting,

@@ -151,7 +151,7 @@ impl From<&HoldDetails> for json::Hold {
             channel: channel_of(hold.terms.as_deref()),
             currency: hold.currency.as_deref().map(Into::into),
             total: hold.total(),
-            // Rounded up, because a hold with 0 seconds left has ended.
+            // Rounded up, because 0 says that the time is over.
             seconds_left: hold.left_ms.div_ceil(1000),
             revision: hold.version.revision,
             time: rfc3339(hold.time_ms),

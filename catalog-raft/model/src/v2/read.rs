@@ -270,6 +270,8 @@ record! {
         terms: Option<Arc<Terms>> = (tag 8, level 7),
         /// The name of the token that made it.
         by: Option<Arc<str>> = (tag 9, level 10),
+        /// Whether it still has its units although no time is left, as it does for about two seconds.
+        is_overdue: bool = (tag 10, level 10),
     }
 }
 
@@ -281,7 +283,8 @@ impl HoldDetails {
 
     /// What has become of it.
     pub fn state(&self) -> HoldState {
-        self.place.unwrap_or(if self.left_ms == 0 { HoldState::Ended } else { HoldState::Held })
+        let has_units = self.left_ms > 0 || self.is_overdue;
+        self.place.unwrap_or(if has_units { HoldState::Held } else { HoldState::Ended })
     }
 }
 

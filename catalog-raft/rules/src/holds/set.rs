@@ -198,6 +198,7 @@ pub(crate) fn as_answer(id: OrderId, hold: &StoredHold, now_ms: u64, shop: &Shop
     let left_ms = if has_ended { 0 } else { ends_ms.saturating_sub(now_ms + SLACK_MS) };
     let mut details =
         HoldDetails::new(Hold { id, version, time_ms, lines: lines.clone(), buyer: buyer.clone(), left_ms });
+    details.is_overdue = left_ms == 0 && !has_ended;
     details.skus = hold.skus.to_vec();
     details.by.clone_from(&hold.by);
     details.terms.clone_from(&hold.terms);
