@@ -42,6 +42,7 @@ const OPEN_ENUM: &str = "x-extensible-enum";
         (name = "reports", description = "The journal of all movements, and sales."),
         (name = "changes", description = "Changes of items as they happen."),
         (name = "webhooks", description = "Subscriptions, by which the store calls other systems."),
+        (name = "events", description = "What the store sends to the receiver of a webhook."),
         (name = "server", description = "The cluster, health, metrics, and this document."),
     ),
     components(schemas(

@@ -55,6 +55,7 @@ struct FrontendView<'a> {
 #[derive(Serialize, ToSchema)]
 #[schema(as = ClusterCache)]
 struct CacheView {
+    #[schema(value_type = u64)]
     entries: usize,
     hits: u64,
     misses: u64,

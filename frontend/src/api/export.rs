@@ -22,6 +22,10 @@ use crate::{
 };
 
 pub async fn download(front: Arc<Front>, call: &Call) -> Handled {
+    // An export is always linearizable, so `read` only has to be valid.
+    if call.query("read").is_some_and(|read| read != "linearizable") {
+        return Err(Refused::new(400, "bad-request", "read can only be linearizable"));
+    }
     let reader = match call.query("for") {
         None | Some("programs") => For::Programs,
         Some("spreadsheets") => For::Spreadsheets,

@@ -76,6 +76,51 @@ mod tests {
         }
     }
 
+    /// Generators take an integer without a format for 32 bits.
+    #[test]
+    fn every_integer_has_a_format_that_holds_its_values() {
+        /// These have 32 bits and a small bound that the document does not state.
+        const SMALL: [&str; 9] = [
+            "Retry-After",
+            "batch",
+            "decimals",
+            "erase_after_days",
+            "former_currencies",
+            "index",
+            "order",
+            "priority",
+            "status",
+        ];
+        let mut count = 0;
+        objects("", &parsed(), &mut |at, object| {
+            let Some(kind) = object.get("type") else { return };
+            let kinds = kind.as_array().map_or(std::slice::from_ref(kind), Vec::as_slice);
+            if !kinds.contains(&"integer".into()) {
+                return;
+            }
+            count += 1;
+            let maximum = object.get("maximum").and_then(Value::as_f64);
+            let fits = maximum.map_or_else(
+                || at.split('/').any(|part| SMALL.contains(&part)),
+                |maximum| maximum <= f64::from(i32::MAX),
+            );
+            let format = object.get("format").and_then(Value::as_str);
+            assert!(format == Some("int64") || (format == Some("int32") && fits), "{at} has the format {format:?}");
+        });
+        assert!(count > 100, "only {count} integers were found");
+    }
+
+    /// Generators write one file for each tag, and those of events would overwrite those of calls.
+    #[test]
+    fn events_share_no_tag_with_a_call() {
+        let document = parsed();
+        let tags = |section: &str| {
+            let operations = document[section].as_object().unwrap().values().flat_map(|item| item.as_object().unwrap());
+            BTreeSet::from_iter(operations.map(|(_, operation)| operation["tags"][0].to_string()))
+        };
+        assert!(tags("webhooks").is_disjoint(&tags("paths")));
+    }
+
     #[test]
     fn every_operation_has_a_unique_name_a_summary_and_a_success() {
         let document = parsed();

@@ -194,3 +194,16 @@ async fn the_schemas_of_requests_refuse_what_the_store_refuses() {
     assert!(state["schema"]["enum"].is_array() && document.schema("OrderState")["enum"].is_null());
     assert!(document.schema("LocationChange")["properties"]["sells"]["oneOf"][0]["enum"].is_array());
 }
+
+#[tokio::test]
+async fn every_read_but_a_watch_can_be_linearizable() {
+    let described = Described::open("").await;
+    let mut refused = Vec::new();
+    for (path, _, _) in described.operations().into_iter().filter(|(_, method, _)| method == Method::GET) {
+        let reply = described.frontend.get(&format!("{}?read=linearizable", described.example(path))).await;
+        if reply.status == 400 {
+            refused.push(path);
+        }
+    }
+    assert_eq!(refused, ["/v1/watch"], "docs/api/consistency.md names the exceptions");
+}

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::{
     ToSchema,
-    openapi::{ObjectBuilder, Type, schema::SchemaType},
+    openapi::{KnownFormat, ObjectBuilder, SchemaFormat, Type, schema::SchemaType},
 };
 
 use super::schema;
@@ -40,7 +40,7 @@ pub struct Problem {
     pub lines: Option<Vec<ShortLine>>,
     /// The position of the refused row of a batch, from 0.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(nullable = false)]
+    #[schema(value_type = Option<u32>, nullable = false)]
     pub index: Option<usize>,
     /// Units that were ordered.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -180,6 +180,7 @@ pub struct Problem {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ProblemRow {
     /// Its position, from 0.
+    #[schema(value_type = u32)]
     pub index: usize,
     /// As it was sent. For a row without one, that of the item with its key, or 0.
     #[schema(value_type = f64)]
@@ -236,7 +237,10 @@ fn right() -> ObjectBuilder {
 }
 
 fn order() -> ObjectBuilder {
-    ObjectBuilder::new().schema_type(SchemaType::from_iter([Type::Integer, Type::String])).description(Some(
-        "The position of the order in a batch, from 0. For a hold that was bought, the id of its order.",
-    ))
+    ObjectBuilder::new()
+        .schema_type(SchemaType::from_iter([Type::Integer, Type::String]))
+        .format(Some(SchemaFormat::KnownFormat(KnownFormat::Int32)))
+        .description(Some(
+            "The position of the order in a batch, from 0. For a hold that was bought, the id of its order.",
+        ))
 }

@@ -110,8 +110,10 @@ pub struct SalesTotals {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SalesSum {
     /// The number of units.
+    #[schema(value_type = i64)]
     pub units: i128,
     /// Their price in the orders, in minor units of the currency.
+    #[schema(value_type = i64)]
     pub amount: i128,
 }
 
@@ -119,6 +121,7 @@ pub struct SalesSum {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SalesRefunds {
     /// In minor units of the currency.
+    #[schema(value_type = i64)]
     pub amount: i128,
 }
 
@@ -126,6 +129,7 @@ pub struct SalesRefunds {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SalesCorrections {
     /// In minor units of the currency; negative if the amounts were lowered.
+    #[schema(value_type = i64)]
     pub amount: i128,
 }
 

@@ -58,7 +58,8 @@ pub(super) fn add(document: &mut OpenApi) {
         let body = RequestBodyBuilder::new().content("application/json", Content::new(Some(named(body))));
         let operation = OperationBuilder::new()
             .summary(Some(summary))
-            .tag("webhooks")
+            // Generators name a file after the tag, so with `webhooks` these would replace the calls that manage subscriptions.
+            .tag("events")
             .parameters(Some(["webhook-id", "webhook-timestamp", "webhook-signature"].map(header)))
             .request_body(Some(body.required(Some(Required::True)).build()))
             .response("2XX", Response::new("Delivered."))

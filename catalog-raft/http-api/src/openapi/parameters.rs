@@ -5,7 +5,7 @@ use serde_json::json;
 use utoipa::{
     IntoParams,
     openapi::{
-        ArrayBuilder, ObjectBuilder, OneOfBuilder, Ref, Required, SchemaFormat, Type,
+        ArrayBuilder, KnownFormat, ObjectBuilder, OneOfBuilder, Ref, Required, SchemaFormat, Type,
         path::{Parameter, ParameterBuilder, ParameterIn},
     },
 };
@@ -128,7 +128,7 @@ parameters! {
     AfterCursor = Query("after", named("Cursor"));
     /// The size of the page; 100 if it is left out.
     // Generated clients would always send a `default`, also where no limit applies.
-    Limit = Query("limit", integer(1).format(None).maximum(Some(MAX_PAGE)));
+    Limit = Query("limit", integer(1).format(Some(SchemaFormat::KnownFormat(KnownFormat::Int32))).maximum(Some(MAX_PAGE)));
     /// `next` of the previous page. Without `sort` it is a number, and only greater ones are listed.
     AfterItem = Query("after", number_or_cursor());
     /// `next` of the previous page, which was requested in the same `order`.

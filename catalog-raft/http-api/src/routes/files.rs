@@ -39,7 +39,7 @@ async fn preview(call: Call) -> Handled {
 /// It has all columns, and each item once that exists during the whole download. If the store fails meanwhile, the connection is cut.
 #[utoipa::path(
     get, path = "/v1/items:export", operation_id = "exportItems", tag = "items",
-    params(ExportFor, ExportPrices, CountSheetOf),
+    params(ExportFor, ExportPrices, CountSheetOf, Consistency),
     responses(
         (status = 200, description = "The file.", body = String, content_type = "text/csv; charset=utf-8",
             headers(("Content-Disposition" = String, description = "Has a browser save it."))),
