@@ -183,6 +183,9 @@ impl Catalogue {
                 ledger,
             )?;
         }
+        if self.selling.is_skipping {
+            self.end_skip(&mut changes, ledger)?;
+        }
         Ok(self.finish(changes, answers))
     }
 

@@ -38,6 +38,7 @@ mod schedule;
 mod search;
 mod selling;
 mod selling_rows;
+mod skip;
 #[cfg(test)]
 mod tests;
 mod tokens;

@@ -37,6 +37,8 @@ pub(super) struct Selling {
     pub erased_at: Revision,
     pub retention: Option<Retention>,
     pub must_pause_sales: bool,
+    /// Set only from [`Catalogue::skip`](crate::Catalogue::skip) to the end of its entry, so it is not stored.
+    pub is_skipping: bool,
 }
 
 impl Selling {

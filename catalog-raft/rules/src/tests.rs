@@ -41,6 +41,7 @@ mod selling;
 mod selling_random;
 mod shop;
 mod six_random;
+mod skips;
 mod sold_units;
 mod stock_events;
 mod waiting;

@@ -182,10 +182,12 @@ pub(crate) fn release(context: &mut Context<'_>, id: OrderId) -> Result<Outcome,
 pub(crate) fn end_due(context: &mut Context<'_>) -> io::Result<()> {
     let now_ms = context.selling.clock.now_ms;
     for _ in 0..DUE_HOLDS {
-        let Some(id) = context.selling.holds.next_due(now_ms) else { break };
+        let Some(id) = context.selling.holds.next_due(context.selling.due_ms()) else { break };
         context.give_back(id)?;
         let hold = context.selling.holds.get(id).cloned();
-        context.put_hold(id, hold.map(|hold| StoredHold { has_ended: true, ..hold }));
+        // The grace period begins now if a skip has ended the hold without its slack.
+        let ended = hold.map(|hold| StoredHold { has_ended: true, ends_ms: hold.ends_ms.min(now_ms), ..hold });
+        context.put_hold(id, ended);
         context.changes.ended_holds += 1;
     }
     context.pay_owed();

@@ -106,6 +106,11 @@ impl Window {
         self.horizon = horizon;
     }
 
+    /// Has the next [`Window::forget`] drop all records below `horizon`.
+    pub fn raise_horizon(&mut self, horizon: Revision) {
+        self.horizon = self.horizon.max(horizon);
+    }
+
     /// The version of the newest record.
     pub fn newest(&self) -> Option<Version> {
         self.records.back().map(|(version, _)| *version)

@@ -78,6 +78,23 @@ impl IdempotencyKeys {
         Ok(())
     }
 
+    /// Deletes all rows that are a day old, and returns the revision of the newest of them.
+    pub(crate) fn forget_all_old(
+        &mut self,
+        changes: &mut EntryChanges,
+        hash: &mut u128,
+        limits: &Limits,
+        ledger: &dyn Ledger,
+    ) -> io::Result<Option<Revision>> {
+        self.grow_older(changes.time_ms);
+        let mut newest = None;
+        while let Some(revision) = self.due(0, true, limits) {
+            self.forget(revision, changes, hash, ledger)?;
+            newest = Some(revision);
+        }
+        Ok(newest)
+    }
+
     fn grow_older(&mut self, time_ms: u64) {
         let passed = time_ms.saturating_sub(self.time_ms).min(LONGEST_STEP_MS);
         (self.age_ms, self.time_ms) = (self.age_ms.saturating_add(passed), time_ms);

@@ -82,6 +82,11 @@ impl Profiles {
         self.openings.range(..=(time_ms, ItemNumber::MAX)).map(|(_, item_number)| *item_number)
     }
 
+    /// The earliest opening time of all items.
+    pub fn next_opening(&self) -> Option<u64> {
+        self.openings.iter().next().map(|(at_ms, _)| *at_ms)
+    }
+
     pub fn has_kits(&self) -> bool {
         !self.kits.is_empty()
     }

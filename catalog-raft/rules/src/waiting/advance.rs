@@ -50,8 +50,8 @@ pub(crate) fn advance(context: &mut Context<'_>, steps: usize) -> io::Result<()>
 }
 
 fn pass_time(context: &mut Context<'_>, steps: usize) {
-    let now_ms = context.selling.clock.now_ms;
-    let due = |first: Option<&(u64, OrderId)>| first.filter(|(at_ms, _)| *at_ms <= now_ms).map(|(_, id)| *id);
+    let due_ms = context.selling.due_ms();
+    let due = |first: Option<&(u64, OrderId)>| first.filter(|(at_ms, _)| *at_ms <= due_ms).map(|(_, id)| *id);
     for _ in 0..steps {
         let Some(id) = due(context.selling.waiting.timeouts.first()) else { break };
         context.end_place(id, HoldState::TimedOut);
