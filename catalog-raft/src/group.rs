@@ -27,4 +27,5 @@ pub mod retention;
 pub mod scrubber;
 pub mod snapshots;
 pub mod symptoms;
+pub mod test_clock;
 pub mod upgrade;

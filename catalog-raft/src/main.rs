@@ -109,7 +109,7 @@ fn main() -> ExitCode {
 }
 
 fn run(args: server::Args, pod: Pod, restore: Option<PathBuf>, is_new_store: bool) -> anyhow::Result<()> {
-    let mut layout = Layout::load(&args.config)?;
+    let mut layout = args.layout()?;
     if let Some(host) = pod.host.as_deref().filter(|_| restore.is_none() && !args.check && !args.check_config) {
         let waiting = hosted::wait_for_usable_id(&args.config, host, &args.run_dir);
         let runtime = server::blocking_runtime(&layout)?;
@@ -121,6 +121,12 @@ fn run(args: server::Args, pod: Pod, restore: Option<PathBuf>, is_new_store: boo
     layout.allows_new_store |= pod.new_store_until.is_some_and(|until| SystemTime::now() < until);
     let node = pod.host.as_deref().map_or_else(|| instance(&layout, &args), |host| hosted::find(&layout, host));
     let node = node.map_err(server::permanent)?;
+    if layout.is_dev_store {
+        ensure!(
+            restore.is_none() && !args.run_dir.join(&node.name).exists(),
+            "a dev store always starts empty, and cannot open or restore data: use cluster-config dev"
+        );
+    }
     if let Some(backup) = restore {
         return restore::lay_ready(&layout, &node, &args.run_dir, &backup);
     }
@@ -143,6 +149,7 @@ fn run(args: server::Args, pod: Pod, restore: Option<PathBuf>, is_new_store: boo
          flags in .cargo/config.toml"
     );
     let _log = server::start_log(&args, &node.name, layout.log_format)?;
+    server::dev_store::end_with_launcher(&args)?;
     let report = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
         report(panic);

@@ -61,6 +61,8 @@ record! {
     }
     optional {
         idle_ms: u32 = (tag 1, level 6),
+        /// By how much the test clock of a dev store has moved `time_ms` ahead.
+        skipped_ms: Option<u64> = (tag 2, level 10),
     }
 }
 

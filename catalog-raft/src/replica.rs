@@ -19,7 +19,7 @@ use server_kit::{
     server,
 };
 use tokio::{
-    sync::watch,
+    sync::{Semaphore, watch},
     time::{sleep, timeout},
 };
 
@@ -42,6 +42,7 @@ use crate::{
         scrubber::Scrubber,
         snapshots::Snapshots,
         symptoms::Symptoms,
+        test_clock::TestClock,
         upgrade::Upgrades,
     },
     log::{LogStore, mark},
@@ -199,7 +200,10 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         log_requests: layout.log_requests,
         security: security.clone(),
     });
+    let erasure_turn = Arc::new(Semaphore::new(1));
+    let test_clock = || Arc::new(TestClock::new(reads.clone(), proposals.clone(), erasure_turn.clone()));
     let api = Arc::new(Api {
+        test_clock: layout.is_dev_store.then(test_clock),
         reads: reads.clone(),
         integrity: integrity.clone(),
         snapshots: snapshots.clone(),
@@ -223,7 +227,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
     tokio::spawn(failover.run(roles));
     tokio::spawn(symptoms.run());
     tokio::spawn(scrubber.run());
-    tokio::spawn(retention::run(raft.clone(), reads.clone(), proposals.clone()));
+    tokio::spawn(retention::run(raft.clone(), reads.clone(), proposals.clone(), erasure_turn));
     tokio::spawn(held_stock::run(reads.clone()));
     if let Some(archive) = archive {
         let kept = layout.raft.log_kept_entries;

@@ -229,6 +229,11 @@ impl State {
         self.read_lock().due_to_open(time_ms).take(limit).collect()
     }
 
+    /// See [`Catalogue::longest_skip`].
+    pub fn longest_skip(&self, time_ms: u64) -> Option<u64> {
+        self.read_lock().longest_skip(time_ms)
+    }
+
     pub fn next_grace_end(&self) -> Option<u64> {
         self.read_lock().next_grace_end()
     }

@@ -41,6 +41,8 @@ pub struct Layout {
     pub currency: Option<money::Currency>,
     /// Whether replicas that are all empty found a new store. TOML `allow_new_store`, default true.
     pub allows_new_store: bool,
+    /// Whether the store has the routes for tests. No file can say so: only `cluster-config dev` starts such servers.
+    pub is_dev_store: bool,
     /// Settings of Raft. TOML table `raft`.
     pub raft: RaftTimes,
     /// Longest time for a request, including all retries. TOML `deadline_ms`, default 5000.

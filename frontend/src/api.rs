@@ -10,6 +10,7 @@
 mod backend;
 mod cluster;
 mod compat;
+mod dev_store;
 mod export;
 mod health;
 mod import;
@@ -135,7 +136,11 @@ fn plain_number(text: &str) -> Option<u64> {
     if plain { text.parse().ok() } else { None }
 }
 
-pub fn answer(front: Arc<Front>, mut request: Request) -> Answering {
+pub fn answer(front: Arc<Front>, request: Request) -> Answering {
+    if front.layout.is_dev_store { dev_store::answer(front, request, route) } else { route(front, request) }
+}
+
+fn route(front: Arc<Front>, mut request: Request) -> Answering {
     // The compatible surface has its own parser of paths, so it need not pay for the router.
     if methods_of(request.uri().path()).is_some() {
         return Box::pin(async move {

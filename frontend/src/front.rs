@@ -11,6 +11,7 @@ use catalog_net::{
     symptoms::Symptoms,
 };
 use cluster_config::Layout;
+use http_api::dev_store::Losses;
 use order_link::{Orders, Server};
 use server_kit::{
     http::Gate,
@@ -79,6 +80,8 @@ pub struct Front {
     pub connections: Gauge,
     /// Refusals since the start, by reason.
     pub refusals: Arc<Refusals>,
+    /// The responses that a dev store was asked to lose.
+    pub losses: Arc<std::sync::Mutex<Losses>>,
     /// Cancelled when the process ends, or another has taken this one's place.
     pub stopping: CancellationToken,
     started: Instant,
@@ -139,6 +142,7 @@ impl Front {
             gate: Gate::new(&layout, security, None),
             connections: Gauge::default(),
             refusals: Arc::default(),
+            losses: Arc::default(),
             stopping: CancellationToken::new(),
             symptoms: Arc::new(Symptoms::follow(catalog.clone())),
             catalog,
@@ -193,6 +197,7 @@ impl Front {
             gate: self.gate.clone(),
             connections: self.connections.clone(),
             refusals: self.refusals.clone(),
+            losses: self.losses.clone(),
             stopping: CancellationToken::new(),
             started: Instant::now(),
             following,

@@ -3,13 +3,12 @@
 use std::process::ExitCode;
 
 use anyhow::Context;
-use cluster_config::Layout;
 use frontend::{file_reader, front::Front, server};
 use server_kit::{
     security::Security,
     server::{
-        Args, bind, check, check_config, ended, notify_listening, permanent, raise_file_limit, runtime, start_log,
-        terminated,
+        Args, bind, check, check_config, dev_store, ended, notify_listening, permanent, raise_file_limit, runtime,
+        start_log, terminated,
     },
 };
 
@@ -28,7 +27,7 @@ fn main() -> ExitCode {
 
 fn run() -> anyhow::Result<()> {
     let args = Args::of_process("frontend");
-    let layout = Layout::load(&args.config)?;
+    let layout = args.layout()?;
     let node = layout.frontends.iter().find(|node| node.id == args.instance);
     let node = node
         .cloned()
@@ -41,6 +40,7 @@ fn run() -> anyhow::Result<()> {
         return check(&layout, &node.name, &node.listen);
     }
     let _log = start_log(&args, &node.name, layout.log_format)?;
+    dev_store::end_with_launcher(&args)?;
     let security = Security::start(&layout, &node.name, &args.run_dir)?;
     raise_file_limit();
     server_kit::memory::watch_limit();

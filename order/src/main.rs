@@ -3,12 +3,11 @@
 use std::process::ExitCode;
 
 use anyhow::Context;
-use cluster_config::Layout;
 use server_kit::{
     security::Security,
     server::{
-        Args, bind, check, check_config, ended, notify_listening, permanent, raise_file_limit, runtime, start_log,
-        terminated,
+        Args, bind, check, check_config, dev_store, ended, notify_listening, permanent, raise_file_limit, runtime,
+        start_log, terminated,
     },
 };
 
@@ -24,7 +23,7 @@ fn main() -> ExitCode {
 
 fn run() -> anyhow::Result<()> {
     let args = Args::of_process("order");
-    let layout = Layout::load(&args.config)?;
+    let layout = args.layout()?;
     let node = layout.orders.iter().find(|node| node.id == args.instance);
     let node = node
         .with_context(|| {
@@ -38,6 +37,7 @@ fn run() -> anyhow::Result<()> {
         return check(&layout, &node.name, &node.listen);
     }
     let _log = start_log(&args, &node.name, layout.log_format)?;
+    dev_store::end_with_launcher(&args)?;
     let security = Security::start(&layout, &node.name, &args.run_dir)?;
     raise_file_limit();
     server_kit::memory::watch_limit();

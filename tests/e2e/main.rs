@@ -7,6 +7,7 @@ mod caching;
 mod channels;
 mod crash;
 mod csrf;
+mod dev_store;
 mod disk;
 mod faulty_peers;
 mod golden;

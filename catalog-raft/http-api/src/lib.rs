@@ -11,6 +11,7 @@ pub mod body;
 pub mod channels;
 pub mod compat;
 mod decided;
+pub mod dev_store;
 pub mod hint;
 pub mod items;
 pub mod journal;

@@ -68,7 +68,7 @@ impl Security {
             }
             return Ok(Arc::new(Self { settings, ..Self::default() }));
         }
-        if layout.roles.is_some() && !layout.is_tls_only() {
+        if layout.roles.is_some() && !layout.is_tls_only() && !layout.is_dev_store {
             tracing::warn!(
                 "plain connections are accepted: tokens can be overheard, and whoever reaches a peer port or an order server can \
                  pass for a server of this cluster, which needs no token. [tls] without `also_plain` ends that"

@@ -2,6 +2,7 @@
 
 mod check;
 mod check_config;
+pub mod dev_store;
 mod entry;
 mod json;
 mod log;
@@ -53,9 +54,22 @@ pub struct Args {
     /// Only validates the layout, certificates and tokens, and exits with 0 if they are usable.
     #[arg(long, conflicts_with = "check")]
     pub check_config: bool,
+    /// For cluster-config dev: serves the routes for tests, and removes the run folder when standard input ends.
+    #[arg(long, hide = true)]
+    pub dev_store: bool,
 }
 
 impl Args {
+    /// Loads the layout that these arguments name.
+    pub fn layout(&self) -> anyhow::Result<Layout> {
+        let mut layout = Layout::load(&self.config)?;
+        if self.dev_store {
+            dev_store::check(&layout, &self.run_dir)?;
+            layout.is_dev_store = true;
+        }
+        Ok(layout)
+    }
+
     /// The arguments of this process, the server `program`. Exits if they are wrong, or ask for help or the version.
     pub fn of_process(program: &'static str) -> Self {
         arguments::parse(Self::command().name(program))

@@ -34,7 +34,7 @@ pub async fn run(raft: &Raft, state: &State, proposals: &Proposals) {
 }
 
 /// Returns whether there was work, and an entry for it was applied.
-async fn propose(state: &State, proposals: &Proposals) -> bool {
+pub(super) async fn propose(state: &State, proposals: &Proposals) -> bool {
     let open = |item_number| {
         let mut opening = Opening::new(item_number);
         opening.if_due = true;

@@ -6,7 +6,7 @@ use std::{
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
-use http_api::symptoms::WRONG_CLOCK;
+use http_api::{dev_store, symptoms::WRONG_CLOCK};
 use tokio::{sync::SetOnce, time::timeout};
 
 use super::agreed_time::{AgreedTime, Reading, TOLERATED_MS};
@@ -96,8 +96,13 @@ impl Clocks {
     }
 }
 
-/// This machine's wall clock, which may be wrong.
+/// This machine's wall clock, which may be wrong. In a dev store, it includes what the test clock has skipped.
 pub fn now_ms() -> u64 {
+    machine_ms().saturating_add(dev_store::ahead_ms())
+}
+
+/// The same without skipped time.
+pub fn machine_ms() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).map_err(io::Error::other);
     since.map_or(0, |since| u64::try_from(since.as_millis()).unwrap_or(u64::MAX))
 }

@@ -11,7 +11,12 @@ use cluster_config::webhooks::Guard;
 use tokio::{sync::watch, time::Instant};
 use webhooks::{Counters, Http, Store, Subscription};
 
-use super::{clocks::now_ms, hold_clock::leadership, proposals::Proposals, reads::Reads};
+use super::{
+    clocks::{machine_ms, now_ms},
+    hold_clock::leadership,
+    proposals::Proposals,
+    reads::Reads,
+};
 use crate::state::{Raft, State};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -108,6 +113,10 @@ impl Store for Leader {
 
     fn now_ms(&self) -> u64 {
         now_ms()
+    }
+
+    fn signing_ms(&self) -> u64 {
+        machine_ms()
     }
 
     fn counters(&self) -> &Counters {

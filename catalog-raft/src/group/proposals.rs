@@ -25,6 +25,7 @@ use catalog_net::{
     timing::Timing,
 };
 use catalog_rules::{LONGEST_STEP_MS, Level};
+use http_api::dev_store;
 use openraft::{
     error::{ClientWriteError, ForwardReason},
     impls::ProgressResponder,
@@ -168,7 +169,7 @@ impl Proposals {
     /// Proposes an entry without commands: it only tells the time. If it fails, the next one does.
     pub async fn pass_time(&self) {
         if !self.space.is_low()
-            && let Err(refusal) = propose(&self.raft, &self.metrics, &self.time, self.state.level(), Vec::new()).await
+            && let Err(refusal) = self.propose_empty(self.state.level(), None).await
         {
             tracing::debug!(%refusal, "an entry that tells the time was not committed");
         }
@@ -184,7 +185,16 @@ impl Proposals {
     /// # Errors
     /// See [`Proposals::submit`].
     pub async fn raise(&self, level: Level) -> Result<(), Refusal> {
-        propose(&self.raft, &self.metrics, &self.time, level, Vec::new()).await.map(drop)
+        self.propose_empty(level, None).await
+    }
+
+    /// Moves the clock of a dev store ahead, and returns when the entry that says so is applied.
+    pub async fn skip(&self, skipped_ms: u64) -> Result<(), Refusal> {
+        self.propose_empty(self.state.level(), Some(skipped_ms)).await
+    }
+
+    async fn propose_empty(&self, level: Level, skipped_ms: Option<u64>) -> Result<(), Refusal> {
+        propose(&self.raft, &self.metrics, &self.time, level, Vec::new(), skipped_ms).await.map(drop)
     }
 
     /// The time that the next entry reports.
@@ -222,7 +232,7 @@ async fn propose_all(
         metrics.stages.taken(arrived);
         gathered.append(&mut commands);
     }
-    let (answers, timing) = propose(raft, metrics, time, level, gathered).await?;
+    let (answers, timing) = propose(raft, metrics, time, level, gathered, None).await?;
     let mut answers = answers.into_iter();
     Ok(lengths.into_iter().map(|length| (answers.by_ref().take(length).collect(), timing)).collect())
 }
@@ -234,12 +244,17 @@ async fn propose(
     time: &EntryTime,
     level: Level,
     commands: Vec<Command>,
+    skipped_ms: Option<u64>,
 ) -> Result<Committed, Refusal> {
     let count = commands.len();
     let taken = metrics.stages.now();
     let turn = time.turn.acquire().await.expect("the semaphore is never closed");
-    let batch =
-        Batch::encode(level, &Commands { time_ms: time.clocks.agreed_ms().await, commands, idle_ms: time.idle.take() });
+    // Within the turn, so that the first entry with the later date is the one that reports the skip.
+    if let Some(skipped_ms) = skipped_ms {
+        dev_store::move_clock_to(dev_store::ahead_ms() + skipped_ms);
+    }
+    let time_ms = time.clocks.agreed_ms().await;
+    let batch = Batch::encode(level, &Commands { time_ms, commands, idle_ms: time.idle.take(), skipped_ms });
     if batch.0.len() > MAX_ENTRY_BYTES {
         return Err(Refusal::Invalid(format!("{} bytes in one log entry, beyond {MAX_ENTRY_BYTES}", batch.0.len())));
     }

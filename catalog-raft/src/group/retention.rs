@@ -2,7 +2,7 @@
 //!
 //! Nothing is kept here between steps. `retention.rs` of the rules has the design.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use anyhow::{anyhow, ensure};
 use catalog_model::{
@@ -10,7 +10,7 @@ use catalog_model::{
     v2::{Action, Command, RetentionStatus},
 };
 use catalog_net::next_tick;
-use tokio::time::Instant;
+use tokio::{sync::Semaphore, time::Instant};
 
 use super::{hold_clock::leadership, proposals::Proposals, reads::Reads};
 use crate::state::Raft;
@@ -23,7 +23,9 @@ const LOG_EVERY: Duration = Duration::from_secs(30);
 const MAX_IDLE: Duration = Duration::from_secs(60 * 60);
 
 /// Never returns. A step that fails is computed again, here or by the next leader.
-pub async fn run(raft: Raft, reads: Reads, proposals: Proposals) {
+///
+/// No step is taken while a test clock has the turn: a run at one of its stops would postpone the run at its end.
+pub async fn run(raft: Raft, reads: Reads, proposals: Proposals, turn: Arc<Semaphore>) {
     let state = reads.state();
     let status = || state.retention().map(|(_, status)| status).unwrap_or_default();
     let mut logged = Instant::now();
@@ -37,7 +39,12 @@ pub async fn run(raft: Raft, reads: Reads, proposals: Proposals) {
             logged = Instant::now();
             continue;
         }
+        let Ok(permit) = turn.try_acquire() else {
+            next_tick(POLL_INTERVAL).await;
+            continue;
+        };
         let result = take_step(&reads, &proposals).await;
+        drop(permit);
         let status = status();
         let has_finished = result.is_ok() && status.next_run_ms.is_some();
         if has_finished || logged.elapsed() >= LOG_EVERY {
@@ -54,7 +61,7 @@ pub async fn run(raft: Raft, reads: Reads, proposals: Proposals) {
 }
 
 /// Only one step is in flight, and the pool rests while the store is busy, so sales keep most of the time.
-async fn take_step(reads: &Reads, proposals: &Proposals) -> anyhow::Result<()> {
+pub(super) async fn take_step(reads: &Reads, proposals: &Proposals) -> anyhow::Result<()> {
     let state = reads.state().clone();
     state.written_revision()?;
     let step = reads.bulk().resume(move || state.next_erasure_step()).await?;

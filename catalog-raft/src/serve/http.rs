@@ -4,6 +4,7 @@
 
 mod backend;
 mod compat;
+mod test_clock;
 
 use std::{
     sync::{
@@ -19,12 +20,14 @@ use axum::{
     http::{HeaderValue, Method, StatusCode, header},
     middleware::map_response,
     response::{IntoResponse, Response},
+    routing::post,
 };
 use catalog_model::{Revision, protocol::Status};
 use catalog_net::TcpListener;
 use http_api::{
     backend::Backend,
     compat::error_body,
+    dev_store,
     hint::TOOL,
     response::{IDEMPOTENCY_KEY, RETRY_SECONDS, json},
     routes::{self, Server},
@@ -36,7 +39,7 @@ use server_kit::{archive_status::ArchiveStatus, http, metrics};
 use tokio::time::Instant;
 
 use crate::{
-    group::{deliveries, integrity::IntegrityMonitor, reads::Reads, snapshots::Snapshots},
+    group::{deliveries, integrity::IntegrityMonitor, reads::Reads, snapshots::Snapshots, test_clock::TestClock},
     metrics_page::MetricsPage,
 };
 
@@ -61,6 +64,8 @@ pub struct Api {
     pub draining: AtomicBool,
     /// Whether each request is logged.
     pub log_requests: bool,
+    /// Only a dev store has one.
+    pub test_clock: Option<Arc<TestClock>>,
 }
 
 /// Serves connections that pass `gate` until `shutdown` resolves, then finishes the requests in progress.
@@ -76,7 +81,11 @@ pub async fn serve(
 }
 
 fn router(api: Arc<Api>) -> Router {
-    routes::router(Server::Replica)
+    let mut router = routes::router(Server::Replica);
+    if let Some(clock) = &api.test_clock {
+        router = router.route(dev_store::CLOCK, post(test_clock::advance).with_state(clock.clone()));
+    }
+    router
         .fallback_service(compat::answer.with_state(api.clone()))
         .layer(Extension::<Arc<dyn Backend>>(api))
         .layer(map_response(no_store))

@@ -99,6 +99,8 @@ fn batches_keep_their_bytes() {
         assert_eq!(hex(&batch.0), bytes);
         assert_eq!(batch.decode().unwrap(), (level, commands));
     }
+    let skip = Commands { skipped_ms: Some(9), ..Commands::new(1_700_000_000_000, Vec::new()) };
+    assert_eq!(hex(&Batch::encode(Level::Ten, &skip).0), "0afd0068e5cf8b010000000102020109");
 }
 
 /// A replica with an earlier program ends with this, rather than apply an entry by other rules.

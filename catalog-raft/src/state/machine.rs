@@ -87,8 +87,11 @@ impl StateMachine {
         while let Some((entry, commands, responder)) = decoded.next() {
             let index = entry.log_id.index;
             let (level, commands) = commands.unwrap_or((catalog.level(), Commands::new(0, Vec::new())));
-            let Commands { time_ms, commands, idle_ms } = commands;
+            let Commands { time_ms, commands, idle_ms, skipped_ms } = commands;
             catalog.idle(idle_ms);
+            if let Some(skipped_ms) = skipped_ms {
+                catalog.skip(skipped_ms);
+            }
             let ledger = DiskLedger { db, pending: &pending };
             let applied = catalog.apply(index, time_ms, level, &commands, &ledger)?;
             self.state.hash_samples().record(index, || catalog.hash());

@@ -40,6 +40,11 @@ pub trait Store: Send + Sync + 'static {
     /// Milliseconds since the Unix epoch.
     fn now_ms(&self) -> u64;
 
+    /// The time in a signature. Receivers compare it with their own clocks, so a test clock must not move it.
+    fn signing_ms(&self) -> u64 {
+        self.now_ms()
+    }
+
     fn counters(&self) -> &Counters;
 }
 

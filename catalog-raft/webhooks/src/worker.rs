@@ -191,7 +191,7 @@ impl<S: Store, T: Transport> Worker<S, T> {
     }
 
     async fn send(&mut self, subscription: &Subscription, message: &Message) -> (Attempt, Option<Duration>) {
-        let mut request = sign(&message.id, message.body.clone(), self.store.now_ms(), &subscription.secrets);
+        let mut request = sign(&message.id, message.body.clone(), self.store.signing_ms(), &subscription.secrets);
         request.own_headers.clone_from(&subscription.headers);
         let reply = timeout(TIMEOUT, self.transport.post(&subscription.webhook.url, request)).await;
         let reply = reply.unwrap_or_else(|_| Err(format!("no response within {} s", TIMEOUT.as_secs())));

@@ -2,7 +2,7 @@
 
 use server_kit::help::Group;
 
-pub const GROUPS: &[Group] = &[PRODUCTION, REPLICAS, LOCAL, FAULTS];
+pub const GROUPS: &[Group] = &[PRODUCTION, REPLICAS, LOCAL, TESTS, FAULTS];
 
 pub const CLOSING: &str = "\
 To restore a backup or the archive, use `apply --restore` in production, and `restore` for a cluster on this machine.
@@ -64,6 +64,15 @@ const LOCAL: Group = Group {
         ("compose --publish 127.0.0.1:8443 up --secure", "Start them with TLS and tokens, on another port"),
         ("compose down", "Remove the containers, and keep their data"),
         ("compose down --volumes", "Delete the data too"),
+    ],
+};
+
+const TESTS: Group = Group {
+    title: "Test your shop",
+    examples: &[
+        ("dev", "Start an empty store, and print its URL"),
+        ("dev --items products.csv --currency EUR", "Start with the items of a file"),
+        ("dev --token shop=read,buy --token staff=read,edit", "Require tokens, and print them after the URL"),
     ],
 };
 

@@ -16,6 +16,7 @@ use server_kit::{arguments, output, say};
 mod commands;
 mod deadline;
 mod demo;
+mod dev;
 mod help;
 mod probe;
 mod programs;
@@ -29,9 +30,9 @@ struct Cli {
     /// `add --host` take shop/layout.toml, or else layout.toml.
     #[arg(short = 'c', long = "config", global = true)]
     config: Option<String>,
-    /// Folder of data, logs, pid files and installed programs.
-    #[arg(long, default_value = "run", global = true)]
-    run_dir: PathBuf,
+    /// Folder of data, logs, pid files and installed programs. Default: run.
+    #[arg(long, global = true)]
+    run_dir: Option<PathBuf>,
     #[command(subcommand)]
     command: Command,
 }
@@ -66,6 +67,11 @@ enum Command {
         #[arg(long, conflicts_with = "check")]
         no_examples: bool,
     },
+    /// Runs a throw-away store for tests, with a clock that they can move.
+    ///
+    /// The store has one replica, starts empty, and listens on free ports of loopback. Once it serves, its URL is the first line of
+    /// standard output. It ends on a signal or with its parent process, and removes its files. See docs/guides/testing.md in the manual.
+    Dev(dev::Options),
     /// Stops everything and keeps the data.
     Down,
     /// Deletes the data and logs of a cluster that is down, and what `up --secure` made in the run folder. Backups stay.
@@ -232,7 +238,8 @@ async fn main() -> ExitCode {
 }
 
 async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
-    let (config, run_dir) = (cli.config.as_deref(), cli.run_dir.as_path());
+    let config = cli.config.as_deref();
+    let run_dir = cli.run_dir.as_deref().unwrap_or("run".as_ref());
     let local = || run_folder::open(config, run_dir);
     let named = || run_folder::open_or_named(config, run_dir);
     match &cli.command {
@@ -289,6 +296,13 @@ async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
             let cluster = run_folder::create(config, run_dir)?;
             let from = programs::folder(from.as_deref(), run_dir)?;
             commands::restore::restore(&cluster, &from, backup)?;
+        }
+        Command::Dev(options) => {
+            anyhow::ensure!(
+                config.is_none() && cli.run_dir.is_none(),
+                "a dev store always starts empty, with its own layout and folder: leave out -c and --run-dir, and load items with --items"
+            );
+            dev::run(options).await?;
         }
         Command::Keep => commands::supervisor::run(config, run_dir)?,
         Command::Clean => commands::clean::clean(run_dir)?,

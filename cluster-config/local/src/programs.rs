@@ -18,6 +18,11 @@ pub fn folder(from: Option<&Path>, run_dir: &Path) -> anyhow::Result<PathBuf> {
         "the folder {} has files that are not a cluster's: go to another folder, or name a new one with --run-dir",
         run_dir.display()
     );
+    beside_this_program()
+}
+
+/// The folder of this program, if it has the servers.
+pub fn beside_this_program() -> anyhow::Result<PathBuf> {
     let mut folder = std::env::current_exe().context("cannot find this program's own file")?;
     folder.pop();
     let missing = missing_in(&folder).join(", ");

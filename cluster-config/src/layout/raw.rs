@@ -176,6 +176,7 @@ impl RawLayout {
                 .transpose()
                 .map_err(|why| format!("`currency` is {why}"))?,
             allows_new_store: self.allow_new_store.unwrap_or(true),
+            is_dev_store: false,
             raft: self.raft.into_times(),
             deadline: Duration::from_millis(self.deadline_ms),
             freshness: Duration::from_millis(self.freshness_ms),

@@ -40,6 +40,8 @@ impl Layout {
             items: _,
             currency: _,
             allows_new_store: _,
+            // It is no setting.
+            is_dev_store: _,
             // Servers reload it.
             retired: _,
         } = self;

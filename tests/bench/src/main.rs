@@ -9,6 +9,7 @@ mod baseline;
 mod chart;
 mod consistency;
 mod cost;
+mod dev_store;
 mod drive;
 mod erasure;
 mod figure;
@@ -93,6 +94,7 @@ async fn measure(settings: &Settings, folder: Arc<Folder>, driver: &Driver, repo
     report.attempt("zone-reads", async |report| zones::reads(settings, report).await).await;
     report.attempt("narrow-import", async |report| narrow_import::run(settings, report).await).await;
     report.attempt("slow-disks", async |report| slow_disks::run(settings, report).await).await;
+    report.attempt("dev-store", async |report| dev_store::run(settings, report).await).await;
     report.attempt("sick", async |report| sick::run(settings, report).await).await;
     report.attempt("cost", async |report| cost::run(settings, report).await).await;
     report.attempt("items", async |report| growth::items(settings, driver, report).await).await;

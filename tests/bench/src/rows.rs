@@ -10,7 +10,7 @@ use crate::{
 };
 
 /// All rows, each with its groups.
-pub static ROWS: [(&str, &[&str]); 42] = [
+pub static ROWS: [(&str, &[&str]); 43] = [
     ("item", &["peers", "shop"]),
     ("stock", &["peers", "shop"]),
     ("order", &["peers", "shop"]),
@@ -49,6 +49,7 @@ pub static ROWS: [(&str, &[&str]); 42] = [
     ("archive-loss", &["growth"]),
     ("replay", &["growth"]),
     ("erasure", &[]),
+    ("dev-store", &[]),
     ("cost", &[]),
     ("baseline", &[]),
     ("baseline-orders", &[]),

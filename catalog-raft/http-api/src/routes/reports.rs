@@ -2,7 +2,6 @@
 
 use axum::http::{Method, header::VARY};
 use catalog_model::v2::{Data, ReadScope};
-use jiff::Timestamp;
 use utoipa_axum::routes;
 
 use super::{
@@ -11,6 +10,7 @@ use super::{
 };
 use crate::{
     backend::{LocalEndpoint, Read, request::Call},
+    dev_store,
     journal::{parse_query, read_page},
     json::{JournalPage, SalesReport},
     openapi::{parameters::*, problems::*},
@@ -83,7 +83,7 @@ async fn journal(call: Call) -> Handled {
     ),
 )]
 async fn sales(call: Call) -> Handled {
-    let request = SalesRequest::parse(|name| call.query(name), Timestamp::now())?;
+    let request = SalesRequest::parse(|name| call.query(name), dev_store::now())?;
     let Read { data: Data::Sales(sums), origin } = call.read(ReadScope::Sales(request.query.clone())).await? else {
         return Err(Refused::unexpected_data());
     };

@@ -11,7 +11,6 @@ use catalog_model::{
         WebhookFault,
     },
 };
-use jiff::Timestamp;
 use tokio::time::{Instant, sleep};
 use utoipa_axum::routes;
 
@@ -23,6 +22,7 @@ use super::{
 use crate::{
     backend::{Origin, Read, ReadOptions, request::Call},
     body::{MAX_BODY, check_no_body, parse},
+    dev_store,
     journal::read_page,
     json::{NewWebhook, Webhook, WebhookAttempt, WebhookChange, WebhookList, WebhookSeek},
     openapi::{parameters::*, problems::*},
@@ -63,7 +63,7 @@ fn id_of(call: &Call) -> Result<CommandId, Problem> {
 }
 
 fn document(webhook: &v2::Webhook) -> Webhook {
-    Webhook::at(webhook, to_millis(Timestamp::now()))
+    Webhook::at(webhook, to_millis(dev_store::now()))
 }
 
 async fn read_all(call: &Call, options: ReadOptions, deadline: Instant) -> Result<(Vec<v2::Webhook>, Origin), Refused> {

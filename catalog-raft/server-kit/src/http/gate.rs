@@ -14,6 +14,7 @@ use cluster_tls::Principal;
 use futures::{FutureExt, TryFutureExt, future::Either};
 use http_api::{
     backend::{Author, Lacks},
+    dev_store,
     problem::Problem,
     response::IDEMPOTENCY_KEY,
     routes::{self, Access},
@@ -66,6 +67,7 @@ struct State {
     request_log: RequestLog,
     security: Arc<Security>,
     servers_route: Option<&'static str>,
+    is_dev_store: bool,
     refusals: [Counter; CODES.len()],
     last_logged: Mutex<Option<Instant>>,
 }
@@ -79,6 +81,7 @@ impl Gate {
             request_log: RequestLog::new(layout, servers_route),
             security,
             servers_route,
+            is_dev_store: layout.is_dev_store,
             refusals: Default::default(),
             last_logged: Mutex::default(),
         }))
@@ -175,6 +178,10 @@ impl Gate {
             return Err(Problem::new(503, "unavailable", why));
         }
         if (tokens.is_none() && !audit.is_on()) || (caller.is_plain && self.0.servers_route == Some(path)) {
+            return Ok(None);
+        }
+        // A test moves the clock whichever tokens the shop under test has.
+        if self.0.is_dev_store && path.starts_with(dev_store::PREFIX) {
             return Ok(None);
         }
         let (access, credential) = (

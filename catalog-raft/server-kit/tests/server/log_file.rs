@@ -16,6 +16,7 @@ fn a_log_has_time_level_thread_and_fields_keeps_panics_and_is_rotated() {
         log_stderr: false,
         check: false,
         check_config: false,
+        dev_store: false,
     };
     let guard = start_log(&args, "order-1", LogFormat::Text).expect("a log");
     let seller = std::thread::Builder::new().name("seller".into()).spawn(|| {

@@ -1,0 +1,104 @@
+//! `dev`: runs the real servers as a throw-away store, until a signal comes or the parent process ends.
+//!
+//! If this program is killed, the servers remove the folder and end by themselves: see `dev_store.rs` of server-kit.
+
+mod files;
+mod servers;
+
+use std::{
+    io::{self, IsTerminal, Write},
+    path::PathBuf,
+    time::Duration,
+};
+
+use anyhow::{Context, anyhow};
+use cluster_config::Right;
+use rustix::process::{Pid, getppid};
+use server_kit::{output::note, server::dev_store::FOLDER_PREFIX};
+use tokio::signal::unix::{SignalKind, signal};
+
+use self::{files::Files, servers::Servers};
+use crate::programs;
+
+/// How often the parent process is checked. The kernel's signal for its death would also come when only the thread ends
+/// that has started this program, as threads of test runners do.
+const PARENT_POLL: Duration = Duration::from_millis(50);
+
+#[derive(Debug, clap::Args)]
+pub struct Options {
+    /// An item file to start with, as `catalogctl import` reads it.
+    #[arg(long, value_name = "FILE")]
+    items: Option<PathBuf>,
+    /// The shop's currency, such as EUR. Prices with decimals in --items need it.
+    #[arg(long, value_name = "CODE")]
+    currency: Option<String>,
+    /// Makes a token with these rights, such as shop=read,buy, and prints NAME=TOKEN after the URL. Requests then need a token.
+    /// Can be repeated.
+    #[arg(long = "token", value_name = "NAME=RIGHTS", value_parser = parse_token)]
+    tokens: Vec<(String, Vec<Right>)>,
+    /// Lets webhooks call this receiver, such as 127.0.0.1:8000. Can be repeated.
+    #[arg(long = "allow-webhook", value_name = "HOST:PORT")]
+    webhook_receivers: Vec<String>,
+    /// Lets web pages of this origin use the store (CORS), such as http://localhost:3000. Can be repeated.
+    #[arg(long = "allow-origin", value_name = "ORIGIN")]
+    origins: Vec<String>,
+    /// Folder of built programs. Default: the folder of this program.
+    #[arg(long)]
+    from: Option<PathBuf>,
+}
+
+fn parse_token(text: &str) -> Result<(String, Vec<Right>), &'static str> {
+    let (name, rights) = text.split_once('=').ok_or("write a name and its rights, such as shop=read,buy")?;
+    Ok((name.to_owned(), rights.split(',').map(str::parse).collect::<Result<_, _>>()?))
+}
+
+pub async fn run(options: &Options) -> anyhow::Result<()> {
+    let parent = getppid();
+    // Before there is anything to clean up.
+    let mut terminate = signal(SignalKind::terminate())?;
+    let mut interrupt = signal(SignalKind::interrupt())?;
+    let mut hangup = signal(SignalKind::hangup())?;
+    let programs = options.from.clone().map_or_else(programs::beside_this_program, Ok)?;
+    let folder = tempfile::Builder::new().prefix(FOLDER_PREFIX).tempdir();
+    let folder = folder.context("cannot make a temporary folder: set TMPDIR to one that is writable")?;
+    let files = Files::write(folder.path(), options)?;
+    let mut servers = Servers::new(programs, &files);
+    let result = tokio::select! {
+        failed = serve(&mut servers, &files, options) => failed,
+        _ = terminate.recv() => Ok(()),
+        _ = interrupt.recv() => Ok(()),
+        _ = hangup.recv() => Ok(()),
+        () = until_orphaned(parent) => Ok(()),
+    };
+    drop(servers);
+    let removed = folder.close();
+    result?;
+    removed.with_context(|| format!("cannot remove {}", files.folder.display()))
+}
+
+/// Returns only with an error.
+async fn serve(servers: &mut Servers<'_>, files: &Files, options: &Options) -> anyhow::Result<()> {
+    // The replica's own error speaks of a layout, which the user has not written.
+    let lacks_currency = options.items.is_some() && options.currency.is_none();
+    let hint = if lacks_currency { "; if the items need a currency, name it with --currency" } else { "" };
+    servers.start().await.map_err(|error| anyhow!("{error:#}{hint}"))?;
+    announce(files).context("cannot print the store's URL")?;
+    Err(servers.until_one_ends().await)
+}
+
+/// Writes all lines at once, because a reader may close the pipe after the first.
+fn announce(files: &Files) -> io::Result<()> {
+    let mut lines = vec![format!("http://{}\n", files.layout.frontends[0].address)];
+    lines.extend(files.tokens.iter().map(|(name, token)| format!("{name}={token}\n")));
+    io::stdout().write_all(lines.concat().as_bytes())?;
+    if io::stdout().is_terminal() {
+        note("Ctrl-C ends the store, and deletes its data");
+    }
+    Ok(())
+}
+
+async fn until_orphaned(parent: Option<Pid>) {
+    while getppid() == parent {
+        tokio::time::sleep(PARENT_POLL).await;
+    }
+}

@@ -1,0 +1,109 @@
+//! The three processes of a dev store.
+
+use std::{
+    os::unix::process::CommandExt,
+    path::PathBuf,
+    process::{Child, Command, Stdio},
+    time::Duration,
+};
+
+use anyhow::{Context, anyhow};
+use server_kit::{output::note, probe};
+use tokio::time::{Instant, sleep};
+
+use super::files::Files;
+
+/// Each test waits for the start, so this is short.
+const START_POLL: Duration = Duration::from_millis(2);
+const END_POLL: Duration = Duration::from_millis(100);
+const PROGRESS_EVERY: Duration = Duration::from_secs(3);
+
+/// Kills the servers when it is dropped: their data is worth nothing, so they need no orderly shutdown.
+#[derive(Debug)]
+pub struct Servers<'a> {
+    programs: PathBuf,
+    files: &'a Files,
+    /// Each keeps the pipe to its standard input open.
+    children: Vec<(&'static str, Child)>,
+}
+
+impl<'a> Servers<'a> {
+    pub fn new(programs: PathBuf, files: &'a Files) -> Self {
+        Self { programs, files, children: Vec::new() }
+    }
+
+    /// Returns once the store serves. A server starts after those that it calls, or it would pause before a retry.
+    pub async fn start(&mut self) -> anyhow::Result<()> {
+        let layout = &self.files.layout;
+        self.spawn("catalog-raft")?;
+        self.wait_until(|| probe::search_ready(layout, "catalog-1")).await?;
+        self.spawn("order")?;
+        self.wait_until(|| probe::ready(layout, "order-1")).await?;
+        self.spawn("frontend")?;
+        self.wait_until(|| probe::ready(layout, "frontend-1")).await
+    }
+
+    /// Says which server has ended, once one has.
+    pub async fn until_one_ends(&mut self) -> anyhow::Error {
+        loop {
+            if let Err(error) = self.check_running() {
+                return error;
+            }
+            sleep(END_POLL).await;
+        }
+    }
+
+    fn spawn(&mut self, name: &'static str) -> anyhow::Result<()> {
+        let program = self.programs.join(name);
+        let mut command = Command::new(&program);
+        command.arg("--config").arg(&self.files.layout_path).arg("--run-dir").arg(&self.files.folder);
+        command.args(["--instance", "1", "--dev-store", "--log-stderr"]);
+        // It would name a replica of another store.
+        command.env_remove("CATALOG_STORE_HOST");
+        if std::env::var_os("RUST_LOG").is_none() {
+            command.env("RUST_LOG", "warn");
+        }
+        // In a process group of its own, a server survives a SIGKILL of this program's group, and removes the files.
+        command.stdin(Stdio::piped()).stdout(Stdio::null()).process_group(0);
+        let child = command.spawn().with_context(|| {
+            format!("cannot run {}: name the folder of the programs with --from", program.display())
+        })?;
+        self.children.push((name, child));
+        Ok(())
+    }
+
+    /// Has no timeout, because a file with millions of items takes minutes.
+    async fn wait_until<F: Future<Output = Result<(), String>>>(&mut self, ask: impl Fn() -> F) -> anyhow::Result<()> {
+        let mut said = Instant::now();
+        while let Err(why) = ask().await {
+            self.check_running()?;
+            if said.elapsed() >= PROGRESS_EVERY {
+                said = Instant::now();
+                note(format_args!("the dev store is still starting: {why}"));
+            }
+            sleep(START_POLL).await;
+        }
+        Ok(())
+    }
+
+    fn check_running(&mut self) -> anyhow::Result<()> {
+        for (name, child) in &mut self.children {
+            if let Some(status) = child.try_wait()? {
+                return Err(anyhow!("the dev store ends, because its server {name} has ended ({status})"));
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Drop for Servers<'_> {
+    fn drop(&mut self) {
+        // The front end goes first, or it would warn of the others.
+        for (_, child) in self.children.iter_mut().rev() {
+            let _ended = child.kill();
+        }
+        for (_, child) in &mut self.children {
+            let _reaped = child.wait();
+        }
+    }
+}

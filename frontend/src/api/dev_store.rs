@@ -1,0 +1,112 @@
+//! What the front end of a dev store adds for tests: the clock, and writes that lose their responses.
+
+use std::{
+    io,
+    sync::{Arc, MutexGuard, PoisonError},
+};
+
+use axum::body::Body;
+use bytes::Bytes;
+use http_api::{
+    backend::{Backend, request::Call},
+    compat::path_writes,
+    dev_store::{self, CLOCK, Clock, LOSE_RESPONSE, Losses},
+    json::to_vec,
+    response::{Handled, NO_STORE, PROBLEM, REVISION, Refused, Surface},
+};
+use hyper::{
+    Method, StatusCode,
+    header::{CACHE_CONTROL, CONTENT_TYPE},
+};
+use server_kit::http_client::{self, Answer};
+
+use crate::{
+    front::Front,
+    reply::{self, Reply},
+};
+
+type Request = hyper::Request<hyper::body::Incoming>;
+type Answering = futures::future::BoxFuture<'static, Reply>;
+
+/// Answers the routes for tests, and passes all other requests to `route`.
+pub(super) fn answer(front: Arc<Front>, request: Request, route: fn(Arc<Front>, Request) -> Answering) -> Answering {
+    if [CLOCK, LOSE_RESPONSE].contains(&request.uri().path()) {
+        return Box::pin(async move {
+            let call = Call::new(front.clone(), request.map(Body::new));
+            let handled = if call.path() == CLOCK { advance(&front, call).await } else { lose(&front, call).await };
+            let mut reply = handled.unwrap_or_else(|refused| refused.into_reply(Surface::V1));
+            reply.headers_mut().insert(CACHE_CONTROL, NO_STORE);
+            reply
+        });
+    }
+    let is_lost = is_write(&request) && take_loss(&front);
+    let answering = route(front, request);
+    if !is_lost {
+        return answering;
+    }
+    Box::pin(async move {
+        drop(answering.await);
+        broken_reply()
+    })
+}
+
+async fn advance(front: &Front, mut call: Call) -> Handled {
+    call.allow(&["POST"])?;
+    let key = call.key()?;
+    let body = call.body().await?;
+    let answer = ask_replica(front, &key.text, body).await.map_err(|error| {
+        Refused::new(503, "outcome-unknown", format!("the replica has not responded: {error}; start a new dev store"))
+    })?;
+    let clock = serde_json::from_str::<Clock>(&answer.text);
+    let mut reply = reply::json(answer.status, answer.text);
+    match clock {
+        Ok(clock) => {
+            dev_store::move_clock_to(clock.ahead_seconds * 1_000);
+            // The next read must not come from a cache that lacks these changes.
+            front.state().settle(clock.revision, front.deadline()).await;
+            reply.headers_mut().insert(REVISION, clock.revision.into());
+        }
+        Err(_) => _ = reply.headers_mut().insert(CONTENT_TYPE, PROBLEM),
+    }
+    Ok(reply)
+}
+
+/// Has no timeout, because an advance takes as long as there are deadlines on its way.
+async fn ask_replica(front: &Front, key: &str, body: Bytes) -> anyhow::Result<Answer> {
+    let replica = &front.layout.catalogs[0];
+    let (stream, _) = front.gate.security().transport.connect(&replica.name, &replica.client).await?;
+    http_client::post(stream, &replica.client, CLOCK, key, body).await
+}
+
+async fn lose(front: &Front, mut call: Call) -> Handled {
+    call.allow(&["GET", "POST"])?;
+    if call.method() == Method::POST {
+        let count = dev_store::parse_losses(&call.body().await?)?;
+        losses(front).left = count;
+    }
+    Ok(reply::json(StatusCode::OK, to_vec(&*losses(front))))
+}
+
+fn losses(front: &Front) -> MutexGuard<'_, Losses> {
+    front.losses.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn is_write(request: &Request) -> bool {
+    let path = request.uri().path();
+    // The compatible surface writes with GET and reads with POST too, and a preview changes nothing.
+    path_writes(path).unwrap_or_else(|| !request.method().is_safe() && path != "/v1/items:preview")
+}
+
+fn take_loss(front: &Front) -> bool {
+    let mut losses = losses(front);
+    let Some(left) = losses.left.checked_sub(1) else { return false };
+    losses.left = left;
+    losses.lost += 1;
+    true
+}
+
+/// hyper closes the connection when a body fails. It has not sent the head by then, so the client gets no byte.
+fn broken_reply() -> Reply {
+    let failure = futures::future::ready(Err::<Bytes, _>(io::Error::other("a test has asked to lose this response")));
+    Reply::new(Body::from_stream(futures::stream::once(failure)))
+}
