@@ -1,8 +1,13 @@
-"""The cluster that main.rs has started, as an operator and an observer see it: without the libraries."""
+"""The store under test, as an operator and an observer see it: without the libraries.
 
+It is the cluster that main.rs has started, or else a dev store. That has one front end under two URLs, and no operator.
+"""
+
+import atexit
 import json
 import os
 import shutil
+import socket
 import ssl
 import subprocess
 import time
@@ -13,15 +18,31 @@ from pathlib import Path
 from typing import Any, TypeVar
 from urllib.parse import urlsplit
 
+from catalog_store.testing import DevStore
+
 T = TypeVar("T")
 Json = dict[str, Any]
 
 ROOT = Path(__file__).resolve().parents[2]
-LAYOUT = Path(os.environ["STORE_LAYOUT"])
-URLS = os.environ["STORE_URLS"].split(",")
-TOKEN = os.environ.get("STORE_TOKEN")
-CA = str(LAYOUT.parent / "tls/ca.crt") if TOKEN else None
 TIMEOUT = 60
+LAYOUT = Path(os.environ.get("STORE_LAYOUT", ""))
+
+if "STORE_LAYOUT" in os.environ:
+    URLS = os.environ["STORE_URLS"].split(",")
+    TOKEN = os.environ.get("STORE_TOKEN")
+    CA = str(LAYOUT.parent / "tls/ca.crt") if TOKEN else None
+else:
+    # The store must know the receiver of webhooks when it starts.
+    RECEIVER = socket.create_server(("127.0.0.1", 0))
+    DEV = DevStore(
+        items=ROOT / "catalog-raft/src/seed/seven_books.csv",
+        tokens={"hoarder": "buy"} if "LIBRARY" in os.environ else None,
+        allow_webhooks=[f"127.0.0.1:{RECEIVER.getsockname()[1]}"],
+    )
+    atexit.register(DEV.close)
+    URLS = [DEV.url, DEV.url]
+    TOKEN = DEV.tokens.get("admin")
+    CA = None
 
 _TLS = ssl.create_default_context(cafile=CA)
 
@@ -33,12 +54,12 @@ def run(*command: str | Path, **options: Any) -> str:
 
 
 def operate(*arguments: str) -> str:
-    program = Path(os.environ["STORE_BIN"], "cluster-config")
+    program = Path(os.environ["CATALOG_STORE_BIN"], "cluster-config")
     return run(program, "-c", LAYOUT, "--run-dir", os.environ["STORE_RUN_DIR"], *arguments)
 
 
 def catalogctl(*arguments: str) -> str:
-    return run(Path(os.environ["STORE_BIN"], "catalogctl"), "-c", LAYOUT, *arguments)
+    return run(Path(os.environ["CATALOG_STORE_BIN"], "catalogctl"), "-c", LAYOUT, *arguments)
 
 
 def back_up() -> Callable[[], None]:
@@ -51,7 +72,7 @@ def back_up() -> Callable[[], None]:
         operate("kill", "all")
         for replica in folder.glob("catalog-?"):
             shutil.rmtree(replica)
-        operate("restore", "--from", os.environ["STORE_BIN"], backup)
+        operate("restore", "--from", os.environ["CATALOG_STORE_BIN"], backup)
         operate("up")
 
     return restore

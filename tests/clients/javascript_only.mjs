@@ -1,7 +1,8 @@
-// What only the JavaScript library has to get right. STORE_URLS has no TLS.
+// What only the JavaScript library has to get right.
 
 import { Hedging } from "../../frontend/clients/javascript/hedging.js";
 import { Store } from "../../frontend/clients/javascript/index.js";
+import { startDevStore } from "../../frontend/clients/javascript/testing.js";
 
 /** @param {unknown} found @param {unknown} expected */
 function equal(found, expected) {
@@ -10,7 +11,8 @@ function equal(found, expected) {
 /** @param {Promise<unknown>} call */
 const errorOf = (call) => call.then(() => "no error", (error) => error.name);
 
-const [url, lines] = [String(process.env.STORE_URLS), [{ item_number: 7, quantity: 1 }]];
+const { url } = await startDevStore({ items: new URL("../../catalog-raft/src/seed/seven_books.csv", import.meta.url) });
+const lines = [{ item_number: 7, quantity: 1 }];
 const store = new Store(url, { timeout: 60 });
 equal(await errorOf(store.orders.page({ customer: undefined })), "TypeError");
 equal((await store.journal.page({ from: new Date(0), limit: 1, signal: new AbortController().signal })).data.length, 1);

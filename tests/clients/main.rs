@@ -1,10 +1,11 @@
-//! The libraries of `frontend/clients` against real clusters. The tests are in Python, beside this file.
+//! The libraries of `frontend/clients` against real servers: a dev store where one replica is enough, and else a
+//! cluster. The tests are in Python, beside this file.
 //!
 //! The scenarios are written once. They reach each library through a driver, and the store through proxies that fail on demand.
 
 mod python;
 
-use std::{net::TcpListener, os::fd::OwnedFd, process::Stdio};
+use std::{path::PathBuf, process::Stdio};
 
 use python::{file, has, python_path};
 use tests::{Options, TestCluster};
@@ -14,49 +15,86 @@ const SCENARIOS: [&str; 4] = ["scenarios_faults", "scenarios_routes", "scenarios
 const COMMIT_OF_1_3_0: &str = "9a52a890";
 const NAMES: &str = "tests/released-api/names.py";
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test]
 async fn the_blocking_python_library_passes_the_scenarios() {
-    scenarios("blocking", &["python_only", "python_fork"]).await;
+    scenarios("blocking").await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test]
 async fn the_asyncio_library_passes_the_scenarios() {
-    scenarios("asyncio", &[]).await;
+    scenarios("asyncio").await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test]
 async fn the_javascript_library_passes_the_scenarios() {
     if has("node", "nodejs") {
-        scenarios("javascript", &[]).await;
+        scenarios("javascript").await;
+        passes(node().arg(file("tests/clients/javascript_only.mjs"))).await;
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_libraries_install_and_their_pages_run() {
+async fn the_libraries_survive_failing_servers() {
+    let Some(path) = python_path(&["python-clients"]) else { return };
+    let cluster = TestCluster::start("libraries", Options::new().frontends(2).secure()).await;
+    let on_cluster = |library| {
+        let mut command = unittest_on(&cluster, &path);
+        command.arg("scenarios_cluster").env("LIBRARY", library);
+        command
+    };
+    passes(on_cluster("blocking").args(["python_only", "python_fork"])).await;
+    passes(&mut on_cluster("asyncio")).await;
+    if has("node", "nodejs") {
+        passes(&mut on_cluster("javascript")).await;
+    }
+}
+
+#[tokio::test]
+async fn the_libraries_install() {
+    let Some(path) = python_path(&["python-clients"]).filter(|_| has("node", "nodejs")) else { return };
+    passes(unittest(&path).arg("packages")).await;
+}
+
+/// One of the pages restores a backup.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_pages_of_the_libraries_run() {
     let Some(path) = python_path(&["python-clients", "python-fastapi"]).filter(|_| has("node", "nodejs")) else {
         return;
     };
-    let cluster = TestCluster::start("packages", Options::single()).await;
-    passes(unittest(&cluster, &path).args(["packages", "pages"])).await;
-    passes(Command::new("node").arg(file("tests/clients/javascript_only.mjs")).env("STORE_URLS", cluster.front()))
-        .await;
+    let cluster = TestCluster::start("pages", Options::single()).await;
+    passes(unittest_on(&cluster, &path).arg("pages")).await;
+}
+
+#[tokio::test]
+async fn the_helpers_for_tests_and_their_guide_work() {
+    let Some(path) = python_path(&["python-clients"]).filter(|_| has("node", "nodejs")) else { return };
+    passes(unittest(&path).arg("dev_stores")).await;
+    passes(node().arg(file("tests/clients/dev_stores.mjs"))).await;
+}
+
+#[tokio::test]
+async fn a_generated_go_client_places_returns_and_reports_an_order() {
+    let can_run = has("go", "golang-go golang-gopkg-validator.v2-dev") && has("java", "default-jre-headless");
+    if let Some(path) = can_run.then(|| python_path(&["python-clients", "python-openapi"])).flatten() {
+        passes(unittest(&path).arg("go_client")).await;
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn oscar_sells_through_the_store() {
     let Some(path) = python_path(&["python-clients", "python-oscar"]) else { return };
     let cluster = TestCluster::start("oscar", Options::new().frontends(2)).await;
-    passes(unittest(&cluster, &path).args(["oscar_baskets", "oscar_checkout"])).await;
+    passes(unittest_on(&cluster, &path).args(["oscar_baskets", "oscar_checkout"])).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn oscar_has_the_true_stock_after_a_restore() {
     let Some(path) = python_path(&["python-clients", "python-oscar"]) else { return };
     let cluster = TestCluster::start("oscar-restore", Options::single().secure()).await;
-    passes(unittest(&cluster, &path).arg("oscar_restore")).await;
+    passes(unittest_on(&cluster, &path).arg("oscar_restore")).await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test]
 async fn the_libraries_and_the_consumer_of_1_3_0_get_the_right_sums() {
     let can_run = has("node", "nodejs") && has("git", "git");
     let Some(path) = python_path(&["python-clients"]).filter(|_| can_run) else { return };
@@ -64,8 +102,7 @@ async fn the_libraries_and_the_consumer_of_1_3_0_get_the_right_sums() {
     if !lookup.await.expect("git runs").status.success() {
         return tests::skip(format!("the history lacks {COMMIT_OF_1_3_0}, which is 1.3.0; use a full clone"));
     }
-    let cluster = TestCluster::start("released-libraries", Options::single()).await;
-    passes(unittest(&cluster, &path).arg("released_sums").env("RELEASED_COMMIT", COMMIT_OF_1_3_0)).await;
+    passes(unittest(&path).arg("released_sums").env("RELEASED_COMMIT", COMMIT_OF_1_3_0)).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -109,35 +146,46 @@ async fn the_javascript_library_keeps_its_released_names() {
     }
 }
 
-async fn scenarios(library: &str, more: &[&str]) {
+async fn scenarios(library: &str) {
     let Some(path) = python_path(&["python-clients"]) else { return };
-    // The layout must name the receiver of webhooks, so its socket is made here and handed on.
-    let receiver = TcpListener::bind("127.0.0.1:0").expect("a free port");
-    let allowed = format!("{{ allow = [\"{}\"] }}", receiver.local_addr().expect("an address"));
-    let cluster = TestCluster::start(library, Options::new().frontends(2).secure().set("webhooks", allowed)).await;
-    passes(unittest(&cluster, &path).args(SCENARIOS).args(more).env("LIBRARY", library).stdin(OwnedFd::from(receiver)))
-        .await;
+    passes(unittest(&path).args(SCENARIOS).env("LIBRARY", library)).await;
 }
 
-/// The command that runs test modules. `cluster.py` reads its variables.
-fn unittest(cluster: &TestCluster, python_path: &str) -> Command {
-    // So that `cluster-config` can kill and restart its servers.
-    local_cluster::run_folder::remember(&cluster.cluster).expect("a file");
-    let urls: Vec<_> =
-        (1..=cluster.cluster.layout.frontends.len()).map(|id| cluster.url(&format!("frontend-{id}"))).collect();
-    let programs = std::path::absolute(tests::cluster::binaries().expect("built programs")).expect("a path");
+fn programs() -> PathBuf {
+    std::path::absolute(tests::cluster::binaries().expect("built programs")).expect("a path")
+}
+
+fn node() -> Command {
+    let mut command = Command::new("node");
+    command.env("CATALOG_STORE_BIN", programs()).kill_on_drop(true);
+    command
+}
+
+/// The command that runs test modules. `cluster.py` starts a dev store for them.
+fn unittest(python_path: &str) -> Command {
     let mut command = Command::new("python3");
     command
         .args(["-m", "unittest", "--verbose"])
         .current_dir(file("tests/clients"))
         .env("PYTHONPATH", python_path)
-        .env("STORE_BIN", programs)
+        .env("CATALOG_STORE_BIN", programs())
+        .stdin(Stdio::null())
+        .kill_on_drop(true);
+    command
+}
+
+/// The same on a cluster. `cluster.py` reads the variables.
+fn unittest_on(cluster: &TestCluster, python_path: &str) -> Command {
+    // So that `cluster-config` can kill and restart its servers.
+    local_cluster::run_folder::remember(&cluster.cluster).expect("a file");
+    let urls: Vec<_> =
+        (1..=cluster.cluster.layout.frontends.len()).map(|id| cluster.url(&format!("frontend-{id}"))).collect();
+    let mut command = unittest(python_path);
+    command
         .env("STORE_LAYOUT", &cluster.cluster.selector)
         .env("STORE_RUN_DIR", &cluster.cluster.run_dir)
         .env("STORE_URLS", urls.join(","))
-        .envs(cluster.token.iter().map(|token| ("STORE_TOKEN", token)))
-        .stdin(Stdio::null())
-        .kill_on_drop(true);
+        .envs(cluster.token.iter().map(|token| ("STORE_TOKEN", token)));
     command
 }
 

@@ -2,8 +2,10 @@
 
 import json
 import os
+import shutil
 import sqlite3
 import sys
+import tempfile
 import unittest
 from collections import Counter
 from contextlib import closing
@@ -40,8 +42,8 @@ def post(path: str, **body: object) -> str:
 
 class ReleasedSums(unittest.TestCase):
     def test_money_and_units_add_up(self) -> None:
-        folder = Path(os.environ["STORE_RUN_DIR"], "released").absolute()
-        folder.mkdir()
+        folder = Path(tempfile.mkdtemp(prefix="catalog-released-"))
+        self.addCleanup(shutil.rmtree, folder)
         sources = [os.environ["RELEASED_COMMIT"], "frontend/clients", "docs/api/consumer.py"]
         run("git", "archive", "--output", folder / "sources.tar", *sources, cwd=cluster.ROOT)
         run("tar", "xf", "sources.tar", cwd=folder)

@@ -2,9 +2,7 @@
 
 import base64
 import json
-import os
 import queue
-import socket
 import threading
 import uuid
 from datetime import datetime, timezone
@@ -133,7 +131,7 @@ class Routes(Scenario):
 
     def test_holds_by_token(self) -> None:
         items = [cluster.new_item(100) for _ in range(100)]
-        token = cluster.new_token("buy")
+        token = cluster.DEV.tokens["hoarder"]
         name = cluster.send("GET", "/v1/access", token=token)["name"]
         own = self.call("holds.create", lines(items[0]), key=new_key())
         self.connect(token=token)
@@ -257,10 +255,9 @@ class Webhooks(Scenario):
                 self.end_headers()
                 deliveries.put((body.decode(), dict(self.headers)))
 
-        # main.rs passes the socket that the layout allows as standard input.
         server = HTTPServer(("127.0.0.1", 0), Receiver, bind_and_activate=False)
         server.socket.close()
-        server.socket = socket.socket(fileno=os.dup(0))
+        server.socket = cluster.RECEIVER.dup()
         threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
