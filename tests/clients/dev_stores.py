@@ -11,7 +11,7 @@ from datetime import timedelta
 from pathlib import Path
 from unittest import mock
 
-from catalog_store import OutcomeUnknown, Refused, Store
+from catalog_store import OutcomeUnknown, Refused
 from catalog_store.testing import DevStore, DevStoreError
 from cluster import ROOT, run
 from packages import CLIENTS, OFFLINE
@@ -81,7 +81,8 @@ class Helper(Case):
                 self.assertRaisesRegex(Refused, "whole number", store.clock.advance, wrong)
 
     def test_a_call_that_loses_all_its_responses_has_an_unknown_outcome(self) -> None:
-        with DevStore() as store, Store(store.url, timeout=1) as hasty:
+        with DevStore() as store:
+            hasty = store.client.with_timeout(2)
             store.client.items.create(sku="MUG", title="Mug", topic="Kitchen", cost=100, quantity=5)
             store.lose_next_response(1000)
             self.assertRaises(OutcomeUnknown, hasty.orders.create, [{"sku": "MUG", "quantity": 1}], key="ada")

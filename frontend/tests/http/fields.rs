@@ -96,11 +96,14 @@ fn the_json_of_an_order_has_every_field() {
 
 #[test]
 fn the_json_of_a_hold_has_every_field() {
+    // A sample always has time left, and `is_overdue` matters only without any.
+    let documents = |hold: &HoldDetails| {
+        let mut without_time = hold.clone();
+        without_time.hold.left_ms = 0;
+        [hold, &without_time].map(|hold| json::to_vec(&json::Hold::from(hold)))
+    };
     // Clients see only the revision of a version. The others are exempt as in an order.
-    assert_uses_all_fields(
-        |hold: &HoldDetails| json::to_vec(&json::Hold::from(hold)),
-        &["version.n", "basket.lines.parts.unit_cost", "line_of_row"],
-    );
+    assert_uses_all_fields(documents, &["version.n", "basket.lines.parts.unit_cost", "line_of_row"]);
 }
 
 #[test]
