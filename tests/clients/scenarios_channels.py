@@ -102,6 +102,7 @@ class Channels(Scenario):
         self.call("stock.batch", [{"sku": item["sku"], "add_quantity": 1, "arrived": True}])
         self.assertEqual(self.call("stock.count", item["sku"], on_shelf=1, accept_shortage=True)["owed"], 1)
         self.call("orders.ship", order, lines=lines(item), **{"from": "main"})
+        self.fails("ShipmentsChanged", "orders.ship", order, lines=lines(item), key=new_key(), if_shipped=0)
         self.fails("ReturnsChanged", "orders.take_back", order, key=new_key(), if_returned=1)
         self.call("orders.take_back", order, key=new_key(), if_returned=0, unshipped=True)
 

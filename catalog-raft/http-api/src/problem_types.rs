@@ -69,6 +69,7 @@ pub const PROBLEM_TYPES: &[(&str, u16, &str)] = &[
     ("returns-changed", 409, "The order has `returned` another number than `if_returned`. Read it again."),
     ("sale-running", 409, "An opening time cannot be set while customers of an open sale wait."),
     ("shipment-returned", 409, "Units of the shipment were taken back, so it cannot be cancelled."),
+    ("shipments-changed", 409, "The order has `shipped` another number than `if_shipped`. Read it again."),
     ("shipments-off", 409, "The shop does not use shipments. Turn them on first."),
     ("sku-taken", 409, "The item in `item_number` has this SKU. Choose another, or remove it there."),
     ("source-id-taken", 409, "The item in `item_number` has this source id. Choose another, or remove it there."),

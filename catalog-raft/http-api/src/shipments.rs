@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use catalog_model::{
-    OrderId,
+    MAX_NUMBER, OrderId,
     v2::{Action, MAX_REASON, Reallocation, Shipment, ShipmentChange},
 };
 
@@ -18,12 +18,15 @@ use crate::{
 };
 
 pub fn parse_shipment(order: OrderId, content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {
-    let json::NewShipment { lines, location, reference, from } = parse_optional("a shipment", content_type, body)?;
+    let json::NewShipment { lines, location, reference, from, if_shipped } =
+        parse_optional("a shipment", content_type, body)?;
     let mut shipment = Shipment::new(order, Vec::new());
     (shipment.lines, shipment.sku_lines) =
         lines.map(|lines| unpriced_lines("a shipment", lines)).transpose()?.unwrap_or_default();
     (shipment.location, shipment.reference) = (optional_code(location.as_deref())?, text("reference", reference)?);
     shipment.from = optional_code(from.as_deref())?;
+    let out_of_range = || invalid(format!("if_shipped must be an integer from 0 to {MAX_NUMBER}"));
+    shipment.if_shipped = if_shipped.map(|units| units.at_least(0).ok_or_else(out_of_range)).transpose()?;
     Ok(Action::Ship(shipment))
 }
 

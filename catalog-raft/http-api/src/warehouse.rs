@@ -193,6 +193,10 @@ pub(crate) fn problem_of(refusal: &WarehouseRefusal) -> Problem {
             format!("the order has {units} taken back by now, which is not if_returned, and nothing was done: read it again"),
             &[("returned", units)],
         ),
+        ShipmentsChanged => (
+            format!("the order has {units} shipped by now, which is not if_shipped, and nothing was done: read it again"),
+            &[("shipped", units)],
+        ),
         VersionConflict => (
             format!("the store has version {units} of this order with other content, and nothing was done: send a higher version"),
             &[("version", units)],

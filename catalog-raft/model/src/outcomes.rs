@@ -163,6 +163,7 @@ fn status_and_code(fault: WarehouseFault) -> (u16, &'static str) {
         WarehouseFault::UnitsPromised => (409, "units-promised"),
         WarehouseFault::DeliveryUnclear => (409, "delivery-unclear"),
         WarehouseFault::ReturnsChanged => (409, "returns-changed"),
+        WarehouseFault::ShipmentsChanged => (409, "shipments-changed"),
         WarehouseFault::VersionConflict | WarehouseFault::OtherCurrency => (409, "version-conflict"),
         WarehouseFault::OrderOfChannel => (409, "order-of-channel"),
     }

@@ -71,7 +71,10 @@ pub fn outcome_for_level(mut outcome: Outcome, level: u8) -> Option<Outcome> {
                 _ => Outcome::Unrecognized(UnrecognizedOutcome::new(false)),
             })
         }
-        Outcome::WarehouseRefused(refusal) if level < 9 && refusal.fault > WarehouseFault::LastLocation => {
+        Outcome::WarehouseRefused(refusal)
+            if level < 9 && refusal.fault > WarehouseFault::LastLocation
+                || level < 10 && refusal.fault > WarehouseFault::OrderOfChannel =>
+        {
             Some(Outcome::Unrecognized(UnrecognizedOutcome::new(false)))
         }
         known => Some(known),

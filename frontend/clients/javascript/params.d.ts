@@ -46,6 +46,7 @@ export interface ImportRow {
   quantity?: number | null;
   per_customer?: number | null;
   locations?: Array<UnitsAt>;
+  if_unchanged?: ItemValues | null;
   sku?: string | null;
   barcode?: string | null;
   product?: string | null;
@@ -211,6 +212,7 @@ export interface NewShipment {
   location?: string;
   reference?: string | null;
   from?: string;
+  if_shipped?: number | null;
 }
 
 export interface NewWebhook {

@@ -65,6 +65,7 @@ export class RefundTooLarge extends Refused {}
 export class ReturnsChanged extends Refused {}
 export class SaleRunning extends Refused {}
 export class ShipmentReturned extends Refused {}
+export class ShipmentsChanged extends Refused {}
 export class ShipmentsOff extends Refused {}
 export class SkuTaken extends Refused {}
 export class SourceIdTaken extends Refused {}

@@ -64,6 +64,7 @@ export const RefundTooLarge = refusalClass("RefundTooLarge", "refund-too-large")
 export const ReturnsChanged = refusalClass("ReturnsChanged", "returns-changed");
 export const SaleRunning = refusalClass("SaleRunning", "sale-running");
 export const ShipmentReturned = refusalClass("ShipmentReturned", "shipment-returned");
+export const ShipmentsChanged = refusalClass("ShipmentsChanged", "shipments-changed");
 export const ShipmentsOff = refusalClass("ShipmentsOff", "shipments-off");
 export const SkuTaken = refusalClass("SkuTaken", "sku-taken");
 export const SourceIdTaken = refusalClass("SourceIdTaken", "source-id-taken");

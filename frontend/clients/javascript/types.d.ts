@@ -223,6 +223,8 @@ export interface JournalLine {
   refunded?: number;
   corrected?: number;
   warning?: StockWarning;
+  on_shelf?: number;
+  previous_on_shelf?: number;
 }
 
 export interface KitPart {

@@ -85,6 +85,10 @@ pub fn of(problem: &Problem) -> String {
             "the order has {} taken back, which differs from --if-returned, and nothing was done: see catalogctl orders",
             field("returned")
         ),
+        "shipments-changed" => format!(
+            "the order has {} shipped, which differs from --if-shipped, and nothing was done: see catalogctl shipment list",
+            field("shipped")
+        ),
         "order-of-channel" => format!("{detail} with catalogctl channel report"),
         "count-unclear" => format!(
             "item {item} has {} sold and not shipped, and nothing was done: say whether your count includes them, with set-stock \

@@ -36,6 +36,7 @@ fn the_audit_log_has_every_field_of_a_change() {
         "if_on_shelf",
         "max_unit_cost",
         "if_returned",
+        "if_shipped",
         // An import only names its rows, and a change its attributes, because they can be long.
         "items",
         "attributes.1",

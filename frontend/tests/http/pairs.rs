@@ -92,6 +92,46 @@ async fn a_sku_warns_while_its_withdrawn_item_has_units_to_ship() {
 }
 
 #[tokio::test]
+async fn the_second_of_two_partial_shipments_is_refused() {
+    play(r#"
+        PATCH /v1/shop {"shipments": true} => 200
+        POST /v1/orders o {"lines": [{"sku": "B", "quantity": 3}]} => 201
+        POST /v1/orders/o/shipments ada {"lines": [{"sku": "B", "quantity": 1}], "if_shipped": 0} => 200
+        POST /v1/orders/o/shipments ada {"lines": [{"sku": "B", "quantity": 1}], "if_shipped": 0} => 200
+        POST /v1/orders/o/shipments bob {"lines": [{"sku": "B", "quantity": 1}], "if_shipped": 0} => 409 {"type": "/problems/shipments-changed", "shipped": 1}
+        GET /v1/items/3/stock => 200 {"committed": 2}
+        POST /v1/orders/o/shipments/1/cancel => 200
+        POST /v1/orders/o/shipments {"if_shipped": 1} => 409 {"shipped": 0}
+        POST /v1/orders/o/shipments {"if_shipped": 0} => 200 {"fulfilment": "shipped"}
+    "#)
+    .await;
+}
+
+#[tokio::test]
+async fn a_batch_with_one_stale_row_changes_nothing() {
+    play(r#"
+        PATCH /v1/items/3 {"cost": 7} => 200
+        POST /v1/orders o {"lines": [{"sku": "B", "quantity": 1}]} => 201
+        POST /v1/items:batch {"existing": "update", "items": [{"sku": "NEW", "title": "New"}, {"sku": "B", "cost": 9, "if_unchanged": {"cost": 8}}]} => 409 {"type": "/problems/edit-conflict", "item_number": 3}
+        POST /v1/items:batch {"existing": "update", "items": [{"sku": "NEW", "title": "New", "if_unchanged": {"cost": 0}}]} => 409 {"type": "/problems/edit-conflict"}
+        GET /v1/items/sku:NEW => 404
+        POST /v1/items:batch {"existing": "update", "items": [{"sku": "B", "cost": 9, "if_unchanged": {"cost": 7}}]} => 200 {"updated": 1}
+    "#)
+    .await;
+}
+
+#[tokio::test]
+async fn the_journal_has_what_a_count_found_on_the_shelf() {
+    play(r#"
+        PATCH /v1/shop {"shipments": true} => 200
+        POST /v1/orders o {"lines": [{"sku": "B", "quantity": 4}]} => 201
+        PUT /v1/items/3/stock {"on_shelf": 1, "accept_shortage": true} => 200 {"owed": 3}
+        GET /v1/journal?kind=count => 200 {"entries": [{"lines": [{"quantity": 0, "on_shelf": 1, "previous_on_shelf": 5}]}]}
+    "#)
+    .await;
+}
+
+#[tokio::test]
 async fn a_stale_return_is_refused() {
     play(r#"
         POST /v1/orders o {"lines": [{"sku": "B", "quantity": 2}]} => 201

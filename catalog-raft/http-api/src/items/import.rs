@@ -11,7 +11,7 @@ use serde_json::json;
 
 use super::{
     MAX_IMPORT_BODY,
-    parse::{in_range, nullable_limit, title, topic},
+    parse::{if_unchanged, in_range, nullable_limit, title, topic},
     profile::check_profile,
 };
 use crate::{
@@ -60,6 +60,7 @@ fn item_of(item_number: Option<ItemNumber>, row: ImportRow) -> Result<NewItem, P
     item.per_customer = row.per_customer.map(nullable_limit).transpose()?;
     item.profile = check_profile(profile)?;
     item.elsewhere = first_stock(row.locations)?;
+    item.if_unchanged = if_unchanged(row.if_unchanged)?;
     Ok(item)
 }
 

@@ -81,8 +81,7 @@ pub fn parse_change(item_number: ItemNumber, if_match: Option<Version>, body: &[
     }
     patch.if_match = if_match;
     patch.reason = optional_text("reason", body.reason, MAX_REASON).map_err(invalid)?;
-    let seen = body.if_unchanged.map(|seen| item_values(*seen).map(Box::new)).transpose();
-    patch.if_unchanged = seen.map_err(|problem| invalid(format!("if_unchanged: {}", problem.detail)))?;
+    patch.if_unchanged = if_unchanged(body.if_unchanged)?;
     Ok(Action::ChangeItem(patch))
 }
 
@@ -102,6 +101,11 @@ pub(super) fn check_promise(
         _ => return Ok((is_promised, arrived.filter(|_| !is_promised && change.is_some_and(|change| change > 0)))),
     };
     Err(invalid(detail.to_owned()))
+}
+
+pub(super) fn if_unchanged(seen: Option<Box<json::ItemValues>>) -> Result<Option<Box<ItemValues>>, Problem> {
+    let values = seen.map(|seen| item_values(*seen).map(Box::new)).transpose();
+    values.map_err(|problem| invalid(format!("if_unchanged: {}", problem.detail)))
 }
 
 fn item_values(body: json::ItemValues) -> Result<ItemValues, Problem> {

@@ -6,8 +6,8 @@ use catalog_model::{Existing, v2::ProfilePatch};
 use serde::{Deserialize, Serialize};
 use utoipa::{ToSchema, openapi::ObjectBuilder};
 
-use super::{Integer, Options, StockWarning, Time, UnitsAt, profile::with_profile, schema};
-use crate::object::{nullable, objects, optional_objects};
+use super::{Integer, ItemValues, Options, StockWarning, Time, UnitsAt, profile::with_profile, schema};
+use crate::object::{nullable, objects, optional_object, optional_objects};
 
 /// Items to add or update.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -57,6 +57,9 @@ with_profile! {
         #[serde(default, deserialize_with = "optional_objects", skip_serializing_if = "Option::is_none")]
         #[schema(max_items = 99)]
         pub locations: Option<Vec<UnitsAt>>,
+        /// Applies the batch only if this row's item exists, and still has these values.
+        #[serde(default, deserialize_with = "optional_object", skip_serializing_if = "Option::is_none")]
+        pub if_unchanged: Option<Box<ItemValues>>,
     }
 }
 

@@ -149,6 +149,14 @@ pub struct JournalLine {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub warning: Option<StockWarning>,
+    /// For a `count` of the shelf: the units that it found at its location. Absent in entries from below level 10.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Number)]
+    pub on_shelf: Option<u64>,
+    /// With `on_shelf`: the units that the store had on that shelf before.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub previous_on_shelf: Option<u64>,
 }
 
 /// How far a stream of the journal has come.
@@ -190,6 +198,8 @@ impl From<&v2::JournalEntry> for JournalEntry {
             refunded: (is_refund || line.refunded != 0).then_some(line.refunded),
             corrected: (is_correction || line.corrected != 0).then_some(line.corrected),
             warning: order_warnings::of_journal_line(line),
+            on_shelf: line.on_shelf,
+            previous_on_shelf: line.previous_on_shelf,
         };
         let is_shipment = entry.kind == v2::EntryKind::Shipment || entry.shipment.is_some();
         let order_reference = if is_shipment { &entry.order_reference } else { &entry.reference };

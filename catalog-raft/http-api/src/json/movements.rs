@@ -62,4 +62,8 @@ pub struct NewShipment {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::LocationCode>)]
     pub from: Option<String>,
+    /// Applies only if the order has so many `shipped` units in all, so that two people do not enter one parcel twice.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Number>)]
+    pub if_shipped: Option<super::Integer>,
 }

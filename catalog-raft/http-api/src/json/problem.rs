@@ -138,7 +138,8 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub committed: Option<u64>,
-    /// With `cancellation-unclear`: the units that were shipped and have not come back.
+    /// With `cancellation-unclear`: the units that were shipped and have not come back. With `shipments-changed`: all
+    /// that were shipped.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub shipped: Option<u64>,

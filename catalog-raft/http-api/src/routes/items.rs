@@ -169,13 +169,14 @@ async fn add(mut call: Call) -> Handled {
         "item_number": 101, "title": "Chains", "topic": "Replication", "cost": 15, "quantity": 5, "per_customer": 2,
         "sku": "CHAINS-PB", "barcode": "0012345678912", "product": "chains", "options": {"Binding": "Paperback"},
         "source_id": "4712", "attributes": {"vendor": "Ada"}, "tracked": true, "requires_shipping": true, "on_sale": true, "opens_at": null,
-        "locations": [{"location": "berlin", "quantity": 2}], "parts": null,
+        "locations": [{"location": "berlin", "quantity": 2}], "parts": null, "if_unchanged": null,
     }]})),
     responses(
         (status = 200, description = "All rows were applied, at one revision.", body = Imported),
         (status = 404, description = "`no-such-item`: the row at `index` has an unknown key and no title, or an \
             unknown part."),
-        (status = 409, description = format!("{NUMBER_TAKEN} {ITEM_CONFLICT}")),
+        (status = 409, description = format!("`edit-conflict`: the item `item_number` lacks the values of its row's \
+            `if_unchanged`. {NUMBER_TAKEN} {ITEM_CONFLICT}")),
     ),
 )]
 async fn import(mut call: Call) -> Handled {

@@ -59,12 +59,14 @@ fn named(call: &Call) -> Result<v2::ShipmentChange, Problem> {
     params(OrderId, IdempotencyKey),
     request_body(content = Option<NewShipment>, example = json!({
         "lines": [{"item_number": 1, "quantity": 1}], "location": "main", "reference": "1Z999", "from": "main",
+        "if_shipped": 0,
     })),
     responses(
         (status = 200, description = "The order as it is now.", body = Order),
         (status = 404, description = "`no-such-order`, `no-such-location`, or `no-such-item` for an unknown `sku`."),
         (status = 409, description = format!("`not-bought`: only so many units of `item_number` are `left` to ship. \
             `below-zero`: the `location` has too few free ones. `not-on-shelf`: the others are promised or owed. \
+            `shipments-changed`: the order has `shipped` another number than `if_shipped`. \
             `shipments-off`: the shop has no shipments. {UPGRADE_REQUIRED}")),
     ),
 )]

@@ -260,11 +260,14 @@ impl Action {
     }
 
     fn shape(&self) -> Shape {
+        let condition = |seen: Option<&super::ItemValues>| seen.map_or(0, |seen| row_weight(seen.profile.as_deref()));
+        let of_row = |row: &NewItem| {
+            row_weight(row.profile.as_deref()) + row.elsewhere.len() / 12 + condition(row.if_unchanged.as_deref())
+        };
         match self {
             Self::AddItem(item) => Shape::Edit { rows: row_weight(item.profile.as_deref()) },
             Self::ChangeItem(ItemPatch { profile, if_unchanged, .. }) => {
-                let condition = if_unchanged.as_ref().map_or(0, |seen| row_weight(seen.profile.as_deref()));
-                Shape::Edit { rows: row_weight(profile.as_deref()) + condition }
+                Shape::Edit { rows: row_weight(profile.as_deref()) + condition(if_unchanged.as_deref()) }
             }
             Self::ChangeWebhook(_) | Self::ReportWebhook(_) => Shape::Edit { rows: 4 },
             Self::WithdrawItem(_) | Self::ChangeShop(_) | Self::Open(_) | Self::ChangeLocation(_) => {
@@ -279,9 +282,9 @@ impl Action {
             Self::ReleaseHolds(_) => Shape::Edit { rows: 5 * MAX_LINES },
             Self::RemoveTokens(removal) => Shape::Edit { rows: removal.hashes.len() },
             Self::Erase(erasure) => Shape::Edit { rows: erasure.ids.len() },
-            Self::LoadItems { items } | Self::ImportItems { items, .. } => Shape::Edit {
-                rows: items.iter().map(|row| row_weight(row.profile.as_deref()) + row.elsewhere.len() / 12).sum(),
-            },
+            Self::LoadItems { items } | Self::ImportItems { items, .. } => {
+                Shape::Edit { rows: items.iter().map(of_row).sum() }
+            }
             Self::CountStock(count) => Shape::Edit { rows: count.rows.len() },
             Self::Buy(purchase) | Self::Hold(NewHold { purchase, .. }) => {
                 Shape::Purchase { lines: purchase.lines.len() + purchase.sku_lines.len() }

@@ -246,6 +246,10 @@ record! {
         corrected: i64 = (tag 14, level 10),
         /// For [`EntryKind::Warning`]. `quantity`, `line` and `locations` are the warning's.
         warning: Option<WarningKind> = (tag 15, level 10),
+        /// For a count of the shelf: the units that it found at its location.
+        on_shelf: Option<u64> = (tag 16, level 10),
+        /// With `on_shelf`: the units that the store had on that shelf before.
+        previous_on_shelf: Option<u64> = (tag 17, level 10),
     }
 }
 

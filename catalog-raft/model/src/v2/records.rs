@@ -39,6 +39,8 @@ record! {
         keep_cost: bool = (tag 5, level 6),
         /// The units of a new item at distinct locations besides main, which gets `quantity`.
         elsewhere: Vec<(LocationCode, u64)> = (tag 6, level 7),
+        /// The import applies only if this row's item exists, and still has these values.
+        if_unchanged: Option<Box<ItemValues>> = (tag 7, level 10),
     }
 }
 

@@ -39,6 +39,8 @@ record! {
         reference: Option<Arc<str>> = (tag 3, level 7),
         /// Only units that are committed here.
         from: Option<LocationCode> = (tag 4, level 9),
+        /// Applies only if this many units of the order have been shipped so far.
+        if_shipped: Option<u64> = (tag 5, level 10),
     }
 }
 
@@ -246,6 +248,8 @@ pub enum WarehouseFault {
     OtherCurrency,
     /// Only its channel can take back units of the order.
     OrderOfChannel,
+    /// `units` of the order have been shipped, which is not what the shipment expects.
+    ShipmentsChanged,
 }
 
 record! {

@@ -68,6 +68,7 @@ impl Body {
                 Self::new(fingerprint(&base), Some(lines))
                     .with_skus(&shipment.sku_lines)
                     .with("from", shipment.from.as_ref())
+                    .with("if_shipped", shipment.if_shipped)
             }
             // Each attempt has another seed.
             Action::Open(opening) => Self::new(fingerprint(&("open", opening.item_number, opening.if_due)), None)

@@ -16,6 +16,7 @@ use catalog_model::{
 use super::stock::{Cause, stock_of};
 use crate::{
     context::{Context, Stop},
+    journal::add_change,
     level::Level,
     warehouse::{deliveries::Delivery, locations, refusal_of_units},
 };
@@ -29,6 +30,8 @@ struct Counted<'a> {
     owed_change: i64,
     /// Committed units of which the row does not say whether they were counted.
     unclear: u64,
+    /// For a count of the shelf: the units that it found, and those that the store had there.
+    shelf: Option<(u64, u64)>,
 }
 
 /// Applies all rows of a count, or none.
@@ -74,7 +77,7 @@ pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Out
         context.changes.note_committed(row.item_number, row.unclear);
     }
     // Somebody has confirmed a single row. The unchanged rows of a batch, such as an hourly sync, would flood the journal.
-    for &Counted { item_number, location, change, owed_change, .. } in
+    for &Counted { item_number, location, change, owed_change, shelf, .. } in
         rows.iter().filter(|row| row.change != 0 || row.owed_change != 0 || count.rows.len() == 1)
     {
         context.ensure_opening(item_number);
@@ -82,7 +85,10 @@ pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Out
             context.move_stock_at(item_number, location, change, Cause::Count);
         }
         changed += u64::from(change != 0 || owed_change != 0);
-        context.journal_stock_at(EntryKind::Count, item_number, &[(location.clone(), change)]);
+        let mut line = context.journal_line(item_number);
+        add_change(&mut line, location, change);
+        (line.on_shelf, line.previous_on_shelf) = shelf.filter(|_| context.changes.level >= Level::Ten).unzip();
+        context.journal(EntryKind::Count, None, vec![line]);
         if context.view.is_tracked(item_number) {
             context.add_owed(item_number, location, owed_change, None);
         } else {
@@ -185,6 +191,7 @@ fn check<'a>(
         change: on_hand.cast_signed() - before.cast_signed(),
         owed_change,
         unclear,
+        shelf: is_shelf.then(|| (row.on_hand, stock.on_shelf())),
     })
 }
 

@@ -13,7 +13,7 @@ use catalog_model::{
 use super::{
     profile_rules::ProfileChange,
     profiles::Identifier,
-    rules::{check_first_stock, first_profile, insert, is_title, is_topic, replace},
+    rules::{check_first_stock, first_profile, has_values, insert, is_title, is_topic, replace},
     view::View,
 };
 use crate::{
@@ -49,7 +49,11 @@ fn upsert(context: &mut Context<'_>, rows: &[NewItem], existing: Existing) -> Re
     let new_skus = new_skus(context.view, rows, &numbers, existing);
     let (mut new, mut updates, mut limits, mut profiles) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
     for ((index, item_number), row) in (0..).zip(numbers).zip(rows) {
-        match context.view.item(item_number) {
+        let item = context.view.item(item_number);
+        if row.if_unchanged.as_ref().is_some_and(|seen| !item.is_some_and(|item| has_values(context, item, seen))) {
+            return Err(Outcome::EditConflict { item_number }.into());
+        }
+        match item {
             None if row.title.is_empty() => {
                 return Err(Outcome::RowRefused { index, fault: RowFault::UnknownKey }.into());
             }

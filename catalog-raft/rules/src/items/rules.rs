@@ -19,7 +19,7 @@ use crate::{
 };
 
 pub(crate) fn add(context: &mut Context<'_>, row: &NewItem) -> Result<Outcome, Stop> {
-    if !is_title(&row.title) || !is_topic(&row.topic) || row.item_number == Some(0) {
+    if !is_title(&row.title) || !is_topic(&row.topic) || row.item_number == Some(0) || row.if_unchanged.is_some() {
         return Err(Outcome::Invalid.into());
     }
     let item_number =
@@ -133,7 +133,7 @@ fn check_stock_of_kit(context: &Context<'_>, patch: &ItemPatch) -> Result<(), Ou
     Ok(())
 }
 
-fn has_values(context: &Context<'_>, item: &Item, seen: &ItemValues) -> bool {
+pub(super) fn has_values(context: &Context<'_>, item: &Item, seen: &ItemValues) -> bool {
     seen.title.as_ref().is_none_or(|title| *title == item.title)
         && seen.topic.as_ref().is_none_or(|topic| *topic == item.topic)
         && seen.cost.is_none_or(|cost| cost == item.cost)

@@ -56,6 +56,7 @@ class ImportRow(TypedDict, total=False):
     quantity: int | None
     per_customer: int | None
     locations: Sequence[UnitsAt]
+    if_unchanged: ItemValues | None
     sku: str | None
     barcode: str | None
     product: str | None
@@ -221,6 +222,7 @@ class NewShipment(TypedDict, total=False):
     location: str
     reference: str | None
     from_: str
+    if_shipped: int | None
 
 
 class NewWebhook(TypedDict, total=False):

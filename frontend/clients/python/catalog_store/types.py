@@ -226,6 +226,8 @@ class JournalLine(Document):
     refunded: int | None
     corrected: int | None
     warning: StockWarning | None
+    on_shelf: int | None
+    previous_on_shelf: int | None
 
 
 class KitPart(Document):

@@ -6,7 +6,7 @@ use clap::{Args, Subcommand, value_parser};
 use super::{
     ItemRef, KeyOption, LineWord,
     lines::returned_word,
-    values::{ReasonOption, buyer_text, identifier, location_code},
+    values::{ReasonOption, buyer_text, count, identifier, location_code},
 };
 use crate::key;
 
@@ -119,6 +119,9 @@ pub struct Ship {
     /// A tracking number or the like. It is kept for ever
     #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
     pub reference: Option<String>,
+    /// Only if this many units of the order have been shipped so far
+    #[arg(long, value_name = "UNITS", value_parser = count())]
+    pub if_shipped: Option<u64>,
     /// The key of this shipment.
     #[command(flatten)]
     pub key: KeyOption,

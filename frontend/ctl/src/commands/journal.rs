@@ -117,7 +117,9 @@ impl Listed<9> for JournalEntry {
             let split =
                 Some(parts.collect::<Vec<_>>()).filter(|parts| parts.len() > 1).map(|parts| parts.join(" and "));
             let setting = line.requires_shipping.map(|yes| if yes { "required" } else { "not required" }.to_owned());
+            let shelf = line.on_shelf.zip(line.previous_on_shelf);
             let details: Vec<_> = [
+                shelf.map(|(found, expected)| format!("{found} on the shelf, expected {expected}")),
                 self.order.clone(),
                 line.line.as_ref().map(|id| format!("line {id}")),
                 line.kit.map(|number| format!("in kit {number}")),

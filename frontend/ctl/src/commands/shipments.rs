@@ -35,7 +35,9 @@ async fn send(tools: &mut Tools, request: StoreRequest, key: &Key) -> Result<(),
 
 pub async fn ship(tools: &mut Tools, args: Ship) -> Result<(), Failure> {
     let (key, lines) = (args.key.get(), unpriced_lines(&args.lines)?);
-    let body = body(&NewShipment { lines, location: args.location, from: args.from, reference: args.reference });
+    let if_shipped = args.if_shipped.map(Into::into);
+    let body =
+        body(&NewShipment { lines, location: args.location, from: args.from, reference: args.reference, if_shipped });
     let answer = write(tools, StoreRequest::post(path(&args.order), body, &key.text), &key).await?;
     let order: Order = answer.json()?;
     let cancelled: Vec<_> =

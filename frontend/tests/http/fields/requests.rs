@@ -30,6 +30,7 @@ const MORE_REQUESTS: &str = r#"
     POST /v1/transfers {"from": "main", "to": "north", "lines": [{"sku": "A", "quantity": 1}]}
     POST /v1/stock:batch {"counts": [{"sku": "A", "on_shelf": 1}]}
     PATCH /v1/items/sku:A {"cost": 1, "attributes": null, "if_unchanged": {"title": "a", "topic": "b", "cost": 1, "per_customer": 1, "sku": "A"}}
+    POST /v1/items:batch {"items": [{"sku": "A", "if_unchanged": {"cost": 1}}], "existing": "update"}
     POST /v1/stock:batch {"counts": [{"sku": "A", "add_quantity": 1, "promised": true}]}
     PATCH /v1/items/1 {"add_quantity": -1, "promised": true, "accept_shortage": true}
     PATCH /v1/items/1 {"add_quantity": 1, "arrived": true}
