@@ -1,30 +1,77 @@
 //! The rows that have errors. They refuse their file, unless the user chooses to skip them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
 use crate::{
     Faults, For, Remedy, WARNING,
     write::{end, write_names, write_spreadsheet_text},
 };
 
-/// Ends the error of a quantity that can be rounded.
-pub(crate) const FRACTION: &str = "not a whole number of units, but a fraction";
-/// Ends the error of any other quantity.
-pub(crate) const NO_NUMBER: &str = "not a whole number of units";
-/// Ends the error of a price that can be rounded.
-pub(crate) const TOO_PRECISE: &str = "which has more decimals than the currency";
-/// Ends the error of a status that is neither a yes nor a no.
-pub(crate) const UNKNOWN_STATUS: &str = "which does not say whether the item is on sale";
+/// What is wrong with a row. Each cause is one question, in this order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Cause {
+    /// All rows have as many cells, and more than the header.
+    ExtraCells,
+    Fraction,
+    /// As `> 10` or `12 pcs`.
+    StockWords,
+    NoQuantity,
+    TooPrecise,
+    /// As `20.00 plus VAT`.
+    PriceWords,
+    NoPrice,
+    UnknownStatus,
+    /// It has no key, or that of an earlier row.
+    NoOwnKey,
+    /// Only a correction of the file keeps the row.
+    Other,
+}
+
+impl Cause {
+    /// The answer that keeps the rows. It is never suggested: the rows may be right, and the column the wrong one.
+    fn repair(self) -> Option<Remedy> {
+        let (option, value, condition) = match self {
+            Self::ExtraCells => ("--extra-cells", "columns", "if the last columns only lack their headings"),
+            Self::Fraction => ("--fractions", "down", "to round these quantities down"),
+            Self::StockWords => ("--stock-words", "ignore", "to take the number alone, such as 10 for > 10"),
+            Self::NoQuantity => ("--bad-values", "clear", "to import these rows without stock"),
+            Self::TooPrecise => ("--round-prices", "nearest", "to round these prices"),
+            Self::PriceWords => ("--price-words", "ignore", "if buyers pay these amounts, with nothing added"),
+            Self::NoPrice => ("--bad-values", "clear", "to import these rows without a price, not on sale"),
+            Self::UnknownStatus => ("--unknown-status", "hide", "to import these rows as not on sale"),
+            Self::NoOwnKey => ("--separate-rows", "yes", "if they are separate items"),
+            Self::Other => return None,
+        };
+        Some(Remedy::new(option, value, condition))
+    }
+
+    pub fn with(self, why: String) -> RowError {
+        RowError { cause: self, why }
+    }
+}
+
+#[derive(Debug)]
+pub(crate) struct RowError {
+    pub cause: Cause,
+    pub why: String,
+}
+
+impl From<String> for RowError {
+    fn from(why: String) -> Self {
+        Cause::Other.with(why)
+    }
+}
 
 /// Rows with errors.
 #[derive(Debug, Default)]
 pub struct BadRows {
     are_skipped: bool,
-    /// The answers that say that a column is not the stock, and that one does not say what is on sale.
+    /// The answers that say that a column is not the stock, not the price, and does not say what is on sale.
     pub(crate) wrong_stock: Option<Remedy>,
+    pub(crate) wrong_price: Option<Remedy>,
     pub(crate) wrong_status: Option<Remedy>,
     /// The name of each one's item, and its error, by line.
-    rows: BTreeMap<u64, (String, String)>,
+    rows: BTreeMap<u64, (String, RowError)>,
 }
 
 impl BadRows {
@@ -32,8 +79,8 @@ impl BadRows {
         Self { are_skipped, ..Self::default() }
     }
 
-    pub(crate) fn add(&mut self, line: u64, item: &str, why: String) {
-        self.rows.insert(line, (item.to_owned(), why));
+    pub(crate) fn add(&mut self, line: u64, item: &str, error: impl Into<RowError>) {
+        self.rows.insert(line, (item.to_owned(), error.into()));
     }
 
     /// An item is skipped whole if it has a `bad_line`. Its other rows may have only a part of its stock, or the wrong one of two prices.
@@ -51,39 +98,43 @@ impl BadRows {
         self.rows.contains_key(&line)
     }
 
+    /// Whether one of them has any of these names.
+    pub(crate) fn has_any_of<'a>(&self, mut items: impl Iterator<Item = &'a str>) -> bool {
+        let names: HashSet<_> = self.rows.values().map(|(item, _)| item.as_str()).collect();
+        items.any(|item| names.contains(item))
+    }
+
     /// Skipping is no way in if it leaves nothing.
     pub(crate) fn check(&self, has_good_rows: bool) -> Result<(), Faults> {
         if self.are_skipped && has_good_rows {
             return Ok(());
         }
         let skip = has_good_rows.then(|| Remedy::new("--bad-rows", "skip", "to skip the rows with errors"));
-        // None of these is suggested: the rows may be right, and the column the wrong one.
-        let kinds = [
-            (FRACTION, Some(Remedy::new("--fractions", "down", "to round these quantities down")), &self.wrong_stock),
-            (NO_NUMBER, None, &self.wrong_stock),
-            (TOO_PRECISE, Some(Remedy::new("--round-prices", "nearest", "to round these prices")), &None),
-            (
-                UNKNOWN_STATUS,
-                Some(Remedy::new("--unknown-status", "hide", "to import these rows as not on sale")),
-                &self.wrong_status,
-            ),
-            ("", None, &None),
-        ];
-        let mut kinds = kinds.map(|(end, repair, none)| {
-            let remedies = [repair, skip.clone(), none.clone()].into_iter().flatten().collect();
-            (end, Faults { remedies, ..Faults::default() })
-        });
-        for (line, (_, why)) in &self.rows {
-            let (_, faults) = kinds.iter_mut().find(|(end, _)| why.ends_with(end)).expect("the last one fits always");
-            faults.add(*line, why.clone());
+        let mut questions = BTreeMap::new();
+        for (line, (_, RowError { cause, why })) in &self.rows {
+            let question = questions.entry(*cause).or_insert_with(|| {
+                let remedies = [cause.repair(), skip.clone(), self.other_meaning(*cause)];
+                let remedies = remedies.into_iter().flatten().collect();
+                Faults { remedies, has_one_cause: *cause != Cause::Other, ..Faults::default() }
+            });
+            question.add(*line, why.clone());
         }
-        Faults::ask_all(kinds.map(|(_, faults)| faults))
+        Faults::ask_all(questions.into_values())
+    }
+
+    fn other_meaning(&self, cause: Cause) -> Option<Remedy> {
+        match cause {
+            Cause::Fraction | Cause::StockWords | Cause::NoQuantity => self.wrong_stock.clone(),
+            Cause::PriceWords | Cause::NoPrice => self.wrong_price.clone(),
+            Cause::UnknownStatus => self.wrong_status.clone(),
+            Cause::ExtraCells | Cause::TooPrecise | Cause::NoOwnKey | Cause::Other => None,
+        }
     }
 
     /// The warning that counts them, and names the first `most`.
     pub fn warning(&self, most: usize) -> Option<String> {
         let mut text = format!("{WARNING}rows with errors, skipped: {}", self.rows.len());
-        text.extend(self.rows.iter().take(most).map(|(line, (_, why))| format!("\n  line {line}: {why}")));
+        text.extend(self.rows.iter().take(most).map(|(line, (_, error))| format!("\n  line {line}: {}", error.why)));
         (!self.rows.is_empty()).then_some(text)
     }
 
@@ -95,7 +146,7 @@ impl BadRows {
     /// A list for spreadsheets. It is no item file, because a variant means nothing without the rows around it.
     pub fn csv(&self) -> Option<String> {
         let mut csv = header();
-        for (line, (item, why)) in &self.rows {
+        for (line, (item, RowError { why, .. })) in &self.rows {
             csv.extend(line.to_string().bytes());
             for text in [item, why] {
                 csv.push(b',');

@@ -7,6 +7,8 @@ mod kits;
 mod locations;
 mod numbers;
 mod options;
+mod own_keys;
+mod plain;
 mod prices;
 mod shapes;
 mod switches;
@@ -20,14 +22,16 @@ use money::Currency;
 
 pub(crate) use self::entry::Debt;
 pub use self::entry::Entry;
-use self::{composites::Composites, locations::RowJoiner, numbers::Separators};
+use self::{composites::Composites, locations::RowJoiner, numbers::Separators, own_keys::Claims};
 use crate::{
     AllLocations, BadRows, Faults, KIT_QUANTITIES, Options, Remedy, Sheet, WARNING,
+    amount_words::common_end,
+    bad_rows::{Cause, RowError},
     field::Field,
     formats::Rule,
     mapping::Mapping,
     notes::Notes,
-    remarks::{Remarks, shown},
+    remarks::Remarks,
     summary::Totals,
     table::Line,
     values,
@@ -107,6 +111,12 @@ struct Reader<'a> {
     options: &'a Options,
     /// Whether an amount of the current row was rounded.
     has_rounded: bool,
+    /// Whether one was followed by words.
+    has_dropped_words: bool,
+    /// What all prices end in, in small letters.
+    end_of_prices: String,
+    /// How many rows so far have had each key.
+    repetitions: HashMap<(&'static str, String), u64>,
     /// The field of the last status that was not understood.
     unknown_status: Option<Field>,
     notes: Notes,
@@ -130,9 +140,13 @@ impl Sheet {
             // A missing currency is reported last, so that it hides no question.
             checked => checked,
         };
+        if self.options.separates_rows && bad_rows.has_any_of(variants.iter().map(|one| mapping.label(one.line))) {
+            // Without a row whose cells have slipped, the next one of that name would take over its item.
+            bad_rows.check(false)?;
+        }
         let mut reader = self.reader(pricing, Separators::of(&self, &variants, pricing)?, notes, &variants);
         reader.composites = composites.unwrap_or_default().kits;
-        let (mut entries, mut keys) = (Vec::with_capacity(variants.len()), HashMap::new());
+        let (mut entries, mut keys) = (Vec::with_capacity(variants.len()), Claims::default());
         let mut joiner =
             mapping.all_locations.filter(|_| mapping.location_columns.is_empty()).map(|_| RowJoiner::default());
         if joiner.is_some() {
@@ -141,18 +155,19 @@ impl Sheet {
         }
         let (mut bad_keys, mut skipped) = (HashMap::new(), Vec::new());
         for variant in variants {
-            let mut add = |entry| {
+            let mut add = |entry| -> Result<(), RowError> {
                 let first =
                     if let Some(joiner) = &mut joiner { joiner.join(&mut entries, entry)? } else { Some(entry) };
                 // A delivery may have an item in several cartons, and finds one without a key by its barcode.
                 if !mapping.is_delivery {
-                    first.iter().try_for_each(|entry| claim_keys(entry, mapping.is_title_key, &mut keys))?;
+                    first.iter().try_for_each(|entry| keys.add(entry, mapping))?;
                 }
                 entries.extend(first);
                 Ok(())
             };
             let mut entry = Entry { line: variant.line.number, ..Entry::default() };
-            let read = reader.identify(variant, &mut entry).and_then(|()| reader.complete(variant, entry.clone()));
+            let identified = reader.identify(variant, &mut entry).map_err(RowError::from);
+            let read = identified.and_then(|()| reader.complete(variant, entry.clone()));
             if let Err(why) = read.and_then(&mut add) {
                 bad_rows.add(entry.line, mapping.label(variant.line), why);
                 bad_keys.insert(entry.key(), entry.line);
@@ -169,6 +184,7 @@ impl Sheet {
         let stock =
             [Field::Quantity, Field::OnHand].into_iter().find(|field| mapping.has(*field) && !mapping.is_delivery);
         bad_rows.wrong_stock = stock.and_then(|field| self.skipping(field, "is not the stock"));
+        bad_rows.wrong_price = self.skipping(Field::Price, "is not the price");
         bad_rows.wrong_status =
             reader.unknown_status.and_then(|field| self.skipping(field, "does not say what is on sale"));
         bad_rows.check(!entries.is_empty())?;
@@ -179,7 +195,8 @@ impl Sheet {
             }
         }
         let settings = self.location_settings()?;
-        let mut doubts = Vec::from_iter(mapping.doubt_about_trade_prices(header, &self.lines));
+        let mut doubts = self.doubts.clone();
+        doubts.extend(mapping.doubt_about_trade_prices(header, &self.lines));
         doubts.extend(mapping.doubt_about_parts(header, &self.lines));
         let warnings = warning?.into_iter().chain(doubts.iter().map(|doubt| format!("{WARNING}{}", doubt.first[0].1)));
         let notes = warnings.chain(reader.notes.sentences()).chain(reader.remarks.sentences()).collect();
@@ -255,8 +272,10 @@ impl Sheet {
         bad_rows: &mut BadRows,
     ) -> Result<Vec<Variant<'_>>, Faults> {
         let mut variants = variants::find(&self.mapping, &self.lines, composites, notes)?;
+        let is_regular = self.lines.windows(2).all(|pair| pair[0].fields == pair[1].fields);
         for Variant { line, .. } in &variants {
-            self.check_shape(line).unwrap_or_else(|why| bad_rows.add(line.number, self.mapping.label(line), why));
+            self.check_shape(line, is_regular)
+                .unwrap_or_else(|why| bad_rows.add(line.number, self.mapping.label(line), why));
         }
         for Variant { line, parent, .. } in &variants {
             if bad_rows.has(parent.number) && !bad_rows.has(line.number) {
@@ -286,6 +305,9 @@ impl Sheet {
             pricing,
             options: &self.options,
             has_rounded: false,
+            has_dropped_words: false,
+            end_of_prices: common_end(numbers::cells(self, variants, &numbers::PRICES).map(|(_, cell)| cell.text())),
+            repetitions: HashMap::new(),
             unknown_status: None,
             separators,
             notes,
@@ -296,33 +318,18 @@ impl Sheet {
     }
 }
 
-fn claim_keys(
-    entry: &Entry,
-    is_title_key: bool,
-    lines: &mut HashMap<(&'static str, String), u64>,
-) -> Result<(), String> {
-    const ADVICE: &str = "give each row its own, or name a column that has one with --column source_id=COLUMN";
-    let key = entry.key().ok_or_else(|| format!("the row has no key (item number, id or SKU): {ADVICE}"))?;
-    let beside_number = entry.item_number.and(entry.source_id()).map(|id| ("source_id", id.to_owned()));
-    for key in [key].into_iter().chain(beside_number) {
-        if let Some(first) = lines.get(&key) {
-            let title = entry.title.as_deref().filter(|_| is_title_key);
-            let (kind, value) = title.map_or((key.0, &*key.1), |title| ("title", title));
-            return Err(format!("duplicate {kind} {}, first on line {first}: {ADVICE}", shown(value)));
-        }
-        lines.insert(key, entry.line);
-    }
-    Ok(())
-}
-
 impl Reader<'_> {
     /// Reads the rest of an entry that has its keys.
-    fn complete(&mut self, variant: Variant<'_>, mut entry: Entry) -> Result<Entry, String> {
+    fn complete(&mut self, variant: Variant<'_>, mut entry: Entry) -> Result<Entry, RowError> {
         let (mapping, line) = (self.mapping, variant.line);
-        entry.cost = self.cost(variant)?;
+        let cost = self.cost(variant);
+        entry.cost = self.unless_cleared(cost, line)?.flatten();
+        let mut is_stock_cleared = false;
         self.read_parts(line, &mut entry)?;
         if !entry.is_kit() {
-            entry.on_hand = self.on_hand(line)?;
+            let on_hand = self.on_hand(line);
+            let on_hand = self.unless_cleared(on_hand, line)?;
+            (entry.on_hand, is_stock_cleared) = (on_hand.flatten(), on_hand.is_none());
             entry.expected = self.units_in(line, mapping.cell(line, Field::Expected))?;
             if mapping.all_locations.is_some() {
                 self.read_locations(line, &mut entry)?;
@@ -359,7 +366,11 @@ impl Reader<'_> {
         if mapping.has(Field::PerCustomer) {
             entry.per_customer = Some(values::limit(mapping.text(line, Field::PerCustomer).as_bytes())?);
         }
+        self.read_plain_fields(line, &mut entry)?;
         self.read_tracking(variant, &mut entry)?;
+        if is_stock_cleared {
+            entry.in_stock = Some(false);
+        }
         if entry.is_kit() {
             entry.profile.tracked = None;
             entry.in_stock = None;
@@ -367,8 +378,24 @@ impl Reader<'_> {
         }
         self.read_visibility(variant, &mut entry)?;
         if !Profile::default().patched(&entry.profile).is_well_formed() {
-            return Err(format!("options need distinct names, and at most {MAX_OPTION_BYTES} bytes in all"));
+            return Err(format!("options need distinct names, and at most {MAX_OPTION_BYTES} bytes in all").into());
         }
         Ok(entry)
+    }
+
+    /// `None` for a price or a stock that is no number, if the user has chosen to do without those.
+    fn unless_cleared<T>(&mut self, value: Result<T, RowError>, line: &Line) -> Result<Option<T>, RowError> {
+        match value {
+            Err(RowError { cause: Cause::NoPrice | Cause::NoQuantity, why }) if self.options.clears_bad_values => {
+                self.notes.warn_with(
+                    "values that are no numbers, left out",
+                    line.number,
+                    self.mapping.label(line),
+                    &why,
+                );
+                Ok(None)
+            }
+            other => other.map(Some),
+        }
     }
 }

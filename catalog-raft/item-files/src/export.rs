@@ -1,6 +1,9 @@
 //! Writes items with the columns that are in use, so that they are read back as the same items.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use catalog_model::v2::{Location, LocationStock, MAIN, NamedTexts, NewPart, Profile, Sells};
 use jiff::Timestamp;
@@ -8,10 +11,10 @@ use money::{Currency, Decimal};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::{
-    COLUMNS, For,
+    Access, COLUMNS, For, ItemField,
     columns::{BALANCE_COLUMNS, KEPT_COLUMN, PROFILE_COLUMNS, STATE_COLUMN},
     parts::{by_sku, write_parts},
-    values,
+    plain_fields, values,
     write::{use_semicolons, write_cells, write_names, write_spreadsheet_text, write_text},
 };
 
@@ -65,9 +68,13 @@ impl StoredItem {
     /// A hash of all that an import can overwrite, except the stock. It tells an import that the item has changed since the export.
     /// The letter before it keeps a spreadsheet from taking it for a number.
     pub fn state(&self) -> String {
-        let (profile, no_shipping) = (cells(&self.profile, For::Programs), self.profile.no_shipping);
-        let fields = serde_json::json!([self.title, self.topic, self.cost, self.per_customer, profile, no_shipping]);
+        // Items without a later field must keep the hashes that are in earlier exports.
+        let mut plain = plain_fields().map(|field| (field.name, field.describe(&self.profile)));
+        let (profile, has_first) =
+            (cells(&self.profile, For::Programs), plain.next().is_some_and(|one| one.1.is_some()));
+        let fields = serde_json::json!([self.title, self.topic, self.cost, self.per_customer, profile, has_first]);
         let mut text = fields.to_string();
+        text.extend(plain.filter_map(|(name, value)| Some(format!(";{name}={:?}", value?))));
         text.extend(self.profile.parts.iter().map(|part| format!(";{}x{}", part.quantity, part.item_number)));
         format!("s{:012x}", xxh3_64(text.as_bytes()) >> 16)
     }
@@ -93,7 +100,7 @@ impl StoredItem {
 pub struct ExportColumns {
     stock: bool,
     profile: [bool; PROFILE_COLUMNS.len()],
-    requires_shipping: bool,
+    plain: BTreeSet<&'static str>,
     balances: bool,
     /// Whether an item may have both a debt and goods.
     debts: bool,
@@ -114,7 +121,7 @@ impl ExportColumns {
         Self {
             stock: true,
             profile: [true; PROFILE_COLUMNS.len()],
-            requires_shipping: true,
+            plain: plain_fields().map(|field| field.name).collect(),
             balances: false,
             debts: false,
             parts: false,
@@ -178,7 +185,7 @@ impl ExportColumns {
         self.balances |= *owed > 0 || *promised > 0;
         self.parts |= !profile.parts.is_empty();
         self.stock |= *held > 0 || per_customer.is_some();
-        self.requires_shipping |= profile.no_shipping;
+        self.plain.extend(plain_fields().filter(|field| field.describe(profile).is_some()).map(|field| field.name));
         let needed = [
             profile.sku.is_some(),
             profile.barcode.is_some(),
@@ -202,12 +209,12 @@ impl ExportColumns {
         };
         let priorities = self.with_own_priority().map(|location| format!("priority:{}", location.code));
         let mut locations: Vec<_> = self.locations.iter().map(name).chain(priorities).collect();
-        // It comes last, so that the columns of release 1.1.0 keep their positions.
-        locations.extend(self.requires_shipping.then(|| "requires_shipping".to_owned()));
+        locations.extend(self.plain_in_use(false).map(|field| field.name.to_owned()));
         locations.extend(BALANCE_COLUMNS.into_iter().filter(|_| self.balances).map(Into::into));
         locations.extend(self.parts.then(|| "parts".to_owned()));
         locations.extend(self.has_state(reader).then(|| STATE_COLUMN.to_owned()));
         locations.extend(self.has_kept_units().then(|| KEPT_COLUMN.to_owned()));
+        locations.extend(self.plain_in_use(true).map(|field| field.name.to_owned()));
         let first = COLUMNS.map(|name| if name == "cost" && self.prices.is_some() { "price" } else { name });
         let names = first.into_iter().chain(stock).chain(self.in_use(PROFILE_COLUMNS)).chain(currency);
         let names: Vec<_> = names.chain(locations.iter().map(String::as_str)).collect();
@@ -247,9 +254,7 @@ impl ExportColumns {
             rest.extend(format!(",{}", item.units(Some(&location.code), false)).bytes());
         }
         self.with_own_priority().for_each(|location| rest.extend(format!(",{}", location.priority).bytes()));
-        if self.requires_shipping {
-            rest.extend(format!(",{}", !item.profile.no_shipping).bytes());
-        }
+        self.plain_in_use(false).for_each(|field| write_plain(&mut rest, reader, field, &item.profile));
         if self.balances {
             rest.extend(format!(",{},{}", item.promised, item.owed).bytes());
         }
@@ -265,6 +270,7 @@ impl ExportColumns {
         if self.has_kept_units() {
             rest.extend(format!(",{}", self.kept_units(item)).bytes());
         }
+        self.plain_in_use(true).for_each(|field| write_plain(&mut rest, reader, field, &item.profile));
         write_cells(to, reader, item.item_number, [&item.title, &item.topic], &String::from_utf8_lossy(&rest));
         self.separate(to, start);
     }
@@ -284,6 +290,12 @@ impl ExportColumns {
             held = held.saturating_sub((absent - free).min(there.held));
         }
         (quantity, held)
+    }
+
+    /// Either the first plain field or the later ones. Those come last, so that released columns keep their positions.
+    fn plain_in_use(&self, are_later: bool) -> impl Iterator<Item = &'static ItemField> {
+        let wanted = plain_fields().enumerate().filter(move |(at, _)| (*at > 0) == are_later);
+        wanted.map(|(_, field)| field).filter(|field| self.plain.contains(field.name))
     }
 
     fn has_kept_units(&self) -> bool {
@@ -329,6 +341,14 @@ fn cells(profile: &Profile, reader: For) -> [String; PROFILE_COLUMNS.len()] {
         (!profile.off_sale).to_string(),
         profile.opens_at_ms.and_then(time).unwrap_or_default(),
     ]
+}
+
+fn write_plain(to: &mut Vec<u8>, reader: For, field: &ItemField, profile: &Profile) {
+    to.push(b',');
+    match field.access {
+        Access::Text { get, .. } => get(profile).iter().for_each(|text| write_text(to, &identifier(text, reader), "")),
+        Access::Switch { get, .. } => to.extend(get(profile).to_string().bytes()),
+    }
 }
 
 fn time(time_ms: u64) -> Option<String> {

@@ -2,6 +2,8 @@
 
 /// The maximum number of errors that are listed.
 pub const TOLD: usize = 20;
+/// Up to so many rows with the same cause get a line each.
+const FEW: usize = 3;
 
 /// Why the rest of a file cannot be read.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -42,6 +44,8 @@ pub struct Faults {
     pub first: Vec<(u64, String)>,
     /// Number of rows with errors.
     pub count: u64,
+    /// Whether the first error stands for all, although their messages differ.
+    pub has_one_cause: bool,
     /// Whether reading stopped before the end of the file.
     pub cut_short: bool,
     /// If the file may be right, and only the user can say how to read it: the choices. A suggested one is the first.
@@ -83,12 +87,24 @@ impl Faults {
         self
     }
 
-    /// One line for each listed error, in the format of compilers, and one for the rest.
+    /// One line for each listed error, in the format of compilers, and one for the rest. A cause in many rows gets one line.
     pub fn lines(&self, file: &str) -> String {
-        let mut lines: Vec<String> = self.first.iter().map(|(line, why)| format!("{file}:{line}: {why}")).collect();
-        let others = self.count - self.first.len() as u64;
-        if others > 0 {
-            lines.push(format!("... and {others} more"));
+        let mut lines = Vec::new();
+        let mut unlisted = self.count - self.first.len() as u64;
+        for (line, why) in &self.first {
+            let alike = self.first.iter().filter(|(_, other)| self.has_one_cause || other == why);
+            let alike: Vec<_> = alike.map(|(line, _)| line.to_string()).collect();
+            if alike.len() <= FEW {
+                lines.push(format!("{file}:{line}: {why}"));
+            } else if alike[0] == line.to_string() {
+                let unnamed = if self.has_one_cause { std::mem::take(&mut unlisted) } else { 0 };
+                let (count, end) = (alike.len() as u64 - 1 + unnamed, if unnamed > 0 { ", ..." } else { "" });
+                lines.push(format!("{file}:{line}: {why}"));
+                lines.push(format!("... likewise in {count} more rows: lines {}{end}", alike[1..].join(", ")));
+            }
+        }
+        if unlisted > 0 {
+            lines.push(format!("... and {unlisted} more"));
         }
         if self.cut_short {
             lines.push("the rest of the file was not checked".to_owned());

@@ -2,6 +2,8 @@
 
 use std::str::FromStr;
 
+use crate::plain_fields;
+
 /// The meaning of a column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Field {
@@ -79,7 +81,8 @@ pub enum Field {
     /// Whether the other system lists the item online. One that it hides can still be bought there.
     Hidden,
     OpensAt,
-    RequiresShipping,
+    /// One of the [`plain_fields`], by its name.
+    Plain(&'static str),
     /// What the store had when a count sheet was made.
     Expected,
     /// Whether the other system sells the item at its till.
@@ -98,8 +101,8 @@ pub enum Field {
     ExportedState,
 }
 
-/// The fields that `--column` can name.
-pub const NAMES: [(Field, &str); 30] = {
+/// The fields with rules of their own that `--column` can name.
+const NAMES: [(Field, &str); 29] = {
     use Field::*;
     [
         (ItemNumber, "item_number"),
@@ -126,7 +129,6 @@ pub const NAMES: [(Field, &str); 30] = {
         (Status, "status"),
         (Archived, "hidden"),
         (OpensAt, "opens_at"),
-        (RequiresShipping, "requires_shipping"),
         (Location, "location"),
         (Type, "type"),
         (Options, "options"),
@@ -135,9 +137,18 @@ pub const NAMES: [(Field, &str); 30] = {
     ]
 };
 
+/// The plain fields, each with the name of its column.
+pub fn plain_columns() -> impl Iterator<Item = (Field, &'static str)> {
+    plain_fields().map(|field| (Field::Plain(field.name), field.name))
+}
+
+fn named() -> impl Iterator<Item = (Field, &'static str)> {
+    NAMES.into_iter().chain(plain_columns())
+}
+
 impl Field {
     pub fn name(self) -> Option<&'static str> {
-        NAMES.iter().find(|(field, _)| *field == self).map(|(_, name)| *name)
+        named().find(|(field, _)| *field == self).map(|(_, name)| name)
     }
 }
 
@@ -166,14 +177,14 @@ impl FromStr for ColumnChoice {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let usage = || {
-            let fields = NAMES.map(|(_, name)| name).join(", ");
+            let fields = named().map(|(_, name)| name).collect::<Vec<_>>().join(", ");
             format!("write FIELD=COLUMN, as in title=Name or title=2; fields are {fields}, option:NAME, attribute:NAME")
         };
         let (target, column) = text.split_once('=').ok_or_else(usage)?;
         let target = match target.split_once(':').filter(|(_, name)| !name.is_empty()) {
             Some(("option", name)) => Target::Option(name.to_owned()),
             Some(("attribute", name)) => Target::Attribute(name.to_owned()),
-            _ => Target::Field(NAMES.iter().find(|(_, name)| name.eq_ignore_ascii_case(target)).ok_or_else(usage)?.0),
+            _ => Target::Field(named().find(|(_, name)| name.eq_ignore_ascii_case(target)).ok_or_else(usage)?.0),
         };
         Ok(Self { target, column: column.trim().to_owned() })
     }

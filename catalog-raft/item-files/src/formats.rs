@@ -77,7 +77,6 @@ const OWN_FIELDS: &[(Field, &str)] = &[
     (Tracked, "tracked"),
     (OnSale, "on_sale"),
     (OpensAt, "opens_at"),
-    (RequiresShipping, "requires_shipping"),
     (Promised, "promised"),
     (Owed, "owed"),
     (KeptForOwed, KEPT_COLUMN),
@@ -140,7 +139,6 @@ const TABLE: Format = Format {
         (Status, "active|enabled|is active|is enabled|status"),
         (Archived, "hidden|archived|disabled|discontinued|inactive"),
         (OpensAt, "opens_at"),
-        (RequiresShipping, "requires_shipping"),
         (Location, "location|warehouse|supply channel|store_code"),
     ],
     attributes: &[

@@ -10,9 +10,11 @@
 //!
 //! Rows are split here because CSV libraries accept unmatched quotes.
 
+mod amount_words;
 mod bad_rows;
 mod columns;
 mod count_sheet;
+mod encodings;
 mod entries;
 mod exponents;
 mod export;
@@ -21,7 +23,9 @@ mod field;
 mod flags;
 mod formats;
 mod header;
+mod header_line;
 mod images;
+mod item_fields;
 mod location_codes;
 mod mapping;
 mod notes;
@@ -48,9 +52,10 @@ pub use entries::{Entries, Entry, Pricing};
 pub use export::{ExportColumns, StoredItem};
 pub use faults::{Faults, Remedy, TOLD, Unreadable};
 pub use field::ColumnChoice;
+pub use item_fields::{Access, Form, ITEM_FIELDS, ItemField, plain_fields};
 pub use money::Currency;
 pub use notes::WARNING;
-pub use options::{AllLocations, BlankStock, ChangedItems, CountKind, Options};
+pub use options::{AllLocations, BlankStock, ChangedItems, CountKind, Options, ZeroPrice};
 pub use outline::Outline;
 pub use parts::{parse_parts, sets_parts, write_parts};
 pub use plan::{Count, KIT_QUANTITIES, Plan, REVERTED_PRICES, Receipt, Step, find_items, is_large_change, loose_key};

@@ -9,7 +9,7 @@ mod identity;
 mod kits;
 pub mod languages;
 mod locations;
-mod looks;
+pub mod looks;
 mod offers;
 mod support;
 mod variants;
@@ -21,7 +21,7 @@ use catalog_model::v2::{self, LocationCode, MAX_NAMED_TEXTS};
 pub use self::locations::LocationColumns;
 use crate::{
     AllLocations, ColumnChoice, Faults, Options, Outline, Unreadable,
-    field::{Field, Target},
+    field::{Field, Target, plain_columns},
     formats::{FORMATS, Format, Rule, UNREADABLE, Variants, woocommerce},
     header::plain,
     remarks::shown,
@@ -44,6 +44,7 @@ pub struct Mapping {
     /// In a table without handles: the titles that several variants share.
     pub product_titles: HashSet<String>,
     pub is_delivery: bool,
+    is_probe: bool,
     pub names: Vec<String>,
     normalized: Vec<String>,
     pub fields: BTreeMap<Field, usize>,
@@ -127,6 +128,7 @@ impl Mapping {
             variants: format.variants,
             product_titles: HashSet::new(),
             is_delivery: options.is_delivery,
+            is_probe: options.is_probe,
             names,
             normalized,
             fields: BTreeMap::new(),
@@ -236,7 +238,12 @@ impl Mapping {
 
     /// The start of a message about a cell.
     pub fn quote(&self, cell: &Cell) -> String {
-        format!("{} is \"{}\"", shown(&self.names[cell.column]), shown(cell.text()))
+        format!("{} is \"{}\"", self.name_of(cell.column), shown(cell.text()))
+    }
+
+    /// A column's heading for a message, or its position if it has none.
+    pub fn name_of(&self, column: usize) -> String {
+        if self.names[column].is_empty() { format!("column {}", column + 1) } else { shown(&self.names[column]) }
     }
 
     /// Whether a cell is in a column with this name.
@@ -251,7 +258,9 @@ impl Mapping {
     }
 
     fn declare(&mut self) -> Result<(), String> {
-        for &(field, names) in self.format.fields.iter().filter(|(field, _)| !self.chosen.contains(field)) {
+        let has_own_names = self.format.is_generic() || self.follows(Rule::Exact);
+        let declared = self.format.fields.iter().copied().chain(plain_columns().filter(|_| has_own_names));
+        for (field, names) in declared.filter(|(field, _)| !self.chosen.contains(field)) {
             let columns = self.find(names);
             let Some((&first, others)) = columns.split_first() else { continue };
             if let Some(second) = others.first().filter(|second| self.normalized[**second] == self.normalized[first]) {
@@ -338,21 +347,9 @@ impl Mapping {
     fn limit_if_partial(&mut self) {
         use Field::*;
         if !self.has(Title) && !self.is_delivery {
-            let others = [
-                Barcode,
-                Topic,
-                PerCustomer,
-                Tracked,
-                InStock,
-                OnSale,
-                Status,
-                Archived,
-                OpensAt,
-                Attributes,
-                RequiresShipping,
-                Parts,
-            ];
-            self.fields.retain(|field, _| !others.contains(field));
+            let others =
+                [Barcode, Topic, PerCustomer, Tracked, InStock, OnSale, Status, Archived, OpensAt, Attributes, Parts];
+            self.fields.retain(|field, _| !others.contains(field) && !matches!(field, Plain(_)));
             self.attributes.clear();
         }
     }

@@ -36,6 +36,27 @@ pub struct Options {
     pub is_delivery: bool,
     /// Whether the units of a delivery are those that were promised.
     pub has_arrived: Option<bool>,
+    pub zero_price: Option<ZeroPrice>,
+    /// Whether rows that repeat a key, or have only a title, are items of their own.
+    pub separates_rows: bool,
+    /// Whether `20.00 plus VAT` is a price of 20.00.
+    pub ignores_price_words: bool,
+    /// Whether `> 10` is a stock of 10.
+    pub ignores_stock_words: bool,
+    /// Whether a row comes in without its price or stock if that is no number.
+    pub clears_bad_values: bool,
+    /// Whether cells beyond the end of a text file's header are columns without headings.
+    pub reads_extra_cells: bool,
+    /// Whether the columns that are in question were left out, only to find further questions.
+    pub is_probe: bool,
+}
+
+/// What a price of 0 means.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ZeroPrice {
+    Free,
+    /// The item has no price yet.
+    Missing,
 }
 
 /// What a new item gets whose cell for the stock is empty.

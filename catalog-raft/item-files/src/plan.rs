@@ -21,7 +21,7 @@ pub use self::{
     kits::KIT_QUANTITIES,
 };
 use self::{counts::Counter, doubts::Doubts};
-use crate::{BadRows, Entries, Entry, Faults, StoredItem, notes::Notes};
+use crate::{BadRows, Entries, Entry, Faults, ITEM_FIELDS, StoredItem, notes::Notes};
 
 const DEFAULT_TOPIC: &str = "Other";
 
@@ -107,6 +107,7 @@ impl<'a> Plan<'a> {
         kits::settle(&mut rows, store, &mut plan, &mut notes)?;
         for (mut entry, before) in rows {
             let line = entry.line;
+            doubts.check_price(&entry, before);
             debts::settle(&mut entry, before, sets_stock, &mut notes);
             if fit_attributes(&mut entry.profile, before.map_or(&Profile::default(), |item| &item.profile)) {
                 notes.add("rows with attributes that are too long, which were left out", line);
@@ -254,14 +255,8 @@ fn difference(before: &Profile, after: &Profile, parts: Option<Vec<NewPart>>) ->
         (before != after).then(|| after.clone())
     }
     let mut patch = ProfilePatch::default();
-    patch.sku = changed(&before.sku, &after.sku);
-    patch.barcode = changed(&before.barcode, &after.barcode);
-    patch.product = changed(&before.product, &after.product);
+    ITEM_FIELDS.iter().for_each(|field| field.put_change(before, after, &mut patch));
     patch.options = changed(&before.options, &after.options);
-    patch.source_id = changed(&before.source_id, &after.source_id);
-    patch.tracked = changed(&!before.untracked, &!after.untracked);
-    patch.on_sale = changed(&!before.off_sale, &!after.off_sale);
-    patch.requires_shipping = changed(&!before.no_shipping, &!after.no_shipping);
     patch.opens_at_ms = changed(&before.opens_at_ms, &after.opens_at_ms);
     patch.parts = parts;
     let removed = before.attributes.iter().filter(|(name, _)| after.attributes.iter().all(|(other, _)| other != name));

@@ -9,6 +9,7 @@ use crate::{
     columns::{BALANCE_COLUMNS, Column, PROFILE_COLUMNS, STATE_COLUMN},
     faults::Unreadable,
     header::{self, Header},
+    plain_fields,
     record::Record,
     remarks::{Remarks, shown},
     split::Split,
@@ -93,7 +94,8 @@ impl<R: Read> Rows<R> {
         let known = PROFILE_COLUMNS.map(header::plain);
         self.header.others.iter().any(|name| {
             known.contains(&header::plain(name))
-                || matches!(&*header::plain(name), "location" | "requiresshipping" | "parts")
+                || matches!(&*header::plain(name), "location" | "parts")
+                || plain_fields().any(|field| header::plain(field.name) == header::plain(name))
                 || name == STATE_COLUMN
                 || BALANCE_COLUMNS.contains(&&**name)
                 || name.starts_with("on_hand:")

@@ -3,6 +3,7 @@
 pub mod delimited;
 pub mod product_feed;
 pub mod workbook;
+mod xls_facts;
 
 use crate::{Unreadable, values::is_blank};
 
@@ -58,6 +59,11 @@ impl Line {
         self.cell(column).map_or("", Cell::text)
     }
 
+    /// The cells with a visible value.
+    pub fn filled(&self) -> impl Iterator<Item = &Cell> {
+        self.cells.iter().filter(|cell| !cell.text().is_empty())
+    }
+
     /// The number of columns up to the last visible value.
     pub fn width(&self) -> usize {
         self.cells.iter().rfind(|cell| !cell.text().is_empty()).map_or(0, |cell| cell.column + 1)
@@ -72,6 +78,8 @@ pub struct Table {
     pub sheets: Vec<String>,
     /// Whether commas separate its cells.
     pub has_commas: bool,
+    /// Whether each character stands for a byte in an unknown encoding.
+    pub lacks_encoding: bool,
     bytes: usize,
 }
 

@@ -129,6 +129,10 @@ fn recognise(beginning: &[u8]) -> Result<(Option<&'static Encoding>, usize), Str
         [b'P', b'K', 3, 4, ..] if has(b"opendocument") => "a LibreOffice workbook: save it as CSV",
         [b'P', b'K', 3, 4, ..] if has(b".csv") || has(b".txt") => "a ZIP archive: take the file out of it",
         [b'P', b'K', 3, 4, ..] | [0xD0, 0xCF, 0x11, 0xE0, ..] => "an Excel workbook: save it as CSV",
+        // The first record of Excel 2 to 5, without the container of later versions.
+        [9, 0 | 2 | 4 | 8, 4..=16, 0, ..] if beginning[2] < b'\t' || beginning[1] > 0 => {
+            "an old Excel format: save it as .xlsx"
+        }
         [0x1F, 0x8B, ..] => "compressed by gzip: unpack it",
         [b'%', b'P', b'D', b'F', ..] => "a PDF document: give a CSV file",
         [0xFF, 0xFE, 0, 0, ..] | [0, 0, 0xFE, 0xFF, ..] => "in UTF-32: save it as UTF-8",

@@ -10,6 +10,7 @@ mod examples;
 mod help;
 mod holds;
 mod import;
+mod item_fields;
 mod items;
 mod lines;
 mod opening;

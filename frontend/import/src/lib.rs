@@ -15,11 +15,11 @@ pub mod words;
 pub use batch_size::BatchSize;
 pub use comparison::Comparison;
 pub use deliveries::{PastDeliveries, delivery_requests};
-pub use inquiry::Inquiry;
+pub use inquiry::{Inquiry, keeps_rows};
 pub use items::{Keys, stored};
 pub use options::{
     Choices, PLACEHOLDER, parse_all_locations, parse_arrived, parse_blank_stock, parse_changed_items, parse_count_kind,
-    parse_decimal, parse_delivery, parse_encoding,
+    parse_decimal, parse_delivery, parse_encoding, parse_zero_price,
 };
 pub use preview::{StoreFacts, preview};
 pub use requests::{BATCH_BYTES, BATCH_ROWS, count_row, location_request, row_of};

@@ -1,7 +1,7 @@
 //! What the user says about an import, as options of a command or parameters of a request.
 
 use catalog_model::Existing;
-use item_files::{AllLocations, BlankStock, ChangedItems, CountKind, Encoding, Options};
+use item_files::{AllLocations, BlankStock, ChangedItems, CountKind, Encoding, Options, ZeroPrice};
 use money::Decimal;
 
 /// Stands in a command for an answer that a person must choose.
@@ -54,12 +54,14 @@ impl Choices {
             ("into", _) => reading.into = Some(value.to_owned()),
             ("count", _) => reading.count = Some(parse_count_kind(value)?),
             ("sheet", _) => reading.sheet = Some(value.to_owned()),
-            ("headers", "translated") => reading.translates = true,
-            ("headers", _) => return Err("write translated".to_owned()),
-            ("fractions", "down") => reading.rounds_down = true,
-            ("fractions", _) => return Err("write down".to_owned()),
-            ("bad_rows", "skip") => reading.skips_bad_rows = true,
-            ("bad_rows", _) => return Err("write skip".to_owned()),
+            ("headers", _) => reading.translates = is(value, "translated")?,
+            ("fractions", _) => reading.rounds_down = is(value, "down")?,
+            ("bad_rows", _) => reading.skips_bad_rows = is(value, "skip")?,
+            ("bad_values", _) => reading.clears_bad_values = is(value, "clear")?,
+            ("extra_cells", _) => reading.reads_extra_cells = is(value, "columns")?,
+            ("separate_rows", _) => reading.separates_rows = is(value, "yes")?,
+            ("price_words", _) => reading.ignores_price_words = is(value, "ignore")?,
+            ("stock_words", _) => reading.ignores_stock_words = is(value, "ignore")?,
             ("existing", "refuse") => self.existing = Some(Existing::Refuse),
             ("existing", "keep") => self.existing = Some(Existing::Keep),
             ("existing", "update") => self.existing = Some(Existing::Update),
@@ -68,10 +70,9 @@ impl Choices {
                 (self.sets_stock, reading.is_delivery) = (Some(value == "set"), value == "add")
             }
             ("stock", _) => return Err("write keep, set or add".to_owned()),
-            ("round_prices", "nearest") => reading.rounds_prices = true,
-            ("round_prices", _) => return Err("write nearest".to_owned()),
-            ("unknown_status", "hide") => reading.hides_unknown_status = true,
-            ("unknown_status", _) => return Err("write hide".to_owned()),
+            ("round_prices", _) => reading.rounds_prices = is(value, "nearest")?,
+            ("unknown_status", _) => reading.hides_unknown_status = is(value, "hide")?,
+            ("zero_price", _) => reading.zero_price = Some(parse_zero_price(value)?),
             ("blank_stock", _) => reading.blank_stock = Some(parse_blank_stock(value)?),
             ("changed_items", _) => reading.changed_items = Some(parse_changed_items(value)?),
             ("arrived", _) => reading.has_arrived = Some(parse_arrived(value)?),
@@ -80,6 +81,19 @@ impl Choices {
             _ => {}
         }
         Ok(())
+    }
+}
+
+/// The value of an option that has only one.
+fn is(value: &str, only: &str) -> Result<bool, String> {
+    if value == only { Ok(true) } else { Err(format!("write {only}")) }
+}
+
+pub fn parse_zero_price(text: &str) -> Result<ZeroPrice, &'static str> {
+    match text {
+        "free" => Ok(ZeroPrice::Free),
+        "missing" => Ok(ZeroPrice::Missing),
+        _ => Err("write free or missing"),
     }
 }
 

@@ -2,7 +2,9 @@
 
 use catalog_model::v2::{Location, NewItem, NewPart, Profile};
 use http_api::time::rfc3339;
-use item_files::{Faults, Plan, Receipt, Remedy, StoredItem, WARNING, escaped, write_parts};
+use item_files::{
+    Access, Faults, ITEM_FIELDS, Plan, Receipt, Remedy, StoredItem, WARNING, escaped, plain_fields, write_parts,
+};
 
 /// How many items are added, updated, and kept as they are.
 pub fn sums(plan: &Plan<'_>) -> [u64; 3] {
@@ -80,9 +82,11 @@ pub fn addition(row: &NewItem, price: impl Fn(u64) -> String) -> String {
     };
     let mut parts = vec![price(row.cost), stock];
     parts.extend(row.elsewhere.iter().map(|(code, units)| format!("{units} at {code}")));
-    parts.extend(profile.sku.map(|sku| format!("SKU {}", quoted(&sku))));
+    parts.extend(profile.sku.as_ref().map(|sku| format!("SKU {}", quoted(sku))));
     parts.extend(profile.off_sale.then(|| "not on sale".to_owned()));
-    parts.extend(profile.no_shipping.then(|| "no shipping".to_owned()));
+    parts.extend(
+        plain_fields().filter_map(|field| Some(format!("{} {}", field.term, escaped(&field.describe(&profile)?)))),
+    );
     parts.extend(profile.opens_at_ms.map(|at_ms| format!("opens {}", rfc3339(at_ms))));
     parts.join(", ")
 }
@@ -97,21 +101,22 @@ pub fn receipt(Receipt { item, location, units, .. }: &Receipt<'_>) -> String {
 pub fn changes(item: &StoredItem, row: &NewItem, price: impl Fn(u64) -> String) -> String {
     let text = |text: Option<&str>| text.map_or_else(|| "none".to_owned(), quoted);
     let describe = |title: &str, topic: &str, cost, limit: Option<u64>, profile: &Profile| {
-        [
+        let fields = ITEM_FIELDS.iter().map(|field| match field.access {
+            Access::Text { get, .. } => (field.name, text(get(profile).as_deref())),
+            Access::Switch { get, .. } => (field.name, get(profile).to_string()),
+        });
+        let first = [
             ("title", text(Some(title))),
             ("topic", text(Some(topic))),
             ("price", price(cost)),
             ("limit", limit.map_or_else(|| text(None), |units| units.to_string())),
-            ("SKU", text(profile.sku.as_deref())),
-            ("barcode", text(profile.barcode.as_deref())),
-            ("product", text(profile.product.as_deref())),
+        ];
+        let last = [
             ("options", format!("{:?}", profile.options)),
-            ("source id", text(profile.source_id.as_deref())),
-            ("tracked", (!profile.untracked).to_string()),
-            ("on sale", (!profile.off_sale).to_string()),
-            ("requires shipping", (!profile.no_shipping).to_string()),
             ("opens", profile.opens_at_ms.map_or_else(|| text(None), rfc3339)),
-        ]
+        ];
+        let words = |name: &str| name.replace('_', " ").replace("sku", "SKU");
+        first.into_iter().chain(fields).chain(last).map(|(name, value)| (words(name), value)).collect::<Vec<_>>()
     };
     let before = describe(&item.title, &item.topic, item.cost, item.per_customer, &item.profile);
     let after = describe(

@@ -1,6 +1,7 @@
 //! The controls that say how a file is read: its columns, and the other options of an import.
 
 import { h } from "../dom.js";
+import { ITEM_FIELDS } from "./item-fields.js";
 
 /** @typedef {import("./types.js").Preview} Preview */
 
@@ -14,7 +15,7 @@ const RARE = {
   item_number: "Item number", source_id: "Id in the other system", product: "Product handle", cost: "Price in minor units",
   currency: "Currency", on_hand: "Units on hand", held: "Held units", in_stock: "In stock", tracked: "Track stock", status: "Status",
   hidden: "Hidden", per_customer: "Limit per customer", opens_at: "Opening time", location: "Location", type: "Row type",
-  requires_shipping: "Needs shipping", parts: "Parts of a kit",
+  ...Object.fromEntries(ITEM_FIELDS.filter(({ isPlain }) => isPlain).map(({ name, label }) => [name, label])), parts: "Parts of a kit",
   sale_active: "Sale is active", sale_start: "Sale starts", sale_end: "Sale ends", options: "Options", attributes: "Attributes",
   "option:Size": "Size", "option:Color": "Colour", "attribute:tags": "Tags",
 };
@@ -34,6 +35,12 @@ const OPTIONS = {
   fractions: ["Quantities like 9.4", [["", "Ask"], ["down", "Round down"]]],
   round_prices: ["Prices like 11.888", [["", "Ask"], ["nearest", "Round them"]]],
   unknown_status: ["Unknown statuses", [["", "Ask"], ["hide", "Hide the item"]]],
+  price_words: ["Prices like “9 plus VAT”", [["", "Ask"], ["ignore", "Take the amount"]]],
+  stock_words: ["Quantities like “> 10”", [["", "Ask"], ["ignore", "Take the number"]]],
+  bad_values: ["Values that are no numbers", [["", "Ask"], ["clear", "Leave them out"]]],
+  zero_price: ["Prices of 0", [["", "Ask"], ["missing", "No price yet"], ["free", "Free"]]],
+  separate_rows: ["Repeated titles or SKUs", [["", "Ask"], ["yes", "Separate items"]]],
+  extra_cells: ["Cells without headings", [["", "Ask"], ["columns", "Further columns"]]],
   blank_stock: ["Empty stock cells", [["", "Ask"], ["zero", "Sold out"], ["untracked", "Never run out"]]],
   changed_items: ["Changed since the export", [["", "Ask"], ["keep", "Leave the item"], ["overwrite", "Overwrite it"]]],
   arrived: ["Promised units", [["", "Ask"], ["yes", "Have arrived"], ["no", "Are still to come"]]],
@@ -51,7 +58,7 @@ export function inPageTerms(text) {
     const choice = choices?.find(([one]) => one && one === value.trim());
     return label ? `“${label}${choice ? `: ${choice[1]}` : ""}”${choice ? "" : value}` : whole;
   };
-  const reworded = text.replace(/: (say so with --column|run catalogctl currency CODE, such as .*)$/, "").replace(/(?<=^|without a )topic(s?)\b/, (_, plural) => (plural ? "categories" : "category"))
+  const reworded = text.replace(/: (say so with --(column|encoding)|give each row its own, .*|run catalogctl currency CODE, such as .*)$/, "").replace(/(?<=^|without a )topic(s?)\b/, (_, plural) => (plural ? "categories" : "category"))
     .replace(/(,| are) not on sale\b/, "$1 not active").replace(/may be what is on sale|says what is on sale/, (words) => words.replace("on sale", "active"))
     .replace(/\badd --/g, "choose --").replace(/(?:run )?catalogctl currency /g, "set the shop’s currency to ")
     .replace(/(?:--column |(?<=(?:,|or) )(?=\w+=COLUMN))(\w+)=(\w*)/g, column).replace(/(?<=^|[ (])--([a-z-]+)( [a-z\d-]+)?/g, option);

@@ -14,7 +14,8 @@ import { actions, badge, button, card, muted, stats, table } from "./widgets.js"
 /** @type {Record<string, [string, string]>} */
 const ACTIONS = { add: ["New", "good"], update: ["Changed", "warn"], count: ["Stock", "info"], receive: ["Received", "good"] };
 /** The parameters whose questions list rows. */
-const ABOUT_ROWS = ["fractions", "bad_rows", "round_prices", "unknown_status", "blank_stock", "changed_items", "arrived"];
+const ABOUT_ROWS = ["fractions", "bad_rows", "round_prices", "unknown_status", "blank_stock", "changed_items", "arrived",
+  "price_words", "stock_words", "bad_values", "zero_price", "separate_rows", "extra_cells"];
 /** The rows that are shown before the user asks for more. */
 const FIRST_ROWS = 10;
 const FIRST_ERRORS = 3;

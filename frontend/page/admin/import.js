@@ -146,7 +146,7 @@ export function importPage(page) {
   function moreOptions() {
     const details = h("details", { "data-key": "Options", open: showsOptions, ontoggle: () => (showsOptions = details.open) },
       h("summary", {}, "More options"), options.optionControls(["decimal", "encoding", "headers", "fractions", "round_prices", "unknown_status",
-        "blank_stock", "changed_items", "bad_rows", "locations", "count", "arrived"]));
+        "price_words", "stock_words", "bad_values", "zero_price", "separate_rows", "extra_cells", "blank_stock", "changed_items", "bad_rows", "locations", "count", "arrived"]));
     return details;
   }
 

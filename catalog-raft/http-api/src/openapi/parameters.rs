@@ -194,6 +194,18 @@ parameters! {
     FileRoundPrices = Query("round_prices", one_of(&["nearest"]));
     /// Imports rows whose status is neither a yes nor a no as not on sale.
     FileUnknownStatus = Query("unknown_status", one_of(&["hide"]));
+    /// Takes the amount alone from prices such as `20.00 plus VAT`.
+    FilePriceWords = Query("price_words", one_of(&["ignore"]));
+    /// Takes the number alone from quantities such as `> 10`.
+    FileStockWords = Query("stock_words", one_of(&["ignore"]));
+    /// Imports a row whose price or stock is no number without that value.
+    FileBadValues = Query("bad_values", one_of(&["clear"]));
+    /// Reads cells beyond the end of the header as columns without headings.
+    FileExtraCells = Query("extra_cells", one_of(&["columns"]));
+    /// Takes rows that repeat a title or a SKU, or have no SKU, as items of their own.
+    FileSeparateRows = Query("separate_rows", one_of(&["yes"]));
+    /// What a price of 0 means. The default is `free`, with a warning.
+    FileZeroPrice = Query("zero_price", one_of(&["free", "missing"]));
     /// What a new item gets whose cell for the stock is empty. The default is `untracked`, with a warning.
     FileBlankStock = Query("blank_stock", one_of(&["zero", "untracked"]));
     /// What to do with items that have changed since the export. The default is `overwrite`, with a warning.

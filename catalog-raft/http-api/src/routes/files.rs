@@ -22,7 +22,8 @@ pub(super) fn routes() -> Vec<Route> {
     post, path = "/v1/items:preview", operation_id = "previewImport", tag = "items",
     params(FileColumn, FileEncoding, FileDecimal, FileLocation, FileLocations, FileInto, FileCount, FileSheet,
         FileHeaders, FileFractions, FileBadRows, ExistingItems, ExistingStock, FileDelivery, FileArrived, FileRoundPrices,
-        FileUnknownStatus, FileBlankStock, FileChangedItems, FileAsk),
+        FileUnknownStatus, FileBlankStock, FileChangedItems, FileAsk, FilePriceWords, FileStockWords, FileBadValues,
+        FileExtraCells, FileSeparateRows, FileZeroPrice),
     request_body(content = ItemFile, content_type = "application/octet-stream"),
     responses(
         (status = 200, description = "What was read. A file with `errors` has no `requests`.", body = ImportPreview),

@@ -3,11 +3,11 @@
 use catalog_model::v2::Sells;
 
 use super::{Debt, Entry, Reader};
-use crate::{field::Field, table::Line};
+use crate::{bad_rows::RowError, field::Field, table::Line};
 
 impl Reader<'_> {
     /// The entry must have its locations.
-    pub(super) fn debt(&mut self, line: &Line, entry: &Entry) -> Result<Option<Debt>, String> {
+    pub(super) fn debt(&mut self, line: &Line, entry: &Entry) -> Result<Option<Debt>, RowError> {
         let mapping = self.mapping;
         let columns = &mapping.location_columns;
         let is_exact = mapping.has(Field::KeptForOwed);

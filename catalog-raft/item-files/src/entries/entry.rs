@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use catalog_model::v2::{NewPart, ProfilePatch};
+use catalog_model::v2::{NewPart, Profile, ProfilePatch};
+
+use crate::{Access, ITEM_FIELDS};
 
 /// What the orders of the exported store claim of a row's stock.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -67,9 +69,10 @@ impl Entry {
         self.profile.barcode.as_ref()?.as_deref()
     }
 
-    /// Whether the file marks it as not on sale, not open yet, not tracked, or not to be shipped.
+    /// Whether the file marks it as not open yet, or turns off a switch such as `on_sale`.
     pub fn has_switch_off(&self) -> bool {
-        [self.profile.on_sale, self.profile.tracked, self.profile.requires_shipping].contains(&Some(false))
+        let profile = Profile::default().patched(&self.profile);
+        ITEM_FIELDS.iter().any(|field| matches!(field.access, Access::Switch { get, .. } if !get(&profile)))
             || self.profile.opens_at_ms.is_some()
     }
 

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use catalog_model::{MAX_NUMBER, v2::Sells};
 
 use super::{Entry, Reader};
-use crate::{Sheet, Unreadable, field::Field, remarks::shown, table::Line};
+use crate::{Sheet, Unreadable, bad_rows::RowError, field::Field, remarks::shown, table::Line};
 
 impl Sheet {
     /// To whom each location with a column sells, and its priority.
@@ -35,7 +35,7 @@ impl Sheet {
 
 impl Reader<'_> {
     /// Moves the stock of a row to its locations. An empty cell says nothing.
-    pub(super) fn read_locations(&mut self, line: &Line, entry: &mut Entry) -> Result<(), String> {
+    pub(super) fn read_locations(&mut self, line: &Line, entry: &mut Entry) -> Result<(), RowError> {
         let mapping = self.mapping;
         if mapping.location_columns.is_empty() {
             entry.locations.push((mapping.text(line, Field::Location).into(), entry.on_hand));
@@ -54,7 +54,7 @@ impl Reader<'_> {
         // An export has the total too, where an edit must not get lost.
         let held = self.units_in(line, mapping.cell(line, Field::Held))?.unwrap_or(0);
         if entry.on_hand.is_some_and(|total| !(total.saturating_sub(held)..=total).contains(&pooled)) {
-            return Err("the quantity disagrees with the columns of the locations: correct them, and skip it with --column quantity=".to_owned());
+            return Err("the quantity disagrees with the columns of the locations: correct them, and skip it with --column quantity=".to_owned().into());
         }
         entry.on_hand = total(entry)?;
         Ok(())

@@ -8,8 +8,9 @@ use super::{
     numbers::{PRICES, cells, separator},
 };
 use crate::{
-    Sheet, Unreadable,
-    bad_rows::TOO_PRECISE,
+    Sheet, Unreadable, ZeroPrice,
+    amount_words::{are_final, divisions},
+    bad_rows::{Cause, RowError},
     field::Field,
     formats::{Locations, Rule},
     header::plain,
@@ -62,10 +63,10 @@ pub(super) fn check_currency(
 
 impl Reader<'_> {
     /// What a buyer pays, in minor units.
-    pub(super) fn cost(&mut self, variant: Variant<'_>) -> Result<Option<u64>, String> {
+    pub(super) fn cost(&mut self, variant: Variant<'_>) -> Result<Option<u64>, RowError> {
         let (mapping, line) = (self.mapping, variant.line);
         if mapping.cell(line, Field::Cost).is_some() || mapping.has(Field::Cost) && mapping.follows(Rule::Exact) {
-            return values::number("cost", mapping.text(line, Field::Cost).as_bytes(), 0).map(Some);
+            return Ok(Some(values::number("cost", mapping.text(line, Field::Cost).as_bytes(), 0)?));
         }
         if mapping.text(variant.parent, Field::Type).eq_ignore_ascii_case("auction") {
             self.notes.add("auctions, whose bids are no prices", line.number);
@@ -98,6 +99,12 @@ impl Reader<'_> {
         if std::mem::take(&mut self.has_rounded) {
             self.notes.warn("prices with more decimals than the currency, rounded", line.number);
         }
+        if std::mem::take(&mut self.has_dropped_words) {
+            self.notes.warn("prices with words after the amount, taken as that amount", line.number);
+        }
+        if cost == Some(0) && self.options.zero_price == Some(ZeroPrice::Missing) {
+            return Ok(None);
+        }
         if cost == Some(0) {
             self.notes.warn("rows with a price of 0, which are free", line.number);
         }
@@ -120,7 +127,7 @@ impl Reader<'_> {
     }
 
     /// A price with the variant's surcharge, less its product's discount.
-    fn adjusted(&mut self, price: u64, Variant { line, parent, .. }: Variant<'_>) -> Result<u64, String> {
+    fn adjusted(&mut self, price: u64, Variant { line, parent, .. }: Variant<'_>) -> Result<u64, RowError> {
         let (mapping, mut price) = (self.mapping, i128::from(price));
         if let Some(cell) = mapping.cell(line, Field::Surcharge) {
             let text = cell.text().trim_start_matches('\'');
@@ -141,7 +148,8 @@ impl Reader<'_> {
                     return Err(format!(
                         "{}, which is neither an AMOUNT nor a PERCENT of the price",
                         mapping.quote(cell)
-                    ));
+                    )
+                    .into());
                 }
             };
             if price != before {
@@ -149,18 +157,53 @@ impl Reader<'_> {
             }
         }
         let price = u64::try_from(price).ok().filter(|price| *price <= MAX_NUMBER);
-        price.ok_or_else(|| "with its surcharge and discount, the price is below 0 or too large".to_owned())
+        price.ok_or_else(|| "with its surcharge and discount, the price is below 0 or too large".to_owned().into())
     }
 
-    fn price(&mut self, line: &Line, field: Field) -> Result<Option<u64>, String> {
+    fn price(&mut self, line: &Line, field: Field) -> Result<Option<u64>, RowError> {
         // Square's word for a price that is entered at the till.
         let cell = self.mapping.cell(line, field).filter(|cell| !cell.text().eq_ignore_ascii_case("variable"));
         cell.map(|cell| self.amount(cell, cell.text().trim_start_matches('\''))).transpose()
     }
 
     /// The minor units of `text`, which is from `cell`.
-    fn amount(&mut self, cell: &Cell, text: &str) -> Result<u64, String> {
-        let decimal = separator(cell, self.separators.prices).or_else(|| Decimal::shown_by(text));
+    fn amount(&mut self, cell: &Cell, text: &str) -> Result<u64, RowError> {
+        let decimal = separator(cell, self.separators.prices);
+        let mut amount = self.minor_units(text, decimal);
+        for (start, words) in divisions(text) {
+            if amount != Err(PriceError::Malformed) {
+                break;
+            }
+            amount = self.minor_units(start, decimal);
+            if amount.is_ok() {
+                self.drop_words(cell, words)?;
+            }
+        }
+        amount.map_err(|error| match (self.mapping.quote(cell), error) {
+            (cell, PriceError::TooPrecise(_)) => {
+                Cause::TooPrecise.with(format!("{cell}, which has more decimals than the currency"))
+            }
+            (cell, PriceError::Malformed) => {
+                let example = if decimal == Some(Decimal::Comma) { "12,50" } else { "12.50" };
+                Cause::NoPrice.with(format!("{cell}, which is not an amount such as {example}"))
+            }
+            (cell, error) => format!("{cell}, which {error}").into(),
+        })
+    }
+
+    /// Words that only some rows have may set those apart from the others, so they need an answer whatever they say.
+    fn drop_words(&mut self, cell: &Cell, words: &str) -> Result<(), RowError> {
+        let is_clear = self.end_of_prices.ends_with(&words.to_ascii_lowercase()) && are_final(words);
+        if !is_clear && !self.options.ignores_price_words {
+            let why = format!("{}, so a buyer may have to pay another amount", self.mapping.quote(cell));
+            return Err(Cause::PriceWords.with(why));
+        }
+        self.has_dropped_words = true;
+        Ok(())
+    }
+
+    fn minor_units(&mut self, text: &str, decimal: Option<Decimal>) -> Result<u64, PriceError> {
+        let decimal = decimal.or_else(|| Decimal::shown_by(text));
         let number = split_price(text).1;
         let (mut amount, decimals) = match (self.pricing, split_price(text)) {
             (Pricing::Store(Some(currency)), _) => (currency.parse_with(text, decimal), currency.decimals()),
@@ -171,13 +214,7 @@ impl Reader<'_> {
             self.has_rounded = true;
             amount = rounded(number, decimal, decimals);
         }
-        amount.map_err(|error| match (self.mapping.quote(cell), error) {
-            (cell, PriceError::TooPrecise(_)) => format!("{cell}, {TOO_PRECISE}"),
-            (cell, PriceError::Malformed) if decimal == Some(Decimal::Comma) => {
-                format!("{cell}, which is not an amount such as 12,50")
-            }
-            (cell, error) => format!("{cell}, which {error}"),
-        })
+        amount
     }
 }
 

@@ -3,15 +3,15 @@
 use super::Variant;
 use crate::{
     Faults, Sheet, Unreadable,
+    bad_rows::{Cause, RowError},
     field::Field,
-    remarks::shown,
     table::{Kind, Line},
 };
 
 impl Sheet {
-    /// Refuses a formula without a value in a column that is read. It would pass for an empty cell or for 0.
+    /// Refuses a formula without a value in a column that is read, or may have to be. It would pass for an empty cell or for 0.
     pub(super) fn check_formulas(&self, variants: &[Variant<'_>]) -> Result<(), Faults> {
-        let used = self.mapping.used();
+        let used = [self.mapping.used(), self.mapping.open_columns()].concat();
         let lines = variants.iter().flat_map(|variant| [variant.parent, variant.line]);
         let mut cells = lines.flat_map(|line| line.cells.iter().map(|cell| (line.number, cell)));
         let Some((line, cell)) = cells.find(|(_, cell)| cell.kind == Kind::Uncomputed && used.contains(&cell.column))
@@ -21,25 +21,28 @@ impl Sheet {
         let why = format!(
             "the cell {}{line} ({}) has a formula without a stored value: open the file in a spreadsheet, and save it",
             column_letters(cell.column),
-            shown(&self.mapping.names[cell.column])
+            self.mapping.name_of(cell.column)
         );
         Err(Unreadable { line, why }.into())
     }
 
     /// Refuses a row whose cells may have slipped into other columns, as after an unquoted `12,50`.
-    pub(super) fn check_shape(&self, line: &Line) -> Result<(), String> {
+    /// `is_regular` says that all rows have as many cells.
+    pub(super) fn check_shape(&self, line: &Line, is_regular: bool) -> Result<(), RowError> {
         let (Some(fields), Some(expected)) = (line.fields, self.header.1) else { return Ok(()) };
         let width = self.mapping.names.len();
         if fields > expected || line.width() > width {
-            return Err(format!("{fields} fields, not {width}: a text or price with a separator in it must be quoted"));
+            let cause = if is_regular { Cause::ExtraCells } else { Cause::Other };
+            let why = format!("{fields} fields, not {width}: a text or price with a separator in it must be quoted");
+            return Err(cause.with(why));
         }
         if self.mapping.fields.values().any(|column| *column >= fields) {
-            return Err(format!("{fields} fields, not {width}: an empty cell needs its separator too"));
+            return Err(format!("{fields} fields, not {width}: an empty cell needs its separator too").into());
         }
         // Descriptions may contain anything.
         let is_suspect = |field| self.mapping.text(line, field).contains(['\n', '\r', '\\']);
         let doubt = line.doubt.filter(|_| [Field::Title, Field::Topic].into_iter().any(is_suspect));
-        doubt.map_or(Ok(()), |why| Err(why.to_owned()))
+        doubt.map_or(Ok(()), |why| Err(why.to_owned().into()))
     }
 }
 

@@ -4,7 +4,7 @@ use jiff::Timestamp;
 
 use super::{Entry, Reader, Variant};
 use crate::{
-    bad_rows::UNKNOWN_STATUS,
+    bad_rows::{Cause, RowError},
     field::Field,
     flags::{flag, has_quantity, is_sold_out},
     formats::Rule,
@@ -18,8 +18,6 @@ impl Reader<'_> {
         let quantity = mapping.text(line, Field::Quantity);
         entry.in_stock = if is_sold_out(quantity) { Some(false) } else { self.flag(line, Field::InStock)? };
         entry.profile.tracked = self.tracked(variant)?;
-        let is_virtual = mapping.text(line, Field::Type).split(',').any(|name| name.trim() == "virtual");
-        entry.profile.requires_shipping = self.flag(line, Field::RequiresShipping)?.or(is_virtual.then_some(false));
         entry.is_stock_blank = mapping.format.is_generic()
             && mapping.has_stock()
             && quantity.is_empty()
@@ -62,7 +60,7 @@ impl Reader<'_> {
     }
 
     /// An item is on sale if it has a price, and neither its row nor its product's says otherwise.
-    pub(super) fn read_visibility(&mut self, variant: Variant<'_>, entry: &mut Entry) -> Result<(), String> {
+    pub(super) fn read_visibility(&mut self, variant: Variant<'_>, entry: &mut Entry) -> Result<(), RowError> {
         let (mapping, mut on_sale, mut is_hidden, mut is_unknown) = (self.mapping, None, false, false);
         for line in [variant.line, if mapping.follows(Rule::OwnStatus) { variant.line } else { variant.parent }] {
             for (field, wanted) in [(Field::OnSale, true), (Field::Status, true), (Field::Archived, false)] {
@@ -75,7 +73,8 @@ impl Reader<'_> {
                     Err(_) => {
                         let cell = mapping.cell(line, field).map(|cell| mapping.quote(cell)).unwrap_or_default();
                         self.unknown_status = Some(field);
-                        return Err(format!("{cell}, {UNKNOWN_STATUS}"));
+                        let why = format!("{cell}, which does not say whether the item is on sale");
+                        return Err(Cause::UnknownStatus.with(why));
                     }
                 };
                 on_sale = says.map(|says| says && on_sale != Some(false)).or(on_sale);

@@ -76,6 +76,7 @@ impl Reader<'_> {
         profile.product = (mapping.has(Field::Product) || product.is_some()).then_some(product);
         let lacks_names = variant.is_orphan && style != Variants::NamedParent;
         profile.options = (mapping.has_options() && !lacks_names).then_some(options);
+        self.separate(line, entry);
         Ok(())
     }
 
@@ -208,7 +209,7 @@ impl Reader<'_> {
         parts.join(r"\n").into()
     }
 
-    fn identifier(&self, line: &Line, field: Field) -> Result<Option<Arc<str>>, String> {
+    pub(super) fn identifier(&self, line: &Line, field: Field) -> Result<Option<Arc<str>>, String> {
         self.mapping.cell(line, field).map_or(Ok(None), |cell| self.identifier_in(cell, field))
     }
 
@@ -245,13 +246,13 @@ fn category_name(text: &str) -> &str {
 
 /// `shirt/Blue/L`. Stores keep these, so the form must never change. Option names are left out, because stock files
 /// may lack them.
-fn variant_id(handle: &str, options: &NamedTexts) -> Arc<str> {
+pub(super) fn variant_id(handle: &str, options: &NamedTexts) -> Arc<str> {
     let parts = [handle].into_iter().chain(options.iter().map(|(_, value)| &**value));
     bounded(&parts.map(|part| part.replace('%', "%25").replace('/', "%2F")).collect::<Vec<_>>().join("/"))
 }
 
 /// Replaces the end of an identifier that is too long by a hash of the whole.
-fn bounded(text: &str) -> Arc<str> {
+pub(super) fn bounded(text: &str) -> Arc<str> {
     if text.len() <= MAX_IDENTIFIER {
         return text.into();
     }

@@ -10,7 +10,7 @@ use crate::{
     header::plain,
     mapping::Mapping,
     notes::Notes,
-    table::Line,
+    table::{Cell, Line},
     values::is_digits,
 };
 
@@ -51,7 +51,7 @@ pub(super) fn find<'a>(
     let named = lines.iter().map(|line| text(line, Field::Product)).filter(|handle| !handle.is_empty());
     let with_children: HashSet<_> = named.filter_map(|handle| Some(parents.get(handle)?.number)).collect();
     let (mut variants, mut above) = (Vec::new(), None);
-    for line in lines {
+    for (at, line) in lines.iter().enumerate() {
         if composites.is_some_and(|found| found.no_items.contains(&line.number)) {
             continue;
         }
@@ -93,6 +93,8 @@ pub(super) fn find<'a>(
             notes.add(IMAGES, line.number);
         } else if may_be_total && !variants.is_empty() && is_total(mapping, line) {
             notes.add("total rows, which are not items", line.number);
+        } else if is_only_numbered(mapping, line, &lines[..at]) {
+            notes.add("rows with only a running number, which are not items", line.number);
         } else {
             if parent.is_none() && mapping.has(Field::Title) {
                 notes.add("variants whose product is not in the file", line.number);
@@ -109,6 +111,18 @@ pub(super) fn find<'a>(
             .for_each(|one| notes.add(PARENTS, one.line.number));
     }
     Ok(variants)
+}
+
+/// Whether a row of a prepared form was never filled in. Columns that are not read may have defaults, or the zeros of formulas.
+fn is_only_numbered(mapping: &Mapping, line: &Line, above: &[Line]) -> bool {
+    let is_untitled = mapping.has(Field::Title) && mapping.cell(line, Field::Title).is_none();
+    let Some(before) = above.last().filter(|_| is_untitled) else { return false };
+    let number = |text: &str| text.trim_end_matches(".0").trim_end_matches('.').parse::<u64>().ok();
+    let is_running = |cell: &Cell| {
+        number(cell.text()).is_some_and(|own| own > 0 && number(before.text(cell.column)) == Some(own - 1))
+    };
+    let (used, mut cells) = (mapping.used(), line.filled());
+    cells.next().is_some_and(is_running) && cells.all(|cell| !used.contains(&cell.column))
 }
 
 fn no_item(types: &str) -> Option<&'static str> {

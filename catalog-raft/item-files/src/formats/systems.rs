@@ -25,7 +25,7 @@ pub const SHOPIFY: Format = Format {
         (Backorders, "Variant Inventory Policy|Continue selling when out of stock"),
         (OnSale, "Published|Published on online store"),
         (Status, "Status"),
-        (RequiresShipping, "Variant Requires Shipping|Requires shipping"),
+        (Plain("requires_shipping"), "Variant Requires Shipping|Requires shipping"),
     ],
     attributes: &[
         ("description", "Body (HTML)|Description"),

@@ -18,9 +18,7 @@ const MAX_NAMED: usize = 40;
 
 impl Mapping {
     fn list(&self, columns: impl Iterator<Item = usize>, most: usize) -> String {
-        let name =
-            |at: usize| if self.names[at].is_empty() { format!("column {}", at + 1) } else { shown(&self.names[at]) };
-        let names: Vec<_> = columns.map(name).collect();
+        let names: Vec<_> = columns.map(|column| self.name_of(column)).collect();
         if names.len() > most {
             format!("{} and {} more", names[..most].join(", "), names.len() - most)
         } else {
@@ -37,8 +35,7 @@ impl Mapping {
         let mut sentences = vec![format!("read as {}", self.format.name)];
         let is_guessed = self.format.is_generic();
         if is_guessed {
-            let pair =
-                |(field, column): (&Field, &usize)| Some(format!("{}={}", field.name()?, shown(&self.names[*column])));
+            let pair = |(field, column): (&Field, &usize)| Some(format!("{}={}", field.name()?, self.name_of(*column)));
             sentences[0] += &format!(" with {}", self.fields.iter().filter_map(pair).collect::<Vec<_>>().join(", "));
         }
         sentences.extend(

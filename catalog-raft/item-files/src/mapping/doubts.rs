@@ -41,7 +41,7 @@ impl Mapping {
                 format!("a delivery needs its units: add --column quantity=COLUMN; the columns are: {}", self.found());
             return Err(Faults::question(header, why, Vec::new()));
         }
-        if self.has_any(&[Title, Cost, Price, SalePrice, LocalPrice]) || self.has_stock() {
+        if self.has_any(&[Title, Cost, Price, SalePrice, LocalPrice]) || self.has_stock() || self.is_probe {
             return Ok(());
         }
         let why = format!(
@@ -49,6 +49,17 @@ impl Mapping {
             self.found()
         );
         Err(Faults::question(header, why, self.title_choices(lines)))
+    }
+
+    /// The skipped columns of a table whose names allow them to be its missing price or stock.
+    pub fn open_columns(&self) -> Vec<usize> {
+        let is_missing =
+            |concern: &Concern| !concern.fields().iter().any(|field| self.has(*field) || self.is_chosen(*field));
+        let is_open = self.format.is_generic() && self.has(Field::Title);
+        let missing: Vec<_> =
+            [Concern::Price, Concern::Stock].into_iter().filter(|one| is_open && is_missing(one)).collect();
+        let may_be = |name: &str, concern| looks::may_be(name, &["1"], concern) || support::is_name_of(name, concern);
+        self.unused().filter(|column| missing.iter().any(|concern| may_be(&self.names[*column], *concern))).collect()
     }
 
     fn ask_about_columns(&self, header: u64, lines: &[Line]) -> Result<(), Faults> {
@@ -182,6 +193,7 @@ impl Mapping {
                     by_values
                         && is_plausible
                         && looks::is_unknown(name)
+                        && (concern != Concern::Visibility || !is_always_no(&values))
                         && (concern != Concern::Price || values.iter().any(|text| looks::is_price(text)))
                 }
             };
@@ -280,6 +292,11 @@ impl Mapping {
                 .collect(),
         })
     }
+}
+
+/// Nobody imports a catalogue of which nothing is on sale, so such a column of an unknown name says something else.
+fn is_always_no(values: &[&str]) -> bool {
+    values.len() > 1 && values.iter().all(|text| flag(text) == Some(false))
 }
 
 fn has_flags(lines: &[Line], column: usize) -> bool {

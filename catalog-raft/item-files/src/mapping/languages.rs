@@ -96,7 +96,7 @@ const HEADERS: &[(Meaning, [&str; 6])] = &[
         [
             "Bestand|Lagerbestand|Menge|Anzahl|Stückzahl",
             "Quantité|Quantité en stock|Qté",
-            "Existencias|Existencia|Cantidad|Inventario",
+            "Existencias|Existencia|Cantidad|Inventario|Cantidad real|Cantidad a mano",
             "Giacenza|Quantità|Q.tà",
             "Estoque|Quantidade|Qtd.",
             "Voorraad|Aantal",

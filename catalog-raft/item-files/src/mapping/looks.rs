@@ -6,6 +6,7 @@ use std::collections::HashSet;
 use money::{Decimal, split_price};
 
 use crate::{
+    amount_words::without_tax_words,
     flags::{flag, has_quantity},
     formats::Concern,
     header::plain,
@@ -30,7 +31,7 @@ const QUALIFIERS: &str = "id ids code sku no nr location warehouse date time upd
                           low reorder restock threshold alert safety shipping versand image video meta metafield metafields label url \
                           note notes policy tracker tracking track tracked manage type class condition seo google lagerort lagerplatz \
                           meldebestand mínimo minimo minima";
-const NO_SELLING_PRICE: &str = "cost costs purchase buying supply supplier wholesale trade compare strikethrough msrp rrp mrp uvp list \
+const NO_SELLING_PRICE: &str = "cost costs purchase buying supply supplier wholesale trade compar strikethrough msrp rrp mrp uvp list \
                                 old was original previous total value per einkauf ek achat compra costo coste inkoop acquisto custo";
 const NO_COUNT: &str = "sold sales ordered order incoming committed reserved unavailable pack package case box per step increment value \
                         review reviews view views word page pages keeping country discount account measure carton moq vpe";
@@ -146,7 +147,7 @@ pub fn is_negated(name: &str) -> bool {
 
 /// A number, which may have a unit after it. `A1` and `19%` are none.
 pub fn is_count(text: &str) -> bool {
-    is_price(text) && text.trim_start_matches(['\'', '-', '−']).starts_with(|c: char| c.is_ascii_digit())
+    is_price(text) && text.trim_start_matches(['\'', '-', '−', '>', '≥', ' ']).starts_with(|c: char| c.is_ascii_digit())
 }
 
 /// A number, which may have a currency.
@@ -166,7 +167,7 @@ pub fn is_unknown(name: &str) -> bool {
 
 /// A cell's number in ten-thousandths, whatever its currency, unit or sign.
 pub fn amount(text: &str) -> Option<u64> {
-    let (signs, digits) = split_price(text.trim_start_matches(['\'', '-', '−']));
+    let (signs, digits) = split_price(without_tax_words(text).trim_start_matches(['\'', '-', '−']));
     let digits = Some(digits).filter(|_| signs.iter().all(|sign| sign.chars().count() <= 4 && !sign.contains('-')))?;
     money::scaled(digits, Decimal::shown_by(digits).or(Some(Decimal::Point)), 4).ok()
 }

@@ -1,4 +1,4 @@
-//! Finds the rows whose usual reading may not be what a person wants: an empty stock, and an export that is out of date.
+//! Finds the rows whose usual reading may not be what a person wants: an empty stock, a price of 0, and an export that is out of date.
 
 use std::collections::HashSet;
 
@@ -12,7 +12,9 @@ pub(super) struct Doubts {
     blank_stock: Option<BlankStock>,
     changed_items: Option<ChangedItems>,
     former_prices: HashSet<(u64, u64)>,
+    asks_about_zero: bool,
     blank: Faults,
+    free: Faults,
     changed: Faults,
 }
 
@@ -22,7 +24,9 @@ impl Doubts {
             blank_stock: file.options.blank_stock,
             changed_items: file.options.changed_items,
             former_prices: std::mem::take(&mut file.former_prices),
-            blank: Faults::default(),
+            asks_about_zero: file.options.zero_price.is_none() && !file.is_own_format,
+            blank: Faults { has_one_cause: true, ..Faults::default() },
+            free: Faults { has_one_cause: true, ..Faults::default() },
             changed: Faults::default(),
         }
     }
@@ -37,6 +41,17 @@ impl Doubts {
                 self.blank.add(entry.line, why);
             }
             _ => {}
+        }
+    }
+
+    /// Notes a row that would put an item on sale for nothing, unless it is so already.
+    pub fn check_price(&mut self, entry: &Entry, item: Option<&StoredItem>) {
+        let was_on_sale = item.is_none_or(|item| !item.profile.off_sale);
+        let was_free = item.is_some_and(|item| item.cost == 0) && was_on_sale;
+        if self.asks_about_zero && entry.cost == Some(0) && entry.profile.on_sale.unwrap_or(was_on_sale) && !was_free {
+            let title = item.map_or(entry.label(), |item| &item.title);
+            self.free
+                .add(entry.line, format!("the price of \"{}\" is 0, which may mean free or unknown", shown(title)));
         }
     }
 
@@ -77,10 +92,14 @@ impl Doubts {
             Remedy::new("--blank-stock", "zero", "if these items are sold out"),
             Remedy::new("--blank-stock", "untracked", "if these items never run out"),
         ];
+        self.free.remedies = vec![
+            Remedy::new("--zero-price", "missing", "if these items have no price yet"),
+            Remedy::new("--zero-price", "free", "if these items are free"),
+        ];
         self.changed.remedies = vec![
             Remedy::new("--changed-items", "keep", "to leave these items as they are now"),
             Remedy::new("--changed-items", "overwrite", "to give them the values of the file"),
         ];
-        [self.blank, self.changed].into_iter().filter(|question| question.count > 0)
+        [self.blank, self.free, self.changed].into_iter().filter(|question| question.count > 0)
     }
 }

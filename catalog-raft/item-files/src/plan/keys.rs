@@ -122,6 +122,7 @@ impl<'a> Index<'a> {
             !bad_rows.skips_too(entry.line, entry.label(), last_line.filter(|line| **line != entry.line))
         });
         bad_rows.check(!rows.is_empty())?;
+        faults.has_one_cause = true;
         faults.remedies = vec![
             Remedy::new("--existing", "keep", "to add only the new items"),
             Remedy::new("--existing", "update", "to give existing items the file's titles and prices"),

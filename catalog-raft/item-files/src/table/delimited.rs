@@ -1,15 +1,17 @@
 //! Reads delimited text into a table, and finds its separator.
 
 use super::{Cell, Kind, Line, Table};
-use crate::{Unreadable, header::MAX_ABOVE, record::Record, split::Split, values};
+use crate::{Faults, Unreadable, encodings, header::MAX_ABOVE, record::Record, split::Split};
 
 /// In a tie the later one wins, because commas also occur in texts and prices.
 const SEPARATORS: [u8; 5] = *b"~|,;\t";
 /// The maximum length of a row, in bytes. Descriptions may embed images.
 const MAX_ROW: usize = 8 << 20;
+/// How many bytes are searched for the control characters of a binary file.
+const BEGINNING: usize = 512;
 
 /// `score` tells how many known column names a row has.
-pub fn read(bytes: &[u8], score: impl Fn(&Line) -> usize) -> Result<Table, Unreadable> {
+pub fn read(bytes: &[u8], score: impl Fn(&Line) -> usize) -> Result<Table, Faults> {
     let rank = |separator: &u8| {
         let mut start = Table::default();
         // A wrong separator often causes an error. That of the right one is reported below.
@@ -24,7 +26,7 @@ pub fn read(bytes: &[u8], score: impl Fn(&Line) -> usize) -> Result<Table, Unrea
     Ok(table)
 }
 
-fn fill(table: &mut Table, bytes: &[u8], separator: u8, is_probe: bool) -> Result<(), Unreadable> {
+fn fill(table: &mut Table, bytes: &[u8], separator: u8, is_probe: bool) -> Result<(), Faults> {
     let (mut split, mut record) = (Split::new(bytes)?, Record::default());
     split.max_row = MAX_ROW;
     while !(is_probe && table.lines.len() > MAX_ABOVE)
@@ -32,10 +34,17 @@ fn fill(table: &mut Table, bytes: &[u8], separator: u8, is_probe: bool) -> Resul
     {
         let mut cells = Vec::new();
         for column in (0..record.len()).filter(|column| !record.get(*column).is_empty()) {
-            let raw = match values::utf8("a cell", record.get(column)) {
+            let raw = match std::str::from_utf8(record.get(column)) {
                 Ok(text) => text.into(),
                 Err(_) if is_probe => "?".into(),
-                Err(why) => return Err(Unreadable { line: number, why }),
+                Err(_) if bytes.iter().take(BEGINNING).any(|byte| (1..=8).contains(byte)) => {
+                    let why = "this is neither text nor a workbook that can be read: save it as .xlsx or CSV";
+                    return Err(Unreadable { line: 1, why: why.to_owned() }.into());
+                }
+                Err(_) => {
+                    let why = "the text is not UTF-8: say what it is with --encoding, or save the file as UTF-8";
+                    return Err(encodings::question(number, why.to_owned(), bytes));
+                }
             };
             cells.push(Cell { column, raw, kind: if record.is_quoted(column) { Kind::Quoted } else { Kind::Bare } });
         }

@@ -5,11 +5,12 @@ use std::{
     io::{self, BufReader, Cursor, Read},
 };
 
-use calamine::{Data, Ods, Reader, SheetType, SheetVisible, Sheets, Xls, XlsOptions, Xlsx};
+use calamine::{CellType, Data, Ods, Range, Reader, SheetType, SheetVisible, Sheets, Xls, XlsOptions, Xlsx};
+use encoding_rs::Encoding;
 use quick_xml::events::{BytesStart, Event};
 use zip::ZipArchive;
 
-use super::{Cell, Kind, Line, MAX_COLUMNS, Table};
+use super::{Cell, Kind, Line, MAX_COLUMNS, Table, xls_facts::XlsFacts};
 use crate::remarks::{escaped, shown};
 
 /// The maximum size of an unpacked workbook.
@@ -18,26 +19,33 @@ const MAX_UNPACKED: u64 = 256 << 20;
 const MAX_CELL_BYTES: usize = 512 << 20;
 
 type Fallible<T> = Result<T, Box<dyn Error>>;
-type Workbook<'a> = Sheets<Cursor<&'a [u8]>>;
+
+struct Workbook<'a> {
+    sheets: Sheets<Cursor<&'a [u8]>>,
+    /// Whether the zeros that it stores for formulas may be placeholders.
+    is_stale: bool,
+    lacks_encoding: bool,
+}
 
 /// The wanted sheet, or the first visible one that `has_items`, with a note if there are others. `None` if the file is
 /// no workbook. Failing that, the first that `may_have_items` is read.
 pub fn read(
     bytes: &[u8],
     wanted: Option<&str>,
+    encoding: Option<&'static Encoding>,
     has_items: impl Fn(&Table) -> bool,
     may_have_items: impl Fn(&Table) -> bool,
 ) -> Result<Option<(Table, Option<String>)>, String> {
     let damaged = |error: Box<dyn Error>| {
         format!("the workbook cannot be read ({}): save it again, or as CSV", escaped(&error.to_string()))
     };
-    let Some((mut workbook, is_stale)) = open(bytes).map_err(damaged)? else { return Ok(None) };
-    let sheets = workbook.sheets_metadata().to_vec();
+    let Some(mut workbook) = open(bytes, encoding).map_err(damaged)? else { return Ok(None) };
+    let sheets = workbook.sheets.sheets_metadata().to_vec();
     let names = sheets.iter().map(|sheet| shown(&sheet.name)).collect::<Vec<_>>().join(", ");
     let (mut chosen, mut room): (Option<(Table, &str)>, _) = (None, MAX_CELL_BYTES);
     for sheet in sheets.iter().filter(|sheet| sheet.typ == SheetType::WorkSheet) {
         if wanted.map_or(sheet.visible == SheetVisible::Visible, |name| name == sheet.name) {
-            let table = cells(&mut workbook, &sheet.name, is_stale, &mut room).map_err(damaged)?;
+            let table = cells(&mut workbook, &sheet.name, &mut room).map_err(damaged)?;
             let is_found = has_items(&table);
             let is_better = |first: &Table| first.lines.is_empty() || !may_have_items(first) && may_have_items(&table);
             if is_found || chosen.as_ref().is_none_or(|(first, _)| is_better(first)) {
@@ -49,18 +57,23 @@ pub fn read(
         }
     }
     let (mut table, name) = chosen.ok_or_else(|| format!("choose a sheet with --sheet; there are: {names}"))?;
+    table.lacks_encoding = workbook.lacks_encoding;
     table.sheets =
         sheets.iter().filter(|sheet| sheet.typ == SheetType::WorkSheet).map(|sheet| sheet.name.clone()).collect();
     let note = format!("only the sheet {} was read; --sheet chooses among: {names}", shown(name));
     Ok(Some((table, (sheets.len() > 1 && wanted.is_none()).then_some(note))))
 }
 
-/// The workbook, and whether it asks to be recalculated. Then the zeros that it stores for formulas are placeholders.
-fn open(bytes: &[u8]) -> Fallible<Option<(Workbook<'_>, bool)>> {
+/// Only the formats before Excel 97 have another `encoding` than Unicode.
+fn open<'a>(bytes: &'a [u8], encoding: Option<&'static Encoding>) -> Fallible<Option<Workbook<'a>>> {
     if bytes.starts_with(&[0xD0, 0xCF, 0x11, 0xE0]) {
+        let facts = XlsFacts::of(bytes)?;
         let mut options = XlsOptions::default();
         options.max_cells = MAX_CELL_BYTES / size_of::<Data>();
-        return Ok(Some((Sheets::Xls(Xls::new_with_options(Cursor::new(bytes), options)?), false)));
+        options.force_codepage = encoding.filter(|_| !facts.is_unicode).and_then(codepage::from_encoding);
+        let lacks_encoding = !facts.is_unicode && !facts.has_code_page && options.force_codepage.is_none();
+        let sheets = Sheets::Xls(Xls::new_with_options(Cursor::new(bytes), options)?);
+        return Ok(Some(Workbook { sheets, is_stale: !facts.is_calculated, lacks_encoding }));
     }
     if !bytes.starts_with(b"PK\x03\x04") {
         return Ok(None);
@@ -80,10 +93,18 @@ fn open(bytes: &[u8]) -> Fallible<Option<(Workbook<'_>, bool)>> {
         left = left.checked_sub(size).ok_or_else(|| format!("it unpacks to more than {} MiB", MAX_UNPACKED >> 20))?;
     }
     let mut settings = String::new();
-    let is_stale = archive.by_name("xl/workbook.xml").is_ok_and(|mut part| part.read_to_string(&mut settings).is_ok())
-        && ["fullCalcOnLoad=\"1\"", "fullCalcOnLoad=\"true\""].iter().any(|setting| settings.contains(setting));
-    let bytes = Cursor::new(bytes);
-    Ok(Some((if is_ods { Sheets::Ods(Ods::new(bytes)?) } else { Sheets::Xlsx(Xlsx::new(bytes)?) }, is_stale)))
+    if let Ok(mut part) = archive.by_name(if is_ods { "meta.xml" } else { "xl/workbook.xml" }) {
+        // A part that is no text says nothing.
+        let _ = part.read_to_string(&mut settings);
+    }
+    let has_any = |texts: &[&str]| texts.iter().any(|text| settings.contains(text));
+    let (sheets, is_stale) = if is_ods {
+        let is_calculated = has_any(&["LibreOffice", "OpenOffice", "MicrosoftOffice"]);
+        (Sheets::Ods(Ods::new(Cursor::new(bytes))?), !is_calculated)
+    } else {
+        (Sheets::Xlsx(Xlsx::new(Cursor::new(bytes))?), has_any(&["fullCalcOnLoad=\"1\"", "fullCalcOnLoad=\"true\""]))
+    };
+    Ok(Some(Workbook { sheets, is_stale, lacks_encoding: false }))
 }
 
 /// The memory that counts in a part claim: calamine reserves room for shared strings, and expands repeated cells.
@@ -128,7 +149,8 @@ fn expanded_size(part: impl Read) -> u64 {
 }
 
 /// `room` is what is left of [`MAX_CELL_BYTES`].
-fn cells(workbook: &mut Workbook<'_>, sheet: &str, is_stale: bool, room: &mut usize) -> Fallible<Table> {
+fn cells(workbook: &mut Workbook<'_>, sheet: &str, room: &mut usize) -> Fallible<Table> {
+    let (is_stale, workbook) = (workbook.is_stale, &mut workbook.sheets);
     let (mut table, mut line) = (Table::default(), Line::default());
     let mut add = |(row, column): (u32, u32), value: Option<(String, Kind)>| {
         let number = u64::from(row) + 1;
@@ -150,19 +172,35 @@ fn cells(workbook: &mut Workbook<'_>, sheet: &str, is_stale: bool, room: &mut us
         while let Some(cell) = reader.next_cell_with_formula_metadata()? {
             let data = Data::from(cell.value);
             let is_placeholder = data == Data::Empty || is_stale && matches!(data, Data::Float(0.0) | Data::Int(0));
-            let uncomputed =
-                (cell.formula.is_some() && is_placeholder).then(|| ("(a formula)".to_owned(), Kind::Uncomputed));
-            add(cell.pos, uncomputed.or_else(|| value(&data)))?;
+            add(cell.pos, if cell.formula.is_some() && is_placeholder { uncomputed() } else { value(&data) })?;
         }
     } else {
         let range = workbook.worksheet_range(sheet)?;
-        let (top, left) = range.start().unwrap_or_default();
-        for (row, column, data) in range.used_cells() {
-            add((top + row as u32, left + column as u32), value(data))?;
+        let formulas = if is_stale { workbook.worksheet_formula(sheet)? } else { Range::empty() };
+        // One real result shows that a program has calculated them all.
+        let is_placeholder = |at| range.get_value(at).is_none_or(|data| matches!(&*data.to_string(), "" | "0"));
+        let lack_results = positioned(&formulas).all(|(at, _)| is_placeholder(at));
+        let mut open = positioned(&formulas).map(|(at, _)| at).filter(|_| lack_results).peekable();
+        for (at, data) in positioned(&range) {
+            while let Some(earlier) = open.next_if(|formula| *formula < at) {
+                add(earlier, uncomputed())?;
+            }
+            add(at, if open.next_if_eq(&at).is_some() { uncomputed() } else { value(data) })?;
         }
+        open.try_for_each(|at| add(at, uncomputed()))?;
     }
     table.push(line).map_err(|at| at.why)?;
     Ok(table)
+}
+
+/// The cells that are not empty, each with its row and column in the sheet.
+fn positioned<T: CellType>(range: &Range<T>) -> impl Iterator<Item = ((u32, u32), &T)> {
+    let (top, left) = range.start().unwrap_or_default();
+    range.used_cells().map(move |(row, column, cell)| ((top + row as u32, left + column as u32), cell))
+}
+
+fn uncomputed() -> Option<(String, Kind)> {
+    Some(("(a formula)".to_owned(), Kind::Uncomputed))
 }
 
 fn value(data: &Data) -> Option<(String, Kind)> {

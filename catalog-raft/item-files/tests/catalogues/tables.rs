@@ -103,3 +103,39 @@ fn a_product_without_its_variations_is_named() {
         "warning: products that are left out, because the file has no rows for their variations: 1\n  line 4: \"Feed\"";
     gives(file, warning, &["Cap|Other|B|900|1"]);
 }
+
+#[test]
+fn separate_rows_keep_their_items_when_the_file_comes_again() {
+    let options = Options { separates_rows: true, ..Options::default() };
+    for (file, rows) in [
+        ("Name,Price,Qty\nPin,1,5\nAwl,9,2\nPin,2,8\n", ["Pin|Other||100|5", "Awl|Other||900|2", "Pin|Other||200|8"]),
+        (
+            "SKU,Name,Price,Qty\nP,Pin,1,5\n,Awl,9,2\nP,Peg,2,8\n",
+            ["Pin|Other|P|100|5", "Awl|Other||900|2", "Peg|Other||200|8"],
+        ),
+    ] {
+        let mut shop = Shop::default();
+        says(&shop.import(file).unwrap_err(), "--separate-rows yes");
+        says(&shop.import_with(file, &options).unwrap(), "only their order tells");
+        let revision = shop.revision();
+        shop.import_with(file, &options).unwrap();
+        assert_eq!((shop.rows(), shop.revision()), (rows.map(Into::into).to_vec(), revision));
+    }
+    let slipped = "Name,Price,Qty\nPin,1,50,5\nPin,2,8\n";
+    says(&Shop::default().import_with(slipped, &Options { skips_bad_rows: true, ..options }).unwrap_err(), "4 fields");
+}
+
+#[test]
+fn one_cause_in_many_rows_is_said_once() {
+    let rows: String = (0..50).map(|n| format!("S{n},Pan,9,{n}.5\n")).collect();
+    let refusal = Shop::default().import(format!("SKU,Name,Price,Qty\n{rows}")).unwrap_err();
+    assert_eq!(refusal.matches("fraction\n").count(), 1, "{refusal}");
+    says(&refusal, "likewise in 49 more rows: lines 3, 4, 5");
+}
+
+#[test]
+fn a_numbered_row_is_blank_only_without_values_that_are_read() {
+    let file = "No.,Name,Price,Unit\n1.0,Pan,9,piece\n2.0,,,piece\n3.0,,,piece\n";
+    gives(file, "only a running number, which are not items: 2", &["Pan|Other||900|untracked"]);
+    says(&Shop::default().import(file.replace("2.0,,,", "2.0,,8,")).unwrap_err(), "file:3");
+}

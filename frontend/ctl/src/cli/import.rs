@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use clap::{Args, ValueEnum, value_parser};
 use import_plan::{
     Choices, Shape, parse_all_locations, parse_arrived, parse_blank_stock, parse_changed_items, parse_count_kind,
-    parse_decimal, parse_delivery, parse_encoding,
+    parse_decimal, parse_delivery, parse_encoding, parse_zero_price,
 };
-use item_files::{AllLocations, BlankStock, ChangedItems, ColumnChoice, CountKind, Encoding, Options};
+use item_files::{AllLocations, BlankStock, ChangedItems, ColumnChoice, CountKind, Encoding, Options, ZeroPrice};
 use money::Decimal;
 use serde::{Deserialize, Serialize};
 
@@ -22,7 +22,7 @@ and Google Merchant feeds, need no option. Other tables are read by the usual co
 --column. For prices such as 12.50, set the shop's currency first, with catalogctl currency.
 
 The import never guesses about prices, stock or what is on sale. In doubt it sends nothing, and prints its questions with a command to \
-run next. Replace each word CHOOSE in that command with your answer.
+run next. Replace each option that has the word CHOOSE with your answer.
 
 A row finds its item by its item_number, else its id or handle and options, else its SKU, else its title. A file without titles updates \
 only the stock or prices of existing items. With --stock add, the file is a delivery: its units are added to existing items, and nothing \
@@ -64,6 +64,18 @@ pub struct Import {
     /// Import rows whose status is neither a yes nor a no as not on sale
     #[arg(long, value_name = "HOW", value_parser = ["hide"])]
     pub unknown_status: Option<String>,
+    /// Take the amount alone from prices such as "20.00 plus VAT". Nothing is added to it
+    #[arg(long, value_name = "HOW", value_parser = ["ignore"])]
+    pub price_words: Option<String>,
+    /// Take the number alone from quantities such as "> 10" or "12 pcs"
+    #[arg(long, value_name = "HOW", value_parser = ["ignore"])]
+    pub stock_words: Option<String>,
+    /// Import a row whose price or stock is no number without that value. A new item is then not on sale, or has no units
+    #[arg(long, value_name = "HOW", value_parser = ["clear"])]
+    pub bad_values: Option<String>,
+    /// What a price of 0 means. At a terminal you are asked; a script gets free, with a warning
+    #[arg(long, value_name = "free|missing", value_parser = parse_zero_price)]
+    pub zero_price: Option<ZeroPrice>,
     /// The stock of a new item whose stock cell is empty. At a terminal you are asked; a script gets untracked, with a warning
     #[arg(long, value_name = "zero|untracked", value_parser = parse_blank_stock)]
     pub blank_stock: Option<BlankStock>,
@@ -105,6 +117,12 @@ pub struct ReadingOptions {
     /// Read headers in other languages even if the file can be imported without them
     #[arg(long, value_name = "HOW", value_parser = ["translated"])]
     pub headers: Option<String>,
+    /// Read cells beyond the end of the header as columns without headings
+    #[arg(long, value_name = "HOW", value_parser = ["columns"])]
+    pub extra_cells: Option<String>,
+    /// Take rows that repeat a title or a SKU, or have no SKU, as items of their own
+    #[arg(long, value_name = "yes", value_parser = ["yes"])]
+    pub separate_rows: Option<String>,
     /// The encoding of a file that is not Unicode, such as windows-1252
     #[arg(long, value_name = "NAME", value_parser = parse_encoding)]
     pub encoding: Option<&'static Encoding>,
@@ -164,6 +182,8 @@ impl ReadingOptions {
             into: self.into.clone(),
             count: self.count,
             translates: self.headers.is_some(),
+            reads_extra_cells: self.extra_cells.is_some(),
+            separates_rows: self.separate_rows.is_some(),
             ..Options::default()
         }
     }
@@ -177,6 +197,10 @@ impl Import {
             skips_bad_rows: self.bad_rows.is_some(),
             rounds_prices: self.round_prices.is_some(),
             hides_unknown_status: self.unknown_status.is_some(),
+            ignores_price_words: self.price_words.is_some(),
+            ignores_stock_words: self.stock_words.is_some(),
+            clears_bad_values: self.bad_values.is_some(),
+            zero_price: self.zero_price,
             blank_stock: self.blank_stock,
             changed_items: self.changed_items,
             is_delivery: self.stock == Some(Stock::Add),

@@ -8,6 +8,7 @@ use money::{Currency, UnknownCurrency};
 
 use super::{
     CustomerLimit, ItemRef, KeyOption, ReadingOptions,
+    item_fields::{FieldOptions, following_parts},
     opening::{OpensAt, opens_at},
     values::{count, identifier, location_code, title, topic},
 };
@@ -82,40 +83,21 @@ pub struct Change {
 /// What `add` and `change` can say of an item besides its title, price and stock.
 #[derive(Debug, Args)]
 pub struct ProfileOptions {
-    /// Your code for the item, which no other item has. '' removes it
-    #[arg(long, value_name = "TEXT", value_parser = identifier_or_empty)]
-    sku: Option<String>,
-    /// The barcode, such as an EAN or ISBN. '' removes it
-    #[arg(long, value_name = "TEXT", value_parser = identifier_or_empty)]
-    barcode: Option<String>,
-    /// The handle that all variants of one product share. '' removes it
-    #[arg(long, value_name = "HANDLE", value_parser = identifier_or_empty)]
-    product: Option<String>,
-    /// The item's id in the system that you import from. '' removes it
-    #[arg(long, value_name = "TEXT", value_parser = identifier_or_empty)]
-    source_id: Option<String>,
+    #[command(flatten)]
+    fields: FieldOptions,
     /// An option of this variant, such as Size=M. Repeat it for each option, because options that you leave out are removed
     #[arg(long = "option", value_name = "NAME=VALUE", value_parser = named_text)]
     options: Vec<(String, String)>,
     /// A text of your own: vendor=Acme. Can be repeated. NAME= removes one, and those not named stay
     #[arg(long = "attribute", value_name = "NAME=VALUE", value_parser = named_text)]
     attributes: Vec<(String, String)>,
-    /// Whether sales reduce the item's stock. An untracked item never runs out
-    #[arg(long)]
-    tracked: Option<YesNo>,
-    /// Whether the item is listed, and can be bought
-    #[arg(long)]
-    on_sale: Option<YesNo>,
-    /// With no, the item's units count as shipped when they are sold, as those of a gift card do
-    #[arg(long)]
-    requires_shipping: Option<YesNo>,
     /// Sell nothing before this time, and then draw the order of those who wait: 18:00, 'tomorrow 9:30' or '2030-12-01 18:00'
     /// in this machine's time zone, 2030-12-01T18:00Z, or +10m. none opens the sale now
     #[arg(long, value_name = "TIME", value_parser = opens_at)]
     opens_at: Option<OpensAt>,
     /// Make the item a kit, whose stock is what these parts allow: '6 x CAN; 1 x BOX' by SKU, or '6 x #12' by number.
     /// '' makes a kit an ordinary item without units
-    #[arg(long, value_name = "PARTS", value_parser = parts, conflicts_with_all = ["tracked", "requires_shipping"])]
+    #[arg(long, value_name = "PARTS", value_parser = parts, conflicts_with_all = following_parts())]
     parts: Option<Parts>,
 }
 
@@ -132,28 +114,13 @@ impl ProfileOptions {
     pub fn patch(&self) -> ProfilePatch {
         let text = |text: &String| (!text.is_empty()).then(|| Arc::<str>::from(text.as_str()));
         let options = self.options.iter().filter_map(|(name, value)| text(name).zip(text(value)));
-        let mut patch = ProfilePatch::default();
-        patch.sku = self.sku.as_ref().map(text);
-        patch.barcode = self.barcode.as_ref().map(text);
-        patch.product = self.product.as_ref().map(text);
-        patch.source_id = self.source_id.as_ref().map(text);
+        let mut patch = self.fields.0.clone();
         patch.options = (!self.options.is_empty()).then(|| options.collect());
         patch.attributes = self.attributes.iter().map(|(name, value)| (name.as_str().into(), text(value))).collect();
-        patch.tracked = self.tracked.map(|given| given == YesNo::Yes);
-        patch.on_sale = self.on_sale.map(|given| given == YesNo::Yes);
-        patch.requires_shipping = self.requires_shipping.map(|given| given == YesNo::Yes);
         patch.opens_at_ms = self.opens_at.map(|time| time.0);
         patch.parts = self.parts.clone().map(|parts| parts.0);
         patch
     }
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-enum YesNo {
-    #[value(alias = "true")]
-    Yes,
-    #[value(alias = "false")]
-    No,
 }
 
 #[derive(Debug, Clone, Copy, ValueEnum)]

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use http_api::json::{Item, ItemChange, ItemPage, KitPart, LocationStock, NewItem};
+use item_files::{Access, ITEM_FIELDS, ItemField};
 use server_kit::{
     table::{Align, Columns},
     text::shown,
@@ -131,10 +132,15 @@ pub async fn print(tools: &mut Tools, item: &Item) -> Result<(), Failure> {
         return tools.out.json(item);
     }
     let prices = tools.prices().await;
-    let text = |text: &Option<String>| text.as_deref().map(|text| shown(text).into_owned());
+    let profile = item.profile();
+    let describe = |field: &ItemField| (field.term, field.describe(&profile).map(|text| shown(&text).into_owned()));
+    let (switches, texts): (Vec<_>, Vec<_>) =
+        ITEM_FIELDS.iter().partition(|field| matches!(field.access, Access::Switch { .. }));
+    let opening = ("opens", item.opens_at.as_deref().map(local_time));
+    let fields = switches.into_iter().map(describe).chain([opening]).chain(texts.into_iter().map(describe));
     // No unit of a kit lies on a shelf: its parts have these figures.
     let physical = |units: Option<u64>| units.filter(|_| !item.is_kit()).map(|units| units.to_string());
-    for (name, value) in [
+    let others = [
         ("item", Some(item.item_number.to_string())),
         ("title", Some(shown(&item.title).into_owned())),
         ("topic", Some(shown(&item.topic).into_owned())),
@@ -150,15 +156,8 @@ pub async fn print(tools: &mut Tools, item: &Item) -> Result<(), Failure> {
         ("owed", item.owed.map(|units| units.to_string())),
         ("sellable", item.sellable.flatten().filter(|units| *units != item.quantity).map(|units| units.to_string())),
         ("limit", item.per_customer.map(|units| format!("{units} for each customer"))),
-        ("tracked", (!item.is_tracked()).then(|| "no: it never runs out".to_owned())),
-        ("on sale", (!item.is_on_sale()).then(|| "no".to_owned())),
-        ("shipping", item.requires_shipping.map(|_| "not required".to_owned())),
-        ("opens", item.opens_at.as_deref().map(local_time)),
-        ("sku", text(&item.sku)),
-        ("barcode", text(&item.barcode)),
-        ("product", text(&item.product)),
-        ("source id", text(&item.source_id)),
-    ] {
+    ];
+    for (name, value) in others.into_iter().chain(fields) {
         if let Some(value) = value {
             tools.out.line(format_args!("{name:<10}{value}"))?;
         }

@@ -157,6 +157,10 @@ impl Planned {
 /// Without the options that they lacked, it is the text in the plans of earlier releases.
 fn options_text(args: &Import) -> String {
     format!("{:?}", args.options())
+        .replace("Plain(\"requires_shipping\")", "RequiresShipping")
+        .replace(", is_probe: false", "")
+        .replace(", zero_price: None, separates_rows: false, ignores_price_words: false", "")
+        .replace(", ignores_stock_words: false, clears_bad_values: false, reads_extra_cells: false", "")
         .replace(", rounds_prices: false, hides_unknown_status: false, blank_stock: None, changed_items: None", "")
         .replace(", is_delivery: false, has_arrived: None", "")
         .replace(", translates: false, rounds_down: false, skips_bad_rows: false", "")

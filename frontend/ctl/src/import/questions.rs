@@ -1,6 +1,6 @@
 //! Words the questions about a file, with one command that takes their answers.
 
-use import_plan::{Inquiry, PLACEHOLDER};
+use import_plan::{Inquiry, PLACEHOLDER, keeps_rows};
 use item_files::{Faults, Remedy};
 
 use crate::{failure::Failure, key::command_line};
@@ -25,12 +25,12 @@ pub fn refusal(name: &str, Inquiry { questions, arguments, .. }: &Inquiry) -> Fa
         }
     }
     let is_answered =
-        |question: &&Faults| question.remedies.len() > 1 || question.remedies.iter().any(|one| one.is_suggested);
-    let answered = questions.iter().filter(is_answered).count();
-    if answered > 0 {
-        let first = if answered < questions.len() { "correct the errors; then, " } else { "" };
+        |question: &Faults| question.remedies.len() > 1 || question.remedies.iter().any(|one| one.is_suggested);
+    if questions.iter().any(is_answered) {
+        let needs_correction = questions.iter().any(|question| !keeps_rows(&question.remedies));
+        let first = if needs_correction { "correct the errors; then, " } else { "" };
         let step = if arguments.iter().any(|word| word.ends_with(PLACEHOLDER)) {
-            format!("put one of the answers in place of each {PLACEHOLDER}, and run")
+            format!("replace each option that has {PLACEHOLDER} by an answer to its question, and run")
         } else {
             "if the suggested answers are right, run".to_owned()
         };

@@ -17,12 +17,13 @@ fn command_in(refusal: &str) -> String {
 
 #[test]
 fn a_command_has_a_placeholder_for_each_answer_that_the_file_does_not_support() {
-    let files: [(&[u8], &[&str]); 6] = [
+    let files: [(&[u8], &[&str]); 7] = [
         (b"Kod;Rest;Vara;Belopp\nA1;3;Caf\xe9;4,50\nA2;1;Te;1,00\n", &["Belopp", "Rest"]),
         (b"SKU,Vara,Pris,Antal\n1,Caf\xe9,4.50,3\n", &[]),
         ("Name;Preis;Verkaufspreis;Bestand\nCafé;4,50;5,00;3\n".as_bytes(), &["Preis"]),
         ("Código;Nombre;Precio;Existencias\nA;Café;4,50;3,000\n".as_bytes(), &["comma"]),
-        ("SKU,Name,Price,Stock\nA,Café,4.50,3.9\nB,Oil,5.00,1\n".as_bytes(), &["--fractions=down"]),
+        ("SKU,Name,Price,Stock\nA,Café,4.50,3.9\nB,Oil,5.00,1\n".as_bytes(), &["down"]),
+        ("Name,Price,Stock\nCafé,4.50 plus VAT,> 3\nCafé,5.00 plus VAT,1\n".as_bytes(), &["ignore", "ignore", "yes"]),
         ("SKU,Name,Price,Einheit,QtyAvailable_\nA,Café,4.50,6,3\n".as_bytes(), &[]),
     ];
     for (bytes, answers) in files {
@@ -32,6 +33,7 @@ fn a_command_has_a_placeholder_for_each_answer_that_the_file_does_not_support() 
         let asked = run(&store, &format!("import {}", file.display())).expect(1).err;
         let mut command = command_in(&asked);
         assert_eq!(command.matches("CHOOSE").count(), answers.len(), "{asked}");
+        assert!(!command.contains("CHOOSE CHOOSE"), "{asked}");
         for answer in answers {
             assert_ne!(run(&store, &command).status, 0, "{command}");
             command = command.replacen("CHOOSE", answer, 1);

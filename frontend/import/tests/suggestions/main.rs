@@ -1,6 +1,10 @@
 //! Tables with known sums, unfamiliar headers and decoy columns. An import gives those sums or asks, and so does one that takes
 //! every suggestion.
 
+mod containers;
+mod examples;
+mod traps;
+
 use http_api::json::{ImportPreview, PreviewChoice};
 use import_plan::{Choices, StoreFacts, preview};
 use proptest::{

@@ -1,0 +1,73 @@
+//! The words that people write beside a price or a quantity.
+
+use deunicode::deunicode;
+use money::split_price;
+
+use crate::header::plain;
+
+// Whole words, without accents, in the languages of `mapping/languages.rs`.
+const TAX: &str = "tax taxes vat gst mwst ust btw tva iva ttc ht brutto bruto netto";
+/// With one of these, an amount is what a buyer pays for one unit.
+const FINAL: &str = "incl including included inc inkl inklusive inclusief inclus incluse incluido incluida incluso inclusa with mit met \
+                     avec con com ttc gross brutto bruto lordo each ea piece pc stuck stk stuk unit unite unidad unidade pezzo";
+/// These change nothing beside one of those.
+const NEUTRAL: &str = "tax taxes vat gst mwst ust btw tva iva per pro par por la le al";
+const AT_LEAST: &str = "over morethan atleast uber mehrals plusde masde piudi maisde meerdan";
+/// A longer text is no price, and is not searched.
+const MAX_PRICE_BYTES: usize = 80;
+
+fn is_in(list: &str, word: &str) -> bool {
+    list.split_whitespace().any(|known| known == word)
+}
+
+fn folded(text: &str) -> impl Iterator<Item = String> {
+    text.split(|c: char| !c.is_alphabetic()).filter(|word| !word.is_empty()).map(|word| plain(&deunicode(word)))
+}
+
+/// Each way to divide a text into an amount and words after it, the longest amount first.
+pub fn divisions(text: &str) -> impl DoubleEndedIterator<Item = (&str, &str)> {
+    let is_gap = |c: char| c.is_whitespace() || matches!(c, '/' | '+' | '(');
+    let searched = if text.len() > MAX_PRICE_BYTES { "" } else { text };
+    let parts = searched.rmatch_indices(is_gap).map(|(at, _)| (text[..at].trim_end(), text[at..].trim_start()));
+    parts.filter(|(amount, words)| {
+        amount.contains(|c: char| c.is_ascii_digit())
+            && words.contains(char::is_alphabetic)
+            && !words.starts_with(|c: char| c.is_ascii_digit())
+    })
+}
+
+/// Whether these words say that the amount before them is what a buyer pays, as `incl. 21% VAT` does.
+pub fn are_final(words: &str) -> bool {
+    let has_quantity = words.contains(|c: char| c.is_ascii_digit()) && !words.contains('%');
+    !words.contains('+')
+        && !has_quantity
+        && folded(words).any(|word| is_in(FINAL, &word))
+        && folded(words).all(|word| is_in(FINAL, &word) || is_in(NEUTRAL, &word))
+}
+
+/// `€4.99` for `€4.99 plus VAT`. A text that does not speak of tax stays whole, and so does a rate such as `19% VAT`.
+pub fn without_tax_words(text: &str) -> &str {
+    let shortest = divisions(text).next_back().filter(|(_, words)| folded(words).any(|word| is_in(TAX, &word)));
+    shortest
+        .filter(|(amount, words)| !amount.ends_with('%') && !words.starts_with('%'))
+        .map_or(text, |(amount, _)| amount)
+}
+
+/// The number in `> 10`, `10+` or `10 pcs`. `< 10` has none, because that many units may not be there.
+pub fn quantity_among_words(text: &str) -> Option<&str> {
+    let ([before, after], number) = split_price(text);
+    let is_lower_bound = matches!(before, ">" | ">=" | "≥") || is_in(AT_LEAST, &folded(before).collect::<String>());
+    let has_suffix = after == "+" || after.starts_with(char::is_alphabetic);
+    let fits = if after.is_empty() { is_lower_bound } else { has_suffix && (before.is_empty() || is_lower_bound) };
+    (fits && !number.contains(|c: char| c.is_alphabetic() || matches!(c, '-' | '/'))).then_some(number)
+}
+
+/// What all texts end in, whatever its case.
+pub fn common_end<'a>(texts: impl Iterator<Item = &'a str>) -> String {
+    let shared = |end: &'a str, text: &'a str| {
+        let pairs = end.chars().rev().zip(text.chars().rev());
+        let length: usize = pairs.take_while(|(a, b)| a.eq_ignore_ascii_case(b)).map(|(c, _)| c.len_utf8()).sum();
+        &end[end.len() - length..]
+    };
+    texts.reduce(shared).unwrap_or_default().to_ascii_lowercase()
+}

@@ -1,0 +1,74 @@
+//! Makes sure that each row has a key of its own.
+
+use std::collections::HashMap;
+
+use super::{
+    Entry, Reader,
+    texts::{bounded, variant_id},
+};
+use crate::{
+    bad_rows::{Cause, RowError},
+    field::Field,
+    formats::Rule,
+    mapping::Mapping,
+    remarks::shown,
+    table::Line,
+};
+
+const ADVICE: &str = "give each row its own, or name a column that has one with --column source_id=COLUMN";
+
+/// The line that has claimed each key.
+#[derive(Default)]
+pub(super) struct Claims(HashMap<(&'static str, String), u64>);
+
+impl Claims {
+    pub fn add(&mut self, entry: &Entry, mapping: &Mapping) -> Result<(), RowError> {
+        let may_be_item = may_separate(mapping, entry) && entry.title.is_some();
+        let cause = if may_be_item { Cause::NoOwnKey } else { Cause::Other };
+        let missing = || cause.with(format!("the row has no key (item number, id or SKU): {ADVICE}"));
+        let key = entry.key().ok_or_else(missing)?;
+        let beside_number = entry.item_number.and(entry.source_id()).map(|id| ("source_id", id.to_owned()));
+        for key in [key].into_iter().chain(beside_number) {
+            if let Some(first) = self.0.get(&key) {
+                let title = entry.title.as_deref().filter(|_| mapping.is_title_key);
+                let (kind, value) = title.map_or((key.0, &*key.1), |title| ("title", title));
+                return Err(cause.with(format!("duplicate {kind} {}, first on line {first}: {ADVICE}", shown(value))));
+            }
+            self.0.insert(key, entry.line);
+        }
+        Ok(())
+    }
+}
+
+/// Rows for the locations of one item share its key, and only a title can make a row a new item.
+fn may_separate(mapping: &Mapping, entry: &Entry) -> bool {
+    let has_location_rows = mapping.all_locations.is_some() && mapping.location_columns.is_empty();
+    mapping.has(Field::Title)
+        && entry.item_number.is_none()
+        && !(has_location_rows || mapping.is_delivery || mapping.follows(Rule::Exact))
+}
+
+impl Reader<'_> {
+    /// Gives a row without a key its title as one, and numbers the repetitions of a key. Stores keep these ids, so their form
+    /// must never change. No other derived id has `%#`.
+    pub(super) fn separate(&mut self, line: &Line, entry: &mut Entry) {
+        if !self.options.separates_rows || !may_separate(self.mapping, entry) {
+            return;
+        }
+        let title = self.mapping.text(line, Field::Title);
+        if entry.key().is_none() && !title.is_empty() {
+            let id = variant_id(title, entry.profile.options.as_ref().unwrap_or(&Vec::new()));
+            (entry.profile.source_id, entry.has_derived_id) = (Some(Some(id)), true);
+            self.notes.add("rows without a key, which their titles identify", line.number);
+        }
+        let Some(key) = entry.key() else { return };
+        let repetition = self.repetitions.entry(key.clone()).or_default();
+        *repetition += 1;
+        if *repetition > 1 {
+            entry.profile.source_id = Some(Some(bounded(&format!("{}%#{repetition}", key.1))));
+            entry.former_id = None;
+            self.notes
+                .warn("rows that only their order tells from an earlier one, so keep it in later files", line.number);
+        }
+    }
+}

@@ -1,0 +1,24 @@
+//! Reads the fields whose columns need no rule.
+
+use super::{Entry, Reader};
+use crate::{Access, field::Field, plain_fields, table::Line};
+
+impl Reader<'_> {
+    /// An empty cell removes a text, and says nothing of a switch.
+    pub(super) fn read_plain_fields(&self, line: &Line, entry: &mut Entry) -> Result<(), String> {
+        // WooCommerce has no column for this.
+        if self.mapping.text(line, Field::Type).split(',').any(|name| name.trim() == "virtual") {
+            entry.profile.requires_shipping = Some(false);
+        }
+        for field in plain_fields().filter(|field| self.mapping.has(Field::Plain(field.name))) {
+            let column = Field::Plain(field.name);
+            match field.access {
+                Access::Text { set, .. } => set(&mut entry.profile, self.identifier(line, column)?),
+                Access::Switch { set, .. } => {
+                    self.flag(line, column)?.into_iter().for_each(|is_on| set(&mut entry.profile, is_on))
+                }
+            }
+        }
+        Ok(())
+    }
+}

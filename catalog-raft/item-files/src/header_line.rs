@@ -1,0 +1,32 @@
+//! Finds the header among the first lines of a table: by the names that it has, or else by the rows below it.
+
+use std::cmp::Reverse;
+
+use crate::{
+    header::MAX_ABOVE,
+    mapping::looks::is_price,
+    table::{Kind, Line},
+};
+
+/// How many lines show what a row is like.
+const SAMPLE: usize = 200;
+
+/// The position of the header, and whether it has the shape of one. `score` counts the known names in a line.
+pub fn find(lines: &[Line], score: impl Fn(&Line) -> usize) -> Option<(usize, bool)> {
+    let shaped = by_shape(lines);
+    // A single known word may as well be a title above the header, or a value.
+    let rank = |at: &usize| (score(&lines[*at]).max(1), shaped == Some(*at), lines[*at].width().min(2), Reverse(*at));
+    (0..lines.len().min(MAX_ABOVE + 1)).max_by_key(rank).map(|at| (at, shaped == Some(at)))
+}
+
+/// The fullest line of words above the first row that looks like an item. A letterhead has fewer cells, and so has a category.
+fn by_shape(lines: &[Line]) -> Option<usize> {
+    let size = |line: &Line| line.filled().count();
+    let has_number = |line: &Line| line.filled().any(|cell| cell.kind == Kind::Number || is_price(cell.text()));
+    let mut sizes: Vec<_> = lines.iter().take(SAMPLE).filter(|line| has_number(line)).map(size).collect();
+    sizes.sort_unstable();
+    let usual = *sizes.get(sizes.len() / 2)?;
+    let first_item = lines.iter().position(|line| has_number(line) && size(line) * 2 > usual)?;
+    let candidates = (0..first_item.min(MAX_ABOVE + 1)).filter(|at| !has_number(&lines[*at]) && size(&lines[*at]) > 1);
+    candidates.max_by_key(|at| (size(&lines[*at]), Reverse(*at)))
+}

@@ -1,0 +1,42 @@
+//! What the first records of an `.xls` workbook say about the program that wrote it. calamine does not tell.
+
+use std::io::{self, BufReader, Cursor, Read};
+
+use cfb::CompoundFile;
+
+// The records, by their names in Microsoft's specification [MS-XLS].
+const BOF: u16 = 0x0809;
+const EOF: u16 = 0x000A;
+const CODE_PAGE: u16 = 0x0042;
+const RECALC_ID: u16 = 0x01C1;
+/// The version in `BOF` from Excel 97 on.
+const BIFF8: [u8; 2] = [0, 6];
+
+#[derive(Debug, Default)]
+pub struct XlsFacts {
+    pub is_unicode: bool,
+    pub has_code_page: bool,
+    /// Whether a spreadsheet has calculated its formulas. Excel and LibreOffice say so, and libraries that only write do not.
+    pub is_calculated: bool,
+}
+
+impl XlsFacts {
+    pub fn of(bytes: &[u8]) -> io::Result<Self> {
+        let mut file = CompoundFile::open(Cursor::new(bytes))?;
+        let mut records = BufReader::new(file.open_stream("Workbook").or_else(|_| file.open_stream("Book"))?);
+        let (mut facts, mut head, mut body) = (Self::default(), [0; 4], Vec::new());
+        // calamine reports a stream that ends early.
+        while records.read_exact(&mut head).is_ok() {
+            body.clear();
+            records.by_ref().take(u16::from_le_bytes([head[2], head[3]]).into()).read_to_end(&mut body)?;
+            match u16::from_le_bytes([head[0], head[1]]) {
+                BOF => facts.is_unicode = body.starts_with(&BIFF8),
+                CODE_PAGE => facts.has_code_page = true,
+                RECALC_ID => facts.is_calculated = true,
+                EOF => break,
+                _ => {}
+            }
+        }
+        Ok(facts)
+    }
+}
