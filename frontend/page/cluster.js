@@ -2,6 +2,7 @@
 
 import { Chart, SPAN_MS, niceAbove } from "./charts.js";
 import { brief, clock, count, eachFrame, h, s, setAttr, setText, time } from "./dom.js";
+import { haltOf } from "./health.js";
 import { Replica } from "./replica.js";
 import { follow } from "./stream.js";
 import { Timeline } from "./timeline.js";
@@ -9,6 +10,15 @@ import { Timeline } from "./timeline.js";
 const RATE_OVER_MS = 5000;
 /** The front end asks each replica four times a second. So their answers may be this far apart. */
 const ASKED_WITHIN_S = 0.6;
+
+/** Whether the shop can sell. `sick` are the names of replicas with a symptom. */
+function verdictOf(cluster, sick) {
+  const halt = haltOf(cluster);
+  if (halt) return halt;
+  if (!cluster.leader) return "Orders wait until a leader is elected.";
+  if (cluster.orders.length > 0 && cluster.orders.every((view) => !view.active || view.why)) return "Orders wait until an order server is ready.";
+  return sick.includes(cluster.leader) ? "The shop can sell, but orders may be slow." : "The shop can sell.";
+}
 
 export class Cluster {
   #last = null;
@@ -123,7 +133,7 @@ export class Cluster {
     const from = this.#isOld ? `As it was at ${clock.format(this.#lastMessage)}: ` : "";
     const sick = cluster.catalogs.filter((view) => view.active && view.symptom).map((view) => view.node);
     const troubles = [["Not answering", down], ["Sick", sick]].filter(([, nodes]) => nodes.length > 0).map(([what, nodes]) => `${what}: ${nodes.join(", ")}.`);
-    setText(this.headline, `${from}${leads}. ${troubles.join(" ") || "All servers answer."}`);
+    setText(this.headline, `${from}${verdictOf(cluster, sick)} ${leads}. ${troubles.join(" ") || "All servers answer."}`);
     setAttr(this.headline, "data-bad", this.#isOld || !cluster.leader || troubles.length > 0);
   }
 

@@ -86,6 +86,8 @@ async fn a_sick_machine_is_shown_with_its_symptom() {
     cluster.set_machine_link("catalog-3", Link { largest: Some(1_400), ..Link::default() });
     browser.until_text(&card("catalog-3"), "check the MTU").await;
     browser.until_text(".headline", "Sick: catalog-3").await;
+    browser.until("document.querySelector('.headline').textContent.startsWith('The shop can sell')").await;
+    browser.picture("cluster-sick.png", false).await;
     cluster.net().heal();
     browser.until_text(".headline", "All servers answer").await;
     browser.is_content().await;

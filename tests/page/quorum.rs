@@ -25,7 +25,9 @@ async fn without_a_quorum_the_page_says_that_buying_fails_and_how_old_its_data_i
     browser.picture("no-quorum-light-desktop.png", false).await;
 
     browser.click("a[data-to=cluster]").await;
-    browser.until_text(".headline", "Nobody leads. Not answering: ").await;
+    browser
+        .until_text(".headline", "Nothing can be bought: 2 of 3 catalogs are down. Nobody leads. Not answering: ")
+        .await;
     browser.until_text(&format!(".replica[data-node='{leader}'] .badge"), "No majority").await;
     let down = format!(".replica[data-node='{}']", followers[0]);
     browser.until_text(&down, "Not answering since ").await;

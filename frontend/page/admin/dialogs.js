@@ -23,7 +23,13 @@ export function openDialog(title, ...content) {
   const onclose = () => {
     dialog.remove();
     // The button that opened it may be gone.
-    if (document.activeElement === document.body) byId("admin-title")?.focus({ preventScroll: true });
+    const focused = document.activeElement;
+    if (focused === document.body) byId("admin-title")?.focus({ preventScroll: true });
+    // Chromium gives a field its focus back without the caret, so the next scan would be lost.
+    if (focused instanceof HTMLInputElement && !focused.closest("dialog")) {
+      focused.blur();
+      focused.focus({ preventScroll: true });
+    }
   };
   // A scanner ends a code with Enter, and a key that is held down repeats. Neither means "save".
   const onkeydown = (/** @type {KeyboardEvent & {target: Element}} */ event) => {

@@ -28,7 +28,10 @@ const EVENTS = {
   warning: () => "Warning",
   cancel: () => "Order cancelled",
   adjustment: ({ quantity, on_hand_change }) => `${on_hand_change > 0 ? "Received" : on_hand_change < 0 ? "Removed" : "Adjusted by"} ${count(quantity)}`,
-  count: ({ quantity, locations }) => (locations ? `Counted, ${count(quantity)} on hand in all` : `Counted ${count(quantity)}${hasShipments() ? " unsold" : ""}`),
+  count: ({ quantity, locations, on_shelf, previous_on_shelf = 0 }) => {
+    if (on_shelf !== undefined) return `Counted ${count(on_shelf)} on the shelf, expected ${count(previous_on_shelf)}`;
+    return locations ? `Counted, ${count(quantity)} on hand in all` : `Counted ${count(quantity)}${hasShipments() ? " unsold" : ""}`;
+  },
   price: ({ unit_cost, previous_unit_cost = 0, currency }) => `Price from ${money(previous_unit_cost, currency)} to ${money(unit_cost, currency)}`,
   withdrawn: () => "Item withdrawn",
   shipment: ({ quantity }) => `Shipped ${count(quantity)}`,

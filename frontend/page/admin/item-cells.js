@@ -25,11 +25,18 @@ export const pictured = (picture, ...text) => h("div", { class: "pictured" }, pi
 export function statusOf(items) {
   const active = items.filter((item) => item.on_sale !== false);
   const open = active.filter((item) => !item.opens_at);
-  if (open.some((item) => item.tracked === false || item.quantity > lowStock())) return badge("Active", "good");
-  if (open.some((item) => item.quantity > 0)) return badge("Low stock", "warn");
+  const isActive = (/** @type {HTMLElement[]} */ ...stock) => h("span", {}, badge("Active", "good"), stock.flatMap((one) => [" ", one]));
+  if (open.some((item) => item.tracked === false || item.quantity > lowStock())) return isActive();
+  if (open.some((item) => item.quantity > 0)) return isActive(badge("Low stock", "warn"));
   if (open.length < active.length) return badge("Scheduled", "info");
-  if (open.some((item) => item.held > 0)) return badge("All held", "warn");
-  return active.length ? badge("Sold out", "bad") : badge("Hidden");
+  if (open.some((item) => item.held > 0)) return isActive(badge("All held", "warn"));
+  return active.length ? isActive(badge("Sold out", "bad")) : badge("Hidden");
+}
+
+/** @type {(items: Item[], figure: "on_shelf" | "committed") => string} A kit's units are those of its parts, and nobody counts an untracked item. */
+export function sumOf(items, figure) {
+  const own = items.filter((item) => !item.parts && (figure === "committed" || item.tracked !== false));
+  return own.length ? count(own.reduce((sum, item) => sum + (item[figure] ?? 0), 0)) : "–";
 }
 
 /** @type {(items: Item[]) => HTMLElement} "€5.00 – €7.50" */

@@ -3,10 +3,11 @@
 import { many } from "../dom.js";
 import { openForm } from "./dialogs.js";
 import { MAX_BYTES, checkField, futureTimeField, invalid, pairsField, priceField, textField, unitsField } from "./fields.js";
+import { ITEM_FIELDS } from "./item-fields.js";
 import { getItems } from "./item-search.js";
 import { checkNoTwin } from "./product-form/changes.js";
 import { retitled } from "./product-form/naming.js";
-import { attributeChanges, attributesField, groupField, pick, switchFields } from "./product-form/shared-fields.js";
+import { attributeChanges, attributesField, codeFields, groupField, pick, switchFields } from "./product-form/shared-fields.js";
 import { get, getLatestStock } from "./requests.js";
 import { topicField } from "./topics.js";
 
@@ -14,7 +15,7 @@ import { topicField } from "./topics.js";
 /** @typedef {import("./fields.js").Field} Field */
 
 /** Responses leave these out. */
-const DEFAULTS = { tracked: true, on_sale: true, requires_shipping: true };
+const DEFAULTS = Object.fromEntries(ITEM_FIELDS.filter(({ isSwitch }) => isSwitch).map(({ name }) => [name, true]));
 const MAX_COMPARED = 10_000;
 export const NO_PRICE = "Not saved yet: this item has no price, so anybody could buy it for nothing. Give it a price, or save again if it is free.";
 
@@ -80,13 +81,11 @@ function openEditor(item, form, review = undefined) {
 
 /** @type {(item: Item, intro?: string) => void} Gives one variant values of its own. */
 export function editVariant(item, intro = "This changes only this variant.") {
-  const code = { "data-scanned": true, maxBytes: MAX_BYTES.identifier };
   const fields = [
     textField("title", "Title", item.title, { required: true, maxBytes: MAX_BYTES.title }),
     priceField(item.cost),
     topicField(item.topic),
-    textField("sku", "SKU", item.sku, code),
-    textField("barcode", "Barcode", item.barcode, code),
+    ...codeFields(item),
     ...switchFields(item),
     groupField(item.product),
     pairsField("options", "Options", "Add option", item.options),

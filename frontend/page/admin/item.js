@@ -8,6 +8,7 @@ import { fullTitle, variantName } from "../variants.js";
 import { may } from "./access.js";
 import { historyCard } from "./history.js";
 import { statusOf, stockOf, thumbnail } from "./item-cells.js";
+import { ITEM_FIELDS } from "./item-fields.js";
 import { editSale, editVariant, getItem, withdrawItem } from "./item-forms.js";
 import { getItems, itemSearch } from "./item-search.js";
 import { canBecomeKit, editParts, kitCard } from "./kits.js";
@@ -39,6 +40,11 @@ function aboutCard(item) {
     image && !pictureOf(item) && h("p", { class: "hint" }, "The picture cannot be shown. Check its address under Edit, and that ", link("Settings", "settings"), " lists its site."));
 }
 
+/** @type {(item: Record<string, any>) => import("./types.js").Child[][]} The other switches show in the status and the stock. */
+const fieldFacts = (item) => ITEM_FIELDS
+  .filter(({ form, isSwitch, isPlain, followsParts }) => form !== "Never" && (isPlain || !isSwitch) && !(followsParts && item.parts))
+  .map(({ name, label, isSwitch }) => [label, isSwitch ? item[name] === false && "No" : item[name]]);
+
 /** @type {(item: Item) => import("./types.js").Child[]} */
 function detailCards(item) {
   const others = Object.entries(item.attributes ?? {}).filter(([name, value]) => value && name !== "image" && name !== "description");
@@ -47,9 +53,7 @@ function detailCards(item) {
       ["Price", h("b", {}, money(item.cost))],
       ...labelled(item.options),
       ["Category", link(topicName(item.topic), "items", { topic: item.topic })],
-      ["Shipping", !item.parts && item.requires_shipping === false && "Not needed"],
-      ["SKU", item.sku],
-      ["Barcode", item.barcode],
+      ...fieldFacts(item),
       ["Number", `#${item.item_number}`])),
     others.length > 0 && card("More details", null, facts(...labelled(Object.fromEntries(others)))),
   ];

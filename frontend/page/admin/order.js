@@ -53,7 +53,7 @@ function returnItems(order, locations) {
       if (lines.length === 0) invalid("Enter how many units come back.");
       const body = { lines, ...valuesOf(options) };
       const done = `Returned items from order ${orderName(order)}.`;
-      return { method: "POST", path: `/v1/orders/${order.id}/returns`, body: { ...body, if_returned: unitsIn(order.returned) }, olderBody: body, done };
+      return { method: "POST", path: `/v1/orders/${order.id}/returns`, body: { ...body, if_returned: unitsIn(order.returned) }, olderBodies: [body], done };
     },
     // Only the store knows what a return is worth, after remainders and refunds.
     onDone: (after) => {

@@ -1,4 +1,4 @@
-//! The overview: sales by day, best sellers, and what is low or sold out.
+//! The overview: what needs doing, sales by day, best sellers, and what is low or sold out.
 
 import { count, h, many } from "../dom.js";
 import { hasShipments, lowStock, money } from "../settings.js";
@@ -12,7 +12,7 @@ import { Panel } from "./live.js";
 import { owedItems } from "./owed.js";
 import { recentWarnings } from "./recent-warnings.js";
 import { get, getRows } from "./requests.js";
-import { webhookNotice } from "./webhooks.js";
+import { toDoCard } from "./to-do.js";
 import { badge, blank, card, link, muted, stats, table, titleBar, variantLink } from "./widgets.js";
 
 /** @typedef {import("./types.js").Page} Page */
@@ -102,14 +102,15 @@ const lowItems = (page) => new Panel(page, async (signal) => {
 
 /** @param {Page} page */
 export function overviewPage(page) {
-  const top = [itemSearch(new Filters(page)), titleBar(page.title("Overview"), hasShipments() && may("read") && link("Orders to ship", "pack")), webhookNotice(page), owedItems(page)];
+  const top = [itemSearch(new Filters(page)), titleBar(page.title("Overview"), hasShipments() && may("read") && link("Orders to ship", "pack"))];
+  const work = [toDoCard(page), owedItems(page)];
   const low = card("Low or sold out", link("View all", "items", { show: "low" }), lowItems(page).element);
-  if (!may("read")) return [...top, ...firstStepsOr(page, locked("read", "sales"), low)];
-  top.push(recentWarnings(page));
+  if (!may("read")) return [...top, ...firstStepsOr(page, ...work, locked("read", "sales"), low)];
+  work.push(recentWarnings(page));
   const [days, best] = [salesByDay(page), bestSellers(page)];
   const filters = new Filters(page, days, best);
   const controls = h("div", { class: "filters inline" },
     filters.select("days", "Period", PERIODS), filters.select("as", "View", [["", "Chart"], ["table", "Table"]]), filters.channel());
   const kits = h("div", { class: "filters inline" }, filters.select("kits", "Count kits", [["", "As their parts"], ["whole", "As kits"]]));
-  return [...top, ...firstStepsOr(page, card("Sales by day", controls, days.element), h("div", { class: "columns" }, card("Best sellers", kits, best.element), low))];
+  return [...top, ...firstStepsOr(page, ...work, card("Sales by day", controls, days.element), h("div", { class: "columns" }, card("Best sellers", kits, best.element), low))];
 }

@@ -1,9 +1,10 @@
 //! A table of products, each of which opens to show its variants.
 
 import { count, h, many, topicName } from "../dom.js";
+import { hasShipments } from "../settings.js";
 import { fullTitle, productTitle, variantName } from "../variants.js";
 import { icon } from "./icons.js";
-import { pictured, priceOf, statusOf, stockOf, thumbnail } from "./item-cells.js";
+import { pictured, priceOf, statusOf, stockOf, sumOf, thumbnail } from "./item-cells.js";
 import { patch } from "./live.js";
 import { productKey } from "./products.js";
 import { itemLink, muted, table } from "./widgets.js";
@@ -35,6 +36,16 @@ function categoryOf({ variants }) {
   return muted(size > 1 ? `${count(size)} categories` : topicName(variants[0].topic));
 }
 
+/** @type {import("./widgets.js").Column<Row>[]} */
+const SHELF_COLUMNS = [
+  ["On shelf", (row) => (row.isWhole ? sumOf(row.variants, "on_shelf") : muted("–")), "number extra"],
+  ["To ship", (row) => (row.isWhole ? sumOf(row.variants, "committed") : muted("–")), "number extra"],
+];
+
+/** @type {(row: Row) => HTMLElement | false} A phone has no room for those columns. */
+const shelfHint = ({ variants }) => variants.some((item) => !item.parts && item.tracked !== false)
+  && h("div", { class: "muted" }, `${sumOf(variants, "on_shelf")} on shelf · ${sumOf(variants, "committed")} to ship`);
+
 /**
  * @param {import("./selection.js").Selection | false} selection
  * @param {string} [handle] of a product that is open at first
@@ -52,7 +63,7 @@ export function productTable(selection, handle) {
   const name = (row) => {
     const [item] = row.matches;
     const title = item.product ? productTitle(item) : fullTitle(item);
-    const status = row.isWhole && h("div", { class: "on-phone" }, statusOf(row.variants));
+    const status = row.isWhole && h("div", { class: "on-phone" }, statusOf(row.variants), hasShipments() && shelfHint(row));
     const sku = item.sku && h("div", { class: "hint extra" }, muted(item.sku));
     if (row.isVariant) return h("div", { class: "indented" }, itemLink({ ...item, title: item.options ? variantName(item) : item.title }), sku, status);
     if (row.variants.length === 1) return pictured(thumbnail(row.cover), itemLink({ ...item, title }), sku, status);
@@ -74,6 +85,7 @@ export function productTable(selection, handle) {
       ["Status", (row) => (row.isWhole ? [statusOf(row.variants), exceptions(row)] : muted("–")), "extra"],
       ["Category", (row) => !row.isVariant && categoryOf(row), "text wide"],
       ["Price", (row) => (row.isWhole ? priceOf(row.variants) : muted("–")), "number"],
+      ...(hasShipments() ? SHELF_COLUMNS : []),
       ["Available", (row) => (row.isWhole ? stockOf(row.variants) : muted("–")), "number units"],
     ];
     if (selection) {

@@ -23,6 +23,7 @@ const MESSAGES = {
   "not-on-shelf": ({ item_number, left }) => `Not saved: the shelf has ${left} of item #${item_number}. The others are promised or owed, so receive them first.`,
   "units-promised": () => "Not saved: promised units need shipments and a tracked item that ships. Receive them, or take the promise back, first.",
   "returns-changed": () => "Not saved: somebody has returned units of this order since you opened this form. Close it and check the order.",
+  "shipments-changed": () => "Not saved: somebody has just shipped units of this order. Check the order.",
   "already-bought": () => "The customer has bought this hold in the meantime. It is now under Orders.",
   "sale-running": () => "Customers are already waiting in line. An opening time can be set once the waiting list is empty.",
 };

@@ -62,9 +62,9 @@ const ALL_PARTS = "*";
  */
 export function shipmentWrite(order, body, from) {
   const isSplit = order.to_ship?.some(({ location }) => location !== from);
-  const olderBody = from ? { ...(isSplit && { location: from }), ...body } : undefined;
+  const olderBodies = [{ ...body, from }, ...(from ? [{ ...(isSplit && { location: from }), ...body }] : [])];
   const done = `Shipped ${many(unitsIn(body.lines), "unit")} of order ${orderName(order)}.`;
-  return { method: "POST", path: `/v1/orders/${order.id}/shipments`, body: { ...body, from }, olderBody, done };
+  return { method: "POST", path: `/v1/orders/${order.id}/shipments`, body: { ...body, from, if_shipped: unitsIn(order.shipped) }, olderBodies, done };
 }
 
 const CHANGED = "Not saved: some of these units were shipped or taken back in the meantime. Close this form and check the order.";
@@ -94,12 +94,12 @@ export function shipOrder(order, locations, packersLocation) {
     write: () => {
       if (isSplit && !part.read()) invalid("Choose which location’s part you ship.");
       const write = shipmentWrite(order, { lines: units.read(), ...valuesOf([...options, reference]) }, origin());
-      // The store refuses units that have left, but would take a second partial shipment.
+      // The store notices only other shipments, and below level 10 not even those.
       return get(`/v1/orders/${order.id}`, { read: "linearizable" }).then((now) => (packingState(now) === packingState(order) ? write : invalid(CHANGED)));
     },
     explain: ({ code, facts }) => {
       if (code === "below-zero") return tooFew(locations, facts);
-      return code === "not-bought" && !facts.cancelled ? CHANGED : undefined;
+      return code === "shipments-changed" || (code === "not-bought" && !facts.cancelled) ? CHANGED : undefined;
     },
   });
   const tracking = inputOf(reference);

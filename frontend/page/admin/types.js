@@ -82,7 +82,7 @@
 /** @typedef {{location: string, on_hand_change: number, quantity?: number}} ChangeAt */
 /** @typedef {{committed_change?: number, owed_change?: number, promised_change?: number}} Changes */
 /** @typedef {{line?: string, kit?: number, kit_quantity?: number, refunded?: number, corrected?: number}} InBasket */
-/** @typedef {Units & Changes & InBasket & {on_hand_change: number, unit_cost: number, previous_unit_cost?: number, currency?: string, locations?: ChangeAt[], requires_shipping?: boolean, warning?: Warning}} Movement */
+/** @typedef {Units & Changes & InBasket & {on_hand_change: number, unit_cost: number, previous_unit_cost?: number, currency?: string, locations?: ChangeAt[], requires_shipping?: boolean, warning?: Warning, on_shelf?: number, previous_on_shelf?: number}} Movement */
 /** @typedef {{cursor: string, time: string, kind: string, order?: string, by?: string, reason?: string, reference?: string, order_reference?: string, channel?: string, currency?: string, amount?: number, lines: Movement[]}} Entry */
 
 /** @typedef {{refunded?: {amount: number}, corrected?: {amount: number}}} SalesWithoutUnits */

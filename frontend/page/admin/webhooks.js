@@ -6,8 +6,8 @@ import { closeDialog, openDialog, openForm } from "./dialogs.js";
 import { invalid, selectField, textField, unitsField } from "./fields.js";
 import { dateTime, duration } from "./format.js";
 import { Panel } from "./live.js";
-import { get } from "./requests.js";
-import { actions, badge, blank, button, facts, link, muted, titleBar, toast } from "./widgets.js";
+import { Problem, get } from "./requests.js";
+import { actions, badge, blank, button, facts, muted, titleBar, toast } from "./widgets.js";
 import { send } from "./writes.js";
 
 /** @typedef {{time: string, status?: number, error?: string}} Attempt */
@@ -137,12 +137,15 @@ function describe(webhook) {
       button("Remove", () => remove(webhook))));
 }
 
-/** @type {(page: import("./types.js").Page) => HTMLElement | false} For the overview: nothing, unless a webhook needs attention. */
-export const webhookNotice = (page) => may("operate") && may("read") && new Panel(page, async (signal) => {
-  // A store whose upgrade is not finished has none.
-  const { webhooks } = await get("/v1/webhooks", {}, signal).catch(() => ({ webhooks: [] }));
-  return [webhooks.some(needsAttention) && h("p", { class: "notice" }, "Other systems are not getting their events. ", link("See webhooks", "webhooks"))];
-}).element;
+/** @type {(signal: AbortSignal) => Promise<number>} */
+export async function countStoppedWebhooks(signal) {
+  const { webhooks } = await get("/v1/webhooks", {}, signal).catch((error) => {
+    // A store whose upgrade is not finished has none.
+    if (error instanceof Problem && error.code === "upgrade-required") return { webhooks: [] };
+    throw error;
+  });
+  return webhooks.filter(needsAttention).length;
+}
 
 /** @param {import("./types.js").Page} page */
 export function webhooksPage(page) {

@@ -16,7 +16,7 @@ import { button, toast } from "./widgets.js";
  * @property {string} method
  * @property {string} path
  * @property {object} [body]
- * @property {object} [olderBody] what to send instead while an unfinished upgrade refuses `body`
+ * @property {object[]} [olderBodies] what to send instead, in this order, while an unfinished upgrade refuses `body`
  * @property {string} done tells the user its effect
  */
 
@@ -71,7 +71,7 @@ function draw() {
 export const isUncertain = ({ isTransient, code }) => isTransient || NOT_FINAL.includes(code);
 
 /** @type {(write: Omit<Write, "done">, key: string) => Promise<any>} Sends once. Throws a `Problem`. */
-export async function attempt({ method, path, body, olderBody }, key) {
+export async function attempt({ method, path, body, olderBodies = [] }, key) {
   for (;;) {
     const answer = await tryOnce(path, { method, body, key }).catch((error) => (error instanceof TokenNeeded ? error : null));
     if (answer instanceof TokenNeeded) {
@@ -80,7 +80,8 @@ export async function attempt({ method, path, body, olderBody }, key) {
     }
     if (!answer || answer.status >= 300) {
       const problem = new Problem(answer);
-      if (olderBody && problem.code === "upgrade-required") return attempt({ method, path, body: olderBody }, key);
+      const [older, ...rest] = olderBodies;
+      if (older && problem.code === "upgrade-required") return attempt({ method, path, body: older, olderBodies: rest }, key);
       throw problem;
     }
     readFrom(answer.revision ?? 0);

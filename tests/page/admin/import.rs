@@ -184,3 +184,26 @@ async fn a_delivery_note_is_asked_about_and_added_once() {
     admin.is_read("There is nothing to import").await;
     admin.has_no_errors().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn all_questions_about_the_rows_come_at_once_and_keep_them() {
+    let options = Options::single().items_csv("item_number,title,topic,cost,quantity\n");
+    let Some(admin) = Admin::start("admin-import-rows", options).await else { return };
+    admin.visit("import", "Choose a file").await;
+    admin.upload("Name,Price,Stock\n<b>Pin</b>,1 plus VAT,> 10\n<b>Pin</b>,2,3\nAwl,0,1\n", "Say how to read").await;
+    assert_eq!(admin.value("document.querySelectorAll('.question').length").await, 4);
+    assert!(!admin.text(VIEW).await.contains("--"), "the page has no command line");
+    admin.looks_right("import-rows").await;
+    for answer in
+        ["Buyers pay these amounts", "Take the number alone", "They are separate items", "These items have no price"]
+    {
+        admin.type_into(&format!(".question button[data-key^='{answer}']"), &ENTER.to_string()).await;
+        admin.until(&format!("!document.querySelector(\".question button[data-key^='{answer}']\")")).await;
+        admin.is_read("Columns").await;
+    }
+    admin.sees(VIEW, "Awl €0.00, 1 in stock, not active").await;
+    admin.imports("Import 3 items", "Imported: 3 new").await;
+    let pin = admin.get("/v1/items/1").await;
+    assert_eq!((&pin["cost"], &pin["quantity"]), (&json!(100), &json!(10)));
+    admin.has_no_errors().await;
+}

@@ -68,7 +68,7 @@ async fn a_product_is_listed_once_with_its_variants_of_all_pages() {
     admin.is_refused("Enter a price").await;
     admin.type_into("[data-variant=XL] [name=variant_cost]", "30").await;
     admin.save().await;
-    admin.sees("[data-key=Variants]", "XL Sold out €30.00 0").await;
+    admin.sees("[data-key=Variants]", "XL Active Sold out €30.00 0").await;
     admin.has_no_errors().await;
 }
 

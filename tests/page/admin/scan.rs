@@ -3,6 +3,7 @@
 mod codes;
 mod drafts;
 mod item_page;
+mod new_barcode;
 mod till;
 
 use cluster_config::Right;

@@ -149,6 +149,6 @@ async fn mistakes_are_corrected() {
     admin.choose("Edit").await;
     admin.click("[name=requires_shipping]").await;
     admin.save().await;
-    admin.sees(VIEW, "Shipping Not needed").await;
+    admin.sees(VIEW, "Needs shipping No").await;
     admin.has_no_errors().await;
 }

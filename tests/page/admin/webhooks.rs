@@ -33,8 +33,9 @@ async fn a_webhook_is_added_noticed_when_it_stops_and_removed() {
 
     admin.create("/v1/orders", json!({"lines": [{"item_number": 1, "quantity": 1}], "reference": "<b>SO-1</b>"})).await;
     admin.sees(VIEW, "Its receiver answered 410").await;
-    admin.visit("", "Other systems are not getting their events").await;
-    admin.visit("webhooks", "status 410").await;
+    admin.visit("", "1 webhook failing").await;
+    admin.click(".to-do a").await;
+    admin.sees(VIEW, "status 410").await;
     status.store(204, SeqCst);
     admin.choose("Resume").await;
     admin.sees(VIEW, "Active").await;

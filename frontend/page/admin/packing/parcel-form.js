@@ -1,6 +1,6 @@
 //! One order as the packer sees it: its note, and the units that go into the parcel. It never changes by itself.
 
-import { count, h, isolated } from "../../dom.js";
+import { count, h, isolated, setAttr, setText } from "../../dom.js";
 import { fullTitle } from "../../variants.js";
 import { invalid } from "../fields.js";
 import { dateTime, parseAmount } from "../format.js";
@@ -11,10 +11,11 @@ import { actions, button, card, facts, link, table } from "../widgets.js";
 import { kitHeading, parcelsBefore, rowsUnderKits } from "./kit-rows.js";
 import { itemCell } from "./paper.js";
 import { Shelves, byItem, dueAt, lineOf, sourcesOf, unmatchedOf, without } from "./parcels.js";
+import { Ticks } from "./ticks.js";
 import { guardQuantity } from "./tracking.js";
 
 /** @typedef {import("../types.js").Units} Units */
-/** @typedef {import("./kit-rows.js").Row & {input?: HTMLInputElement, missing?: number}} Row */
+/** @typedef {import("./kit-rows.js").Row & {input?: HTMLInputElement, missing?: number, tally?: HTMLElement}} Row */
 
 export class ParcelForm {
   /** Whether the packer has scanned this order's number, and so has it in hand. */
@@ -49,6 +50,7 @@ export class ParcelForm {
     if (this.location) content = this.#table(this.location, new Shelves(items), tracking);
     else if (this.hasUnits) content = [h("p", {}, "This order is split between locations. Which part do you pack?"), actions(...sources.map((code) => button(name(code), () => onChoose(code))))];
     else content = h("p", { class: "blank" }, `This order has nothing to ship${chosen && locations.length ? ` at ${name(chosen)}` : ""}.`);
+    this.ticks = new Ticks(order, this.#rows);
     const elsewhere = this.location || !this.hasUnits ? without(dueAt(order), this.location ? dueAt(order, this.location) : []) : [];
     this.contents = card(this.location && locations.length ? `Parcel from ${name(this.location)}` : "Parcel", null,
       notice("Note:", order.note) || null,
@@ -75,7 +77,7 @@ export class ParcelForm {
       const label = `Units of ${fullTitle(lineOf(order, item_number))}${partOf ? ` in ${fullTitle(partOf.line)}` : ""}`;
       const input = h("input", { name, value, inputmode: "numeric", autocomplete: "off", "aria-label": label });
       guardQuantity(input, quantity, tracking);
-      return { ...row, input, missing: quantity - value };
+      return { ...row, input, missing: quantity - value, tally: h("span", { class: "badge", hidden: true }) };
     });
     const shortage = (/** @type {Row} */ { item_number, missing }) => {
       const { on_shelf = 0, committed = 0 } = shelves.stockAt(item_number, location);
@@ -90,25 +92,38 @@ export class ParcelForm {
         const cell = [...itemCell(line), line.sku && h("div", { class: "muted" }, h("bdi", {}, line.sku)), shortage(row)];
         return row.partOf ? h("div", { class: "kit-part" }, cell) : cell;
       }, "text stretch"],
-      ["Units", ({ input, quantity }) => input && h("span", { class: "packed" }, input, `of ${count(quantity)}`), "number"],
+      ["Units", ({ input, quantity, tally }) => input && [h("span", { class: "packed" }, input, `of ${count(quantity)}`), h("div", {}, tally)], "number"],
     ], this.#rows, (_, index) => index);
   }
 
-  /** @type {(number: number) => boolean} */
-  has(number) {
-    return this.#rows.some((row) => row.item_number === number);
+  /** Shows the scanned units in their rows. An item's earlier row fills up first. */
+  drawTicks() {
+    let left = this.ticks.units;
+    const isChecking = left.length > 0;
+    for (const { item_number, quantity, tally } of this.#rows) {
+      if (!tally) continue;
+      const units = Math.min(quantity, unitsIn(left, item_number));
+      left = without(left, [{ item_number, quantity: units }]);
+      tally.hidden = !isChecking;
+      setText(tally, `${count(units)} scanned`);
+      setAttr(tally, "data-tone", units === quantity ? "good" : "warn");
+    }
+  }
+
+  /** @returns {Units[]} The units in the fields. Throws `Invalid`. */
+  entered() {
+    return byItem(this.#rows.map(({ item_number, quantity, input }) => {
+      const units = parseAmount(input?.value.trim() || "0", 0);
+      if (units === null || units > quantity) invalid(`Enter from 0 to ${count(quantity)} units of “${fullTitle(lineOf(this.order, item_number))}”.`);
+      return { item_number, quantity: units };
+    }).filter(({ quantity }) => quantity > 0));
   }
 
   /** @returns {import("./parcels.js").Parcel} Throws `Invalid` unless the form describes one. */
   read() {
     const { order, location } = this;
     if (!location) invalid(this.hasUnits ? "Choose which location’s part you pack." : "This order has nothing to ship here. Go on to the next one.");
-    const entered = this.#rows.map(({ item_number, quantity, input }) => {
-      const units = parseAmount(input?.value.trim() || "0", 0);
-      if (units === null || units > quantity) invalid(`Enter from 0 to ${count(quantity)} units of “${fullTitle(lineOf(order, item_number))}”.`);
-      return { item_number, quantity: units };
-    }).filter(({ quantity }) => quantity > 0);
-    const lines = byItem(entered);
+    const lines = this.entered();
     return lines.length ? { order, location, lines } : invalid("The parcel is empty. Enter its units, or skip this order.");
   }
 }

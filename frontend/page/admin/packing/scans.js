@@ -1,9 +1,9 @@
 //! Tells what a packer has scanned: an order, an item, a label that is used already, or a new label.
 
-import { byCode } from "../item-search.js";
 import { byNumber, noneIfTooOld, suffixIn } from "../order-numbers.js";
 import { orderName } from "../purchases.js";
 import { get, getRows, unlessMissing } from "../requests.js";
+import { findByCode } from "../scan/lookup.js";
 import { withRetries } from "./queue.js";
 
 /** @typedef {import("../types.js").Order} Order */
@@ -26,9 +26,9 @@ async function ordersWith(code, signal) {
  * @type {(code: string, signal: AbortSignal) => Promise<{orders: Order[], items: import("../types.js").Item[], labelled: Order[]}>}
  */
 export async function identify(code, signal) {
-  const [orders, items, { rows: labelled }] = await Promise.all([
+  const [orders, { items }, { rows: labelled }] = await Promise.all([
     withRetries(() => ordersWith(code, signal)),
-    withRetries(() => byCode(code, {}, signal)),
+    findByCode(code),
     withRetries(() => getRows("orders", { shipment_reference: code, limit: 1 }, signal)).catch(noneIfTooOld),
   ]);
   return { orders, items, labelled };

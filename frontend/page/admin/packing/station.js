@@ -4,7 +4,7 @@
 //! screen when it was made, and can ship only that one. A label by itself ships nothing: it needs the order's number before
 //! it, or Enter after it.
 
-import { h, many, setAttr, setText } from "../../dom.js";
+import { count, h, many, setAttr, setText } from "../../dom.js";
 import { fullTitle } from "../../variants.js";
 import { Invalid, invalid } from "../fields.js";
 import { isolateQuoted } from "../format.js";
@@ -13,10 +13,11 @@ import { loadLocations } from "../locations.js";
 import { orderName, unitsIn } from "../purchases.js";
 import { Problem, get, unlessMissing } from "../requests.js";
 import { shipmentWrite } from "../shipping.js";
-import { actions, address, button, link, titleBar } from "../widgets.js";
+import { actions, address, button, link, titleBar, toast } from "../widgets.js";
 import { Unconfirmed, send } from "../writes.js";
 import { ParcelForm } from "./parcel-form.js";
 import { dueAt, packingState, sourcesOf } from "./parcels.js";
+import { isProductCode } from "./product-codes.js";
 import { describeScope, itemsOf, oldestToPack, scopeOf, skipsWaiting, withRetries } from "./queue.js";
 import { ScanField } from "./scan-field.js";
 import { identify } from "./scans.js";
@@ -28,7 +29,7 @@ import { slip } from "./slips.js";
 /** @typedef {{form: ParcelForm | null, parcel: Parcel | Invalid}} Screen What the packer saw when they scanned or pressed. */
 
 const WATCH_INTERVAL_MS = 4000;
-const HINT = "Scan the label, then press Enter. If you scan the packing slip first, the label alone ships the order.";
+const HINT = "Scan the label, then press Enter. If you scan the packing slip first, the label alone ships the order. To check the parcel, scan each unit before the label.";
 
 export class Station {
   /** @type {ParcelForm | null} */
@@ -46,6 +47,7 @@ export class Station {
   #waiting = 0;
 
   #message = h("p", { class: "verdict", role: "status" });
+  #answers = h("div", { class: "actions", role: "group", "aria-label": "Answers", hidden: true });
   #contents = h("div", { class: "stack" }, h("p", { class: "card blank" }, "Loading…"));
   #details = h("div", { class: "stack" });
   #paper = h("div", { class: "papers print-only" });
@@ -72,7 +74,7 @@ export class Station {
       h("div", { class: "stack" }, h("div", { class: "aside" }, this.#watcher.element), this.#contents),
       h("div", { class: "stack" },
         h("div", { class: "card" }, h("div", { class: "field" }, this.#caption, this.#field.input, this.#hint),
-          actions(this.#shipButton, this.#printButton, this.#skipButton), this.#message),
+          actions(this.#shipButton, this.#printButton, this.#skipButton), this.#message, this.#answers),
         this.#details));
     /** @type {Child[]} */
     this.content = [titleBar(page.title("Pack orders"), link("Back to the list", "pack", this.scope)), this.#element, this.#paper];
@@ -109,7 +111,28 @@ export class Station {
   #say(text, tone = "info") {
     setText(this.#message, isolateQuoted(text));
     setAttr(this.#message, "data-tone", tone);
+    this.#answers.hidden = true;
     if (tone === "bad") this.#message.scrollIntoView({ block: "nearest" });
+  }
+
+  /**
+   * No scan and no Enter answers it, because a packer who has not looked up makes those too. Anything else that is done dismisses it.
+   * @type {(text: string, answers: [label: string, act: () => unknown][]) => void}
+   */
+  #ask(text, answers) {
+    this.#say(text, "warn");
+    // That of the order before would say "Shipped".
+    toast("");
+    const buttons = answers.map(([label, act]) => {
+      const element = button(label, () => {
+        this.#field.focus();
+        this.#inTurn(async () => element.isConnected && !this.#answers.hidden && act());
+      });
+      return element;
+    });
+    this.#answers.replaceChildren(...buttons);
+    this.#answers.hidden = false;
+    this.#answers.scrollIntoView({ block: "nearest" });
   }
 
   /** @returns {Screen} */
@@ -144,6 +167,7 @@ export class Station {
   #show(form, contents) {
     if (this.page.signal.aborted) return;
     this.#form = form;
+    this.#answers.hidden = true;
     this.#contents.replaceChildren(contents);
     this.#details.replaceChildren(form?.details ?? "");
     this.page.title(form ? `Pack order ${orderName(form.order)}` : "Pack orders");
@@ -207,10 +231,26 @@ export class Station {
     if (labelled.length) invalid(`The tracking number “${code}” is already on order ${orderName(labelled[0])}, so it was not used again.`);
     const form = this.#form;
     if (!form?.hasUnits) invalid(`No order has the number “${code}”.`);
-    if (items.length) {
-      const item = items.find(({ item_number }) => form.has(item_number));
-      return item ? this.#say(`“${fullTitle(item)}” belongs in this parcel.`, "good") : invalid(`“${fullTitle(items[0])}” does not belong in this parcel.`);
-    }
+    if (items.length) return this.#tick(form, items);
+    if (!isProductCode(code)) return this.#takeLabel(form, code, screen);
+    return this.#ask(`“${code}” looks like a product’s barcode, but no item has it. Nothing was shipped.`, [
+      ["It is a product", () => this.#say("Check that it belongs in this parcel. It is not ticked off.")],
+      ["It is the tracking number", () => this.#takeLabel(form, code, this.#screen())],
+    ]);
+  }
+
+  /** @type {(form: ParcelForm, items: import("../types.js").Item[]) => void} */
+  #tick(form, items) {
+    const entered = form.entered();
+    const item = form.ticks.add(items, entered);
+    form.drawTicks();
+    const [scanned, all] = [unitsIn(form.ticks.units), unitsIn(entered)];
+    const state = form.ticks.difference(entered) ? `${count(scanned)} of ${many(all, "unit")} scanned.` : "The parcel is complete.";
+    this.#say(`“${fullTitle(item)}” belongs in this parcel. ${state}`, "good");
+  }
+
+  /** @type {(form: ParcelForm, code: string, screen: Screen) => Promise<void>} */
+  async #takeLabel(form, code, screen) {
     this.#label = code;
     this.#wasRefused = false;
     if (form.isInHand && form === screen.form) return this.#ship(screen);
@@ -251,19 +291,34 @@ export class Station {
     });
   }
 
-  /** @param {Screen} screen */
+  /** @type {(screen: Screen) => Promise<void>} */
   async #ship({ form, parcel }) {
     if (!form || form !== this.#form) return;
     if (parcel instanceof Invalid) throw parcel;
-    const { order, location, lines } = parcel;
+    const difference = form.ticks.difference(parcel.lines);
+    if (!difference) return this.#send(form, parcel);
+    const startOver = () => {
+      form.ticks.clear();
+      form.drawTicks();
+      this.#say("No unit is ticked off now.");
+    };
+    return this.#ask(`Not shipped. ${difference}`, [
+      ["Ship what was scanned", () => this.#send(form, { ...parcel, lines: form.ticks.units })],
+      ["Ship as entered", () => this.#send(form, form.read())],
+      ["Scan all again", startOver],
+    ]);
+  }
+
+  /** @type {(form: ParcelForm, parcel: Parcel) => Promise<void>} */
+  async #send(form, { order, location, lines }) {
     this.#say(`Shipping order ${orderName(order)}…`);
-    // The store refuses units that have left, but would take a second partial shipment.
+    // The store notices only other shipments, and below level 10 not even those.
     await this.#refuseIfChanged(form);
     const write = shipmentWrite(order, { lines, reference: this.#label || undefined }, this.#locations.length ? location : undefined);
     /** @type {Order} */
     const answer = await send(write).catch(async (error) => {
       if (error instanceof Unconfirmed) form.isUnconfirmed = true;
-      else if (error instanceof Problem && error.code === "not-bought") await this.#refuseIfChanged(form);
+      else if (error instanceof Problem && ["not-bought", "shipments-changed"].includes(error.code)) await this.#refuseIfChanged(form);
       throw error;
     });
     this.#label = "";

@@ -30,7 +30,7 @@ export function readChanges(rows, { title, shared, table }, more) {
     const options = optionsOf(row);
     const wanted = { ...own[index], options: row.choice.size ? options : null };
     if (!item) {
-      // Defaults are left out: until an upgrade is finished, the store refuses even that of `requires_shipping`.
+      // Defaults are left out: until an upgrade is finished, the store refuses even that of a new switch.
       const isGiven = (/** @type {[string, unknown]} */ [, value]) => value !== null && value !== true;
       const values = Object.entries({ title: variantTitle(title, options), ...inherited, ...wanted }).filter(isGiven);
       return withinLimits({ row, values: Object.fromEntries(values) });

@@ -1,7 +1,7 @@
 //! Makes the one request that saves a product, after comparing it with what the store has now.
 //!
-//! A change of one item names the values that it replaces, so the store itself refuses to overwrite another. A batch cannot
-//! do that. For it, the comparison just before is the only check.
+//! Each change names the values that it replaces, so the store itself refuses to overwrite others. The comparison tells the user
+//! what they are, and is the only check of a batch below level 10.
 
 import { newKey } from "../../api.js";
 import { many } from "../../dom.js";
@@ -9,6 +9,7 @@ import { currency, money } from "../../settings.js";
 import { variantName } from "../../variants.js";
 import { may } from "../access.js";
 import { invalid } from "../fields.js";
+import { ITEM_FIELDS } from "../item-fields.js";
 import { checkNoTwin, isSame } from "./changes.js";
 import { nameOf } from "./draft.js";
 import { freeHandle } from "./naming.js";
@@ -20,10 +21,7 @@ import { pick } from "./shared-fields.js";
 
 const MAX_REMARKS = 3;
 /** @type {Record<string, string>} */
-const LABELS = {
-  title: "Title", topic: "Category", sku: "SKU", barcode: "Barcode", options: "Options", product: "Variant group",
-  on_sale: "Active", tracked: "Track stock", requires_shipping: "Needs shipping",
-};
+const LABELS = { title: "Title", topic: "Category", options: "Options", ...Object.fromEntries(ITEM_FIELDS.map(({ name, label }) => [name, label])) };
 
 /** @type {(name: string, value: any) => string} */
 function nowIs(name, value) {
@@ -74,16 +72,31 @@ export class Saving {
     if (this.sent.length === 0) invalid("Nothing is left to save: what you changed is no longer part of this product.");
     const added = this.sent.filter(({ row }) => !row.item).length;
     const done = stored ? `Saved “${title}”${added ? ` with ${many(added, "new variant")}` : ""}.` : `Added “${title}”${added > 1 ? ` with ${many(added, "variant")}` : ""}.`;
-    return { ...(this.sent.length === 1 ? this.#single(this.sent[0]) : batch(this.sent)), done };
+    return { ...(this.sent.length === 1 ? this.#single(this.sent[0]) : this.#batch(this.sent)), done };
   }
 
   /** @type {(change: Change) => Omit<Write, "done">} */
   #single({ row: { item }, values }) {
     if (!item) return { method: "POST", path: "/v1/items", body: values };
+    return { method: "PATCH", path: `/v1/items/${item.item_number}`, body: { ...values, if_unchanged: this.#replaced(item, values) } };
+  }
+
+  /** @type {(changes: Change[]) => Omit<Write, "done">} */
+  #batch(changes) {
+    const isUpdate = changes.some(({ row }) => row.item);
+    // Each row needs a key. In an update, a SKU as the key would take over another item that has it.
+    const keyOf = (/** @type {Change} */ { row, values }) => (row.item ? { item_number: row.item.item_number } : (isUpdate || !values.sku) && { source_id: `admin:${newKey()}` });
+    const unguarded = { existing: isUpdate ? "update" : "refuse", items: changes.map((change) => ({ ...keyOf(change), ...change.values })) };
+    const items = changes.map(({ row: { item }, values }, index) => ({ ...unguarded.items[index], if_unchanged: item && this.#replaced(item, values) }));
+    return { method: "POST", path: "/v1/items:batch", body: { ...unguarded, items }, olderBodies: isUpdate ? [unguarded] : [] };
+  }
+
+  /** @type {(item: Item, values: Record<string, any>) => Record<string, any>} What the user has seen in place of these values. */
+  #replaced(item, values) {
     const seen = this.#seen.get(item.item_number) ?? item;
-    const if_unchanged = pick(seen, Object.keys(values));
-    if (values.attributes) if_unchanged.attributes = pick(seen.attributes ?? {}, Object.keys(values.attributes));
-    return { method: "PATCH", path: `/v1/items/${item.item_number}`, body: { ...values, if_unchanged } };
+    const replaced = pick(seen, Object.keys(values));
+    if (values.attributes) replaced.attributes = pick(seen.attributes ?? {}, Object.keys(values.attributes));
+    return replaced;
   }
 
   /** @type {(changes: Change[]) => Promise<void>} */
@@ -116,12 +129,4 @@ export class Saving {
       ...overwritten(attributes, seen.attributes, item.attributes).map((name) => nowIs(`“${name}”`, item.attributes?.[name])),
     ].map((remark) => (isNamed ? `“${nameOf(row)}”: ${remark}` : remark));
   }
-}
-
-/** @type {(changes: Change[]) => Omit<Write, "done">} */
-function batch(changes) {
-  const isUpdate = changes.some(({ row }) => row.item);
-  // Each row needs a key. In an update, a SKU as the key would take over another item that has it.
-  const keyOf = (/** @type {Change} */ { row, values }) => (row.item ? { item_number: row.item.item_number } : (isUpdate || !values.sku) && { source_id: `admin:${newKey()}` });
-  return { method: "POST", path: "/v1/items:batch", body: { existing: isUpdate ? "update" : "refuse", items: changes.map((change) => ({ ...keyOf(change), ...change.values })) } };
 }

@@ -4,6 +4,7 @@ import { many } from "../../dom.js";
 import { hasShipments } from "../../settings.js";
 import { productTitle } from "../../variants.js";
 import { MAX_BYTES, checkField, inputOf, pairsField, priceField, textField } from "../fields.js";
+import { ITEM_FIELDS } from "../item-fields.js";
 import { topicField } from "../topics.js";
 
 /** @typedef {import("../types.js").Item} Item */
@@ -12,12 +13,21 @@ import { topicField } from "../topics.js";
 const VARIES = "Differs between variants";
 const KNOWN_ATTRIBUTES = { description: "Description", image: "Picture address", vendor: "Vendor" };
 
-/** @type {(item: Partial<Item>) => Field[]} For a kit, its parts decide about tracking and shipping. */
-export const switchFields = (item) => [
-  checkField("on_sale", "Active", item.on_sale !== false, "If off, it is hidden from the shop."),
-  ...(item.parts ? [] : [checkField("tracked", "Track stock", item.tracked !== false, "If off, it never runs out.")]),
-  ...(hasShipments() && !item.parts ? [checkField("requires_shipping", "Needs shipping", item.requires_shipping !== false, "Turn this off for gift cards and downloads.")] : []),
-];
+const SWITCHES = ITEM_FIELDS.filter(({ isSwitch }) => isSwitch).map(({ name }) => name);
+
+/** @type {(item: Partial<Item>) => typeof ITEM_FIELDS} */
+const offeredFor = (item) => ITEM_FIELDS
+  .filter(({ form, followsParts }) => (form === "Always" || (form === "WithShipments" && hasShipments())) && !(followsParts && item.parts));
+
+/** @type {(item: Record<string, any>) => Field[]} */
+export const switchFields = (item) => offeredFor(item)
+  .filter(({ isSwitch }) => isSwitch)
+  .map(({ name, label, hint }) => checkField(name, label, item[name] !== false, hint));
+
+/** @type {(item: Record<string, any>) => Field[]} The texts that each variant has for itself. */
+export const codeFields = (item) => offeredFor(item)
+  .filter(({ isSwitch }) => !isSwitch)
+  .map(({ name, label, hint }) => textField(name, label, item[name], { hint, "data-scanned": true, maxBytes: MAX_BYTES.identifier }));
 
 /** @type {(attributes?: Record<string, string>) => Field} */
 export const attributesField = (attributes) => pairsField("attributes", "More details", "Add attribute", attributes, KNOWN_ATTRIBUTES);
@@ -93,7 +103,7 @@ export class SharedFields {
   forNewVariant() {
     const { attributes: changes, ...edits } = this.edits();
     const attributes = Object.entries({ ...this.#common.attributes, ...changes }).filter(([, value]) => value !== null);
-    const inherited = pick(this.#common, ["on_sale", "tracked", "requires_shipping", "opens_at", "per_customer"]);
+    const inherited = pick(this.#common, [...SWITCHES, "opens_at", "per_customer"]);
     return { topic: this.#template.topic, ...inherited, ...edits, attributes: attributes.length ? Object.fromEntries(attributes) : null };
   }
 }

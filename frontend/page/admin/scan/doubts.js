@@ -6,7 +6,8 @@ import { may } from "../access.js";
 import { MAX_UNITS } from "../fields.js";
 import { parseAmount } from "../format.js";
 import { assign, doubtsOf, draft, keyOf, scanBefore, update, useAsQuantity } from "./draft.js";
-import { describe } from "./queue.js";
+import { giveBarcode } from "./new-barcode.js";
+import { describe, work } from "./queue.js";
 import { say } from "./signals.js";
 
 /** @typedef {import("./draft.js").Entry} Entry */
@@ -89,5 +90,13 @@ export function doubtQuestion(mode) {
   const text = doubt === "untracked"
     ? whyNoStock(choices[0])
     : `No item has the SKU or barcode “${code}”.${may("read") ? "" : " Your token finds hidden items only by their SKU."}`;
-  return { text, details, choices: [remove, ["Keep it for later", park], ["Look it up again", () => lookAgain(scans)], ...(doubt === "unknown" ? asQuantity(entry) : [])] };
+  /** @type {Choices} */
+  const usual = [remove, ["Keep it for later", park], ["Look it up again", () => lookAgain(scans)]];
+  if (doubt !== "unknown") return { text, details, choices: usual };
+  if (!may("edit")) return { text, details: [...details, "Giving it to an item needs the right “edit”."], choices: [...usual, ...asQuantity(entry)] };
+  const give = () => giveBarcode(code, () => {
+    lookAgain(doubtsOf(mode).filter((one) => one.code === code && one.doubt === "unknown"));
+    work();
+  });
+  return { text, details, choices: [...usual, ...asQuantity(entry), ["Give it to an item", give]] };
 }

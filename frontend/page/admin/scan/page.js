@@ -91,7 +91,9 @@ class ScanScreen {
     // A field hands its number over when it loses the focus. The new line would move the button away in the middle of the click.
     const onmousedown = (/** @type {Event} */ event) => event.preventDefault();
     this.element = h("div", { class: "stack scan" },
-      titleBar(page.title("Stockroom"), link("Command codes", "count", { sheet: "commands", location: page.query.location })),
+      titleBar(page.title("Stockroom"), actions(
+        h("a", { class: "scan-exit", href: address("overview") }, "Overview"),
+        link("Command codes", "count", { sheet: "commands", location: page.query.location }))),
       h("section", { class: "card scan-desk", "aria-label": "Scanner" },
         h("div", { class: "scan-place" }, this.#modes, h("label", { hidden: true }, "Location", this.#location)),
         h("div", { class: "scan-fields" }, h("label", {}, "Scan or type a code", this.#code), h("label", {}, "Quantity", this.#quantity)),

@@ -20,12 +20,12 @@ const TAB: char = '\u{E004}';
 
 impl Admin {
     /// Waits until the screen has carried out all scans, and says `text`.
-    async fn says(&self, text: &str) {
+    pub(super) async fn says(&self, text: &str) {
         self.sees(".station:not([aria-busy]) .verdict", text).await;
     }
 
     /// A person's key comes later than a scanner's.
-    async fn confirm(&self) {
+    pub(super) async fn confirm(&self) {
         sleep(Duration::from_millis(200)).await;
         self.type_slowly("\r").await;
     }
@@ -70,8 +70,8 @@ async fn a_packer_ships_order_after_order_with_a_scanner_on_a_slow_connection() 
     admin.sees(VIEW, "Note: <b>Gift</b>").await;
     admin.scan("9780000000071").await;
     admin.says("does not belong in this parcel").await;
-    admin.scan("9780000000019").await;
-    admin.says("belongs in this parcel").await;
+    admin.scan_all(&["9780000000019", "DOS-1", "#2"]).await;
+    admin.says("belongs in this parcel. The parcel is complete.").await;
     admin.looks_right("station").await;
 
     // A label that is scanned into a quantity, twice, and then the label's other barcode.
@@ -174,7 +174,8 @@ async fn a_packer_ships_only_what_the_screen_showed_and_only_once() {
     admin.script(overtake).await;
     admin.enter_units(2, "1").await;
     admin.choose("Ship and next").await;
-    admin.says("Somebody else changed it at the same moment").await;
+    admin.says("Not shipped: order A was shipped or changed by somebody else").await;
+    assert_eq!(admin.parcels(&shared).await, json!([[null, 1], [null, 1], [null, 1]]));
     admin.script("window.fetch = real").await;
     admin.choose("Skip").await;
 

@@ -53,9 +53,9 @@ async fn shared_fields_change_together_and_nothing_else_does() {
     assert_eq!(admin.value("writes.length").await, 0);
     admin.save().await;
     let rows = json!([
-        {"item_number": 1, "title": "Linen shirt - S / Red", "topic": "Shirts"},
-        {"item_number": 2, "title": "Linen shirt - S / Blue", "topic": "Shirts"},
-        {"item_number": 3, "topic": "Shirts"},
+        {"item_number": 1, "title": "Linen shirt - S / Red", "topic": "Shirts", "if_unchanged": {"title": "Shirt - S / Red", "topic": "Tops"}},
+        {"item_number": 2, "title": "Linen shirt - S / Blue", "topic": "Shirts", "if_unchanged": {"title": "Shirt - S / Blue", "topic": "Sale"}},
+        {"item_number": 3, "topic": "Shirts", "if_unchanged": {"topic": "Tops"}},
     ]);
     assert_eq!(admin.value("writes").await, json!([{"existing": "update", "items": rows}]));
     assert_eq!(
@@ -63,6 +63,7 @@ async fn shared_fields_change_together_and_nothing_else_does() {
         json!([[1000, 8, null, "shirt/S/Red"], [500, 10, false, "shirt/S/Blue"], [1200, 10, null, "shirt/L/Red"]])
     );
 
+    an_edit_that_arrives_during_the_save_is_not_overwritten(&admin).await;
     a_new_value_adds_only_its_variants(&admin).await;
     one_variant_cannot_become_another(&admin).await;
 
@@ -86,6 +87,25 @@ async fn shared_fields_change_together_and_nothing_else_does() {
         ])
     );
     admin.has_no_errors().await;
+}
+
+async fn an_edit_that_arrives_during_the_save_is_not_overwritten(admin: &Admin) {
+    let overtake = "const real = fetch; window.fetch = async (url, options) => {
+        if (options.method === 'POST') {
+            window.fetch = real;
+            const headers = {...options.headers, 'idempotency-key': 'colleague'};
+            await real('/v1/items/3', {method: 'PATCH', headers, body: JSON.stringify({topic: 'Outlet'})});
+        }
+        return real(url, options);
+    }";
+    admin.choose("Edit").await;
+    admin.fill("topic", "Summer").await;
+    admin.script(overtake).await;
+    admin.is_refused("this product has just changed").await;
+    assert_eq!(listed(admin, "product=shirt", &["topic"]).await, json!([["Shirts"], ["Shirts"], ["Outlet"]]));
+    admin.is_refused("Category is now “Outlet”").await;
+    admin.choose("Cancel").await;
+    admin.patch("/v1/items/3", json!({"topic": "Shirts"})).await;
 }
 
 async fn a_new_value_adds_only_its_variants(admin: &Admin) {

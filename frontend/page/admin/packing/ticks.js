@@ -1,0 +1,81 @@
+//! The units of a parcel that the packer has scanned. Without any, nothing is checked.
+
+import { count, isolated } from "../../dom.js";
+import { fullTitle } from "../../variants.js";
+import { invalid } from "../fields.js";
+import { unitsIn } from "../purchases.js";
+import { byItem, lineOf, without } from "./parcels.js";
+
+/** @typedef {import("../types.js").Item} Item */
+/** @typedef {import("../types.js").Units} Units */
+/** @typedef {import("./kit-rows.js").Row} Row */
+
+export class Ticks {
+  /** @type {{number: number, units: Units[]}[]} The item of each scan, and the units that it stands for. */
+  #scans = [];
+
+  /**
+   * @param {import("../types.js").Order} order
+   * @param {Row[]} rows what is due at this location
+   */
+  constructor(order, rows) {
+    this.order = order;
+    this.rows = rows;
+  }
+
+  /** @returns {Units[]} */
+  get units() {
+    return byItem(this.#scans.flatMap(({ units }) => units));
+  }
+
+  clear() {
+    this.#scans = [];
+  }
+
+  /**
+   * Ticks off a unit, or the parts of a kit. Throws `Invalid` if the parcel has no room for it.
+   * @param {Item[]} items those that have the scanned code
+   * @param {Units[]} entered what is to go into the parcel
+   * @returns {Item}
+   */
+  add(items, entered) {
+    const due = items.filter(({ item_number }) => this.rows.some((row) => row.item_number === item_number));
+    if (due.length === 0) invalid(`“${fullTitle(items[0])}” does not belong in this parcel.`);
+    const room = without(entered, this.units);
+    for (const item of due) {
+      const units = this.#unitsOf(item.item_number);
+      if (units.length === 0 || without(units, room).length > 0) continue;
+      this.#scans.push({ number: item.item_number, units });
+      return item;
+    }
+    return invalid(this.#whyNoRoom(due[0], entered));
+  }
+
+  /** @type {(entered: Units[]) => string} How the scans differ from the parcel. Empty if they agree, or if there are none. */
+  difference(entered) {
+    if (this.#scans.length === 0) return "";
+    const list = (/** @type {Units[]} */ lines) =>
+      lines.map(({ item_number, quantity }) => `${count(quantity)} × ${isolated(fullTitle(lineOf(this.order, item_number)))}`).join(", ");
+    const [missing, extra] = [list(without(entered, this.units)), list(without(this.units, entered))];
+    return [missing && `Not scanned: ${missing}.`, extra && `Scanned, but not entered: ${extra}.`].filter(Boolean).join(" ");
+  }
+
+  /** @type {(number: number) => Units[]} Empty for a kit of which no further complete one is due. */
+  #unitsOf(number) {
+    const kits = this.rows.flatMap(({ item_number, heads }) => (heads && item_number === number ? [heads] : []));
+    if (kits.length === 0) return [{ item_number: number, quantity: 1 }];
+    const whole = kits.filter(({ complete }) => complete > 0);
+    const scanned = this.#scans.filter((scan) => scan.number === number).length;
+    if (scanned >= whole.reduce((sum, { complete }) => sum + complete, 0)) return [];
+    return whole[0].parts.map(({ item_number, quantity }) => ({ item_number, quantity: quantity / whole[0].complete }));
+  }
+
+  /** @type {(item: Item, entered: Units[]) => string} */
+  #whyNoRoom(item, entered) {
+    const [title, number] = [fullTitle(item), item.item_number];
+    if (item.parts) return `This parcel has room for no further whole “${title}”. Take it out, and scan single parts if any are missing.`;
+    const units = unitsIn(entered, number);
+    if (units >= unitsIn(this.rows, number)) return `One “${title}” too many: the parcel gets ${count(units)}. Take it out.`;
+    return `The parcel gets only ${count(units)} of “${title}” for now, and the rest follows later. Take it out, or raise its units and scan it again.`;
+  }
+}

@@ -1,0 +1,85 @@
+//! The overview's first card: what needs doing, each with a link to its list.
+
+import { count, h } from "../dom.js";
+import { hasShipments } from "../settings.js";
+import { may } from "./access.js";
+import { ZONE, daysAgo } from "./format.js";
+import { getItems } from "./item-search.js";
+import { Panel } from "./live.js";
+import { noneIfTooOld } from "./order-numbers.js";
+import { awaitsItems } from "./reported.js";
+import { getRows } from "./requests.js";
+import { unlessReadyIsUnknown } from "./waiting-orders.js";
+import { countStoppedWebhooks } from "./webhooks.js";
+import { address, card, link } from "./widgets.js";
+
+/** @typedef {import("./types.js").Query} Query */
+/** @typedef {{size: number, hasMore: boolean}} Size */
+/** @typedef {Size & {noun: string, label: string, href: string, tone: string}} Task */
+
+/** The store has no counts of these lists, so each is read up to this length. */
+const MOST = 100;
+const INTERVAL_MS = 5000;
+
+/** @type {<T>(rows: T[], sizeOf?: (row: T) => number) => Size} `rows` were read with room for one more than `MOST` */
+const measure = (rows, sizeOf = () => 1) =>
+  ({ size: rows.slice(0, MOST).reduce((sum, row) => sum + sizeOf(row), 0), hasMore: rows.length > MOST });
+
+/** @type {(size: Size) => string} */
+const figure = ({ size, hasMore }) => `${count(size)}${hasMore ? "+" : ""}`;
+
+/** @type {(query: Query, signal: AbortSignal) => Promise<{rows: import("./types.js").Order[]}>} */
+const orders = (query, signal) => getRows("orders", { ...query, limit: MOST + 1 }, signal);
+
+/** @type {(signal: AbortSignal) => Promise<Task[]>} */
+async function shipping(signal) {
+  if (!hasShipments() || !may("read")) return [];
+  /** @type {(label: string, tone: string, ready?: string) => Promise<Task>} */
+  const task = async (label, tone, ready) => {
+    const { rows } = await orders({ fulfilment: "unshipped", order: "oldest", ready }, signal);
+    return { ...measure(rows), noun: "order", label, tone, href: address("pack", { ready }) };
+  };
+  const both = await Promise.all([task("ready to ship", "info", "true"), task("waiting for stock", "warn", "false")]).catch(unlessReadyIsUnknown);
+  return both ?? [await task("to ship", "info")];
+}
+
+/** @type {(signal: AbortSignal) => Promise<Task[]>} */
+async function owed(signal) {
+  const found = await getItems({ owed: true, attributes: "false", limit: MOST + 1 }, signal).catch(noneIfTooOld);
+  const rows = /** @type {import("./types.js").Item[]} */ (found.rows);
+  return [{ ...measure(rows, (item) => item.owed ?? 0), noun: "unit", label: "owed", tone: "bad", href: address("items", { show: "owed" }) }];
+}
+
+/** @type {(signal: AbortSignal) => Promise<Task[]>} */
+async function unmatched(signal) {
+  if (!may("read")) return [];
+  const { rows } = await orders({ unmatched: true, order: "newest" }, signal).catch(noneIfTooOld);
+  const size = measure(rows, (order) => (awaitsItems(order) ? 1 : 0));
+  return [{ ...size, noun: "order", label: "with unmatched lines", tone: "warn", href: address("orders", { unmatched: true }) }];
+}
+
+/** @type {(signal: AbortSignal) => Promise<Task[]>} */
+async function webhooks(signal) {
+  if (!may("operate") || !may("read")) return [];
+  return [{ size: await countStoppedWebhooks(signal), hasMore: false, noun: "webhook", label: "failing", tone: "bad", href: address("webhooks") }];
+}
+
+/** @type {(signal: AbortSignal) => Promise<HTMLElement | null>} */
+async function ordersToday(signal) {
+  if (!may("read")) return null;
+  const day = { from: daysAgo(0), to: daysAgo(0) };
+  const { rows } = await orders({ ...day, zone: ZONE, order: "newest" }, signal);
+  return h("p", {}, link(`Orders today: ${figure(measure(rows))}`, "orders", day));
+}
+
+/** @type {(task: Task) => HTMLElement} */
+const tile = (task) => h("li", { "data-key": task.label }, h("a", { href: task.href, "data-tone": task.tone },
+  h("b", {}, figure(task)), ` ${task.noun}${task.size === 1 ? "" : "s"} ${task.label}`));
+
+/** @type {(page: import("./types.js").Page) => HTMLElement} */
+export const toDoCard = (page) => card("To do", null, new Panel(page, async (signal) => {
+  const [today, ...found] = await Promise.all([ordersToday(signal), shipping(signal), owed(signal), unmatched(signal), webhooks(signal)]);
+  const tasks = found.flat().filter(({ size }) => size > 0);
+  const nothing = may("read") ? "Nothing needs doing." : "No units are owed. To see orders here, you need a token with the right “read”.";
+  return [tasks.length ? h("ul", { class: "to-do" }, tasks.map(tile)) : h("p", { class: "muted" }, nothing), today];
+}, INTERVAL_MS).element);
