@@ -87,7 +87,8 @@ impl Faults {
         self
     }
 
-    /// One line for each listed error, in the format of compilers, and one for the rest. A cause in many rows gets one line.
+    /// One line for each listed error, in the format of compilers, and one for the rest. A cause in many rows gets one
+    /// line.
     pub fn lines(&self, file: &str) -> String {
         let mut lines = Vec::new();
         let mut unlisted = self.count - self.first.len() as u64;

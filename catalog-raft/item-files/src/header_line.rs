@@ -19,7 +19,8 @@ pub fn find(lines: &[Line], score: impl Fn(&Line) -> usize) -> Option<(usize, bo
     (0..lines.len().min(MAX_ABOVE + 1)).max_by_key(rank).map(|at| (at, shaped == Some(at)))
 }
 
-/// The fullest line of words above the first row that looks like an item. A letterhead has fewer cells, and so has a category.
+/// The fullest line of words above the first row that looks like an item. A letterhead has fewer cells, and so has a
+/// category.
 fn by_shape(lines: &[Line]) -> Option<usize> {
     let size = |line: &Line| line.filled().count();
     let has_number = |line: &Line| line.filled().any(|cell| cell.kind == Kind::Number || is_price(cell.text()));

@@ -1,4 +1,5 @@
-//! The texts and switches of an item, as files, catalogctl and the forms of the page know them. A new one needs only its row here.
+//! The texts and switches of an item, as files, catalogctl and the forms of the page know them. A new one needs only
+//! its row here.
 
 use std::sync::Arc;
 

@@ -167,7 +167,8 @@ impl Sheet {
     }
 }
 
-/// Whether cells beyond the last heading are columns too. In a text they may have slipped there, unless the header has room for them.
+/// Whether cells beyond the last heading are columns too. In a text they may have slipped there, unless the header has
+/// room for them.
 fn has_intact_rows(table: &[Line], has_commas: bool) -> bool {
     table.iter().all(|line| line.fields == table[0].fields) && !(has_commas && table[1..].iter().all(may_be_split))
 }

@@ -49,8 +49,8 @@ fn may_separate(mapping: &Mapping, entry: &Entry) -> bool {
 }
 
 impl Reader<'_> {
-    /// Gives a row without a key its title as one, and numbers the repetitions of a key. Stores keep these ids, so their form
-    /// must never change. No other derived id has `%#`.
+    /// Gives a row without a key its title as one, and numbers the repetitions of a key. Stores keep these ids, so
+    /// their form must never change. No other derived id has `%#`.
     pub(super) fn separate(&mut self, line: &Line, entry: &mut Entry) {
         if !self.options.separates_rows || !may_separate(self.mapping, entry) {
             return;

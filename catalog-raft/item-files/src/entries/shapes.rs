@@ -9,7 +9,8 @@ use crate::{
 };
 
 impl Sheet {
-    /// Refuses a formula without a value in a column that is read, or may have to be. It would pass for an empty cell or for 0.
+    /// Refuses a formula without a value in a column that is read, or may have to be. It would pass for an empty cell
+    /// or for 0.
     pub(super) fn check_formulas(&self, variants: &[Variant<'_>]) -> Result<(), Faults> {
         let used = [self.mapping.used(), self.mapping.open_columns()].concat();
         let lines = variants.iter().flat_map(|variant| [variant.parent, variant.line]);

@@ -113,7 +113,8 @@ pub(super) fn find<'a>(
     Ok(variants)
 }
 
-/// Whether a row of a prepared form was never filled in. Columns that are not read may have defaults, or the zeros of formulas.
+/// Whether a row of a prepared form was never filled in. Columns that are not read may have defaults, or the zeros of
+/// formulas.
 fn is_only_numbered(mapping: &Mapping, line: &Line, above: &[Line]) -> bool {
     let is_untitled = mapping.has(Field::Title) && mapping.cell(line, Field::Title).is_none();
     let Some(before) = above.last().filter(|_| is_untitled) else { return false };

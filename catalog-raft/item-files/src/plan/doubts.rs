@@ -1,4 +1,5 @@
-//! Finds the rows whose usual reading may not be what a person wants: an empty stock, a price of 0, and an export that is out of date.
+//! Finds the rows whose usual reading may not be what a person wants: an empty stock, a price of 0, and an export that
+//! is out of date.
 
 use std::collections::HashSet;
 

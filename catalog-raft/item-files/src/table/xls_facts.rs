@@ -16,7 +16,8 @@ const BIFF8: [u8; 2] = [0, 6];
 pub struct XlsFacts {
     pub is_unicode: bool,
     pub has_code_page: bool,
-    /// Whether a spreadsheet has calculated its formulas. Excel and LibreOffice say so, and libraries that only write do not.
+    /// Whether a spreadsheet has calculated its formulas. Excel and LibreOffice say so, and libraries that only write
+    /// do not.
     pub is_calculated: bool,
 }
 

@@ -70,7 +70,8 @@ pub struct Import {
     /// Take the number alone from quantities such as "> 10" or "12 pcs"
     #[arg(long, value_name = "HOW", value_parser = ["ignore"])]
     pub stock_words: Option<String>,
-    /// Import a row whose price or stock is no number without that value. A new item is then not on sale, or has no units
+    /// Import a row whose price or stock is no number without that value. A new item is then not on sale, or has no
+    /// units
     #[arg(long, value_name = "HOW", value_parser = ["clear"])]
     pub bad_values: Option<String>,
     /// What a price of 0 means. At a terminal you are asked; a script gets free, with a warning

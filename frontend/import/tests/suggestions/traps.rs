@@ -1,5 +1,5 @@
-//! Tables with missing headings, title rows, formulas and odd values, in each container. Nothing in them is dropped in silence, and
-//! a person who knows the table gets every row in.
+//! Tables with missing headings, title rows, formulas and odd values, in each container. Nothing in them is dropped in
+//! silence, and a person who knows the table gets every row in.
 
 use http_api::json::{ImportPreview, PreviewChoice};
 use import_plan::{Choices, StoreFacts, preview};
