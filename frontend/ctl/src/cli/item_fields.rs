@@ -4,7 +4,7 @@ use catalog_model::v2::ProfilePatch;
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, ValueEnum, value_parser};
 use item_files::{Access, ITEM_FIELDS, ItemField};
 
-use super::items::identifier_or_empty;
+use super::values::identifier_or_empty;
 
 /// The changes that these options ask for.
 #[derive(Debug)]

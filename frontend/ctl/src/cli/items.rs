@@ -199,10 +199,6 @@ impl FromStr for NewCurrency {
     }
 }
 
-pub(super) fn identifier_or_empty(text: &str) -> Result<String, String> {
-    if text.is_empty() { Ok(String::new()) } else { identifier(text) }
-}
-
 fn named_text(text: &str) -> Result<(String, String), &'static str> {
     let (name, value) =
         text.split_once('=').filter(|(name, _)| !name.is_empty()).ok_or("write a name and a value, as in Size=M")?;

@@ -3,7 +3,10 @@
 use catalog_model::v2::MAX_ERASE_AFTER_DAYS;
 use clap::{Args, value_parser};
 
-use super::{KeyOption, identifier_or_empty, values::count};
+use super::{
+    KeyOption,
+    values::{count, identifier_or_empty},
+};
 
 /// Arguments of `shop`.
 #[derive(Debug, Args)]

@@ -68,6 +68,10 @@ pub(super) fn identifier(text: &str) -> Result<String, String> {
     check_length(text, MAX_IDENTIFIER)
 }
 
+pub(super) fn identifier_or_empty(text: &str) -> Result<String, String> {
+    if text.is_empty() { Ok(String::new()) } else { identifier(text) }
+}
+
 /// Options of a stock count.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Args, Serialize, Deserialize)]
 pub struct CountOptions {
