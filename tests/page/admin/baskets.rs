@@ -181,6 +181,8 @@ async fn a_kit_is_made_and_packed_but_never_counted() {
     admin.fill_in(&[("part-1", "6"), ("part-2", "1")]).await;
     admin.looks_right("kit-parcel").await;
     admin.choose("Ship and next").await;
+    admin.sees(".verdict", "Not scanned: 3 × Can.").await;
+    admin.choose("Ship as entered").await;
     admin.sees(".verdict", "Shipped 10 units of order SO-1.").await;
     let pack = "Item SKU Units 1 × Six-pack SIX Can CAN 6 Carton BOX 1";
     admin.visit(&format!("pack/slips?order={id}&shipment=1"), &format!("{pack} Can CAN 3 Follows later {pack}")).await;
