@@ -78,7 +78,10 @@ const tile = (task) => h("li", { "data-key": task.label }, h("a", { href: task.h
 
 /** @type {(page: import("./types.js").Page) => HTMLElement} */
 export const toDoCard = (page) => card("To do", null, new Panel(page, async (signal) => {
-  const [today, ...found] = await Promise.all([ordersToday(signal), shipping(signal), owed(signal), unmatched(signal), webhooks(signal)]);
+  // One at a time: in a large store these are scans, and the overview's sales wait in the same queue as they do.
+  const found = [];
+  for (const read of [shipping, owed, unmatched, webhooks]) found.push(await read(signal));
+  const today = await ordersToday(signal);
   const tasks = found.flat().filter(({ size }) => size > 0);
   const nothing = may("read") ? "Nothing needs doing." : "No units are owed. To see orders here, you need a token with the right “read”.";
   return [tasks.length ? h("ul", { class: "to-do" }, tasks.map(tile)) : h("p", { class: "muted" }, nothing), today];
