@@ -25,7 +25,8 @@ pub fn question(line: u64, why: String, text: &[u8]) -> Faults {
     } else {
         vec![guess, WINDOWS_1252, WINDOWS_1250, WINDOWS_1251, WINDOWS_1253, MACINTOSH, SHIFT_JIS, GBK, BIG5, EUC_KR]
     };
-    let (mut remedies, mut readings) = (Vec::new(), Vec::new());
+    let mut remedies = Vec::new();
+    let mut readings = Vec::new();
     for encoding in encodings {
         let Some(reading) = read(encoding).filter(|reading| !readings.contains(reading)) else { continue };
         let examples = reading.iter().take(EXAMPLES).map(|word| shown(word)).collect();

@@ -146,7 +146,8 @@ impl Sheet {
         }
         let mut reader = self.reader(pricing, Separators::of(&self, &variants, pricing)?, notes, &variants);
         reader.composites = composites.unwrap_or_default().kits;
-        let (mut entries, mut keys) = (Vec::with_capacity(variants.len()), Claims::default());
+        let mut entries = Vec::with_capacity(variants.len());
+        let mut keys = Claims::default();
         let mut joiner =
             mapping.all_locations.filter(|_| mapping.location_columns.is_empty()).map(|_| RowJoiner::default());
         if joiner.is_some() {

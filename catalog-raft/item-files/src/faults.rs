@@ -99,7 +99,8 @@ impl Faults {
                 lines.push(format!("{file}:{line}: {why}"));
             } else if alike[0] == line.to_string() {
                 let unnamed = if self.has_one_cause { std::mem::take(&mut unlisted) } else { 0 };
-                let (count, end) = (alike.len() as u64 - 1 + unnamed, if unnamed > 0 { ", ..." } else { "" });
+                let count = alike.len() as u64 - 1 + unnamed;
+                let end = if unnamed > 0 { ", ..." } else { "" };
                 lines.push(format!("{file}:{line}: {why}"));
                 lines.push(format!("... likewise in {count} more rows: lines {}{end}", alike[1..].join(", ")));
             }

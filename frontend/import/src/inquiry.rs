@@ -48,7 +48,8 @@ impl Inquiry {
         if is_translated && !std::mem::replace(&mut self.choices.reading.translates, true) {
             self.arguments.extend(["--headers", "translated"].map(Into::into));
         }
-        let (further, before) = (std::mem::take(&mut faults.further), self.choices.clone());
+        let further = std::mem::take(&mut faults.further);
+        let before = self.choices.clone();
         let mut goes_on = true;
         for mut question in [faults].into_iter().chain(further) {
             question.remedies.retain(|remedy| self.choices.existing.is_none() || parameter(remedy).0 != "existing");

@@ -122,7 +122,8 @@ fn is_only_numbered(mapping: &Mapping, line: &Line, above: &[Line]) -> bool {
     let is_running = |cell: &Cell| {
         number(cell.text()).is_some_and(|own| own > 0 && number(before.text(cell.column)) == Some(own - 1))
     };
-    let (used, mut cells) = (mapping.used(), line.filled());
+    let used = mapping.used();
+    let mut cells = line.filled();
     cells.next().is_some_and(is_running) && cells.all(|cell| !used.contains(&cell.column))
 }
 

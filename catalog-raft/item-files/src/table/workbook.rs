@@ -150,7 +150,8 @@ fn expanded_size(part: impl Read) -> u64 {
 
 /// `room` is what is left of [`MAX_CELL_BYTES`].
 fn cells(workbook: &mut Workbook<'_>, sheet: &str, room: &mut usize) -> Fallible<Table> {
-    let (is_stale, workbook) = (workbook.is_stale, &mut workbook.sheets);
+    let is_stale = workbook.is_stale;
+    let workbook = &mut workbook.sheets;
     let (mut table, mut line) = (Table::default(), Line::default());
     let mut add = |(row, column): (u32, u32), value: Option<(String, Kind)>| {
         let number = u64::from(row) + 1;

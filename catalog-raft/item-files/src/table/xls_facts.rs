@@ -25,7 +25,9 @@ impl XlsFacts {
     pub fn of(bytes: &[u8]) -> io::Result<Self> {
         let mut file = CompoundFile::open(Cursor::new(bytes))?;
         let mut records = BufReader::new(file.open_stream("Workbook").or_else(|_| file.open_stream("Book"))?);
-        let (mut facts, mut head, mut body) = (Self::default(), [0; 4], Vec::new());
+        let mut facts = Self::default();
+        let mut head = [0; 4];
+        let mut body = Vec::new();
         // calamine reports a stream that ends early.
         while records.read_exact(&mut head).is_ok() {
             body.clear();

@@ -16,7 +16,8 @@ fn each_field_survives_an_export_and_changes_the_exported_state() {
         }
         let item = StoredItem { profile: Profile::default().patched(&patch), ..bare.clone() };
         assert!(field.describe(&item.profile).is_some() && item.state() != bare.state(), "{}", field.name);
-        let (mut columns, mut file) = (ExportColumns::new(None), Vec::new());
+        let mut columns = ExportColumns::new(None);
+        let mut file = Vec::new();
         columns.include(&item);
         columns.write_header(&mut file, For::Spreadsheets);
         columns.write_row(&mut file, For::Spreadsheets, &item);

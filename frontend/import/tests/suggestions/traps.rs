@@ -151,7 +151,8 @@ impl Table {
 
     /// The last preview, and how often the person was asked.
     fn import(&self) -> (ImportPreview, usize) {
-        let (file, store) = (self.file(), StoreFacts { currency: Some("EUR".into()), ..StoreFacts::default() });
+        let file = self.file();
+        let store = StoreFacts { currency: Some("EUR".into()), ..StoreFacts::default() };
         let mut query = vec![("ask".to_owned(), "true".to_owned())];
         for round in 0..5 {
             let read = preview(&file, &Choices::parse(&query).unwrap(), &store, std::iter::empty());

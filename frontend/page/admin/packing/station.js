@@ -244,7 +244,8 @@ export class Station {
     const entered = form.entered();
     const item = form.ticks.add(items, entered);
     form.drawTicks();
-    const [scanned, all] = [unitsIn(form.ticks.units), unitsIn(entered)];
+    const scanned = unitsIn(form.ticks.units);
+    const all = unitsIn(entered);
     const state = form.ticks.difference(entered) ? `${count(scanned)} of ${many(all, "unit")} scanned.` : "The parcel is complete.";
     this.#say(`“${fullTitle(item)}” belongs in this parcel. ${state}`, "good");
   }

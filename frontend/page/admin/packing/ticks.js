@@ -56,7 +56,8 @@ export class Ticks {
     if (this.#scans.length === 0) return "";
     const list = (/** @type {Units[]} */ lines) =>
       lines.map(({ item_number, quantity }) => `${count(quantity)} × ${isolated(fullTitle(lineOf(this.order, item_number)))}`).join(", ");
-    const [missing, extra] = [list(without(entered, this.units)), list(without(this.units, entered))];
+    const missing = list(without(entered, this.units));
+    const extra = list(without(this.units, entered));
     return [missing && `Not scanned: ${missing}.`, extra && `Scanned, but not entered: ${extra}.`].filter(Boolean).join(" ");
   }
 
@@ -72,7 +73,8 @@ export class Ticks {
 
   /** @type {(item: Item, entered: Units[]) => string} */
   #whyNoRoom(item, entered) {
-    const [title, number] = [fullTitle(item), item.item_number];
+    const title = fullTitle(item);
+    const number = item.item_number;
     if (item.parts) return `This parcel has room for no further whole “${title}”. Take it out, and scan single parts if any are missing.`;
     const units = unitsIn(entered, number);
     if (units >= unitsIn(this.rows, number)) return `One “${title}” too many: the parcel gets ${count(units)}. Take it out.`;
