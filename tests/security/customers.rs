@@ -51,7 +51,11 @@ async fn no_route_shows_a_customer_or_a_note_to_a_token_that_may_not_read_the_or
                 methods.as_object().unwrap().iter().flat_map(|one| variants.clone().map(move |at| (one, at)))
             {
                 let request = http.request(method.to_uppercase().parse().unwrap(), cluster.url(node) + &path + query);
-                let example = operation.pointer("/requestBody/content/application~1json/example");
+                let mut example = operation.pointer("/requestBody/content/application~1json/example").cloned();
+                if let Some(Value::Object(fields)) = &mut example {
+                    // The order is partly shipped, and each server must ship again to show it.
+                    fields.remove("if_shipped");
+                }
                 let response =
                     example.iter().fold(request, |request, body| request.json(body)).bearer_auth(&token).send();
                 let text = response.await.unwrap().text().await.unwrap();
