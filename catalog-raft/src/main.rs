@@ -164,7 +164,10 @@ fn run(args: server::Args, pod: Pod, restore: Option<PathBuf>, is_new_store: boo
         runtime.spawn(hosted::take_place(layout.clone(), node.clone()));
     }
     let result = runtime.block_on(replica::run(layout, node, &args.run_dir));
-    if let Err(error) = &result {
+    // A dev store logs to standard error, where `main` prints the error.
+    if let Err(error) = &result
+        && !args.dev_store
+    {
         tracing::error!("{error:#}");
     }
     // A snapshot may still be being installed. The next start repeats that.

@@ -43,6 +43,10 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Checks the items that a new group would start with. This takes longer the more there are.
 pub async fn check(layout: &Layout) -> anyhow::Result<()> {
+    // A dev store keeps nothing, so it can fail while it loads. Reading the file twice would repeat its warnings.
+    if layout.is_dev_store {
+        return Ok(());
+    }
     let layout = layout.clone();
     threads::run_blocking(move || file::first(&layout).map(drop)).await?
 }
@@ -108,7 +112,8 @@ fn adding(items: Vec<NewItem>) -> Action {
     }
 }
 
-/// Proposes the missing first items whenever this replica leads. Returns only if Raft ends.
+/// Proposes the missing first items whenever this replica leads. Returns only if Raft ends, or if a dev store cannot
+/// load them.
 pub async fn load_once(raft: &Raft, reads: &Reads, proposals: &Proposals, layout: &Layout) -> anyhow::Result<()> {
     let mut server = raft.server_metrics();
     while reads.check_loaded().is_err() {
@@ -136,6 +141,7 @@ pub async fn load_once(raft: &Raft, reads: &Reads, proposals: &Proposals, layout
         match load(reads.state(), proposals, layout).await {
             Ok(true) => reads.set_loaded(),
             Ok(false) => tokio::time::sleep(PAUSE).await,
+            Err(error) if layout.is_dev_store => return Err(error),
             Err(error) => {
                 // The file was valid when the group was founded, and may have rows that are still missing. So this waits for it.
                 let again =
@@ -158,10 +164,11 @@ async fn load(state: &State, proposals: &Proposals, layout: &Layout) -> anyhow::
     let Ok((_, shop)) = state.shop() else { return Ok(false) };
     // It comes before the items, so a store that has any is past this point.
     let currency = layout.currency.filter(|_| !view.was_ever_filled() && shop.currency.is_none());
+    let is_dev_store = layout.is_dev_store;
     let layout = layout.clone();
     let compare = move || {
         let rows = match file::first(&layout) {
-            Err(_) if file::is_all_loaded(&layout, view.given()) => Vec::new(),
+            Err(_) if !is_dev_store && file::is_all_loaded(&layout, view.given()) => Vec::new(),
             other => other?,
         };
         let from = interrupted_at(&view, &rows).unwrap_or(rows.len());
@@ -171,14 +178,14 @@ async fn load(state: &State, proposals: &Proposals, layout: &Layout) -> anyhow::
     if let Some(currency) = currency {
         let mut patch = ShopPatch::default();
         patch.currency = Some(Some(currency.code().into()));
-        if !propose(proposals, Action::ChangeShop(patch)).await? {
+        if !propose(proposals, Action::ChangeShop(patch), is_dev_store).await? {
             return Ok(false);
         }
     }
     let mut logged = at;
     for part in parts {
         at += part.len();
-        if !propose(proposals, adding(part)).await? {
+        if !propose(proposals, adding(part), is_dev_store).await? {
             return Ok(false);
         }
         if at == total || at - logged >= ROWS_PER_LOG_LINE {
@@ -190,7 +197,7 @@ async fn load(state: &State, proposals: &Proposals, layout: &Layout) -> anyhow::
 }
 
 /// Proposes one part. Returns false if it must be tried again.
-async fn propose(proposals: &Proposals, action: Action) -> anyhow::Result<bool> {
+async fn propose(proposals: &Proposals, action: Action, is_dev_store: bool) -> anyhow::Result<bool> {
     let has_kits = matches!(action, Action::ImportItems { .. });
     let command = Command::new(CommandId::new(), KeyOrigin::Made, 0, action);
     Ok(match proposals.submit(vec![command], TIMEOUT).await.as_deref() {
@@ -204,6 +211,8 @@ async fn propose(proposals: &Proposals, action: Action) -> anyhow::Result<bool> 
             Outcome::UpgradeRequired { .. } => bail!(
                 "a currency, limits and SKUs need level 6: start all replicas with this version, and run catalogctl upgrade finish"
             ),
+            ref other if is_dev_store => bail!("the first items were refused: {other:?}"),
+            // Any other store keeps the earlier parts, and must serve so that the rest can be imported.
             ref other => {
                 tracing::error!("the first items were refused: {other:?}");
                 true

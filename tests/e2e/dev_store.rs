@@ -192,6 +192,27 @@ async fn wrong_options_are_named() {
 }
 
 #[tokio::test]
+async fn an_error_or_a_warning_about_the_items_is_said_once() {
+    let file = tempfile::NamedTempFile::new().expect("a file");
+    let path = file.path().to_str().expect("text");
+    fs::write(path, "item_number,title,topic,cost,quantity\n1,Mug,Kitchen,5,plenty\n").expect("a file");
+    let said = refusal(dev(&["--items", path])).await;
+    assert_eq!(said.lines().filter(|line| line.contains("plenty")).count(), 1, "{said}");
+    assert!(!said.contains("--currency"), "{said}");
+
+    fs::write(path, "sku,title,topic,price,quantity\nMUG,Mug,Kitchen,1.00,-3\n").expect("a file");
+    let log = tempfile::NamedTempFile::new().expect("a file");
+    let mut command = dev(&["--items", path, "--currency", "EUR"]);
+    command.env_remove("RUST_LOG").stderr(log.reopen().expect("a file"));
+    let _store = Dev::of(command).await;
+    eventually("one warning", || async {
+        let said = fs::read_to_string(&log).expect("text");
+        if said.matches("negative quantities").count() == 1 { Ok(()) } else { Err(said) }
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn no_other_store_has_its_routes_or_can_be_made_one() {
     let cluster = TestCluster::start("not-dev", Options::single()).await;
     for node in ["frontend-1", "order-1", "catalog-1"] {

@@ -14,7 +14,9 @@ pub fn read(source: impl Read, name: &str, currency: Option<Currency>) -> Result
     }
     if sheet.has_prices() && currency.is_none() {
         return Err(refuse(
-            "the file has prices: name their currency in the layout, as in currency = \"USD\"".to_owned(),
+            "the file has prices: name their currency in the layout, as in currency = \"USD\"; for \
+             cluster-config dev, name it with --currency"
+                .to_owned(),
         ));
     }
     let log = |notes: &[String]| {

@@ -11,7 +11,7 @@ use std::{
     time::Duration,
 };
 
-use anyhow::{Context, anyhow};
+use anyhow::Context;
 use cluster_config::Right;
 use rustix::process::{Pid, getppid};
 use server_kit::{output::note, server::dev_store::FOLDER_PREFIX};
@@ -64,7 +64,7 @@ pub async fn run(options: &Options) -> anyhow::Result<()> {
     let files = Files::write(folder.path(), options)?;
     let mut servers = Servers::new(programs, &files);
     let result = tokio::select! {
-        failed = serve(&mut servers, &files, options) => failed,
+        failed = serve(&mut servers, &files) => failed,
         _ = terminate.recv() => Ok(()),
         _ = interrupt.recv() => Ok(()),
         _ = hangup.recv() => Ok(()),
@@ -77,11 +77,8 @@ pub async fn run(options: &Options) -> anyhow::Result<()> {
 }
 
 /// Returns only with an error.
-async fn serve(servers: &mut Servers<'_>, files: &Files, options: &Options) -> anyhow::Result<()> {
-    // The replica's own error speaks of a layout, which the user has not written.
-    let lacks_currency = options.items.is_some() && options.currency.is_none();
-    let hint = if lacks_currency { "; if the items need a currency, name it with --currency" } else { "" };
-    servers.start().await.map_err(|error| anyhow!("{error:#}{hint}"))?;
+async fn serve(servers: &mut Servers<'_>, files: &Files) -> anyhow::Result<()> {
+    servers.start().await?;
     announce(files).context("cannot print the store's URL")?;
     Err(servers.until_one_ends().await)
 }
