@@ -10,6 +10,7 @@ mod options;
 mod own_keys;
 mod plain;
 mod prices;
+mod reader;
 mod shapes;
 mod switches;
 mod texts;
@@ -17,24 +18,15 @@ mod variants;
 
 use std::collections::{HashMap, HashSet};
 
-use catalog_model::v2::{MAX_OPTION_BYTES, NewPart, Profile, Sells};
+use catalog_model::v2::Sells;
 use money::Currency;
 
 pub(crate) use self::entry::Debt;
 pub use self::entry::Entry;
-use self::{composites::Composites, locations::RowJoiner, numbers::Separators, own_keys::Claims};
+use self::{composites::Composites, locations::RowJoiner, numbers::Separators, own_keys::Claims, reader::Reader};
 use crate::{
-    AllLocations, BadRows, Faults, KIT_QUANTITIES, Options, Remedy, Sheet, WARNING,
-    amount_words::common_end,
-    bad_rows::{Cause, RowError},
-    field::Field,
-    formats::Rule,
-    mapping::Mapping,
-    notes::Notes,
-    remarks::Remarks,
-    summary::Totals,
-    table::Line,
-    values,
+    AllLocations, BadRows, Faults, Options, Remedy, Sheet, WARNING, bad_rows::RowError, field::Field, formats::Rule,
+    notes::Notes, summary::Totals, table::Line,
 };
 
 /// How prices are read.
@@ -104,29 +96,6 @@ impl Variant<'_> {
     }
 }
 
-struct Reader<'a> {
-    mapping: &'a Mapping,
-    pricing: Pricing,
-    separators: Separators,
-    options: &'a Options,
-    /// Whether an amount of the current row was rounded.
-    has_rounded: bool,
-    /// Whether one was followed by words.
-    has_dropped_words: bool,
-    /// What all prices end in, in small letters.
-    end_of_prices: String,
-    /// How many rows so far have had each key.
-    repetitions: HashMap<(&'static str, String), u64>,
-    /// The field of the last status that was not understood.
-    unknown_status: Option<Field>,
-    notes: Notes,
-    remarks: Remarks,
-    /// If titles are the keys: those of several rows.
-    repeated_titles: HashSet<&'a str>,
-    /// The parts of composite items, by line.
-    composites: HashMap<u64, Vec<NewPart>>,
-}
-
 impl Sheet {
     pub fn entries(self, pricing: Pricing) -> Result<Entries, Faults> {
         let (mapping, header) = (&self.mapping, self.header.0);
@@ -144,7 +113,7 @@ impl Sheet {
             // Without a row whose cells have slipped, the next one of that name would take over its item.
             bad_rows.check(false)?;
         }
-        let mut reader = self.reader(pricing, Separators::of(&self, &variants, pricing)?, notes, &variants);
+        let mut reader = Reader::new(&self, pricing, Separators::of(&self, &variants, pricing)?, notes, &variants);
         reader.composites = composites.unwrap_or_default().kits;
         let mut entries = Vec::with_capacity(variants.len());
         let mut keys = Claims::default();
@@ -253,7 +222,7 @@ impl Sheet {
         let composites = Composites::find(&self.mapping, &self.lines, &mut Notes::default());
         let variants = self.variants(composites.as_ref(), &mut Notes::default(), &mut bad_rows)?;
         bad_rows.check(false)?;
-        let mut reader = self.reader(Pricing::FormOnly, Separators::default(), Notes::default(), &variants);
+        let mut reader = Reader::new(&self, Pricing::FormOnly, Separators::default(), Notes::default(), &variants);
         let (mut entries, mut faults) = (Vec::with_capacity(variants.len()), Faults::default());
         for variant in variants {
             let mut entry = Entry { line: variant.line.number, ..Entry::default() };
@@ -289,114 +258,5 @@ impl Sheet {
             bad_rows.check(false)?;
         }
         self.check_formulas(&variants).map(|()| variants)
-    }
-
-    fn reader<'a>(
-        &'a self,
-        pricing: Pricing,
-        separators: Separators,
-        notes: Notes,
-        variants: &[Variant<'a>],
-    ) -> Reader<'a> {
-        let (mapping, mut seen) = (&self.mapping, HashSet::new());
-        let titles = variants.iter().filter(|_| mapping.is_title_key).map(|one| mapping.text(one.line, Field::Title));
-        let repeated_titles = titles.filter(|title| !seen.insert(*title)).collect();
-        Reader {
-            mapping,
-            pricing,
-            options: &self.options,
-            has_rounded: false,
-            has_dropped_words: false,
-            end_of_prices: common_end(numbers::cells(self, variants, &numbers::PRICES).map(|(_, cell)| cell.text())),
-            repetitions: HashMap::new(),
-            unknown_status: None,
-            separators,
-            notes,
-            remarks: Remarks::default(),
-            repeated_titles,
-            composites: HashMap::new(),
-        }
-    }
-}
-
-impl Reader<'_> {
-    /// Reads the rest of an entry that has its keys.
-    fn complete(&mut self, variant: Variant<'_>, mut entry: Entry) -> Result<Entry, RowError> {
-        let (mapping, line) = (self.mapping, variant.line);
-        let cost = self.cost(variant);
-        entry.cost = self.unless_cleared(cost, line)?.flatten();
-        let mut is_stock_cleared = false;
-        self.read_parts(line, &mut entry)?;
-        if !entry.is_kit() {
-            let on_hand = self.on_hand(line);
-            let on_hand = self.unless_cleared(on_hand, line)?;
-            (entry.on_hand, is_stock_cleared) = (on_hand.flatten(), on_hand.is_none());
-            entry.expected = self.units_in(line, mapping.cell(line, Field::Expected))?;
-            if mapping.all_locations.is_some() {
-                self.read_locations(line, &mut entry)?;
-                entry.debt = self.debt(line, &entry)?;
-            }
-        } else if mapping.has_units(line) {
-            self.notes.warn_of(KIT_QUANTITIES, line.number, mapping.label(line));
-        }
-        if !mapping.has(Field::Title) {
-            if mapping.is_delivery {
-                self.read_barcode(line, &mut entry);
-            }
-            if entry.cost.is_none() && entry.on_hand.is_none() {
-                self.notes.add("rows without a value, which change nothing", line.number);
-            }
-            return Ok(entry);
-        }
-        self.describe(variant, &mut entry)?;
-        entry.exported_state = mapping.cell(line, Field::ExportedState).map(|cell| cell.text().into());
-        for (field, what) in [
-            (
-                Field::Promised,
-                "rows with promised units, which are not imported (add-stock --promised offers them in a new store)",
-            ),
-            (
-                Field::Owed,
-                "rows with owed units, which are not imported (their orders wait for them in the store that was exported)",
-            ),
-        ] {
-            if mapping.text(line, field).contains(|digit| matches!(digit, '1'..='9')) {
-                self.notes.warn_of(what, line.number, entry.label());
-            }
-        }
-        if mapping.has(Field::PerCustomer) {
-            entry.per_customer = Some(values::limit(mapping.text(line, Field::PerCustomer).as_bytes())?);
-        }
-        self.read_plain_fields(line, &mut entry)?;
-        self.read_tracking(variant, &mut entry)?;
-        if is_stock_cleared {
-            entry.in_stock = Some(false);
-        }
-        if entry.is_kit() {
-            entry.profile.tracked = None;
-            entry.in_stock = None;
-            entry.is_stock_blank = false;
-        }
-        self.read_visibility(variant, &mut entry)?;
-        if !Profile::default().patched(&entry.profile).is_well_formed() {
-            return Err(format!("options need distinct names, and at most {MAX_OPTION_BYTES} bytes in all").into());
-        }
-        Ok(entry)
-    }
-
-    /// `None` for a price or a stock that is no number, if the user has chosen to do without those.
-    fn unless_cleared<T>(&mut self, value: Result<T, RowError>, line: &Line) -> Result<Option<T>, RowError> {
-        match value {
-            Err(RowError { cause: Cause::NoPrice | Cause::NoQuantity, why }) if self.options.clears_bad_values => {
-                self.notes.warn_with(
-                    "values that are no numbers, left out",
-                    line.number,
-                    self.mapping.label(line),
-                    &why,
-                );
-                Ok(None)
-            }
-            other => other.map(Some),
-        }
     }
 }

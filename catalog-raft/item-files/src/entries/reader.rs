@@ -1,0 +1,156 @@
+//! Reads one row after another into entries. The neighbouring modules have the methods for each kind of cell.
+
+use std::collections::{HashMap, HashSet};
+
+use catalog_model::v2::{MAX_OPTION_BYTES, NewPart, Profile};
+
+use super::{
+    Entry, Pricing, Variant,
+    numbers::{self, Separators},
+};
+use crate::{
+    KIT_QUANTITIES, Options, Sheet,
+    amount_words::common_end,
+    bad_rows::{Cause, RowError},
+    field::Field,
+    mapping::Mapping,
+    notes::Notes,
+    remarks::Remarks,
+    table::Line,
+    values,
+};
+
+pub(super) struct Reader<'a> {
+    pub mapping: &'a Mapping,
+    pub pricing: Pricing,
+    pub separators: Separators,
+    pub options: &'a Options,
+    /// Whether an amount of the current row was rounded.
+    pub has_rounded: bool,
+    /// Whether one was followed by words.
+    pub has_dropped_words: bool,
+    /// What all prices end in, in small letters.
+    pub end_of_prices: String,
+    /// How many rows so far have had each key.
+    pub repetitions: HashMap<(&'static str, String), u64>,
+    /// The field of the last status that was not understood.
+    pub unknown_status: Option<Field>,
+    pub notes: Notes,
+    pub remarks: Remarks,
+    /// If titles are the keys: those of several rows.
+    pub repeated_titles: HashSet<&'a str>,
+    /// The parts of composite items, by line.
+    pub composites: HashMap<u64, Vec<NewPart>>,
+}
+
+impl<'a> Reader<'a> {
+    pub fn new(
+        sheet: &'a Sheet,
+        pricing: Pricing,
+        separators: Separators,
+        notes: Notes,
+        variants: &[Variant<'a>],
+    ) -> Self {
+        let mapping = &sheet.mapping;
+        let mut seen = HashSet::new();
+        let titles = variants.iter().filter(|_| mapping.is_title_key).map(|one| mapping.text(one.line, Field::Title));
+        let repeated_titles = titles.filter(|title| !seen.insert(*title)).collect();
+        Self {
+            mapping,
+            pricing,
+            options: &sheet.options,
+            has_rounded: false,
+            has_dropped_words: false,
+            end_of_prices: common_end(numbers::cells(sheet, variants, &numbers::PRICES).map(|(_, cell)| cell.text())),
+            repetitions: HashMap::new(),
+            unknown_status: None,
+            separators,
+            notes,
+            remarks: Remarks::default(),
+            repeated_titles,
+            composites: HashMap::new(),
+        }
+    }
+
+    /// Reads the rest of an entry that has its keys.
+    pub fn complete(&mut self, variant: Variant<'_>, mut entry: Entry) -> Result<Entry, RowError> {
+        let mapping = self.mapping;
+        let line = variant.line;
+        let cost = self.cost(variant);
+        entry.cost = self.unless_cleared(cost, line)?.flatten();
+        let mut is_stock_cleared = false;
+        self.read_parts(line, &mut entry)?;
+        if !entry.is_kit() {
+            let on_hand = self.on_hand(line);
+            let on_hand = self.unless_cleared(on_hand, line)?;
+            entry.on_hand = on_hand.flatten();
+            is_stock_cleared = on_hand.is_none();
+            entry.expected = self.units_in(line, mapping.cell(line, Field::Expected))?;
+            if mapping.all_locations.is_some() {
+                self.read_locations(line, &mut entry)?;
+                entry.debt = self.debt(line, &entry)?;
+            }
+        } else if mapping.has_units(line) {
+            self.notes.warn_of(KIT_QUANTITIES, line.number, mapping.label(line));
+        }
+        if !mapping.has(Field::Title) {
+            if mapping.is_delivery {
+                self.read_barcode(line, &mut entry);
+            }
+            if entry.cost.is_none() && entry.on_hand.is_none() {
+                self.notes.add("rows without a value, which change nothing", line.number);
+            }
+            return Ok(entry);
+        }
+        self.describe(variant, &mut entry)?;
+        entry.exported_state = mapping.cell(line, Field::ExportedState).map(|cell| cell.text().into());
+        for (field, what) in [
+            (
+                Field::Promised,
+                "rows with promised units, which are not imported (add-stock --promised offers them in a new store)",
+            ),
+            (
+                Field::Owed,
+                "rows with owed units, which are not imported (their orders wait for them in the store that was exported)",
+            ),
+        ] {
+            if mapping.text(line, field).contains(|digit| matches!(digit, '1'..='9')) {
+                self.notes.warn_of(what, line.number, entry.label());
+            }
+        }
+        if mapping.has(Field::PerCustomer) {
+            entry.per_customer = Some(values::limit(mapping.text(line, Field::PerCustomer).as_bytes())?);
+        }
+        self.read_plain_fields(line, &mut entry)?;
+        self.read_tracking(variant, &mut entry)?;
+        if is_stock_cleared {
+            entry.in_stock = Some(false);
+        }
+        if entry.is_kit() {
+            entry.profile.tracked = None;
+            entry.in_stock = None;
+            entry.is_stock_blank = false;
+        }
+        self.read_visibility(variant, &mut entry)?;
+        if !Profile::default().patched(&entry.profile).is_well_formed() {
+            return Err(format!("options need distinct names, and at most {MAX_OPTION_BYTES} bytes in all").into());
+        }
+        Ok(entry)
+    }
+
+    /// `None` for a price or a stock that is no number, if the user has chosen to do without those.
+    fn unless_cleared<T>(&mut self, value: Result<T, RowError>, line: &Line) -> Result<Option<T>, RowError> {
+        match value {
+            Err(RowError { cause: Cause::NoPrice | Cause::NoQuantity, why }) if self.options.clears_bad_values => {
+                self.notes.warn_with(
+                    "values that are no numbers, left out",
+                    line.number,
+                    self.mapping.label(line),
+                    &why,
+                );
+                Ok(None)
+            }
+            other => other.map(Some),
+        }
+    }
+}
