@@ -3,7 +3,7 @@
 use deunicode::deunicode;
 use money::split_price;
 
-use crate::header::plain;
+use crate::{header::plain, values::is_digits};
 
 // Whole words, without accents, in the languages of `mapping/languages.rs`.
 const TAX: &str = "tax taxes vat gst mwst ust btw tva iva ttc ht brutto bruto netto";
@@ -24,13 +24,25 @@ fn folded(text: &str) -> impl Iterator<Item = String> {
     text.split(|c: char| !c.is_alphabetic()).filter(|word| !word.is_empty()).map(|word| plain(&deunicode(word)))
 }
 
+/// Whether words have a number that is no percentage.
+fn has_figure(words: &str) -> bool {
+    let is_of_rate = |c: char| c.is_ascii_digit() || matches!(c, '.' | ',');
+    words.split_inclusive('%').any(|part| {
+        let rest = part.strip_suffix('%').map_or(part, |rate| rate.trim_end().trim_end_matches(is_of_rate));
+        rest.contains(|c: char| c.is_ascii_digit())
+    })
+}
+
 /// Each way to divide a text into an amount and words after it, the longest amount first.
 pub fn divisions(text: &str) -> impl DoubleEndedIterator<Item = (&str, &str)> {
     let is_gap = |c: char| c.is_whitespace() || matches!(c, '/' | '+' | '(');
     let searched = if text.len() > MAX_PRICE_BYTES { "" } else { text };
     let parts = searched.rmatch_indices(is_gap).map(|(at, _)| (text[..at].trim_end(), text[at..].trim_start()));
     parts.filter(|(amount, words)| {
+        // As in `3 for 10.00`.
+        let may_be_count = is_digits(amount) && has_figure(words);
         amount.contains(|c: char| c.is_ascii_digit())
+            && !may_be_count
             && words.contains(char::is_alphabetic)
             && !words.starts_with(|c: char| c.is_ascii_digit())
     })
@@ -38,9 +50,8 @@ pub fn divisions(text: &str) -> impl DoubleEndedIterator<Item = (&str, &str)> {
 
 /// Whether these words say that the amount before them is what a buyer pays, as `incl. 21% VAT` does.
 pub fn are_final(words: &str) -> bool {
-    let has_quantity = words.contains(|c: char| c.is_ascii_digit()) && !words.contains('%');
     !words.contains('+')
-        && !has_quantity
+        && !has_figure(words)
         && folded(words).any(|word| is_in(FINAL, &word))
         && folded(words).all(|word| is_in(FINAL, &word) || is_in(NEUTRAL, &word))
 }

@@ -8,7 +8,7 @@ use crate::{
 };
 
 /// What is wrong with a row. Each cause is one question, in this order.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum Cause {
     /// All rows have as many cells, and more than the header.
     ExtraCells,
@@ -54,6 +54,14 @@ impl Cause {
 pub(crate) struct RowError {
     pub cause: Cause,
     pub why: String,
+}
+
+impl RowError {
+    /// The letters of its message, if its answer drops the words of a cell.
+    fn wording(&self) -> Option<String> {
+        let drops_words = matches!(self.cause, Cause::StockWords | Cause::PriceWords);
+        drops_words.then(|| self.why.chars().filter(|c| c.is_alphabetic()).collect())
+    }
 }
 
 impl From<String> for RowError {
@@ -111,11 +119,16 @@ impl BadRows {
         }
         let skip = has_good_rows.then(|| Remedy::new("--bad-rows", "skip", "to skip the rows with errors"));
         let mut questions = BTreeMap::new();
-        for (line, (_, RowError { cause, why })) in &self.rows {
+        // One answer covers `12 pcs` and `2 weeks`, so each wording is listed before any is repeated.
+        let mut wordings = HashSet::new();
+        let (firsts, repeats): (Vec<_>, Vec<_>) =
+            self.rows.iter().partition(|(_, (_, error))| wordings.insert((error.cause, error.wording())));
+        for (line, (_, RowError { cause, why })) in firsts.into_iter().chain(repeats) {
             let question = questions.entry(*cause).or_insert_with(|| {
                 let remedies = [cause.repair(), skip.clone(), self.other_meaning(*cause)];
                 let remedies = remedies.into_iter().flatten().collect();
-                Faults { remedies, has_one_cause: *cause != Cause::Other, ..Faults::default() }
+                let has_one_wording = wordings.iter().filter(|(other, _)| other == cause).count() == 1;
+                Faults { remedies, has_one_cause: *cause != Cause::Other && has_one_wording, ..Faults::default() }
             });
             question.add(*line, why.clone());
         }

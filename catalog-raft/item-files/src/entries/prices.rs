@@ -65,8 +65,10 @@ impl Reader<'_> {
     /// What a buyer pays, in minor units.
     pub(super) fn cost(&mut self, variant: Variant<'_>) -> Result<Option<u64>, RowError> {
         let (mapping, line) = (self.mapping, variant.line);
+        let is_zero_missing = self.options.zero_price == Some(ZeroPrice::Missing);
         if mapping.cell(line, Field::Cost).is_some() || mapping.has(Field::Cost) && mapping.follows(Rule::Exact) {
-            return Ok(Some(values::number("cost", mapping.text(line, Field::Cost).as_bytes(), 0)?));
+            let cost = values::number("cost", mapping.text(line, Field::Cost).as_bytes(), 0)?;
+            return Ok((cost > 0 || !is_zero_missing).then_some(cost));
         }
         if mapping.text(variant.parent, Field::Type).eq_ignore_ascii_case("auction") {
             self.notes.add("auctions, whose bids are no prices", line.number);
@@ -102,7 +104,7 @@ impl Reader<'_> {
         if std::mem::take(&mut self.has_dropped_words) {
             self.notes.warn("prices with words after the amount, taken as that amount", line.number);
         }
-        if cost == Some(0) && self.options.zero_price == Some(ZeroPrice::Missing) {
+        if cost == Some(0) && is_zero_missing {
             return Ok(None);
         }
         if cost == Some(0) {

@@ -139,3 +139,11 @@ fn a_numbered_row_is_blank_only_without_values_that_are_read() {
     gives(file, "only a running number, which are not items: 2", &["Pan|Other||900|untracked"]);
     says(&Shop::default().import(file.replace("2.0,,,", "2.0,,8,")).unwrap_err(), "file:3");
 }
+
+#[test]
+fn the_question_about_words_shows_a_rare_wording_behind_many_usual_ones() {
+    let usual: String = (1..50).map(|number| format!("S{number},Mug,2,{number} pcs\n")).collect();
+    let file = format!("SKU,Name,Price,Stock\n{usual}");
+    says(&Shop::default().import(&file).unwrap_err(), "likewise in 48 more rows");
+    says(&Shop::default().import(file + "P,Pan,2,6 weeks\n").unwrap_err(), "file:51: Stock is \"6 weeks\"");
+}

@@ -95,6 +95,8 @@ fn a_price_of_zero_is_a_question_only_for_a_person() {
         assert_eq!(rows(&read(file, query)), ["Valve: €0.00, 7 in stock"]);
     }
     assert_eq!(rows(&read(file, "zero_price=missing")), ["Valve: €0.00, 7 in stock, not on sale"]);
+    let in_minor_units = read(file.replace("Price", "Cents"), "column=cost=Cents&zero_price=missing");
+    assert_eq!(rows(&in_minor_units), ["Valve: €0.00, 7 in stock, not on sale"]);
     assert_eq!(asked(&read("Name,Price,Stock,Published\nValve,0,7,no\n", "ask=true")), [""; 0]);
 }
 
@@ -115,6 +117,7 @@ fn only_words_that_all_prices_share_and_that_add_nothing_need_no_answer() {
         ["IVA no incluido"; 2],
         ["per kg"; 2],
         ["per 6 pc"; 2],
+        ["/ 100 Stk inkl. 19% MwSt"; 2],
         ["incl. btw", ""],
     ] {
         assert_eq!(asked(&read(file(words), "")), ["price_words=ignore"], "{words:?}");
@@ -122,6 +125,18 @@ fn only_words_that_all_prices_share_and_that_add_nothing_need_no_answer() {
     }
     let refusal = read("Name;Price\nJug;3,25 USD each\n", "price_words=ignore");
     assert!(refusal.errors[0].detail.contains("another currency"), "{refusal:?}");
+}
+
+#[test]
+fn the_count_of_an_offer_is_no_price() {
+    for offer in ["3 for 10.00", "6 x 1.50", "12 euro 50"] {
+        let file = format!("Name,Price\nJug,20 plus 19 % VAT\nPan,{offer}\n");
+        assert_eq!(
+            rows(&read(file, "price_words=ignore&bad_values=clear")),
+            ["Jug: €20.00, not tracked", "Pan: €0.00, not tracked, not on sale"],
+            "{offer}"
+        );
+    }
 }
 
 #[test]
