@@ -5,7 +5,22 @@ use std::fmt::Display;
 use catalog_model::v2::Cursor;
 use serde_json::Value;
 
-use crate::{cli::Units, output::local_time, problem::Problem, warnings::with_options};
+use crate::{cli::Units, output::local_time, problem::Problem};
+
+/// The store's advice names fields of requests.
+const OPTIONS: [(&str, &str); 6] = [
+    ("send arrived", "give --arrived"),
+    ("send unshipped", "give --shipped or --unshipped"),
+    ("send accept_shortage", "give --accept-shortage"),
+    ("check returned_total, and send line", "check the returned total, and give line:ID"),
+    ("with add_quantity", "with catalogctl add-stock"),
+    ("look at the orders that are not ready", "see catalogctl orders --waiting"),
+];
+
+/// A sentence of the store, with the options of this program.
+pub fn with_options(detail: &str) -> String {
+    OPTIONS.iter().fold(detail.to_owned(), |text, (field, option)| text.replace(field, option))
+}
 
 /// What is wrong, and the next step.
 pub fn of(problem: &Problem) -> String {

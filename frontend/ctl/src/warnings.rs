@@ -4,20 +4,10 @@ use http_api::json::StockWarning;
 use serde::Deserialize;
 use server_kit::text::shown;
 
-use crate::{http::Answer, output::warn};
+use crate::{advice::with_options, http::Answer, output::warn};
 
 /// The commands have their own words for these, because servers of earlier releases do not send them.
 const TOLD_BY_COMMANDS: [&str; 2] = ["count-unclear", "cancellation-unclear"];
-
-/// The store's advice names fields of requests.
-const OPTIONS: [(&str, &str); 6] = [
-    ("send arrived", "give --arrived"),
-    ("send unshipped", "give --shipped or --unshipped"),
-    ("send accept_shortage", "give --accept-shortage"),
-    ("check returned_total, and send line", "check the returned total, and give line:ID"),
-    ("with add_quantity", "with catalogctl add-stock"),
-    ("look at the orders that are not ready", "see catalogctl orders --waiting"),
-];
 
 #[derive(Deserialize)]
 struct Warned {
@@ -37,9 +27,4 @@ pub fn sentence(StockWarning { code, detail, time, .. }: &StockWarning) -> Strin
         Some(time) => format!("{} ({code}, {time})", shown(detail)),
         None => with_options(detail),
     }
-}
-
-/// A sentence of the store, with the options of this program.
-pub fn with_options(detail: &str) -> String {
-    OPTIONS.iter().fold(detail.to_owned(), |text, (field, option)| text.replace(field, option))
 }
