@@ -42,6 +42,10 @@ impl Cli {
             {
                 Err("--ready and --waiting list orders that are left to ship: leave out --fulfilment".to_owned())
             }
+            // The store's refusal would name an item that it has not added.
+            Command::Add(new) if new.quantity > Some(0) && new.profile.has_parts() => {
+                Err("a kit has no stock of its own: leave out --quantity, and add the units to its parts".to_owned())
+            }
             Command::Import(import) => import.check().map_err(str::to_owned),
             _ => Ok(()),
         }

@@ -31,6 +31,9 @@ else changes. The journal records the delivery, so that it is not added twice.
 The store's own header is item_number,title,topic,cost,quantity, in any order and case, with cost in minor units. The optional column \
 held is added to quantity, on_hand can replace both, and per_customer is the limit for each customer.
 
+A column parts, with cells such as 6 x CAN; 1 x BOX, makes kits. If their parts are not rows of the same file, add \
+--column parts=COLUMN.
+
 The whole file is checked first. If a row is wrong, nothing is sent, unless you give --bad-rows skip. The rows are then sent in parts of \
 up to 1,000, and each part is added as a whole or not at all. If a part fails, the finished parts stay.
 
@@ -70,8 +73,8 @@ pub struct Import {
     /// Take the number alone from quantities such as "> 10" or "12 pcs"
     #[arg(long, value_name = "HOW", value_parser = ["ignore"])]
     pub stock_words: Option<String>,
-    /// Import a row whose price or stock is no number without that value. A new item is then not on sale, or has no
-    /// units
+    /// Import a row whose price or stock is no number without that value. Without a price, even an existing item is
+    /// taken off sale. Without stock, a new item has no units
     #[arg(long, value_name = "HOW", value_parser = ["clear"])]
     pub bad_values: Option<String>,
     /// What a price of 0 means. At a terminal you are asked; a script gets free, with a warning

@@ -110,6 +110,10 @@ fn parts(text: &str) -> Result<Parts, String> {
 }
 
 impl ProfileOptions {
+    pub(super) fn has_parts(&self) -> bool {
+        self.parts.as_ref().is_some_and(|parts| !parts.0.is_empty())
+    }
+
     /// The changes that these options ask for.
     pub fn patch(&self) -> ProfilePatch {
         let text = |text: &String| (!text.is_empty()).then(|| Arc::<str>::from(text.as_str()));

@@ -149,7 +149,7 @@ pub async fn print(tools: &mut Tools, item: &Item) -> Result<(), Failure> {
         ("revision", Some(item.revision.to_string())),
         ("held", physical(item.held)),
         ("on hand", physical(item.on_hand)),
-        ("set aside", item.set_aside.map(|units| units.to_string())),
+        ("set aside", physical(item.set_aside)),
         ("committed", physical(item.committed)),
         ("on shelf", physical(item.on_shelf)),
         ("promised", item.promised.map(|units| units.to_string())),

@@ -4,7 +4,7 @@ use std::{fmt, time::SystemTime};
 
 use serde::{Deserialize, Serialize};
 
-use crate::{cli::CountOptions, legacy_stock::Change};
+use crate::{cli::CountOptions, legacy_stock::Change, output::many};
 
 /// How far the setting of stock is.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -62,7 +62,7 @@ pub(super) struct ItemStock {
 
 impl fmt::Display for StockProgress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the stock of {} item{} was set", self.set, if self.set == 1 { "" } else { "s" })?;
+        write!(f, "the stock of {} was set", many(self.set, "item"))?;
         if self.ended_holds > 0 {
             write!(f, " (holds ended: {})", self.ended_holds)?;
         }

@@ -56,6 +56,7 @@ fn edits_say_what_does_not_apply_to_a_kit() {
         &store,
         &[
             ("list", 0, "16 - t Pack (kit)"),
+            ("add --title Duo --topic t --cost 9 --parts CAN --quantity 5", 2, "leave out --quantity"),
             ("set-stock 3 5", 1, "run this for its parts"),
             ("change 1 3 --tracked yes", 0, "items changed: 1 warning: skipped kits"),
             ("change 3 --requires-shipping no", 0, "no effect on kits: 3"),
