@@ -177,7 +177,7 @@ async fn wrong_options_are_named() {
     for (arguments, expected) in [
         (&["--items", "absent.csv"][..], "absent.csv: there is no such file"),
         (&["--items", file.path().to_str().expect("text")], "many"),
-        (&["--items", PRODUCTS], "name it with --currency"),
+        (&["--items", PRODUCTS], "name it with --currency\n"),
         (&["--currency", "Euro"], "is not a currency"),
         (&["--token", "shop"], "such as shop=read,buy"),
         (&["--token", "shop=sell"], "the rights are"),

@@ -5,6 +5,9 @@ use std::{collections::HashSet, io::Read};
 use catalog_model::{Existing, MAX_NUMBER, v2::NewItem};
 use item_files::{Currency, Faults, Options, Plan, Pricing, Sheet, Unreadable, WARNING, sets_parts};
 
+pub const NO_CURRENCY: &str = "the file has prices: name their currency in the layout, as in currency = \"USD\"; for \
+                               cluster-config dev, name it with --currency";
+
 /// Sorted by number, with the kits last. Every replica gets the same numbers from the same file.
 pub fn read(source: impl Read, name: &str, currency: Option<Currency>) -> Result<Vec<NewItem>, Faults> {
     let refuse = |why| Faults::from(Unreadable { line: 1, why });
@@ -13,11 +16,7 @@ pub fn read(source: impl Read, name: &str, currency: Option<Currency>) -> Result
         return Err(refuse(format!("the column title is missing; the columns are: {}", sheet.columns())));
     }
     if sheet.has_prices() && currency.is_none() {
-        return Err(refuse(
-            "the file has prices: name their currency in the layout, as in currency = \"USD\"; for \
-             cluster-config dev, name it with --currency"
-                .to_owned(),
-        ));
+        return Err(refuse(NO_CURRENCY.to_owned()));
     }
     let log = |notes: &[String]| {
         for note in notes {
