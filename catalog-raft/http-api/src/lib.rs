@@ -4,7 +4,6 @@
 //! them. [`json`] has the documents; [`items`], [`selling`] and [`compat`] validate and convert them, without any I/O.
 
 mod access;
-pub mod agreement;
 pub mod backend;
 mod basket_problems;
 pub mod body;
@@ -12,7 +11,6 @@ pub mod channels;
 pub mod compat;
 mod decided;
 pub mod dev_store;
-pub mod hint;
 pub mod items;
 pub mod journal;
 pub mod json;
@@ -24,7 +22,6 @@ pub mod number;
 pub mod object;
 pub mod openapi;
 mod order_warnings;
-pub mod outage;
 pub mod page;
 pub mod path;
 pub mod problem;

@@ -1,5 +1,6 @@
 //! What all servers and programs of the store share: arguments, log, listeners, HTTP connections, rights, metrics, and printing.
 
+pub mod agreement;
 pub mod archive_status;
 pub mod arguments;
 pub mod bulk;
@@ -10,6 +11,7 @@ pub mod http_client;
 mod log_file;
 pub mod memory;
 pub mod metrics;
+pub mod outage;
 pub mod output;
 pub mod port;
 pub mod priority;

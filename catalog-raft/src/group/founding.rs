@@ -11,8 +11,10 @@ use catalog_net::{
     OwnedReadHalf, OwnedWriteHalf,
     frame::{Connected, FrameReader, Purpose, ReplicaProgram, write_frame},
 };
-use cluster_config::Layout;
-use http_api::hint::{NODE, TOOL};
+use cluster_config::{
+    Layout,
+    hint::{NODE, TOOL},
+};
 use openraft::async_runtime::watch::WatchReceiver;
 use serde::{Deserialize, Serialize};
 use tokio::time::timeout;

@@ -21,9 +21,11 @@ use catalog_model::{
 };
 use catalog_net::frame::ReplicaProgram;
 use catalog_rules::Level;
-use cluster_config::CatalogNode;
+use cluster_config::{
+    CatalogNode,
+    hint::{NODE, TOOL},
+};
 use futures::future::join_all;
-use http_api::hint::{NODE, TOOL};
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::{
     sync::SetOnce,

@@ -14,8 +14,8 @@ use catalog_net::{
     client::{CatalogClient, members_of},
     next_tick,
 };
+use cluster_config::hint::TOOL;
 use futures::future::join_all;
-use http_api::hint::TOOL;
 use openraft::{
     Instant as _,
     async_runtime::watch::WatchReceiver,

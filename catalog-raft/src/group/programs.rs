@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Mutex, time::Duration};
 use catalog_model::NodeId;
 use catalog_net::frame::ReplicaProgram;
 use catalog_rules::Level;
-use http_api::hint::{NODE, TOOL};
+use cluster_config::hint::{NODE, TOOL};
 use tokio::time::{Instant, sleep};
 
 /// How long a replica counts as running after its last report. Reports come every second.

@@ -24,11 +24,11 @@ use axum::{
 };
 use catalog_model::{Revision, protocol::Status};
 use catalog_net::TcpListener;
+use cluster_config::hint::TOOL;
 use http_api::{
     backend::Backend,
     compat::error_body,
     dev_store,
-    hint::TOOL,
     response::{IDEMPOTENCY_KEY, RETRY_SECONDS, json},
     routes::{self, Server},
     symptoms::{IS_SICK, NO_MEMBER_YET, NOT_CHECKED_YET},

@@ -19,7 +19,7 @@ pub mod supervisor;
 pub mod up;
 
 use anyhow::{Context, ensure};
-use http_api::hint::TOOL;
+use cluster_config::hint::TOOL;
 use local_cluster::launch::{ARCHIVER, Cluster};
 
 use crate::probe;

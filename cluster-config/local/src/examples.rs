@@ -3,8 +3,10 @@
 use std::path::Path;
 
 use anyhow::{Context, ensure};
-use cluster_config::layout::edit;
-use http_api::hint::{NO_EXAMPLES, TOOL};
+use cluster_config::{
+    hint::{NO_EXAMPLES, TOOL},
+    layout::edit,
+};
 use installer::init::{EMPTY_FILE, HEADER};
 use server_kit::say;
 

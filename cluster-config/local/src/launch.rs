@@ -14,7 +14,6 @@ use std::{
 };
 
 use anyhow::{Context, bail, ensure};
-use http_api::hint::{NODE, TOOL};
 use rustix::{
     fs::{FlockOperation, flock},
     process::Signal,
@@ -28,7 +27,10 @@ pub use ports::free_addresses;
 pub use process::{Process, State};
 pub use supervised::supervised_in;
 
-use cluster_config::layout::{self, Layout};
+use cluster_config::{
+    hint::{NODE, TOOL},
+    layout::{self, Layout},
+};
 
 pub const BINARIES: [&str; 3] = ["catalog-raft", "order", "frontend"];
 /// The name of `catalogctl archive run`. It starts and stops like a node, but has no port, so [`Cluster::nodes`] lacks it.

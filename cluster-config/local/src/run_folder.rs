@@ -3,8 +3,11 @@
 use std::path::Path;
 
 use anyhow::Context;
-use cluster_config::{Layout, layout::edit};
-use http_api::hint::{LAYOUT, TOOL};
+use cluster_config::{
+    Layout,
+    hint::{LAYOUT, TOOL},
+    layout::edit,
+};
 use installer::bundle::{self, INSTALLED_LAYOUT};
 use serde::{Deserialize, Serialize};
 

@@ -8,8 +8,7 @@ use std::{
 
 use anyhow::{Context, ensure};
 use cluster_authority::Authority;
-use cluster_config::{Layout, Right, file::replace, layout::edit};
-use http_api::hint::TOOL;
+use cluster_config::{Layout, Right, file::replace, hint::TOOL, layout::edit};
 use server_kit::security::token_file;
 
 use crate::{launch::Cluster, run_folder};

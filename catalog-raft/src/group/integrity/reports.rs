@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use catalog_model::{NodeId, Revision};
-use http_api::hint::{NODE, TOOL};
+use cluster_config::hint::{NODE, TOOL};
 use serde::{Deserialize, Serialize};
 
 use crate::{disk::Start, raft::Membership};

@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, path::Path};
 
 use anyhow::Context;
-use http_api::hint::TOOL;
+use cluster_config::hint::TOOL;
 use local_cluster::launch::{ARCHIVER, Cluster};
 use server_kit::{archive_status::ArchiveStatus, say};
 

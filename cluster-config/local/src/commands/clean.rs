@@ -3,7 +3,7 @@
 use std::{fs, io, path::Path};
 
 use anyhow::{Context, bail, ensure};
-use http_api::hint::TOOL;
+use cluster_config::hint::TOOL;
 use local_cluster::{launch::ARCHIVER, run_folder};
 use server_kit::say;
 

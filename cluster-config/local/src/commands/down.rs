@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::bail;
-use http_api::hint::TOOL;
+use cluster_config::hint::TOOL;
 use local_cluster::launch::{ARCHIVER, Cluster, Process, supervised_in};
 use server_kit::say;
 

@@ -15,8 +15,11 @@ use catalog_model::{
 };
 use catalog_net::client::{CatalogClient, Error, incarnation_of};
 use cluster_authority::Authority;
-use cluster_config::{CatalogNode, layout};
-use http_api::hint::{NODE, TOOL};
+use cluster_config::{
+    CatalogNode,
+    hint::{NODE, TOOL},
+    layout,
+};
 use installer::bundle;
 use local_cluster::{launch::Cluster, run_folder};
 use rustix::fs::{FlockOperation, flock};

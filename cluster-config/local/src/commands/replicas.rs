@@ -7,9 +7,9 @@ use anyhow::{Context, bail, ensure};
 use catalog_model::{NodeId, protocol::Members};
 use cluster_config::{
     CatalogNode, Layout,
+    hint::{ADDRESSES, NODE, TOOL},
     layout::{edit, is_loopback},
 };
-use http_api::hint::{ADDRESSES, NODE, TOOL};
 use installer::bundle;
 use local_cluster::launch::{Cluster, free_addresses};
 use server_kit::say;

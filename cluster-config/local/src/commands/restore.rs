@@ -3,7 +3,7 @@
 use std::{path::Path, process::Command};
 
 use anyhow::{Context, ensure};
-use http_api::hint::TOOL;
+use cluster_config::hint::TOOL;
 use local_cluster::{launch::Cluster, run_folder};
 
 use super::down;

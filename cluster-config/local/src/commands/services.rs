@@ -1,7 +1,9 @@
 //! What an operator must run for servers that this program neither starts nor stops.
 
-use cluster_config::CatalogNode;
-use http_api::hint::{NODE, TOOL, unit};
+use cluster_config::{
+    CatalogNode,
+    hint::{NODE, TOOL, unit},
+};
 use installer::bundle::{self, INSTALLED_LAYOUT};
 use local_cluster::launch::Cluster;
 

@@ -8,8 +8,8 @@ use std::{
 };
 
 use anyhow::bail;
+use cluster_config::hint::{NODE, TOOL};
 use futures::future::join_all;
-use http_api::hint::{NODE, TOOL};
 use local_cluster::launch::{Cluster, State};
 use server_kit::say;
 

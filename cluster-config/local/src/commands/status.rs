@@ -3,15 +3,16 @@
 use std::collections::BTreeMap;
 
 use catalog_model::protocol::DIFFERS;
-use http_api::{
-    agreement::{self, ReplicaState},
-    hint::TOOL,
-    outage,
-    symptoms::{IS_SICK, UNREADY, diagnose, is_unready, unready_state},
-};
+use cluster_config::hint::TOOL;
+use http_api::symptoms::{IS_SICK, UNREADY, diagnose, is_unready, unready_state};
 use local_cluster::launch::{Cluster, State, supervised_in};
 use serde::Serialize;
-use server_kit::{say, table::table, text::shown_json};
+use server_kit::{
+    agreement::{self, ReplicaState},
+    outage, say,
+    table::table,
+    text::shown_json,
+};
 
 use super::{serving, supervisor};
 use crate::probe::{self, Status};

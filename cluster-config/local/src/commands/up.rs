@@ -3,7 +3,7 @@
 use std::{path::Path, process::ExitCode};
 
 use anyhow::{Context, anyhow, ensure};
-use http_api::hint::{NODE, TOOL};
+use cluster_config::hint::{NODE, TOOL};
 use local_cluster::{
     launch::{Cluster, State},
     run_folder, secure,

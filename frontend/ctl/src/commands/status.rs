@@ -10,16 +10,13 @@ use std::{
     time::Duration,
 };
 
-use cluster_config::layout::is_loopback;
+use cluster_config::{hint::TOOL, layout::is_loopback};
 use futures::future::join_all;
-use http_api::{
-    hint::TOOL,
-    outage,
-    symptoms::{IS_SICK, is_unready},
-};
+use http_api::symptoms::{IS_SICK, is_unready};
 use installer::bundle;
 use server_kit::{
     archive_status::ArchiveStatus,
+    outage,
     security::{
         inspect,
         report::{self, Report},

@@ -4,8 +4,11 @@ mod remove;
 
 use std::{path::Path, time::Duration};
 
-use cluster_config::{Layout, layout::is_loopback};
-use http_api::hint::{SECURE, TOOL};
+use cluster_config::{
+    Layout,
+    hint::{SECURE, TOOL},
+    layout::is_loopback,
+};
 use installer::bundle;
 use serde_json::json;
 use server_kit::{

@@ -4,13 +4,13 @@ use std::{collections::BTreeMap, time::Duration};
 
 use catalog_model::protocol::DIFFERS;
 use futures::future::join_all;
-use http_api::{
-    agreement::{self, ReplicaState},
-    symptoms::{Diagnosis, UNREADY, diagnose, unready_state},
-};
+use http_api::symptoms::{Diagnosis, UNREADY, diagnose, unready_state};
 use reqwest::Client;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use server_kit::archive_status::ArchiveStatus;
+use server_kit::{
+    agreement::{self, ReplicaState},
+    archive_status::ArchiveStatus,
+};
 
 use crate::commands::Tools;
 

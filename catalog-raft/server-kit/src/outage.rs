@@ -2,7 +2,7 @@
 
 use std::net::{IpAddr, SocketAddr};
 
-use crate::hint::{TOOL, unit};
+use cluster_config::hint::{TOOL, unit};
 
 #[derive(Debug, Clone, Copy)]
 pub struct Server<'a> {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::hint::{NODE, TOOL};
+use cluster_config::hint::{NODE, TOOL};
 
 /// The state that a replica reports.
 #[derive(Debug, Clone, Copy)]
