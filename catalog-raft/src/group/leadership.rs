@@ -4,8 +4,9 @@
 //! Each voter is asked, after the read has begun, for the last term that it has voted in. If a majority has voted in no later term
 //! than ours, no later leader was elected before, so none has committed anything that this one lacks. No clock is involved.
 //!
-//! openraft's own confirmation is not enough. It credits an answer that was delayed in a buffer to a later request for the same
-//! entries, so a leader that was cut off may take old answers for new ones.
+//! openraft has such a round too, made of heartbeats, which pass through each follower's Raft task. A voter answers
+//! these questions from its memory instead, and none waits for the one before it. `shortcut.rs` applies the same rule
+//! to a follower that sends its term unasked.
 
 mod shortcut;
 
