@@ -17,6 +17,7 @@ use anyhow::{Context, bail};
 use catalog_model::{
     CommandId, Existing, KeyOrigin, MAX_IMPORT,
     encoding::encode,
+    protocol::Refusal,
     v2::{Action, Command, NewItem, Outcome, ShopPatch},
 };
 use catalog_rules::View;
@@ -30,8 +31,8 @@ use crate::{
     threads,
 };
 
-/// The most rows of a part. Applying them takes some milliseconds, so neither heartbeats nor watchers wait for it.
-const PART_ROWS: usize = 10_000;
+/// The most rows of a part. Heartbeats may wait while a part is applied, so longer ones cost a busy machine elections.
+const PART_ROWS: usize = MAX_IMPORT;
 /// About the most bytes of texts in a part. Even a narrow link carries them to four followers within [`TIMEOUT`].
 const PART_BYTES: usize = 512 << 10;
 /// Rows between two log lines about the progress.
@@ -79,8 +80,7 @@ fn part(rows: &[NewItem], from: usize) -> &[NewItem] {
     };
     let rows = &rows[from..];
     let are_kits = sets_parts(&rows[0]);
-    let most = if are_kits { MAX_IMPORT } else { PART_ROWS };
-    let alike = rows.iter().take(most).take_while(|row| sets_parts(row) == are_kits);
+    let alike = rows.iter().take(PART_ROWS).take_while(|row| sets_parts(row) == are_kits);
     &rows[..alike.take_while(fits).count()]
 }
 
@@ -200,7 +200,15 @@ async fn load(state: &State, proposals: &Proposals, layout: &Layout) -> anyhow::
 async fn propose(proposals: &Proposals, action: Action, is_dev_store: bool) -> anyhow::Result<bool> {
     let has_kits = matches!(action, Action::ImportItems { .. });
     let command = Command::new(CommandId::new(), KeyOrigin::Made, 0, action);
-    Ok(match proposals.submit(vec![command], TIMEOUT).await.as_deref() {
+    let began = tokio::time::Instant::now();
+    let submitted = loop {
+        match proposals.submit(vec![command.clone()], TIMEOUT).await {
+            // Busy followers respond late. Giving up would mean reading the whole file again.
+            Err(Refusal::Unavailable(_)) if began.elapsed() < TIMEOUT => tokio::time::sleep(PAUSE).await,
+            submitted => break submitted,
+        }
+    };
+    Ok(match submitted.as_deref() {
         Ok([answer]) => match answer.outcome {
             Outcome::Loaded(_) | Outcome::Imported { .. } | Outcome::ShopChanged(_) => true,
             // An earlier release may have founded the store without this file's kits, and it must serve to be upgraded.
@@ -242,7 +250,7 @@ mod tests {
         for row in &mut rows[..5_000] {
             row.title = "T".repeat(1_000).into();
         }
-        for (from, count) in [(0, 12), (5_000, 2), (25_000, 0)] {
+        for (from, count) in [(0, 30), (5_000, 20), (25_000, 0)] {
             let parts = Vec::from_iter(into_parts(rows.clone(), from));
             assert_eq!(parts.len(), count);
             assert!(parts.concat() == rows[from..]);

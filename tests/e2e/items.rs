@@ -142,7 +142,7 @@ async fn a_list_beyond_ten_thousand_items_is_streamed() {
     shop.warm("/search/topic_3").await;
 }
 
-/// Items are loaded in parts of ten thousand rows. The replicas are killed meanwhile. The next leader continues, and
+/// Items are loaded in parts of a thousand rows. The replicas are killed meanwhile. The next leader continues, and
 /// all items are there once.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn first_items_are_loaded_once_although_replicas_are_killed() {
