@@ -37,7 +37,11 @@ async fn started(dir: &Path) -> StateMachine {
 
 /// Unpacks the data of a version.
 fn unpack(version: &str, dir: &Path) {
-    let archive = format!("{}/src/state/released/{version}.tar.xz", env!("CARGO_MANIFEST_DIR"));
+    unpack_file(&format!("src/state/released/{version}.tar.xz"), dir);
+}
+
+fn unpack_file(path: &str, dir: &Path) {
+    let archive = format!("{}/{path}", env!("CARGO_MANIFEST_DIR"));
     let unpacked = Program::new("tar").args(["-xJf", &archive, "-C"]).arg(dir).status();
     assert!(unpacked.unwrap().success(), "tar and xz are needed");
 }
@@ -72,6 +76,19 @@ async fn data_of_45ca76a_opens_and_replicas_continue_alike() {
         after.push(summary);
     }
     assert!(after.windows(2).all(|two| two[0] == two[1]), "{after:?}");
+}
+
+/// The hashes of later releases are checked by the recoveries from their archives, in `tests/e2e/released`.
+#[tokio::test]
+async fn data_of_releases_without_an_archive_has_its_recorded_hash() {
+    for (commit, revision, hash) in
+        [("8f07379", 743, "cfb4c96f28c790fbdc48c47d90c92b32"), ("819eff5", 762, "ab96da77b3e5091f881bc7ff94519563")]
+    {
+        let dir = tempfile::tempdir().unwrap();
+        unpack_file(&format!("../tests/e2e/released/{commit}/run.tar.xz"), dir.path());
+        let (applied, state_hash, ..) = started(&dir.path().join("catalog-1")).await.state().summary();
+        assert_eq!((applied, &*state_hash), (revision, hash), "{commit}");
+    }
 }
 
 /// 8588b63 was the last version to remember clients' keys for the window only. Each entry `n` here has the change 100 `n` of the

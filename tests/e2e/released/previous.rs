@@ -59,6 +59,8 @@ const ISOLATED: &str = "TESTS_OWN_NETWORK";
 /// What the released programs responded.
 #[derive(Deserialize)]
 struct Expected {
+    applied: u64,
+    state_hash: String,
     orders: u64,
     list_sha256: String,
     order_ids_sha256: String,
@@ -159,6 +161,9 @@ async fn the_archiver_continues_the_archive_of_1_3_0() {
 
 async fn recover_archive(release: Release) {
     let archive = release.archive();
+    let Expected { applied, state_hash, .. } = release.expected();
+    let (_, printed) = archive.recover(&["--until", &applied.to_string()]).await.expect("a recovery");
+    assert!(printed.contains(&format!("state hash {state_hash}")), "{printed}");
     let (backup, _) = archive.recover(&[]).await.expect("a recovery");
     restore_backup(release, backup.to_str().expect("a UTF-8 path")).await;
 }
