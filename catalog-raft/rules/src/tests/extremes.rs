@@ -6,10 +6,10 @@
 use std::collections::BTreeSet;
 
 use catalog_model::{
-    CommandId, KeyOrigin, MAX_NUMBER,
+    CommandId, Existing, KeyOrigin, MAX_NUMBER,
     v2::{
-        Action, Cancellation, Command, LocationChange, NewItem, NewPart, Outcome, ReadScope, SALES_STEP_MS, Shipment,
-        ShopPatch,
+        Action, Cancellation, ChannelLine, Command, LocationChange, NewItem, NewPart, Outcome, ReadScope,
+        SALES_STEP_MS, Shipment, ShopPatch, channel_order_id,
     },
 };
 use fuzzing::{
@@ -21,6 +21,10 @@ use proptest::{
     test_runner::{RngAlgorithm, TestRng},
 };
 
+use super::{
+    channels::report,
+    warehouse::{ship, shipments},
+};
 use crate::{Level, MemoryStore, reports::check_sales_query};
 
 const STEPS: usize = 400;
@@ -277,4 +281,31 @@ fn no_request_overflows() {
     let refused = Vec::from_iter(kinds.into_iter().filter(|kind| !effective.contains(*kind)));
     // Subscriptions have no quantities or prices.
     assert!(refused.iter().all(|kind| kind.ends_with("Webhook")), "these rules were not reached: {refused:?}");
+}
+
+/// The generated commands have too few items for this.
+#[test]
+fn a_channels_order_ships_more_units_over_its_versions_than_64_bits_hold() {
+    let mut store = MemoryStore::at_level(Level::Nine);
+    let mut applied = 0_u64;
+    let mut send = |action| {
+        let command = Command::new(CommandId(u128::from(applied) + 1), KeyOrigin::Made, applied, action);
+        applied += 1;
+        let outcome = store.submit(0, vec![command]).answers.remove(0).outcome;
+        assert!(outcome.took_effect(), "{outcome:?}");
+    };
+    let item = |number| NewItem::new(Some(number), "Free".into(), "t".into(), 0, MAX_NUMBER);
+    let line = |number| {
+        let mut line = ChannelLine::new(MAX_NUMBER);
+        line.item_number = Some(number);
+        line
+    };
+    send(shipments(true));
+    for version in 1..=22 {
+        let numbers = version * 100..(version + 1) * 100;
+        let items = numbers.clone().map(item).collect();
+        send(Action::ImportItems { items, existing: Existing::Update });
+        send(report("1", version, &Vec::from_iter(numbers.map(line))));
+        send(ship(channel_order_id("etsy", "1"), &[], None));
+    }
 }

@@ -30,7 +30,8 @@ pub(crate) fn ship(context: &mut Context<'_>, shipment: &Shipment, lines: &[Line
     let origin = shipment.from.as_ref();
     target.into_iter().chain(origin).try_for_each(|code| locations::find(&context.selling.shop, code).map(drop))?;
     let mut now = OrderExtras { sources: extras.sources_of(&order), ..extras.clone() };
-    let shipped = now.sources.iter().map(|source| source.shipped).sum();
+    // A channel's order keeps the shipped items of all its versions, so no limit on lines bounds this sum.
+    let shipped = now.sources.iter().map(|source| source.shipped).fold(0, u64::saturating_add);
     if shipment.if_shipped.is_some_and(|seen| seen != shipped) {
         let mut refusal = WarehouseRefusal::new(WarehouseFault::ShipmentsChanged);
         refusal.units = shipped;
