@@ -38,7 +38,6 @@ use self::{
 use crate::{
     context::{Context, Stop},
     currencies::{code_of, era_for, present_era},
-    erasure::erase_titles,
     level::Level,
     orders::{lookup::find, rules::record},
     rows::{OrderExtras, OrderSource, StoredReport},
@@ -181,8 +180,8 @@ fn next_version(
     order.discount = report.discount;
     if context.changes.level >= Level::Ten {
         if before.erased {
-            erase_titles(&mut stored.order);
-            erase_titles(&mut order);
+            stored.order.erase_titles();
+            order.erase_titles();
         }
         kept::keep_missing_units(&stored.order, &mut order)?;
     }

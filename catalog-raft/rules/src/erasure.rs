@@ -4,7 +4,7 @@ use std::io;
 
 use catalog_model::{
     Buyer, OrderId, Version,
-    v2::{Action, ChannelOrder, Command, Erasure, HoldState, MAX_ERASED_IDS, Outcome},
+    v2::{Action, Command, Erasure, HoldState, MAX_ERASED_IDS, Outcome},
 };
 
 use crate::{
@@ -88,7 +88,7 @@ fn erase_order(context: &mut Context<'_>, id: OrderId) -> io::Result<bool> {
 pub(crate) fn erase_extras(context: &mut Context<'_>, order: Version, before: OrderExtras) -> bool {
     let mut now = OrderExtras { buyer: Buyer::default(), ..before.clone() };
     if let Some(report) = now.report.as_deref_mut().filter(|_| context.changes.level >= Level::Ten) {
-        erase_titles(&mut report.order);
+        report.order.erase_titles();
     }
     if now == before {
         return false;
@@ -105,9 +105,4 @@ pub(crate) fn erase_extras(context: &mut Context<'_>, order: Version, before: Or
 pub(crate) fn has_personal_data(extras: &OrderExtras) -> bool {
     let mut reported = extras.report.iter().flat_map(|report| report.order.all_lines());
     extras.buyer != Buyer::default() || reported.any(|line| line.reported.title.is_some())
-}
-
-/// A channel's title for a line can have a name in it, as that of an engraved gift does.
-pub(crate) fn erase_titles(order: &mut ChannelOrder) {
-    order.lines.iter_mut().chain(&mut order.kept).for_each(|line| line.reported.title = None);
 }

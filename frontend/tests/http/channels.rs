@@ -1,6 +1,9 @@
 //! The orders that other channels report, and what a connector publishes.
 
-use catalog_model::encoding::encode;
+use catalog_model::{
+    encoding::encode,
+    v2::{Action, ChannelLine, ChannelReport, channel_order_id},
+};
 use catalog_rules::Level;
 use serde_json::{Value, json};
 
@@ -249,5 +252,20 @@ async fn the_feed_reports_each_change_of_what_is_sellable() {
         let (item, stock) = (&page["items"][0], shop.play("GET /v1/items/3/stock => 200").await);
         assert_eq!([item.get("sellable"), stock.get("sellable")], [Some(&sellable); 2], "{step}");
         assert!(sellable.is_null() || item["quantity"] == quantity, "{step}: {item}");
+    }
+}
+
+#[tokio::test]
+async fn a_packer_sees_the_titles_of_reported_lines_only_with_the_right_to_read_orders() {
+    for (right, title) in [("browse", NONE), ("read", json!("Mug for Ada"))] {
+        let shop = Described::open(&format!("[roles]\nanyone = ['edit', 'operate', '{right}']")).await;
+        shop.play(r#"PATCH /v1/shop {"shipments": true} => 200"#).await;
+        let mut line = ChannelLine::new(1);
+        line.item_number = Some(3);
+        line.title = Some("Mug for Ada".into());
+        let report = ChannelReport::new("etsy".into(), "1".into(), 1, vec![line]);
+        shop.frontend.catalog.write(Action::ReportOrder(Box::new(report)));
+        let order = shop.play(&format!("POST /v1/orders/{}/shipments => 200", channel_order_id("etsy", "1"))).await;
+        assert_eq!(order["reported"]["lines"][0]["title"], title);
     }
 }

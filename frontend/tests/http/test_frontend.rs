@@ -6,6 +6,7 @@ use catalog_model::{Item, Version};
 use cluster_config::Layout;
 use frontend::{front::Front, server};
 use reqwest::{Method, RequestBuilder, Response};
+use server_kit::security::Security;
 use tokio::{net::TcpListener, sync::oneshot, task::JoinHandle};
 
 use crate::fake_catalog::{FakeCatalog, eventually};
@@ -64,7 +65,11 @@ impl TestFrontend {
         let layout = Layout::parse(&text, Path::new("test.toml")).unwrap();
         frontend::file_reader::PROGRAM.get_or_init(|| env!("CARGO_BIN_EXE_frontend").into());
         let (stop, stopped) = oneshot::channel();
-        let front: Arc<Front> = Front::start(layout, "frontend-1", Arc::default());
+        let security = match layout.roles {
+            Some(_) => Security::start(&layout, "frontend-1", Path::new(env!("CARGO_TARGET_TMPDIR"))).unwrap(),
+            None => Arc::default(),
+        };
+        let front: Arc<Front> = Front::start(layout, "frontend-1", security);
         let server = tokio::spawn(server::run(front.clone(), listener, async move {
             let _ = stopped.await;
         }));

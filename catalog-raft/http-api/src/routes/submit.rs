@@ -82,6 +82,9 @@ impl Call {
                 &mut placed.answer.outcome
         {
             order.buyer = Buyer::default();
+            if let Some(reported) = &mut order.reported {
+                reported.erase_titles();
+            }
         }
         // Under a key that this server has just made, only the store itself can have retried.
         let is_replayed = notes.replayed && key.is_none_or(|key| key.origin == KeyOrigin::Client);

@@ -163,6 +163,12 @@ impl ChannelOrder {
         unmatched.any(|line| line.has_identifier() && moves_stock(line))
     }
 
+    /// Removes the channel's titles of the lines. They can have a name in them, as that of an engraved gift does.
+    #[doc(hidden)]
+    pub fn erase_titles(&mut self) {
+        self.lines.iter_mut().chain(&mut self.kept).for_each(|line| line.reported.title = None);
+    }
+
     /// The reported lines, and then the kept ones.
     pub fn all_lines(&self) -> impl Iterator<Item = &MatchedLine> + Clone {
         self.lines.iter().chain(&self.kept)
