@@ -60,9 +60,10 @@ fn cause_and_remedy(refusal: &BasketRefusal) -> (String, &'static str) {
         BasketFault::NotLeftOfLine => {
             (format!("{item}: {left} left of {line} to take back"), "read the order to see what has come back")
         }
-        BasketFault::ReturnUnclear => {
-            (format!("{item} was sold at different prices"), "name the line of the order's basket that comes back")
-        }
+        BasketFault::ReturnUnclear => (
+            format!("{item} was sold at different prices or partly refunded"),
+            "name the line of the order's basket that comes back",
+        ),
         BasketFault::RefundTooLarge => {
             (format!("only {left} of {line} has not been paid back yet"), "refund at most that")
         }

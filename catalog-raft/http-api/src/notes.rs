@@ -91,8 +91,8 @@ pub(crate) fn warnings(decided: &Decided) -> Vec<json::StockWarning> {
     });
     let priced = notes.presumed_price.iter().map(|Line { item_number, quantity }| {
         let detail = format!(
-            "item {item_number} was sold at different prices, and the store chose the lines of the {quantity} that \
-             came back: check returned_total, and send line next time"
+            "item {item_number} was sold at different prices or partly refunded, and the store chose the lines of \
+             the {quantity} that came back: check returned_total, and send line next time"
         );
         warning("price-unclear", detail)
     });

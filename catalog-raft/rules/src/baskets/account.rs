@@ -69,6 +69,11 @@ impl<'a> Account<'a> {
         parts_of(line).iter().zip(returned).map(|(part, returned)| line.quantity * part.quantity - returned).collect()
     }
 
+    /// Whether a refund has named the line, which lowers what its last units are worth.
+    pub(super) fn has_refund(&self, at: usize) -> bool {
+        self.credits.lines[at].refunded > 0
+    }
+
     fn left_of_line(&self, at: usize) -> u64 {
         let credit = &self.credits.lines[at];
         self.lines[at].total - credit.returned_total - credit.refunded

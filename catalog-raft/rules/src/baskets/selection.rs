@@ -115,6 +115,9 @@ impl<'a> Selection<'a> {
 
     /// Compares exact prices before the discount, so that no remainder counts as a difference.
     fn cost_the_same(&self, one: Slot, other: Slot) -> bool {
+        if self.account.has_refund(one.line) || self.account.has_refund(other.line) {
+            return false;
+        }
         let (amount, units) = self.amount_and_units(one);
         let (other_amount, other_units) = self.amount_and_units(other);
         u128::from(amount) * u128::from(other_units) == u128::from(other_amount) * u128::from(units)
