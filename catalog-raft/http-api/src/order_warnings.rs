@@ -71,6 +71,10 @@ fn cause_and_remedy(kind: WarningKind, quantity: u64) -> String {
             "the store has freed {units}, assuming that its own shipment and the channel's are the same parcel; if \
              they are not, report the sum of both as shipped in a new version"
         ),
+        WarningKind::BecameKit => format!(
+            "the order has changed by {units}, but the item has become a kit since it was first reported, so the \
+             stock of its parts has not followed; adjust that by hand"
+        ),
         _ => format!("the stock may be wrong by {units}; count the shelf"),
     }
 }

@@ -5,7 +5,8 @@
 //!
 //! # Invariants
 //!
-//! - No part is a kit, and a kit has no units of its own, on a shelf or in the journal.
+//! - No part is a kit, and a kit has no units of its own, on a shelf or in the journal. Only a channel's order from
+//!   before it was a kit can still have units of it to ship, with a warning.
 //! - After each entry, a kit's quantity and tracking are what its parts allow.
 //! - Whatever a reader sees of a kit changes in the same revision as the part that causes it.
 

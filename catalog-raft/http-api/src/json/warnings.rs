@@ -10,7 +10,7 @@ use super::schema;
 pub struct StockWarning {
     /// `count-unclear`, `cancellation-unclear`, `delivery-unclear` or `price-unclear`, which `strict_stock` refuses.
     /// Or `return-unclear`, `counted-since`, `withdrawn-committed` or `shipped-ahead`. For a channel's order also
-    /// `units-kept`, `over-shipped`, `shipped-lowered`, `location-changed` or `parcel-unclear`.
+    /// `units-kept`, `over-shipped`, `shipped-lowered`, `location-changed`, `parcel-unclear` or `became-kit`.
     pub code: String,
     /// What was presumed, and how to correct it.
     pub detail: String,

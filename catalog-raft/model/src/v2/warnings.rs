@@ -26,6 +26,8 @@ pub enum WarningKind {
     LocationChanged,
     /// The units were freed on the assumption that the channel and the store have recorded the same parcel.
     ParcelUnclear,
+    /// The order has so many more or fewer units of an item that has since become a kit. No part was moved for them.
+    BecameKit,
 }
 
 impl WarningKind {
@@ -38,6 +40,7 @@ impl WarningKind {
             Self::ShippedLowered => "shipped-lowered",
             Self::LocationChanged => "location-changed",
             Self::ParcelUnclear => "parcel-unclear",
+            Self::BecameKit => "became-kit",
         }
     }
 }
@@ -48,7 +51,7 @@ record! {
     pub struct OrderWarning: Response {
         /// What it is about.
         kind: WarningKind,
-        /// The item whose stock is concerned: a part, and never a kit.
+        /// The item whose stock is concerned: for a line that was sold as a kit, its part.
         item_number: ItemNumber,
         /// Number of units.
         quantity: u64,

@@ -64,7 +64,7 @@ fn of_lines(context: &Context<'_>, extras: &OrderExtras) -> Vec<OrderWarning> {
     warnings
 }
 
-/// Those about units that this version has put back on a shelf, or on sale.
+/// Those about units that this version has put back on a shelf or on sale, or could not move.
 fn of_change(
     context: &Context<'_>,
     placed: Version,
@@ -78,6 +78,12 @@ fn of_change(
     let sum = |extras: &OrderExtras, count: &dyn Fn(&Source) -> u64| -> u64 {
         extras.sources.iter().filter(|source| source.item_number == item_number).map(count).sum()
     };
+    if context.view.is_kit(item_number) {
+        // Today's parts need not be what was sold, so only staff can tell which stock has changed.
+        let out = |extras| sum(extras, &|source| source.committed + source.shipped - source.returned);
+        let change = (out(now) + old.taken_back).abs_diff(out(before) + new.taken_back);
+        return Ok(Vec::from_iter((change > 0).then(|| context.warning(WarningKind::BecameKit, units(change)))));
+    }
     let decrease = |count: &dyn Fn(&Source) -> u64| sum(before, count).saturating_sub(sum(now, count));
     let report = now.stored_report();
 
