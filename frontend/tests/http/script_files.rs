@@ -42,6 +42,9 @@ async fn baskets_refunds_and_kits_wait_for_the_upgrade_and_the_rest_does_not() {
         POST /v1/orders/o/returns {"lines": [{"item_number": 3, "quantity": 1}]} => 200 {"returned_total": 9}
         POST /v1/webhooks {"url": "https://erp.example/hook", "types": ["*", "order.*"]} => 201
         GET /v1/journal?kind=return,refund => 200 {"entries": [{"kind": "return"}]}
+        PATCH /v1/shop {"shipments": true} => 200
+        PUT /v1/items/3/stock {"on_shelf": 9} => 200
+        GET /v1/journal?kind=count => 200 {"entries": [{"lines": [{"quantity": 9, "on_shelf": null}]}]}
         "#,
     )
     .await;
@@ -50,6 +53,8 @@ async fn baskets_refunds_and_kits_wait_for_the_upgrade_and_the_rest_does_not() {
         r#"POST /v1/holds {"lines": [{"item_number": 3, "quantity": 1}], "discount": 1}"#,
         r#"POST /v1/orders/o/returns {"lines": [{"line": "1", "quantity": 1}]}"#,
         r#"POST /v1/orders/o/refunds {"amount": 1}"#,
+        r#"POST /v1/orders/o/shipments {"if_shipped": 0}"#,
+        r#"POST /v1/items:batch {"existing": "update", "items": [{"item_number": 3, "if_unchanged": {"cost": 1}}]}"#,
         r#"POST /v1/items {"title": "Pack", "topic": "x", "cost": 1, "parts": [{"item_number": 3, "quantity": 2}]}"#,
         r#"POST /v1/webhooks {"url": "https://erp.example/hook", "types": ["order.refunded"]}"#,
     ] {
