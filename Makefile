@@ -57,10 +57,10 @@ FROM ?= 8f07379
 PROGRAMS ?=
 # For `make test-systemd`: the release that is upgraded, 1.3.0 (default) or 1.2.0.
 RELEASE ?=
-# For `make bench`: samples per figure (3), each of SECONDS (3), and the number of failovers (20).
+# For `make bench`: samples per figure (3, or 9 for ONLY=page), each of SECONDS (3), and the number of failovers (20).
 ROUNDS ?=
 TIMES ?=
-# DOCS=yes replaces all figures in docs/benchmarks.md. Use it with `make bench ONLY=page`.
+# DOCS=yes replaces all figures in docs/benchmarks.md, and the README's picture. Use it with `make bench ONLY=page`.
 DOCS ?=
 # RESUME=yes continues the last run of `make bench`.
 RESUME ?=

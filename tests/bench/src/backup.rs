@@ -1,4 +1,4 @@
-//! The size of a large store's backup, and the time to restore it.
+//! The size of a large store and of its backup, and the time to restore it.
 
 use std::{
     fs,
@@ -32,11 +32,16 @@ pub async fn restore(settings: &Settings, report: &mut Report) -> anyhow::Result
     let follower = store.follower().await?;
     let bytes = store.cluster.backup(&file, &follower).await["bytes"].as_f64().unwrap_or_default();
     let uncompressed = store.disk(&follower, "snapshots")? as f64;
+    // Indexes are written in the background.
+    store.until_idle().await?;
+    let database = store.disk(&follower, "db")? as f64;
     let took = time_restore(&store, &file).await?;
     let orders = store.cluster.try_status(&store.cluster.leader().await).await?.orders;
     ensure!(orders == settings.orders, "{orders} orders were restored");
     let figure =
         |what: &str, unit, value| Figure::new("restore", what, format!("{} orders", grouped(orders)), unit, [value]);
+    report.add(figure("database on disk, per order", "B", database / orders as f64))?;
+    report.add(figure("snapshot on disk, per order", "B", uncompressed / orders as f64))?;
     report.add(figure("size of a backup", "MB", bytes / 1e6).beside("uncompressed", [uncompressed / 1e6], None))?;
     report.add(figure("restoring it, until all servers serve", "s", took).bound(RESTORE_TARGET))
 }

@@ -43,7 +43,11 @@ pub fn draw<'a>(groups: impl IntoIterator<Item = (&'a str, &'a Figure)>) -> Stri
         }
         y += LINE_HEIGHT * 3 / 2;
     }
-    let height = y - LINE_HEIGHT / 2;
+    document(&body, y - LINE_HEIGHT / 2)
+}
+
+/// Gives SVG elements their frame, background and styles.
+pub fn document(body: &str, height: usize) -> String {
     format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{WIDTH}\" height=\"{height}\" viewBox=\"0 0 {WIDTH} {height}\">\n\
          <style>{STYLE}</style>\n<rect class=\"back\" width=\"100%\" height=\"100%\"/>\n{body}</svg>\n"

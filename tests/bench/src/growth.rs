@@ -34,7 +34,7 @@ const START_TARGET: Bound = Bound::AtMost(5.0);
 const SEARCH_TIMEOUT: Duration = Duration::from_secs(600);
 /// Items in the store with many orders.
 const LEDGER_ITEMS: u64 = 10_000;
-/// Log entries that this store keeps: a tenth of the default, as in the published run.
+/// Log entries that this store keeps: a tenth of the default.
 const LOG_KEPT_ENTRIES: u64 = 5_000;
 
 /// A load that runs on both stores.
@@ -151,11 +151,6 @@ pub async fn orders(settings: &Settings, driver: &Driver, report: &mut Report) -
     let placed = place(&store.catalog(), settings.orders, store.items).await?;
     report.add(pair.figure("orders in batches at the leader", "/s", placed.per_second))?;
     pair.memory(report).await?;
-    let follower = store.follower().await?;
-    for (folder, what) in [("db", "database on disk, per order"), ("snapshots", "snapshot on disk, per order")] {
-        let per_order = store.disk(&follower, folder)? as f64 / settings.orders as f64;
-        report.add(pair.figure(what, "B", per_order))?;
-    }
     for (what, load) in [
         ("buy of one item", Load::Front("/buy/1", 1)),
         ("buy with an idempotency key", Load::Keyed),

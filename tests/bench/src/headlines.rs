@@ -1,9 +1,7 @@
-//! Measures the headline rows. Our store and its peer both run, and take turns of a second until their ratio is resolved.
+//! Measures the headline rows. Our store and its peer both run, and take turns. The number of rounds is fixed, because
+//! stopping once a ratio looks settled would make its interval too narrow.
 
-use std::{
-    collections::BTreeMap,
-    time::{Duration, Instant},
-};
+use std::collections::BTreeMap;
 
 use server_kit::say;
 
@@ -11,7 +9,6 @@ use crate::{
     drive::Driver,
     machine,
     measure::{measure, warm_up},
-    ratio::Ratios,
     report::{Report, caught},
     rounds::figures,
     rows::{Case, LOADS, Load},
@@ -21,9 +18,7 @@ use crate::{
 };
 
 /// Each of their loads has one number of connections, and one peer.
-pub const ROWS: [&str; 5] = ["item", "stock", "order", "arrivals", "checkout"];
-/// How long an unresolved load goes on, as a multiple of `--rounds` times `--seconds`.
-const TIME_LIMIT_FACTOR: u32 = 10;
+pub const ROWS: [&str; 6] = ["item", "stock", "order", "databases", "arrivals", "checkout"];
 
 pub async fn run(
     row: &str,
@@ -61,20 +56,16 @@ async fn take_turns(
         systems.start(case.kind).await?;
         warm_up(systems, driver, *case).await?;
     }
+    // After its start, our store builds its search index, which would slow the peer too.
+    systems.ours.until_idle().await?;
     let (mut samples, mut order) = (BTreeMap::<_, Vec<_>>::new(), cases.to_vec());
-    let least = settings.rounds * settings.seconds;
-    let until = Instant::now() + Duration::from_secs((least * TIME_LIMIT_FACTOR).into());
-    for round in 1.. {
+    for _ in 0..settings.rounds {
         for case in &order {
             machine::until_quiet().await?;
-            let sample = undisturbed(async || measure(systems, driver, *case, 1).await).await?;
+            let sample = undisturbed(async || measure(systems, driver, *case, settings.seconds).await).await?;
             samples.entry(*case).or_default().push(sample);
         }
         order.reverse();
-        let is_resolved = |peer| Ratios::of(&samples[&cases[0]], &samples[peer]).is_some_and(|all| all.is_resolved());
-        if round >= least && (cases[1..].iter().all(is_resolved) || Instant::now() >= until) {
-            break;
-        }
     }
     figures(load, &samples).into_iter().try_for_each(|figure| report.add(figure))
 }

@@ -5,8 +5,8 @@ use std::{collections::BTreeMap, fs, process::ExitCode};
 use anyhow::Context;
 use tokio::signal::unix::{SignalKind, signal};
 
-/// Load average per core above which results are unreliable.
-const MAX_LOAD_PER_CORE: f64 = 0.5;
+/// The share of the processors in use above which results are unreliable.
+const MAX_BUSY: f64 = 0.1;
 
 /// Runs `program` until it completes or a signal arrives. Errors are printed with `name` as a prefix.
 pub fn run(name: &str, program: impl Future<Output = anyhow::Result<()>>) -> ExitCode {
@@ -35,15 +35,15 @@ pub fn run(name: &str, program: impl Future<Output = anyhow::Result<()>>) -> Exi
     }
 }
 
-/// Returns the one-minute load average, and warns if it is too high.
-pub fn warn_if_busy() -> f64 {
-    let cores = std::thread::available_parallelism().map_or(1, usize::from);
-    let text = fs::read_to_string("/proc/loadavg").unwrap_or_default();
-    let load: f64 = text.split_whitespace().next().and_then(|load| load.parse().ok()).unwrap_or_default();
-    if load > cores as f64 * MAX_LOAD_PER_CORE {
-        eprintln!("this machine is busy (load average {load:.1}): throughput will be low and ratios imprecise");
+/// Returns the share of the processors in use, and warns if it is too high. The load average would still count the build.
+pub async fn warn_if_busy() -> anyhow::Result<f64> {
+    let before = Ticks::now()?;
+    tokio::time::sleep(std::time::Duration::from_secs(3)).await;
+    let busy = Ticks::now()?.busy_since(before);
+    if busy > MAX_BUSY {
+        eprintln!("this machine is {:.0} % busy: throughput will be low and ratios imprecise", busy * 100.0);
     }
-    load
+    Ok(busy)
 }
 
 /// Waits until what the last measurement has left to do is done, or for three seconds.
@@ -51,8 +51,7 @@ pub async fn until_quiet() -> anyhow::Result<()> {
     for _ in 0..30 {
         let before = Ticks::now()?;
         tokio::time::sleep(std::time::Duration::from_millis(100)).await;
-        let now = Ticks::now()?;
-        if now.idle.saturating_sub(before.idle) * 4 >= now.all.saturating_sub(before.all) * 3 {
+        if Ticks::now()?.busy_since(before) <= 0.25 {
             break;
         }
     }
@@ -75,6 +74,11 @@ impl Ticks {
         let ticks: Vec<u64> = stat.split_whitespace().skip(1).take(8).map_while(|word| word.parse().ok()).collect();
         let stolen = *ticks.get(7).context("cannot parse /proc/stat")?;
         Ok(Self { all: ticks.iter().sum(), idle: ticks[3], stolen })
+    }
+
+    /// From 0 to 1.
+    fn busy_since(self, before: Self) -> f64 {
+        1.0 - self.idle.saturating_sub(before.idle) as f64 / self.all.saturating_sub(before.all).max(1) as f64
     }
 
     /// From 0 to 1.

@@ -32,6 +32,7 @@ mod report;
 mod results;
 mod rounds;
 mod rows;
+mod sale;
 mod settings;
 mod setup;
 mod shop;
@@ -73,8 +74,8 @@ async fn run(settings: &Settings) -> anyhow::Result<()> {
         eprintln!("the data folder is on tmpfs, so writes will look too fast; set TMPDIR to a folder on a disk");
     }
     let driver = Driver::new(folder.clone(), !settings.loadgen);
-    let load = machine::warn_if_busy();
-    let mut report = Report::new(settings.clone(), load, Setup::detect(driver.name()).await?)?;
+    let busy = machine::warn_if_busy().await?;
+    let mut report = Report::new(settings.clone(), busy, Setup::detect(driver.name()).await?)?;
     measure(settings, folder, &driver, &mut report).await;
     report.finish()
 }
@@ -90,6 +91,8 @@ async fn measure(settings: &Settings, folder: Arc<Folder>, driver: &Driver, repo
         let large = async |report: &mut Report| baseline::large_ledger(settings, programs, driver, report).await;
         report.attempt("baseline-ledger", large).await;
     }
+    report.attempt("sale", sale::run).await;
+    report.attempt("distance", async |report| zones::one_distance(settings, report).await).await;
     report.attempt("zones", async |report| zones::run(settings, report).await).await;
     report.attempt("zone-reads", async |report| zones::reads(settings, report).await).await;
     report.attempt("narrow-import", async |report| narrow_import::run(settings, report).await).await;

@@ -26,6 +26,8 @@ use crate::{
 
 /// The item that all clients buy.
 const HOT_ITEM: u64 = 1;
+/// [`Workload::SpreadOrder`] draws from the items up to this one.
+const SPREAD_ITEMS: u64 = 20_000;
 /// Orders per request of [`Workload::Batch`]. With 64 connections, this stays below the front end's default limit on
 /// waiting orders.
 pub const ORDERS_PER_BATCH: usize = 100;
@@ -64,7 +66,10 @@ pub async fn measure(systems: &Systems, driver: &Driver, case: Case, seconds: u3
         Kind::Ours => return ours(&systems.ours, driver, case, seconds).await,
         Kind::OursTls => return ours(systems.secure()?, driver, case, seconds).await,
         Kind::Redis => return redis::drive(systems.address()?, connections, seconds).await,
-        Kind::Postgres => return postgres::drive(&systems.folder, systems.address()?, connections, seconds).await,
+        Kind::Postgres => {
+            let rows = if case.work == Workload::SpreadOrder { SPREAD_ITEMS } else { 1 };
+            return postgres::drive(&systems.folder, systems.address()?, rows, connections, seconds).await;
+        }
         Kind::Bare | Kind::Nginx | Kind::NginxTls => RequestSpec::get(case.work.cached_path()),
         Kind::Etcd => return write(etcd::putters(systems.address()?, connections).await?, case, seconds).await,
     };
@@ -79,6 +84,9 @@ pub async fn ours(store: &Store, driver: &Driver, case: Case, seconds: u32) -> a
         Workload::Lookup | Workload::Item | Workload::Stock => RequestSpec::get(case.work.cached_path()),
         Workload::Order | Workload::Arrivals(_) => {
             return write(shop::buyers(store, connections).await?, case, seconds).await;
+        }
+        Workload::SpreadOrder => {
+            return write(shop::buyers_of_any(store, SPREAD_ITEMS, connections).await?, case, seconds).await;
         }
         Workload::Checkout => return shop::checkouts(store, connections, seconds).await,
         Workload::Linearizable => RequestSpec::get(format!("{cached}?read=linearizable")),

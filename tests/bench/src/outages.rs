@@ -45,7 +45,7 @@ const DELAYED: Duration = Duration::from_millis(15);
 /// For this long after a kill, responses from the dead leader may still arrive.
 const LATE_RESPONSES: Duration = Duration::from_millis(100);
 /// Few trials, because each needs a new etcd cluster.
-const MAX_ETCD_TRIALS: u32 = 5;
+const MAX_ETCD_TRIALS: u32 = 9;
 /// Limit on the delayed buys that are sent again. A busy machine delays many.
 const MAX_RESENT: usize = 10_000;
 /// Time under load before each fault.

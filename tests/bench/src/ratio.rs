@@ -4,7 +4,7 @@ use std::fmt;
 
 use crate::figure::{Sample, Spread, format_number};
 
-/// The factor that the headline rows must resolve.
+/// Two sides count as equal within this factor.
 const RESOLUTION: f64 = 1.15;
 /// The chance that the true median lies beyond one end of the interval.
 const RISK: f64 = 0.05;
@@ -25,11 +25,6 @@ impl Ratios {
 
     pub fn spread(&self) -> Spread {
         Spread::of(self.0.iter().copied()).expect("there is a ratio")
-    }
-
-    /// Whether the median is known to within 15 %.
-    pub fn is_resolved(&self) -> bool {
-        self.is_near(self.spread().median)
     }
 
     fn is_near(&self, value: f64) -> bool {
@@ -100,7 +95,5 @@ mod tests {
     fn the_interval_is_that_of_the_sign_test() {
         let intervals = [2, 5, 7, 8, 11, 20].map(|count| ratios((1..=count).map(f64::from)).interval());
         assert_eq!(intervals, [(1.0, 2.0), (1.0, 5.0), (1.0, 7.0), (2.0, 7.0), (3.0, 9.0), (6.0, 15.0)]);
-        assert!(ratios([1.8, 1.9, 2.0, 2.1, 2.2]).is_resolved());
-        assert!(!ratios([1.6, 1.9, 2.0, 2.1, 2.2]).is_resolved() && !ratios([2.0; 4]).is_resolved());
     }
 }

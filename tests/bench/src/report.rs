@@ -11,7 +11,6 @@ use server_kit::{say, table::table};
 use crate::{
     chart,
     figure::{Bound, Figure, Sample, Spread, format_number},
-    highlights::{self, CHART},
     page,
     results::Results,
     settings::Settings,
@@ -30,16 +29,17 @@ pub struct Report {
 }
 
 impl Report {
-    /// Starts or resumes a run. `load` is the load average before the run.
-    pub fn new(settings: Settings, load: f64, setup: Setup) -> anyhow::Result<Self> {
+    /// Starts or resumes a run. `busy` is the share of the processors in use before it.
+    pub fn new(settings: Settings, busy: f64, setup: Setup) -> anyhow::Result<Self> {
         std::fs::create_dir_all(&settings.out).with_context(|| format!("cannot create {}", settings.out.display()))?;
         let parameters = json!({
             "rounds": settings.rounds, "seconds": settings.seconds, "times": settings.times, "items": settings.items,
-            "orders": settings.orders, "watchers": settings.watchers, "driver": setup.driver, "load": load,
+            "orders": settings.orders, "watchers": settings.watchers, "driver": setup.driver,
             "cores": std::thread::available_parallelism()?.get(), "optimised": !cfg!(debug_assertions),
         });
         let mut results =
             if settings.resume { Results::load(&settings.out.join(RESULTS), &setup)? } else { Results::new(setup) };
+        results.busy = results.busy.max(busy);
         let mut rows = settings.rows()?;
         rows.retain(|row| *row != "baseline" && (!row.starts_with("baseline") || settings.baseline.is_some()));
         rows.extend(
@@ -128,13 +128,19 @@ impl Report {
     }
 
     fn write_page(&self, path: &Path) -> anyhow::Result<()> {
-        let svg = path.with_extension("svg");
-        let name = svg.file_name().unwrap_or_default().to_string_lossy();
         let before = std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
-        write(path, &page::fill(&before, &self.results, &name).with_context(|| path.display().to_string())?)?;
-        let groups = CHART.iter().filter_map(|one| Some((one.0, highlights::find(&self.results.figures, one)?)));
-        write(&svg, &chart::draw(groups))?;
-        say!("written: {}, {}", path.display(), svg.display());
+        write(path, &page::fill(&before, &self.results).with_context(|| path.display().to_string())?)?;
+        say!("written: {}", path.display());
+        Ok(())
+    }
+
+    /// Saves a picture with the results and, with `--docs`, beside the page.
+    pub fn write_picture(&self, name: &str, svg: &str) -> anyhow::Result<()> {
+        let published = self.settings.docs.as_ref().map(|page| page.with_file_name(name));
+        for path in std::iter::once(self.settings.out.join(name)).chain(published) {
+            write(&path, svg)?;
+            say!("written: {}", path.display());
+        }
         Ok(())
     }
 

@@ -14,6 +14,9 @@ pub struct Results {
     pub date: String,
     /// The command that began it, and those that resumed it.
     pub commands: Vec<String>,
+    /// The share of the processors that was in use before the run, from 0 to 1.
+    #[serde(default)]
+    pub busy: f64,
     /// In order of measurement.
     pub figures: Vec<Figure>,
     /// Rows that did not finish, with the reason.

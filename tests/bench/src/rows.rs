@@ -10,10 +10,11 @@ use crate::{
 };
 
 /// All rows, each with its groups.
-pub static ROWS: [(&str, &[&str]); 43] = [
+pub static ROWS: [(&str, &[&str]); 46] = [
     ("item", &["peers", "shop"]),
     ("stock", &["peers", "shop"]),
     ("order", &["peers", "shop"]),
+    ("databases", &["peers", "shop"]),
     ("arrivals", &["peers", "shop"]),
     ("checkout", &["peers", "shop"]),
     ("batch", &["peers", "shop"]),
@@ -29,10 +30,12 @@ pub static ROWS: [(&str, &[&str]); 43] = [
     ("idle", &["peers"]),
     ("failover", &["peers", "questions"]),
     ("silent", &["peers", "questions"]),
+    ("sale", &["questions"]),
     ("sick", &["peers", "questions"]),
     ("slow-disks", &["peers"]),
     ("narrow-import", &["peers"]),
     ("zones", &["peers"]),
+    ("distance", &[]),
     ("zone-reads", &[]),
     ("follower", &["questions"]),
     ("consistency", &["questions"]),
@@ -69,7 +72,7 @@ pub struct Load {
     pub beside: &'static [(Kind, Workload, f64)],
 }
 
-pub static LOADS: [Load; 21] = {
+pub static LOADS: [Load; 26] = {
     use {Kind as K, Workload as W};
     const fn load(row: &'static str, work: W, connections: &'static [u32], beside: &'static [(K, W, f64)]) -> Load {
         Load { row, kind: K::Ours, work, connections, beside }
@@ -85,6 +88,11 @@ pub static LOADS: [Load; 21] = {
         load("order", W::Order, &[64], &[(K::Etcd, W::Buy, 2.0)]),
         load("order", W::Order, &[256], &[(K::Etcd, W::Buy, 1.5)]),
         load("order", W::Order, &[1], &[(K::Etcd, W::Buy, 1.0)]),
+        load("databases", W::Order, &[64], &[(K::Postgres, W::Buy, 0.0)]),
+        load("databases", W::Order, &[1], &[(K::Postgres, W::Buy, 0.0)]),
+        load("databases", W::SpreadOrder, &[64], &[(K::Postgres, W::SpreadOrder, 0.0)]),
+        load("databases", W::Order, &[64], &[(K::Redis, W::Buy, 0.0)]),
+        load("databases", W::Order, &[1], &[(K::Redis, W::Buy, 0.0)]),
         load("arrivals", W::Arrivals(100), &[256], &[(K::Etcd, W::Arrivals(100), 1.0)]),
         load("arrivals", W::Arrivals(1_000), &[256], &[(K::Etcd, W::Arrivals(1_000), 1.0)]),
         load("arrivals", W::Arrivals(3_000), &[256], &[(K::Etcd, W::Arrivals(3_000), 1.0)]),
@@ -140,6 +148,8 @@ pub enum Workload {
     Buy,
     /// Orders of one item on `/v1`, each with a key and a customer.
     Order,
+    /// The same for random items, so that a database has no contended lock.
+    SpreadOrder,
     /// A hold, and then its purchase.
     Checkout,
     /// Orders of one item, many per request.
@@ -227,6 +237,7 @@ impl fmt::Display for Case {
         let what = match (self.kind, self.work) {
             (Kind::Etcd, Workload::Buy) => "puts of one key",
             (Kind::Postgres, Workload::Buy) => "updates of one row",
+            (Kind::Postgres, Workload::SpreadOrder) => "updates of random rows",
             (Kind::Redis, Workload::Buy) => "decrements of one key",
             (_, Workload::Arrivals(_)) => "p99 of random arrivals",
             (_, Workload::Rest) => "CPU of all processes",
@@ -234,6 +245,7 @@ impl fmt::Display for Case {
             (_, Workload::Item) => "GET /v1/items/{n}",
             (_, Workload::Stock) => "GET /v1/items/{n}/stock",
             (_, Workload::Order) => "POST /v1/orders with key and customer",
+            (_, Workload::SpreadOrder) => "POST /v1/orders of random items",
             (_, Workload::Checkout) => "checkout: a hold and its purchase",
             (_, Workload::Miss) => "lookup that misses the cache",
             (_, Workload::Linearizable) => "linearizable lookup",

@@ -14,8 +14,9 @@ pub struct Settings {
     /// Comma-separated rows or groups (all, page, shop, peers, growth, questions). Default: all.
     #[arg(long, value_delimiter = ',')]
     pub only: Vec<String>,
-    /// Number of samples per figure.
+    /// Number of samples per figure. The group `page` takes 9 by default.
     #[arg(long, default_value_t = 3, value_parser = value_parser!(u32).range(1..=100))]
+    #[arg(default_value_if("only", "page", "9"))]
     pub rounds: u32,
     /// Duration of each sample.
     #[arg(long, default_value_t = 3, value_parser = value_parser!(u32).range(1..=600))]
@@ -47,7 +48,7 @@ pub struct Settings {
     /// Resume the run in --out: keep its complete rows, and measure the other selected rows.
     #[arg(long)]
     pub resume: bool,
-    /// Replace the figures of this page with those of the run. Also writes the chart next to it.
+    /// Replace the figures of this page with those of the run. Also writes the picture of the row `sale` next to it.
     #[arg(long)]
     pub docs: Option<PathBuf>,
 }
@@ -95,9 +96,10 @@ mod tests {
         }
         let page = chosen("page").unwrap();
         assert!(page.contains(&"restore") && !page.contains(&"baseline"), "{page:?}");
+        assert_eq!(Settings::parse_from(["bench", "--only", "page"]).rounds, 9);
         let error = chosen("buy,lookups").unwrap_err().to_string();
         assert!(
-            error.contains("unknown row or group `lookups`") && error.contains("stock, order, arrivals"),
+            error.contains("unknown row or group `lookups`") && error.contains("stock, order, databases"),
             "{error}"
         );
         assert_eq!(Settings::parse_from(["bench"]).rows().unwrap().len(), ROWS.len());

@@ -32,11 +32,23 @@ pub struct Buyer {
     request: Vec<u8>,
 }
 
-impl Writer for Buyer {
-    async fn write(&mut self) -> anyhow::Result<()> {
+impl Buyer {
+    /// Returns whether the order was placed, or else out of stock. Any other response is an error.
+    pub async fn order(&mut self) -> anyhow::Result<bool> {
         self.orders.next(&mut rand::rng(), &mut self.request);
         let response = self.connection.ask(&self.request).await?;
-        ensure!(response.status == 201, "{}: {}", response.status, String::from_utf8_lossy(response.body));
+        if response.status == 201 {
+            return Ok(true);
+        }
+        let problem = String::from_utf8_lossy(response.body);
+        ensure!(problem.contains("/problems/out-of-stock"), "{}: {problem}", response.status);
+        Ok(false)
+    }
+}
+
+impl Writer for Buyer {
+    async fn write(&mut self) -> anyhow::Result<()> {
+        ensure!(self.order().await?, "the item is out of stock");
         Ok(())
     }
 }
@@ -46,9 +58,20 @@ pub async fn buyers(store: &Store, count: u32) -> anyhow::Result<Vec<Buyer>> {
 }
 
 pub async fn buyers_at(front: &str, count: u32) -> anyhow::Result<Vec<Buyer>> {
-    let order = Template::new(Method::Post, front, "/v1/orders", Some(PURCHASE)).with_key();
+    connect(front, PURCHASE, "1-100000", count).await
+}
+
+/// Each of their orders is for a random one of the first `items` items.
+pub async fn buyers_of_any(store: &Store, items: u64, count: u32) -> anyhow::Result<Vec<Buyer>> {
+    let body = r#"{"lines": [{"item_number": {item}, "quantity": 1}], "customer": "customer-{item}"}"#;
+    connect(&store.front(), body, &format!("1-{items}"), count).await
+}
+
+/// Each order has one of the `numbers` in place of the `{item}` in `body`.
+async fn connect(front: &str, body: &str, numbers: &str, count: u32) -> anyhow::Result<Vec<Buyer>> {
+    let order = Template::new(Method::Post, front, "/v1/orders", Some(body)).with_key();
     let buyer = async |_| {
-        let orders = Requests::new("buy".parse()?, "1-100000".parse()?, Order::Uniform, order.clone(), order.clone())?;
+        let orders = Requests::new("buy".parse()?, numbers.parse()?, Order::Uniform, order.clone(), order.clone())?;
         Ok(Buyer { connection: Connection::open(front).await?, orders, request: Vec::new() })
     };
     try_join_all((0..count).map(&buyer)).await

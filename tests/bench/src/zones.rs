@@ -27,7 +27,7 @@ use crate::{
 /// linearizable reads, and the rate of orders.
 const DISTANCES: [(u64, [f64; 4]); 3] = [(2, [1.05, 1.0, 0.0, 1.2]), (20, [1.05, 1.0, 0.5, 1.0]), (80, [0.0; 4])];
 /// Enough for a new item in every read that is meant to miss the cache.
-const ITEMS_PER_ROUND: u64 = 1_000;
+const ITEMS_PER_SECOND: u64 = 1_000;
 /// Until the servers have measured their distances.
 pub const SETTLE: Duration = Duration::from_secs(4);
 
@@ -43,6 +43,12 @@ pub async fn reads(settings: &Settings, report: &mut Report) -> anyhow::Result<(
     at_each_distance("zone-reads", &[Work::LinearizableReads], settings, report).await
 }
 
+/// The part of `zones` that the benchmarks page shows.
+pub async fn one_distance(settings: &Settings, report: &mut Report) -> anyhow::Result<()> {
+    let settings = Settings { round_trip: Some(20), ..settings.clone() };
+    at_each_distance("distance", &[Work::Orders, Work::LinearizableReads], &settings, report).await
+}
+
 async fn at_each_distance(
     row: &'static str,
     works: &[Work],
@@ -55,7 +61,7 @@ async fn at_each_distance(
         return Ok(());
     }
     for (ms, targets) in DISTANCES.into_iter().filter(|(ms, _)| settings.round_trip.is_none_or(|only| only == *ms)) {
-        measure(row, works, settings.rounds * settings.seconds, ms, targets, report).await?;
+        measure(row, works, settings, ms, targets, report).await?;
     }
     Ok(())
 }
@@ -63,14 +69,14 @@ async fn at_each_distance(
 async fn measure(
     row: &'static str,
     works: &[Work],
-    rounds: u32,
+    settings: &Settings,
     ms: u64,
     [p50, p99, read, rate]: [f64; 4],
     report: &mut Report,
 ) -> anyhow::Result<()> {
     let (lab, folder) = (Lab::zones(&HOSTS, Duration::from_millis(ms))?, Folder::new()?);
     let _entered = lab.enter(HOSTS[0]);
-    let items = ITEMS_PER_ROUND * u64::from(rounds + 1);
+    let items = ITEMS_PER_SECOND * u64::from((settings.rounds + 1) * settings.seconds);
     let (peer, addresses) = etcd::start_members(&folder, Some((&lab, &HOSTS))).await?;
     let systems = [
         System::ours(Store::start_on(&lab, &HOSTS, items, Options::new()).await?),
@@ -83,7 +89,7 @@ async fn measure(
     let (median, tail) = (|sample: &Sample| sample.p50_ms.unwrap_or_default(), |sample: &Sample| sample.value);
     for &work in works {
         report.step(&format!("{row:<12} {work:?}, {at}"));
-        let [open, secure, etcd] = take_turns(&lab, &systems, work, rounds).await?;
+        let [open, secure, etcd] = take_turns(&lab, &systems, work, settings).await?;
         let mut add = |what: &str, unit, bound, value: &dyn Fn(&[Sample]) -> f64| {
             let values = |rounds: &Rounds| {
                 let sample =
@@ -120,15 +126,15 @@ fn mean(hosts: &[Sample], value: impl Fn(&Sample) -> f64) -> f64 {
 }
 
 /// Each round begins with another system. Round 0 warms up.
-async fn take_turns(lab: &Lab, systems: &[System; 3], work: Work, rounds: u32) -> anyhow::Result<[Rounds; 3]> {
+async fn take_turns(lab: &Lab, systems: &[System; 3], work: Work, settings: &Settings) -> anyhow::Result<[Rounds; 3]> {
     let mut samples: [Rounds; 3] = Default::default();
-    for round in 0..=rounds {
+    for round in 0..=settings.rounds {
         let order = (0..systems.len()).map(|nth| (nth + round as usize) % systems.len());
         for at in order.filter(|at| systems[*at].can(work)) {
             machine::until_quiet().await?;
             let mut hosts = Vec::new();
             let first = undisturbed(async || {
-                hosts = systems[at].measure(lab, work, round).await?;
+                hosts = systems[at].measure(lab, work, round, settings.seconds).await?;
                 Ok(hosts[0].clone())
             });
             let first = first.await?;

@@ -99,10 +99,10 @@ async fn query(programs: &Path, socket: &Path, statement: &str) -> anyhow::Resul
     Ok(output(&mut psql).await?.trim().to_owned())
 }
 
-/// All clients decrement the same row.
-pub async fn drive(folder: &Folder, socket: &str, connections: u32, seconds: u32) -> anyhow::Result<Sample> {
-    let script = "\\set id 1\nupdate items set quantity = quantity - 1 where id = :id and quantity > 0;\n";
-    let script = folder.file("pgbench.sql", script)?;
+/// Each update decrements one of the first `rows` rows.
+pub async fn drive(folder: &Folder, socket: &str, rows: u64, connections: u32, seconds: u32) -> anyhow::Result<Sample> {
+    let update = "update items set quantity = quantity - 1 where id = :id and quantity > 0;";
+    let script = folder.file("pgbench.sql", &format!("\\set id random(1, {rows})\n{update}\n"))?;
     // pgbench's duration includes connecting, but its rate does not.
     let (connections, seconds) = (connections.to_string(), (seconds + CONNECT_SECONDS + connections / 128).to_string());
     let mut command = Command::new("pgbench");

@@ -44,17 +44,20 @@ impl System {
     }
 
     /// A sample from each host, the leader's first. All systems get the same arrivals in a `round`.
-    pub async fn measure(&self, lab: &Lab, work: Work, round: u32) -> anyhow::Result<Vec<Sample>> {
+    pub async fn measure(&self, lab: &Lab, work: Work, round: u32, seconds: u32) -> anyhow::Result<Vec<Sample>> {
         let (mut samples, leader) = match self {
             Self::Ours { store, unread } => {
                 let front = |host: usize| store.address(&format!("frontend-{}", host + 1));
                 let samples = if matches!(work, Work::Orders | Work::Crowd) {
-                    drive(lab, work, round, async |host| buyers_at(&front(host), CLIENTS).await).await?
+                    drive(lab, work, round, seconds, async |host| buyers_at(&front(host), CLIENTS).await).await?
                 } else {
                     let unread = (work == Work::Misses).then_some(unread);
                     let reader =
                         async |host| anyhow::Ok(Reader { connection: Connection::open(&front(host)).await?, unread });
-                    drive(lab, work, round, async |host| try_join_all((0..CLIENTS).map(|_| reader(host))).await).await?
+                    drive(lab, work, round, seconds, async |host| {
+                        try_join_all((0..CLIENTS).map(|_| reader(host))).await
+                    })
+                    .await?
                 };
                 let leader = store.cluster.leader().await;
                 (samples, store.cluster.catalogs().iter().position(|name| *name == leader))
@@ -64,7 +67,7 @@ impl System {
                     Work::LinearizableReads => etcd::readers(&addresses[host], CLIENTS).await,
                     _ => etcd::putters(&addresses[host], CLIENTS).await,
                 };
-                let samples = drive(lab, work, round, callers).await?;
+                let samples = drive(lab, work, round, seconds, callers).await?;
                 let leader = etcd::leader(addresses).await?;
                 (samples, addresses.iter().position(|address| *address == leader))
             }
@@ -78,6 +81,7 @@ async fn drive<W: Writer>(
     lab: &Lab,
     work: Work,
     round: u32,
+    seconds: u32,
     connect: impl AsyncFn(usize) -> anyhow::Result<Vec<W>>,
 ) -> anyhow::Result<Vec<Sample>> {
     let mut clients = Vec::new();
@@ -86,10 +90,9 @@ async fn drive<W: Writer>(
         clients.push(connect(at).await?);
     }
     let run = async |(seed, mut clients): (u64, Vec<W>)| match work {
-        Work::Crowd => back_to_back(&mut clients, 1).await,
+        Work::Crowd => back_to_back(&mut clients, seconds).await,
         // A p99 needs a hundred of them.
-        Work::Orders => on_schedule(clients, schedule(ARRIVALS_PER_SECOND, 100, seed)).await,
-        _ => on_schedule(clients, schedule(ARRIVALS_PER_SECOND, 30, seed)).await,
+        _ => on_schedule(clients, schedule(ARRIVALS_PER_SECOND, (ARRIVALS_PER_SECOND * seconds).max(100), seed)).await,
     };
     try_join_all((u64::from(round) * HOSTS.len() as u64..).zip(clients).map(run)).await
 }
