@@ -10,6 +10,7 @@ mod options;
 mod own_keys;
 mod plain;
 mod prices;
+mod quantities;
 mod reader;
 mod shapes;
 mod switches;
