@@ -2,6 +2,7 @@
 
 mod clock;
 mod losses;
+mod pairs;
 
 use std::{
     fs,
