@@ -1,4 +1,4 @@
-//! Baskets, refunds and kits during an upgrade, and at servers that were forgotten.
+//! Baskets, refunds, kits and other requests of level 10 during an upgrade, and at servers that were forgotten.
 
 use serde_json::{Value, json};
 use tests::{Options, Request, eventually, release::binaries_of_1_3_0, shop::Shop};
@@ -29,12 +29,15 @@ async fn baskets_refunds_and_kits_wait_for_the_end_of_an_upgrade_from_1_3_0() {
         }
     };
     let kit = json!({"item_number": 903, "sku": "SIX", "title": "Six", "topic": "t", "cost": 1799, "parts": cans(6)});
+    let guarded_edit = json!({"sku": "STICKER", "title": "Sticker", "if_unchanged": {"cost": 100}});
     let features = [
         ("kit", "/v1/items", kit),
         ("total", "/v1/orders", json!({"lines": [{"sku": "CAN", "quantity": 3, "total": 1000}]})),
         ("discount", "/v1/holds", json!({"lines": cans(1), "discount": 49})),
         ("refund", "/v1/orders/ada/refunds", json!({"amount": 50})),
         ("return", "/v1/orders/ada/returns", json!({"lines": [{"line": "1", "quantity": 1}]})),
+        ("release", "/v1/holds:release", json!({"by": "nobody"})),
+        ("edit", "/v1/items:batch", json!({"existing": "update", "items": [guarded_edit]})),
     ];
     for node in ["frontend-1", "order-1", "catalog-1"] {
         cluster.stop(node).await;
@@ -50,6 +53,12 @@ async fn baskets_refunds_and_kits_wait_for_the_end_of_an_upgrade_from_1_3_0() {
         for (key, path, body) in &features {
             let refusal = post(key, path, body).await.expect(409).json();
             assert_eq!(refusal["type"], "/problems/upgrade-required", "{node}: {key}");
+        }
+        for request in [
+            Request::patch(cluster.front() + "/v1/shop", r#"{"erase_after_days": 730, "confirm_erasure": true}"#),
+            Request::post(cluster.front() + "/v1/orders/ada/shipments", r#"{"if_shipped": 0}"#),
+        ] {
+            assert_eq!(send(&request).await.expect(409).json()["type"], "/problems/upgrade-required", "{node}");
         }
     }
     finish(&cluster).await;
