@@ -85,8 +85,13 @@ async fn upgrade_under_load(old: Option<PathBuf>, archive: Option<&TestArchive>)
         (ARCHIVER, &old),
         ("order-1", &old),
         ("catalog-1", &old),
-        (ARCHIVER, &new),
+        ("catalog-2", &old),
+        ("catalog-3", &old),
+        // Forward again, from a store in which no new program is left.
         ("catalog-1", &new),
+        ("catalog-2", &new),
+        (ARCHIVER, &new),
+        ("catalog-3", &new),
         ("order-1", &new),
         ("frontend-1", &new),
     ];
@@ -122,7 +127,7 @@ async fn upgrade_under_load(old: Option<PathBuf>, archive: Option<&TestArchive>)
                 assert_new_commands_are_refused(cluster).await;
             }
         }
-        if node == "catalog-2" {
+        if node == "catalog-2" && programs == &new {
             let (succeeded, why) = cluster.runs("catalogctl", &["upgrade", "finish"]).await;
             let rises = old_level < NEWEST.into();
             let words = if rises { "catalog-3 must first run the new version" } else { "no upgrade is under way" };
