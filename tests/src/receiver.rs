@@ -7,6 +7,7 @@ use serde_json::Value;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::{TcpListener, TcpStream},
+    sync::mpsc,
     task::JoinSet,
 };
 use tokio_util::task::AbortOnDropHandle;
@@ -61,6 +62,16 @@ impl Receiver {
             }
         });
         Self { address, _serving: AbortOnDropHandle::new(serving) }
+    }
+
+    /// Starts one that responds with 204, and queues each delivery for the caller.
+    pub async fn accepting() -> (Self, mpsc::UnboundedReceiver<Delivery>) {
+        let (sender, deliveries) = mpsc::unbounded_channel();
+        let accept = move |delivery| {
+            drop(sender.send(delivery));
+            Reaction::Status(204)
+        };
+        (Self::start(accept).await, deliveries)
     }
 
     /// The URL of a path.

@@ -3,11 +3,8 @@
 use std::time::{Duration, SystemTime};
 
 use serde_json::{Value, json};
-use tests::{
-    TIMEOUT,
-    receiver::{Reaction, Receiver},
-};
-use tokio::{sync::mpsc, time::timeout};
+use tests::{TIMEOUT, receiver::Receiver};
+use tokio::time::timeout;
 
 use super::{Dev, Request};
 
@@ -140,12 +137,7 @@ async fn old_orders_are_erased() {
 
 #[tokio::test]
 async fn events_have_the_time_of_the_store_and_signatures_that_of_the_machine() {
-    let (sender, mut deliveries) = mpsc::unbounded_channel();
-    let receiver = Receiver::start(move |delivery| {
-        drop(sender.send(delivery));
-        Reaction::Status(204)
-    })
-    .await;
+    let (receiver, mut deliveries) = Receiver::accepting().await;
     let store = Dev::start(&["--allow-webhook", &receiver.address]).await;
     store.add(1).await;
     let now = store.advance(100 * DAY).await;

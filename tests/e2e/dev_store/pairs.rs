@@ -1,11 +1,8 @@
 //! Pairs of features that need tokens, deliveries or the passing of time, which scripts of requests lack.
 
 use serde_json::{Value, json};
-use tests::{
-    Client, TIMEOUT,
-    receiver::{Reaction, Receiver},
-};
-use tokio::{sync::mpsc, time::timeout};
+use tests::{Client, TIMEOUT, receiver::Receiver};
+use tokio::time::timeout;
 
 use super::Dev;
 
@@ -48,12 +45,7 @@ async fn a_hold_that_the_clock_ends_pays_a_channels_debt_at_its_location() {
 
 #[tokio::test]
 async fn the_refund_of_an_order_that_was_erased_by_age_is_delivered() {
-    let (sender, mut deliveries) = mpsc::unbounded_channel();
-    let receiver = Receiver::start(move |delivery| {
-        drop(sender.send(delivery));
-        Reaction::Status(204)
-    })
-    .await;
+    let (receiver, mut deliveries) = Receiver::accepting().await;
     let store = Dev::start(&["--allow-webhook", &receiver.address]).await;
     store.add(1).await;
     store.send("POST /v1/webhooks", json!({"url": receiver.url("/"), "types": ["order.refunded"]})).await.expect(201);
