@@ -1,6 +1,7 @@
 //! One shop that uses every feature, through the loss of its archiver, a wrong import, an erasure and a recovery to before these.
 //! `tests/pairs.md` has the pairs.
 
+mod conditions;
 mod deliveries;
 
 use std::sync::{Arc, Mutex};
