@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, fs, path::Path, process::Command};
 
+use local_cluster::launch::ARCHIVER;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use tests::{Options, Request, TestCluster, archive::TestArchive, eventually, release::NEWEST, shop::Shop};
@@ -35,7 +36,7 @@ impl Release {
         serde_json::from_slice(&fs::read(self.file("expected.json")).expect("a file")).expect("valid JSON")
     }
 
-    /// The files get the present time, because the archiver replaces a base that is a day old.
+    /// The files get the present time, so that their age does not vary with the day of the test.
     fn unpack(self, name: &str, folder: &Path) {
         let status = Command::new("tar")
             .args(["--no-same-owner", "--touch", "-xJf", &self.file(name), "-C"])
@@ -181,13 +182,25 @@ async fn continue_archive(release: Release, first: u64, last: u64) {
             json!([status["store"]["history"], 1, first])
         );
         assert!(span["last"].as_u64() >= Some(last), "{status}");
+        archive.objects().join(history["id"].as_str().expect("an id"))
     };
-    assert_covers(last).await;
+    let history = assert_covers(last).await;
 
     archive.start(&cluster).expect("it starts");
     cluster.raise_level().await.expect("all replicas run this release");
     Shop::new(&cluster).buy(660).await.expect(200);
-    assert_covers(cluster.wait_archived().await.expect("it catches up")).await;
+    let archived = cluster.wait_archived().await.expect("it catches up");
+    cluster.stop(ARCHIVER).await;
+    let log = cluster.log(ARCHIVER);
+    assert!(!log.contains("no sound base") && !log.contains("missing or damaged"), "{log}");
+
+    // Since 1.2.0, the name of a base tells its age, so the daily base may have come. The recovery must not need it.
+    for base in fs::read_dir(history.join("base")).expect("a folder").map(|base| base.expect("an entry")) {
+        if !base.file_name().to_string_lossy().starts_with(&format!("{first:020}_")) {
+            fs::remove_file(base.path()).expect("it can be removed");
+        }
+    }
+    assert_covers(archived).await;
     let (backup, _) = archive.recover(&[]).await.expect("a recovery");
     assert_eq!(archive.check(&backup).await.expect("a valid backup")["orders"], release.expected().orders + 1);
 }
