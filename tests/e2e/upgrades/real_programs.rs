@@ -35,6 +35,8 @@ use tokio::time::Instant;
 
 use super::{level, wait_for_level};
 
+/// A new store of Preview 2 already serves at level 4, and rises to this level a moment later.
+const PREVIEW_2_LEVEL: u64 = 5;
 /// The level from which a store counts stock and replaces holds.
 const COUNTS_SINCE: u64 = 6;
 /// How many log entries each combination of programs must commit.
@@ -257,6 +259,7 @@ async fn start_old(old: Option<PathBuf>, name: &str, options: Options) -> Option
     let install = |cluster: &TestCluster| cluster.cluster.install_binaries(&old).expect("copies");
     let (cluster, ()) = TestCluster::start_after(name, options, install).await;
     let old_level = level(&Shop::new(&cluster), "catalog-1").await.as_u64().expect("a level");
+    let old_level = old_level.max(PREVIEW_2_LEVEL);
     let new = binaries().expect("built programs");
     let program = |folder: &Path| std::fs::read(folder.join("catalog-raft")).expect("a program");
     assert!(
