@@ -3,16 +3,23 @@
 use std::{
     fs,
     os::unix::fs::{MetadataExt, PermissionsExt, chown},
+    process::Stdio,
 };
 
+use catalog_net::client::{BackupPart, BackupStream};
 use local_cluster::launch::ARCHIVER;
 use tests::{
-    Options, TestCluster,
+    Options, TIMEOUT, TestCluster,
     archive::{TestArchive, guard},
     eventually,
     shop::Shop,
+    watcher::direct_client,
 };
-use tokio::process::Command;
+use tokio::{
+    io::{AsyncBufReadExt, BufReader},
+    process::Command,
+    time::timeout,
+};
 
 use crate::support::{self, assert_ctl, buy_archived, files, flip_bit, recovered};
 
@@ -82,6 +89,28 @@ async fn a_folder_that_is_gone_is_not_created_again() {
     assert_ctl(&archive, &cluster, &["base", "--create"], 0, "has a base").await;
     let revision = buy_archived(&cluster, 1).await;
     assert_eq!(recovered(&archive, &[]).await.0, revision);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_requested_base_waits_for_another_backup() {
+    let archive = TestArchive::new();
+    let cluster = TestCluster::start("archive-busy", archive.add_to(Options::single())).await;
+    let catalog = direct_client(&cluster.cluster.layout);
+    let replica = catalog.replicas().next().unwrap();
+    let mut unfinished = BackupStream::ask(catalog.options(), catalog.transport(), replica).await.unwrap();
+    while unfinished.next().await.unwrap() == BackupPart::Writes {}
+
+    let arguments = ["-c", &cluster.cluster.selector, "archive", "base", "--create"];
+    let mut base = archive.command("catalogctl").args(arguments).stderr(Stdio::piped()).spawn().unwrap();
+    let mut messages = BufReader::new(base.stderr.take().unwrap()).lines();
+    let mut printed = String::new();
+    while !printed.contains("waiting for another backup") {
+        let line = timeout(TIMEOUT, messages.next_line()).await.unwrap().unwrap();
+        printed += &line.unwrap_or_else(|| panic!("it has not waited: {printed}"));
+    }
+    drop(unfinished);
+    assert!(timeout(TIMEOUT, base.wait()).await.unwrap().unwrap().success());
+    assert_eq!(files(&archive.objects(), "base").len(), 1);
 }
 
 /// One of the store's programs, without root's right to read all files.

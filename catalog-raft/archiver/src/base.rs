@@ -21,6 +21,10 @@ use super::{link::Link, log::Log, shared::Session};
 
 /// How long a replica may take to write its snapshot.
 const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(30 * 60);
+/// How replicas of all versions say that they are busy. The protocol has no code for it.
+pub const BUSY: &str = "is making another backup";
+/// How long `archive base` waits for another backup to end.
+const BUSY_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 /// Received chunks that may wait for the thread.
 const WAITING_CHUNKS: usize = 4;
 /// The greatest `nice` value.
@@ -64,8 +68,22 @@ pub(crate) async fn run(session: &Session<'_>) {
     }
 }
 
+/// As [`upload`], but waits for a busy replica: a running archiver starts a base as soon as it sees a new history.
+pub(crate) async fn upload_when_free(session: &Session<'_>) -> anyhow::Result<Revision> {
+    let began = Instant::now();
+    loop {
+        match upload(session).await {
+            Err(error) if error.root_cause().to_string().contains(BUSY) && began.elapsed() < BUSY_TIMEOUT => {
+                session.archiver.log.warn("base", "waiting for another backup to end");
+                sleep(FIRST_PAUSE).await;
+            }
+            result => return result,
+        }
+    }
+}
+
 /// Returns the revision of the new base. Followers are asked first, since the leader has more to do.
-pub(crate) async fn upload(session: &Session<'_>) -> anyhow::Result<Revision> {
+async fn upload(session: &Session<'_>) -> anyhow::Result<Revision> {
     let replicas = &session.archiver.replicas;
     let mut candidates = replicas.of(session.group);
     candidates.sort_by_key(|(replica, _)| replicas.catalog.leader() == Some(replica.id));

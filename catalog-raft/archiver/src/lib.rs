@@ -39,8 +39,8 @@ use tokio::{
     time::{Instant, sleep},
 };
 
+pub use self::{base::BUSY, replicas::own_clock_ms, shared::Archiver};
 use self::{log::Log, replicas::Replicas, shared::Session, turns::Turns};
-pub use self::{replicas::own_clock_ms, shared::Archiver};
 
 /// The pause before another attempt to begin. It doubles while the archive is at fault, because attempts cost requests.
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
@@ -143,7 +143,7 @@ impl Archiver {
                     continue;
                 };
                 let session = Session::open(self, group, create).await?;
-                let uploaded = base::upload(&session).await;
+                let uploaded = base::upload_when_free(&session).await;
                 if !session.is_over.initialized() {
                     return uploaded.context("no base was uploaded");
                 }

@@ -6,6 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use archiver::BUSY;
 use bytes::Bytes;
 use catalog_net::client::{BackupPart, BackupStream, CatalogClient, ReplicaAddress};
 use snapshot_file::{BackupWriter, Contents};
@@ -21,8 +22,6 @@ const WAITING: usize = 8;
 const SYNC_BYTES: u64 = 1 << 20;
 /// How long a replica may take to write its snapshot. One of an older release never says that it cannot.
 const WRITE_LIMIT: Duration = Duration::from_secs(30 * 60);
-/// How replicas of all versions say that they are busy. The protocol has no code for it.
-const BUSY: &str = "is making another backup";
 
 /// A backup that is checked and synced.
 pub(super) struct Received {
