@@ -41,6 +41,10 @@ impl Direction {
         self.rules.borrow().link(&self.from, &self.to)
     }
 
+    fn reverse_link(&self) -> Link {
+        self.rules.borrow().link(&self.to, &self.from)
+    }
+
     /// Waits until bytes can arrive.
     pub async fn open(&mut self) {
         self.open_for(0).await;
@@ -72,7 +76,12 @@ pub(super) async fn pump(
         }
         // The end of the stream travels like its bytes.
         gate.open().await;
-        to.shutdown().await
+        to.shutdown().await?;
+        // A large piece on its way to the closed end would keep both sockets open until the link heals.
+        if gate.reverse_link().largest.is_some() {
+            return Err(io::ErrorKind::ConnectionAborted.into());
+        }
+        Ok(())
     };
     tokio::try_join!(sending, receiving).map(drop)
 }
@@ -103,5 +112,47 @@ async fn send(
         if from.read_buf(&mut next).await? == 0 {
             return Ok(());
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use tokio::{
+        net::{TcpListener, TcpStream},
+        time::{sleep, timeout},
+    };
+    use tokio_util::task::AbortOnDropHandle;
+
+    use super::*;
+    use crate::net::{ANYBODY, ProxiedPort, proxy};
+
+    #[tokio::test]
+    async fn a_lost_packet_does_not_keep_a_closed_connection_open() {
+        let public = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let server = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let port = ProxiedPort {
+            name: "order-1".to_owned(),
+            public: public.local_addr().unwrap().to_string(),
+            real: server.local_addr().unwrap().to_string(),
+            has_handshake: false,
+            encrypted: None,
+        };
+        let mut client = TcpStream::connect(&port.public).await.unwrap();
+        client.write_all(&[0; 2_000]).await.unwrap();
+        let link = Link { largest: Some(1_300), ..Link::default() };
+        let links = [((ANYBODY.to_owned(), port.name.clone()), link)].into();
+        let rules = watch::Sender::new(Rules { links, ..Rules::default() });
+        let serving = proxy::serve(public, port.into(), rules.subscribe(), AtomicU64::new(0).into());
+        let _proxy = AbortOnDropHandle::new(tokio::spawn(serving));
+
+        drop(server.accept().await.unwrap());
+        let reset = async {
+            while client.write_all(&[0]).await.is_ok() {
+                sleep(Duration::from_millis(10)).await;
+            }
+        };
+        timeout(Duration::from_secs(20), reset).await.expect("the proxy has closed its socket");
     }
 }
