@@ -10,6 +10,7 @@ mod import;
 mod items;
 mod large;
 mod looks;
+mod navigation;
 mod orders;
 mod packing;
 mod product_form;

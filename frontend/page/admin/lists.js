@@ -19,7 +19,7 @@ const TYPING_PAUSE_MS = 250;
 function setQuery(page, changes, trail = []) {
   if (page.signal.aborted) return;
   Object.assign(page.query, changes);
-  history.replaceState({ trail }, "", address(page.path, page.query));
+  page.addressBar.replace(address(page.path, page.query), { trail });
 }
 
 /** Controls that set the page's query and reload its panels. */
@@ -115,7 +115,7 @@ export class Filters {
       const text = input.value.trim();
       try {
         const target = text && (await locate?.(text));
-        if (target && !this.page.signal.aborted && input.value.trim() === text) location.hash = target;
+        if (target && input.value.trim() === text) this.page.addressBar.go(target);
       } catch (error) {
         if (!(error instanceof Problem)) throw error;
         toast(error.message);

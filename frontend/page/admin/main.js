@@ -4,6 +4,7 @@ import { byId, h, setAttr, setText } from "../dom.js";
 import { hasShipments, loadSettings, onSettings, refreshSettings } from "../settings.js";
 import { onToken } from "../token.js";
 import { account, loadAccess, locked, may } from "./access.js";
+import { AddressBar } from "./address-bar.js";
 import { closeDialog } from "./dialogs.js";
 import { holdsPage } from "./holds.js";
 import { icon } from "./icons.js";
@@ -155,6 +156,7 @@ export class Admin {
       path,
       query: Object.fromEntries(new URLSearchParams(query.join("?"))),
       signal,
+      addressBar: new AddressBar(signal),
       title: (title) => {
         setText(heading, title);
         this.onTitle(title);

@@ -100,6 +100,7 @@
  * @property {string} path the address without `#admin/` and the query
  * @property {Record<string, string>} query
  * @property {AbortSignal} signal aborts when the user leaves the page
+ * @property {import("./address-bar.js").AddressBar} addressBar
  * @property {(title: string) => HTMLElement} title names the page, and returns its heading
  * @property {(state: "live" | "cut") => void} onState
  * @property {() => void} onRefused called when a read is refused for lack of rights

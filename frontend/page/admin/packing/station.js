@@ -171,7 +171,7 @@ export class Station {
     this.#contents.replaceChildren(contents);
     this.#details.replaceChildren(form?.details ?? "");
     this.page.title(form ? `Pack order ${orderName(form.order)}` : "Pack orders");
-    history.replaceState(null, "", address(`pack/${form?.order.id ?? "next"}`, this.scope));
+    this.page.addressBar.replace(address(`pack/${form?.order.id ?? "next"}`, this.scope));
     for (const element of [this.#shipButton, this.#printButton, this.#hint]) element.hidden = !form?.hasUnits;
     setText(this.#caption, form?.hasUnits ? "Tracking number" : "Order number");
     setText(this.#skipButton, form?.hasUnits ? "Skip" : "Next order");

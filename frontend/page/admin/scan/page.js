@@ -176,7 +176,7 @@ class ScanScreen {
   /** @param {Record<string, string>} change of the mode or the location. The page stays, so that no key is lost */
   #choose(change) {
     Object.assign(this.page.query, change);
-    history.replaceState(history.state, "", address(this.page.path, this.page.query));
+    this.page.addressBar.replace(address(this.page.path, this.page.query), history.state);
     const { mode, at } = this.#place();
     if (!draft().sent) screen.question = null;
     say({ tone: "good", text: [MODES[mode].name, this.#placeName(at)].filter(Boolean).join(" at "), detail: advice(mode) });
