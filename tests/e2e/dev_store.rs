@@ -8,6 +8,8 @@ use std::{
     fs,
     path::{Path, PathBuf},
     process::Stdio,
+    thread,
+    time::{Duration, Instant},
 };
 
 use futures::future::join_all;
@@ -92,6 +94,20 @@ impl Dev {
             if left == (Vec::new(), 0) { Ok(()) } else { Err(format!("{left:?}")) }
         })
         .await;
+    }
+}
+
+/// After SIGTERM, the launcher waits for its servers. After the SIGKILL of `kill_on_drop` alone, they would outlive the test.
+impl Drop for Dev {
+    fn drop(&mut self) {
+        if self.child.id().is_none() {
+            return;
+        }
+        let _ended = kill_process(self.pid(), Signal::TERM);
+        let began = Instant::now();
+        while matches!(self.child.try_wait(), Ok(None)) && began.elapsed() < TIMEOUT {
+            thread::sleep(Duration::from_millis(5));
+        }
     }
 }
 
