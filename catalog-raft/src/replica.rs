@@ -81,11 +81,11 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
     let security = Security::start(&layout, &node.name, run_dir)?;
     let peer_listener = server::bind(&layout, &node.listen_peer).await?;
     let client_listener = server::bind(&layout, &node.listen_client).await?;
+    let mut signal = Box::pin(server::terminated());
     server::notify_listening(&layout, &node.name);
     let config = Arc::new(config(&layout)?);
 
     let tail = usize::try_from(layout.raft.log_cache_bytes).context("log_cache_bytes is too large")?;
-    let mut signal = Box::pin(server::terminated());
     let (db, log, machine) = tokio::select! {
         opened = async {
             if let Some(line) = restore::begin(&layout, &node, &security.transport, &data).await? {

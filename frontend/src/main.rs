@@ -46,10 +46,11 @@ fn run() -> anyhow::Result<()> {
     server_kit::memory::watch_limit();
     runtime(&layout)?.block_on(async {
         let listener = bind(&layout, &node.listen).await?;
+        let signal = terminated();
         notify_listening(&layout, &node.name);
         tracing::info!(address = %node.address, "{} is listening", node.name);
         let front = Front::start(layout, &node.name, security.clone());
-        server::run(front, listener, terminated()).await;
+        server::run(front, listener, signal).await;
         anyhow::Ok(())
     })?;
     security.audit.finish();

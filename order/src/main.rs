@@ -43,9 +43,10 @@ fn run() -> anyhow::Result<()> {
     server_kit::memory::watch_limit();
     runtime(&layout)?.block_on(async {
         let listener = bind(&layout, &node.listen).await?;
+        let signal = terminated();
         notify_listening(&layout, &node.name);
         tracing::info!(address = %node.address, "{} is listening", node.name);
-        order::server::run(&layout, &node.name, security.clone(), listener, terminated()).await;
+        order::server::run(&layout, &node.name, security.clone(), listener, signal).await;
         anyhow::Ok(())
     })?;
     security.audit.finish();

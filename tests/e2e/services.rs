@@ -7,6 +7,7 @@ use std::{
 };
 
 use cluster_config::{CatalogNode, layout::edit};
+use rustix::process::{Pid, Signal, kill_process};
 use tests::{Operator, Options, TestCluster, cluster::binaries, eventually};
 use tokio::{net::UnixDatagram, process::Command, time::timeout};
 
@@ -55,6 +56,24 @@ async fn a_server_notifies_when_it_listens_although_it_is_not_ready() {
         assert!(message.starts_with("READY=1\nSTATUS=settings "), "{message}");
         tests::Client::new().get(cluster.url(node) + "/readyz").await.expect(503);
         server.kill().await.unwrap();
+    }
+}
+
+#[tokio::test]
+async fn a_server_handles_sigterm_as_soon_as_it_has_notified() {
+    let cluster = TestCluster::prepare("early-sigterm", &Options::single()).await;
+    // The signal races with the rest of the start.
+    for round in 0..5 {
+        for program in ["catalog-raft", "order", "frontend"] {
+            let path = cluster.data(&format!("notify-{program}-{round}"));
+            let systemd = UnixDatagram::bind(&path).unwrap();
+            let mut server = server(&cluster, program).env("NOTIFY_SOCKET", &path).spawn().unwrap();
+            let pid = Pid::from_raw(server.id().unwrap().cast_signed()).unwrap();
+            timeout(tests::TIMEOUT, systemd.recv(&mut [0; 256])).await.expect(program).unwrap();
+            kill_process(pid, Signal::TERM).unwrap();
+            let status = timeout(tests::TIMEOUT, server.wait()).await.expect(program).unwrap();
+            assert!(status.success(), "{program}: {status}");
+        }
     }
 }
 

@@ -85,16 +85,18 @@ pub fn up_for() -> Duration {
     Duration::new(since.tv_sec.unsigned_abs(), since.tv_nsec as u32)
 }
 
-/// Returns when SIGTERM or SIGINT arrives.
-pub async fn terminated() {
-    let (mut term, mut int) = match (signal(SignalKind::terminate()), signal(SignalKind::interrupt())) {
-        (Ok(term), Ok(int)) => (term, int),
-        // Without handlers both signals keep their default effect, which ends the process as well.
-        _ => return std::future::pending().await,
-    };
-    tokio::select! {
-        _ = term.recv() => tracing::info!("SIGTERM received"),
-        _ = int.recv() => tracing::info!("SIGINT received"),
+/// Completes when SIGTERM or SIGINT arrives. The call installs the handlers, so a signal before the first poll counts too.
+pub fn terminated() -> impl Future<Output = ()> {
+    let handlers = (signal(SignalKind::terminate()), signal(SignalKind::interrupt()));
+    async move {
+        let (Ok(mut term), Ok(mut int)) = handlers else {
+            // Without handlers both signals keep their default effect, which ends the process as well.
+            return std::future::pending().await;
+        };
+        tokio::select! {
+            _ = term.recv() => tracing::info!("SIGTERM received"),
+            _ = int.recv() => tracing::info!("SIGINT received"),
+        }
     }
 }
 

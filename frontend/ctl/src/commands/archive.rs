@@ -54,8 +54,9 @@ pub async fn archive(
     }
     let archiver = Archiver::new(store, recipients, *keep_days, catalog("archiver").map_err(wrong)?, layout.log_format);
     let ArchiveAction::Base { create } = action else {
+        let signal = interrupted();
         notify_listening(&layout, "archiver");
-        archiver.run(matches!(action, ArchiveAction::Run { take_turns: true, .. }), interrupted()).await;
+        archiver.run(matches!(action, ArchiveAction::Run { take_turns: true, .. }), signal).await;
         return Ok(());
     };
     let progress = busy("uploading a base");

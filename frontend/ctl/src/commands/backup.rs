@@ -17,6 +17,7 @@ use std::{
 
 use catalog_model::{Revision, protocol::LEADER};
 use catalog_net::client::{CatalogClient, ReplicaAddress};
+use futures::future::OptionFuture;
 use rustix::process::nice;
 use serde::Serialize;
 use server_kit::text::grouped;
@@ -100,10 +101,11 @@ pub async fn backup(tools: &mut Tools, wanted: &Backup) -> Result<(), Failure> {
     // Where the store runs on the same machine, it goes first. If that is not permitted, it is only slower.
     let _ = nice(LOWEST_PRIORITY);
     let catalog = operate::catalog(tools)?;
+    // A draft must be removed after a signal. A stream has none, and may block: there a signal ends the process.
+    let signal = OptionFuture::from((!target.is_stream()).then(interrupted));
     let Received { stream, contents, bytes, draft } = tokio::select! {
         biased;
-        // Dropping the other branch removes its draft. A stream has none, and may block: there a signal ends the process.
-        Ok(()) = interrupted(), if !target.is_stream() => {
+        Some(Ok(())) = signal => {
             return Err(Failure::Exit(Exit::Interrupted, "interrupted: no backup was made".to_owned()));
         }
         received = from_any_replica(&catalog, wanted, &target, tools.store.timeout()) => received?,

@@ -59,6 +59,7 @@ struct Recovered {
 pub(super) async fn verify(mut out: Output, subject: &Subject, options: &Verify) -> Result<(), Failure> {
     let identities = Identities::load(&options.identity).map_err(|error| Failure::usage(format_args!("{error:#}")))?;
     let scratch = options.scratch.clone().unwrap_or_else(std::env::temp_dir);
+    let signal = interrupted();
     let scratch = tempfile::Builder::new().prefix("catalog-drill-").tempdir_in(&scratch).map_err(|error| {
         Failure::usage(format_args!("{} cannot be written: {error}; name another with --scratch", scratch.display()))
     })?;
@@ -70,7 +71,7 @@ pub(super) async fn verify(mut out: Output, subject: &Subject, options: &Verify)
             }
             Failure::unavailable(format_args!("the archive could not be checked, which does not mean that it is damaged: {error:#}"))
         })?,
-        Ok(()) = interrupted() => return Err(Failure::Exit(Exit::Interrupted, "interrupted".to_owned())),
+        Ok(()) = signal => return Err(Failure::Exit(Exit::Interrupted, "interrupted".to_owned())),
     };
     if out.is_json() {
         out.json(&report)?;
