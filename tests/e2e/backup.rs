@@ -1,9 +1,9 @@
 //! Backups under load, damaged ones, and their targets. What follows after a restore is in `tests/faults/restore.rs`.
 
-use std::{fs, path::Path, process::Stdio};
+use std::{fs, os::unix::process::ExitStatusExt, path::Path, process::Stdio};
 
 use catalog_net::client::{BackupPart, BackupStream};
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Pid, Signal, getpriority_process, kill_process};
 use server_kit::security::transport::catalog_client;
 use tests::{Options, TestCluster, cluster::binaries, eventually, secure::operator};
 use tokio::process::Command;
@@ -162,4 +162,28 @@ async fn a_busy_replica_is_passed_over_and_an_interrupted_backup_leaves_nothing(
         assert!(matches!(backup.wait().await.expect("it ends").code(), Some(130 | 3)));
         assert_eq!(file_count(&cluster.data("drafts")), 0);
     }
+}
+
+/// At the lowest priority, the thread that connects would miss its timeouts on a busy machine.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_the_thread_that_writes_a_backup_has_a_low_priority() {
+    let cluster = &TestCluster::start("backup-priority", Options::single()).await;
+    // A full pipe keeps the backup from ending.
+    let text = "dd if=/dev/zero of=/dev/stdout oflag=nonblock 2>/dev/null || true; exec catalogctl backup -";
+    let mut backup = script(cluster, text).stdout(Stdio::piped()).spawn().expect("it starts");
+    let id = backup.id().expect("a process");
+    let pid = Pid::from_raw(id.cast_signed()).expect("a process");
+    eventually("a thread has the lowest priority", || async {
+        for thread in fs::read_dir(format!("/proc/{id}/task"))? {
+            let thread = Pid::from_raw(thread?.file_name().to_string_lossy().parse()?);
+            if getpriority_process(thread)? == 19 {
+                return Ok(());
+            }
+        }
+        anyhow::bail!("none has")
+    })
+    .await;
+    assert_eq!(getpriority_process(Some(pid)), getpriority_process(None));
+    kill_process(pid, Signal::TERM).expect("a signal");
+    assert_eq!(backup.wait().await.expect("it ends").signal(), Some(Signal::TERM.as_raw()));
 }

@@ -18,7 +18,6 @@ use std::{
 use catalog_model::{Revision, protocol::LEADER};
 use catalog_net::client::{CatalogClient, ReplicaAddress};
 use futures::future::OptionFuture;
-use rustix::process::nice;
 use serde::Serialize;
 use server_kit::text::grouped;
 use snapshot_file::Contents;
@@ -37,8 +36,6 @@ use crate::{
     signals::interrupted,
 };
 
-/// The greatest `nice` value.
-const LOWEST_PRIORITY: i32 = 19;
 /// The pause before replicas that are busy with other backups are asked again.
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
@@ -98,8 +95,6 @@ pub fn check(mut out: Output, path: &Path) -> Result<(), Failure> {
 pub async fn backup(tools: &mut Tools, wanted: &Backup) -> Result<(), Failure> {
     let retention = Retention::of(wanted);
     let target = Target::of(&wanted.target, retention.is_some())?;
-    // Where the store runs on the same machine, it goes first. If that is not permitted, it is only slower.
-    let _ = nice(LOWEST_PRIORITY);
     let catalog = operate::catalog(tools)?;
     // A draft must be removed after a signal. A stream has none, and may block: there a signal ends the process.
     let signal = OptionFuture::from((!target.is_stream()).then(interrupted));

@@ -3,19 +3,23 @@
 use std::{
     fs::File,
     io::{self, Read, Write},
+    thread,
     time::{Duration, Instant},
 };
 
 use archiver::BUSY;
 use bytes::Bytes;
 use catalog_net::client::{BackupPart, BackupStream, CatalogClient, ReplicaAddress};
+use rustix::process::nice;
 use snapshot_file::{BackupWriter, Contents};
 use tempfile::NamedTempFile;
-use tokio::{sync::mpsc, task::spawn_blocking};
+use tokio::sync::{mpsc, oneshot};
 
 use super::target::Target;
 use crate::output::{bar, note, spinner};
 
+/// The greatest `nice` value.
+const LOWEST_PRIORITY: i32 = 19;
 /// Parts that may wait for the disk.
 const WAITING: usize = 8;
 /// Bytes that are synced together: a replica on the same disk has to wait for them.
@@ -60,13 +64,29 @@ pub(super) async fn receive(
         if why.contains(BUSY) { Broken::Busy(why) } else { Broken::Refused(why) }
     })?;
     let (sender, parts) = mpsc::channel(WAITING);
-    let checking = spawn_blocking(move || write_checked(parts, Destination { file, syncs, written: 0, synced: 0 }));
+    let destination = Destination { file, syncs, written: 0, synced: 0 };
+    let checking = spawn_at_low_priority(move || write_checked(parts, destination)).map_err(Broken::Disk)?;
     let forwarded = forward(&mut stream, bytes, sender).await;
     forwarded
         .map_err(|error| Broken::Transfer(format!("the connection to {name} broke during the backup: {error}")))?;
-    let (checked, bytes) = checking.await.map_err(|error| Broken::Disk(error.into()))?.map_err(Broken::Disk)?;
+    let (checked, bytes) =
+        checking.await.map_err(io::Error::other).and_then(|written| written).map_err(Broken::Disk)?;
     let contents = checked.map_err(|error| Broken::Transfer(format!("the backup of {name} {error}")))?;
     Ok(Received { stream, contents, bytes, draft })
+}
+
+/// Runs `work` on a thread that yields to a store on the same machine. The calling thread keeps its priority, because on a busy
+/// machine it would otherwise miss the timeouts of its handshakes.
+fn spawn_at_low_priority<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> io::Result<oneshot::Receiver<T>> {
+    let (sender, result) = oneshot::channel();
+    thread::Builder::new().name("backup".into()).spawn(move || {
+        // If this is not permitted, the store is only slower.
+        let _ = nice(LOWEST_PRIORITY);
+        let _ = sender.send(work());
+    })?;
+    Ok(result)
 }
 
 /// Waits until the replica has written its snapshot, and returns its length.
