@@ -7,13 +7,14 @@ use crate::{
     schema::Document,
 };
 
-/// `/openapi.json` of Preview 2, 1.0.0, 1.1.0, 1.2.0 and 1.3.0.
-const RELEASED: [&str; 5] = [
+/// `/openapi.json` of Preview 2, 1.0.0, 1.1.0, 1.2.0, 1.3.0 and 1.4.0.
+const RELEASED: [&str; 6] = [
     include_str!("released/8f07379.json"),
     include_str!("released/819eff5.json"),
     include_str!("released/4d57d33.json"),
     include_str!("released/04c470f.json"),
     include_str!("released/9a52a89.json"),
+    include_str!("released/531399e.json"),
 ];
 
 /// One line for each operation, parameter, status, header, model, member, type and enum value of a document.

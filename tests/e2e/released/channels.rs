@@ -1,4 +1,4 @@
-//! An order that was reported to 1.3.0 continues with its next versions.
+//! An order that was reported to a release continues with its next versions.
 
 use serde_json::{Value, json};
 use tests::shop::Shop;

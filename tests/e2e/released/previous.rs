@@ -26,6 +26,7 @@ const V1_0_0: Release = Release { commit: "819eff5", level: 6 };
 const V1_1_0: Release = Release { commit: "4d57d33", level: 7 };
 const V1_2_0: Release = Release { commit: "04c470f", level: 8 };
 const V1_3_0: Release = Release { commit: "9a52a89", level: 9 };
+const V1_4_0: Release = Release { commit: "531399e", level: 10 };
 
 impl Release {
     fn file(self, name: &str) -> String {
@@ -106,6 +107,11 @@ async fn the_folders_of_1_3_0_give_the_same_responses_before_and_after_an_upgrad
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_folders_of_1_4_0_give_the_same_responses_before_and_after_an_upgrade_is_finished() {
+    open_folders(V1_4_0).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_backup_of_8f07379_gives_the_same_responses() {
     restore_backup(BEFORE_1_0, &BEFORE_1_0.file("store.backup")).await;
 }
@@ -131,6 +137,11 @@ async fn the_backup_of_1_3_0_gives_the_same_responses() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_backup_of_1_4_0_gives_the_same_responses() {
+    restore_backup(V1_4_0, &V1_4_0.file("store.backup")).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_recovery_from_the_archive_of_1_1_0_gives_the_same_responses() {
     recover_archive(V1_1_0).await;
 }
@@ -146,6 +157,11 @@ async fn a_recovery_from_the_archive_of_1_3_0_gives_the_same_responses() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_recovery_from_the_archive_of_1_4_0_gives_the_same_responses() {
+    recover_archive(V1_4_0).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_archiver_continues_the_archive_of_1_1_0() {
     continue_archive(V1_1_0, 3, 778).await;
 }
@@ -158,6 +174,11 @@ async fn the_archiver_continues_the_archive_of_1_2_0() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_archiver_continues_the_archive_of_1_3_0() {
     continue_archive(V1_3_0, 3, 800).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_archiver_continues_the_archive_of_1_4_0() {
+    continue_archive(V1_4_0, 3, 817).await;
 }
 
 async fn recover_archive(release: Release) {
