@@ -9,8 +9,9 @@ use std::{
 
 use serde_json::{Value, json};
 use tests::{
-    Client, Options, Request, TestCluster, eventually,
+    Options, TestCluster, eventually,
     receiver::{Delivery, Reaction, Receiver},
+    shop::Shop,
 };
 
 const TYPES: &str = include_str!("../../released-api/names/webhooks.txt");
@@ -65,12 +66,14 @@ async fn every_released_type_of_event_is_delivered() {
         change sku:CUP --requires-shipping no; change sku:CUP --requires-shipping yes"
     ))
     .await;
-    let oversold = json!({"version": 1, "lines": [{"sku": "CUP", "quantity": 3}]});
-    let report = Request::new(reqwest::Method::PUT, cluster.front() + "/v1/channels/fair/orders/1")
-        .header("content-type", "application/json")
-        .body(oversold.to_string());
-    Client::new().send(report).await.expect(200);
-    run("add-stock sku:CUP 5 --promised").await;
+    let oversold = json!({"sku": "CUP", "quantity": 3});
+    let repriced = json!({"sku": "CUP", "quantity": 3, "unit_cost": 8});
+    let overshipped = json!({"sku": "CUP", "quantity": 3, "unit_cost": 8, "shipped": 4});
+    for (version, line) in (1..).zip([oversold, repriced, overshipped]) {
+        let report = json!({"version": version, "lines": [line]});
+        Shop::new(&cluster).put("/v1/channels/fair/orders/1", report).await.expect(200);
+    }
+    run("add-stock sku:CUP 5 --promised; refund corrected --price 1").await;
     for kind in of_journal {
         assert_arrives(kind, "cursor").await;
     }
