@@ -36,6 +36,10 @@ pub fn binaries_of_1_3_0() -> Option<PathBuf> {
     binaries_in("CATALOG_STORE_1_3_BIN")
 }
 
+pub fn binaries_of_1_4_0() -> Option<PathBuf> {
+    binaries_in("CATALOG_STORE_1_4_BIN")
+}
+
 /// The folder with `examples/client_1_0.rs` as 1.0.0 compiles it.
 pub fn client_of_1_0_0() -> Option<PathBuf> {
     binaries_in("CATALOG_STORE_CLIENT_BIN")

@@ -1,6 +1,6 @@
 //! A rolling upgrade from the real programs of an earlier release, under load and with all checks.
 //!
-//! A test with `from_1_3_0` or the like in its name needs that release, and the others take any. `make test-full` runs
+//! A test with `from_1_4_0` or the like in its name needs that release, and the others take any. `make test-full` runs
 //! those named after the newest release, and `make test-upgrade` all that fit the release that it starts from.
 //!
 //! A release may already have today's level: then there is nothing to finish, and a rollback is always possible.
@@ -25,7 +25,9 @@ use tests::{
     archive::TestArchive,
     cluster::binaries,
     eventually,
-    release::{FORMAT, NEWEST, binaries_of_1_1_0, binaries_of_1_2_0, binaries_of_1_3_0, released_binaries},
+    release::{
+        FORMAT, NEWEST, binaries_of_1_1_0, binaries_of_1_2_0, binaries_of_1_3_0, binaries_of_1_4_0, released_binaries,
+    },
     shop::Shop,
     trial::{HELD, ITEMS, Trial, items_csv},
     watcher::direct_client,
@@ -63,6 +65,11 @@ async fn servers_with_tls_and_an_archive_are_upgraded_from_1_2_0_under_load_and_
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn servers_with_tls_and_an_archive_are_upgraded_from_1_3_0_under_load_and_can_go_back() {
     upgrade_under_load(binaries_of_1_3_0(), Some(&TestArchive::new())).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn servers_with_tls_and_an_archive_are_upgraded_from_1_4_0_under_load_and_can_go_back() {
+    upgrade_under_load(binaries_of_1_4_0(), Some(&TestArchive::new())).await;
 }
 
 async fn upgrade_under_load(old: Option<PathBuf>, archive: Option<&TestArchive>) {
@@ -211,6 +218,11 @@ async fn a_finished_upgrade_from_1_2_0_is_rolled_back() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_finished_upgrade_from_1_3_0_is_rolled_back() {
     roll_back_after_finish(binaries_of_1_3_0()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_finished_upgrade_from_1_4_0_is_rolled_back() {
+    roll_back_after_finish(binaries_of_1_4_0()).await;
 }
 
 async fn roll_back_after_finish(old: Option<PathBuf>) {

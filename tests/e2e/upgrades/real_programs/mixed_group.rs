@@ -6,7 +6,7 @@ use serde_json::json;
 use tests::{
     Options,
     net::Cut,
-    release::{binaries_of_1_2_0, binaries_of_1_3_0, released_binaries},
+    release::{binaries_of_1_2_0, binaries_of_1_3_0, binaries_of_1_4_0, released_binaries},
     shop::Shop,
     trial::Trial,
 };
@@ -26,6 +26,11 @@ async fn a_group_with_replicas_from_1_2_0_elects_after_a_kill_and_after_a_pause(
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_group_with_replicas_from_1_3_0_elects_after_a_kill_and_after_a_pause() {
     lose_leaders(binaries_of_1_3_0()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_group_with_replicas_from_1_4_0_elects_after_a_kill_and_after_a_pause() {
+    lose_leaders(binaries_of_1_4_0()).await;
 }
 
 /// Leaders of both releases are killed and paused, so that a follower of each release must vote for the other.
@@ -61,6 +66,11 @@ async fn handovers_and_snapshots_go_to_and_from_1_2_0() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn handovers_and_snapshots_go_to_and_from_1_3_0() {
     hand_over_and_send_snapshots(binaries_of_1_3_0()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn handovers_and_snapshots_go_to_and_from_1_4_0() {
+    hand_over_and_send_snapshots(binaries_of_1_4_0()).await;
 }
 
 async fn hand_over_and_send_snapshots(old: Option<PathBuf>) {
@@ -100,8 +110,17 @@ async fn hand_over_and_send_snapshots(old: Option<PathBuf>) {
 /// 1.3.0 takes no append in parts, and passes on no request. But it can be the leader behind a replica that does.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn long_entries_and_relayed_requests_go_to_and_from_1_3_0() {
+    send_long_entries_and_relay(binaries_of_1_3_0()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn long_entries_and_relayed_requests_go_to_and_from_1_4_0() {
+    send_long_entries_and_relay(binaries_of_1_4_0()).await;
+}
+
+async fn send_long_entries_and_relay(old: Option<PathBuf>) {
     let options = Options::new().proxied().steady();
-    let Some((cluster, _, new, _)) = start_old(binaries_of_1_3_0(), "upgrade-long", options).await else { return };
+    let Some((cluster, _, new, _)) = start_old(old, "upgrade-long", options).await else { return };
     for node in ["catalog-1", "frontend-1"] {
         cluster.stop(node).await;
         start_from(&cluster, node, &new).await;

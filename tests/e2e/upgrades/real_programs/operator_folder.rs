@@ -12,11 +12,18 @@ use server_kit::security::token_file;
 use tests::{
     cluster::binaries,
     eventually,
-    release::{binaries_of_1_2_0, binaries_of_1_3_0},
+    release::{binaries_of_1_2_0, binaries_of_1_3_0, binaries_of_1_4_0},
 };
 use tokio::process::Command;
 
 const BUNDLE: &str = "shop/machines/127.0.0.1.bundle";
+
+/// Whether a release's `token remove` leaves a line in the token file.
+#[derive(PartialEq)]
+enum Removals {
+    Recorded,
+    Unrecorded,
+}
 
 fn command(programs: &Path, folder: &Path, line: &str) -> Command {
     let mut words = line.split(' ');
@@ -62,15 +69,20 @@ fn unpack(folder: &Path) -> u64 {
 
 #[tokio::test]
 async fn a_folder_and_a_bundle_from_1_2_0_run_and_change_a_store() {
-    run_and_change_a_store(binaries_of_1_2_0()).await;
+    run_and_change_a_store(binaries_of_1_2_0(), Removals::Unrecorded).await;
 }
 
 #[tokio::test]
 async fn a_folder_and_a_bundle_from_1_3_0_run_and_change_a_store() {
-    run_and_change_a_store(binaries_of_1_3_0()).await;
+    run_and_change_a_store(binaries_of_1_3_0(), Removals::Unrecorded).await;
 }
 
-async fn run_and_change_a_store(old: Option<PathBuf>) {
+#[tokio::test]
+async fn a_folder_and_a_bundle_from_1_4_0_run_and_change_a_store() {
+    run_and_change_a_store(binaries_of_1_4_0(), Removals::Recorded).await;
+}
+
+async fn run_and_change_a_store(old: Option<PathBuf>, removals: Removals) {
     let Some(old) = old else { return };
     let (new, folder) = (binaries().unwrap(), tempfile::tempdir().unwrap());
     let folder = folder.path();
@@ -97,5 +109,6 @@ async fn run_and_change_a_store(old: Option<PathBuf>) {
     run(&old, folder, "catalogctl -c shop/layout.toml token add packer --can stock").await.unwrap();
     run(&old, folder, "catalogctl -c shop/layout.toml token remove packer").await.unwrap();
     let tokens = token_file::Contents::read(&folder.join("shop/tokens.toml")).unwrap();
-    assert_eq!(tokens.removed.len(), 1, "its commands keep the record of a removal");
+    let own = usize::from(removals == Removals::Recorded);
+    assert_eq!(tokens.removed.len(), 1 + own, "its commands keep the record of a removal");
 }
