@@ -55,7 +55,7 @@ STAGES ?=
 FROM ?= 8f07379
 # A folder of built programs, for `make test-systemd` and `make test-kubernetes`. Default: build them.
 PROGRAMS ?=
-# For `make test-systemd`: the release that is upgraded, 1.3.0 (default) or 1.2.0.
+# For `make test-systemd`: the release that is upgraded, 1.2.0 or later. Default: the newest.
 RELEASE ?=
 # For `make bench`: samples per figure (3, or 9 for ONLY=page), each of SECONDS (3), and the number of failovers (20).
 ROUNDS ?=
@@ -72,7 +72,7 @@ WATCHERS ?=
 PROFILE ?=
 # DRIVER=loadgen uses our load generator instead of wrk.
 DRIVER ?=
-# Another version for `make bench` and `make cost` to compare with: a release such as 1.3.0, or a folder with its programs.
+# Another version for `make bench` and `make cost` to compare with: a release such as 1.4.0, or a folder with its programs.
 BASELINE ?=
 baseline_commit = $(shell .ci/build/releases | awk '$$2 == "$(BASELINE)" { print $$1 }')
 
@@ -223,7 +223,7 @@ test-upgrade: tools ## tests a rolling upgrade from the real programs of an earl
 	@$(tests) upgrade '$(FROM)'
 
 .PHONY: test-systemd test-kubernetes release-check
-test-systemd: $(if $(PROGRAMS),,build) ## tests the Debian package under a real systemd; needs root and micromamba [PROGRAMS=FOLDER ONLY=units,by-hand,go-live,access,recovery,upgrade,verdict SEED=1 RELEASE=1.3.0]
+test-systemd: $(if $(PROGRAMS),,build) ## tests the Debian package under a real systemd; needs root and micromamba [PROGRAMS=FOLDER ONLY=units,by-hand,go-live,access,recovery,upgrade,verdict SEED=1 RELEASE=1.4.0]
 	@ONLY='$(ONLY)' SEED='$(SEED)' RELEASE='$(RELEASE)' tests/deploy/systemd '$(or $(PROGRAMS),$(BUILT))'
 
 test-kubernetes: $(if $(PROGRAMS),,build) ## tests the Helm chart on a real Kubernetes; needs root, Docker and micromamba [PROGRAMS=FOLDER]
@@ -292,10 +292,10 @@ define measure
 endef
 
 ##@ Measure
-bench: tools ## measures the store beside its peers [ROUNDS=3 SECONDS=3 TIMES=20 ONLY=lookup,buy,failover,growth,... DRIVER=loadgen BASELINE=1.3.0|FOLDER DOCS=yes RESUME=yes]
+bench: tools ## measures the store beside its peers [ROUNDS=3 SECONDS=3 TIMES=20 ONLY=lookup,buy,failover,growth,... DRIVER=loadgen BASELINE=1.4.0|FOLDER DOCS=yes RESUME=yes]
 	$(call measure,peers)
 
-cost: tools ## counts the instructions, allocations, system calls, context switches and rows of one order [BASELINE=1.3.0|FOLDER]
+cost: tools ## counts the instructions, allocations, system calls, context switches and rows of one order [BASELINE=1.4.0|FOLDER]
 	$(call measure,cost)
 
 bench-peers: tools ## installs the peers of make bench that are missing
