@@ -247,6 +247,7 @@ const _: () = { fn f(v: catalog_client::frame::Frame) -> impl Clone + Eq + Parti
 const _: () = { fn f<R>(v: &catalog_client::frame::FrameReader<R>) { match v { catalog_client::frame::FrameReader { .. } => { let v = (); let _: () = v; } } } };
 const _: () = { fn f<R: tokio::io::AsyncRead + Unpin>(a0: R) -> catalog_client::frame::FrameReader<R> { catalog_client::frame::FrameReader::new(a0) } };
 const _: () = { async fn f<R: tokio::io::AsyncRead + Unpin>(a0: &mut catalog_client::frame::FrameReader<R>) -> std::io::Result<Option<catalog_client::frame::Frame>> { catalog_client::frame::FrameReader::next(a0).await } };
+const _: () = { async fn f<R: tokio::io::AsyncRead + Unpin>(a0: &mut catalog_client::frame::FrameReader<R>, a1: std::time::Duration) -> std::io::Result<Option<catalog_client::frame::Frame>> { catalog_client::frame::FrameReader::next_unless_silent(a0, a1).await } };
 const _: () = { fn f<R: tokio::io::AsyncRead + Unpin>(a0: &mut catalog_client::frame::FrameReader<R>) -> std::io::Result<Option<catalog_client::frame::Frame>> { catalog_client::frame::FrameReader::next_buffered(a0) } };
 const _: () = { fn f<R>(v: catalog_client::frame::FrameReader<R>) -> impl Send where R: Send { v } };
 const _: () = { fn f<R>(v: catalog_client::frame::FrameReader<R>) -> impl Sync where R: Sync { v } };
@@ -530,6 +531,8 @@ const _: () = { fn f(v: &catalog_client::v2::Action) { match v {
     catalog_client::v2::Action::ChangeShipment { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::ShipmentChange,) = v; }
     catalog_client::v2::Action::Reallocate { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Reallocation,) = v; }
     catalog_client::v2::Action::ReportOrder { 0: a0 } => { let v = (a0,); let _: (&Box<catalog_client::v2::ChannelReport>,) = v; }
+    catalog_client::v2::Action::Refund { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Refund,) = v; }
+    catalog_client::v2::Action::ReleaseHolds { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::HoldRelease,) = v; }
     _ => {} } } };
 const _: () = { fn f(a0: &catalog_client::v2::Action) -> bool { catalog_client::v2::Action::is_order(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Action) -> u8 { catalog_client::v2::Action::min_level(a0) } };
@@ -550,6 +553,43 @@ const _: () = { fn f(v: &catalog_client::v2::Answer) { match v { catalog_client:
 const _: () = { fn f(a0: catalog_client::v2::Answer, a1: catalog_client::v2::legacy::OrderForm) -> catalog_client::Answer { catalog_client::v2::Answer::into_legacy(a0, a1) } };
 const _: () = { fn f(v: catalog_client::v2::Answer) -> impl Clone + Eq + From<catalog_client::Answer> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Answer) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Basket) { match v { catalog_client::v2::Basket { lines: a0, line_of_row: a1, .. } => { let v = (a0, a1); let _: (&Vec<catalog_client::v2::BasketLine>, &Vec<u8>) = v; } } } };
+const _: () = { fn f(a0: Vec<catalog_client::v2::BasketLine>, a1: Vec<u8>) -> catalog_client::v2::Basket { catalog_client::v2::Basket::new(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::Basket) -> u8 { catalog_client::v2::Basket::min_level(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::Basket, a1: usize) { let _: Option<&catalog_client::v2::BasketLine> = catalog_client::v2::Basket::line_of(a0, a1); } };
+const _: () = { fn f(a0: &catalog_client::v2::Basket) -> u64 { catalog_client::v2::Basket::discount(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::Basket) -> impl Iterator<Item = &catalog_client::v2::BasketLine> { catalog_client::v2::Basket::kits(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Basket) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Basket) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::BasketFault) { match v {
+    catalog_client::v2::BasketFault::DiscountTooLarge => {}
+    catalog_client::v2::BasketFault::TooManyRows => {}
+    catalog_client::v2::BasketFault::NoSuchLine => {}
+    catalog_client::v2::BasketFault::NoBasket => {}
+    catalog_client::v2::BasketFault::NotLeftOfLine => {}
+    catalog_client::v2::BasketFault::ReturnUnclear => {}
+    catalog_client::v2::BasketFault::RefundTooLarge => {}
+    catalog_client::v2::BasketFault::KitHasNoStock => {}
+    catalog_client::v2::BasketFault::ItemHasStock => {}
+    catalog_client::v2::BasketFault::ItemIsPart => {}
+    catalog_client::v2::BasketFault::PartIsKit => {}
+    catalog_client::v2::BasketFault::NoSuchPart => {}
+    catalog_client::v2::BasketFault::TooManyKits => {}
+    _ => {} } } };
+const _: () = { fn f(v: catalog_client::v2::BasketFault) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::BasketFault) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::BasketLine) { match v { catalog_client::v2::BasketLine { id: a0, item_number: a1, title: a2, quantity: a3, total: a4, sku: a5, options: a6, discount: a7, list_cost: a8, parts: a9, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9); let _: (&std::sync::Arc<str>, &catalog_client::ItemNumber, &std::sync::Arc<str>, &u64, &u64, &Option<std::sync::Arc<str>>, &catalog_client::v2::NamedTexts, &u64, &Option<u64>, &Vec<catalog_client::OrderLine>) = v; } } } };
+const _: () = { fn f(a0: std::sync::Arc<str>, a1: catalog_client::ItemNumber, a2: std::sync::Arc<str>, a3: u64, a4: u64) -> catalog_client::v2::BasketLine { catalog_client::v2::BasketLine::new(a0, a1, a2, a3, a4) } };
+const _: () = { fn f(a0: &catalog_client::v2::BasketLine) -> u8 { catalog_client::v2::BasketLine::min_level(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::BasketLine) -> bool { catalog_client::v2::BasketLine::is_kit(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::BasketLine, a1: &catalog_client::v2::LineCredit) -> u64 { catalog_client::v2::BasketLine::returned(a0, a1) } };
+const _: () = { fn f(v: catalog_client::v2::BasketLine) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::BasketLine) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::BasketRefusal) { match v { catalog_client::v2::BasketRefusal { fault: a0, item_number: a1, sku: a2, line: a3, left: a4, kit: a5, index: a6, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6); let _: (&catalog_client::v2::BasketFault, &Option<catalog_client::ItemNumber>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &u64, &Option<catalog_client::ItemNumber>, &Option<u32>) = v; } } } };
+const _: () = { fn f(a0: catalog_client::v2::BasketFault) -> catalog_client::v2::BasketRefusal { catalog_client::v2::BasketRefusal::new(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::BasketRefusal) -> u8 { catalog_client::v2::BasketRefusal::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::BasketRefusal) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::BasketRefusal) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::Cancellation) { match v { catalog_client::v2::Cancellation { order: a0, unless_bought: a1, reason: a2, restock_shipped: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&catalog_client::OrderId, &bool, &Option<std::sync::Arc<str>>, &Option<bool>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::OrderId) -> catalog_client::v2::Cancellation { catalog_client::v2::Cancellation::new(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Cancellation) -> u8 { catalog_client::v2::Cancellation::min_level(a0) } };
@@ -571,18 +611,22 @@ const _: () = { fn f<'de>(v: catalog_client::v2::ChangeQuery) -> impl serde::de:
 const _: () = { fn f(v: &catalog_client::v2::ChangedItem) { match v { catalog_client::v2::ChangedItem { cursor: a0, details: a1 } => { let v = (a0, a1); let _: (&catalog_client::v2::ChangeCursor, &Option<catalog_client::v2::ItemDetails>) = v; } } } };
 const _: () = { fn f(v: catalog_client::v2::ChangedItem) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ChangedItem) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::ChannelLine) { match v { catalog_client::v2::ChannelLine { quantity: a0, item_number: a1, sku: a2, source_id: a3, title: a4, unit_cost: a5, shipped: a6, returned: a7, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7); let _: (&u64, &Option<catalog_client::ItemNumber>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<u64>, &u64, &u64) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::ChannelLine) { match v { catalog_client::v2::ChannelLine { quantity: a0, item_number: a1, sku: a2, source_id: a3, title: a4, unit_cost: a5, shipped: a6, returned: a7, id: a8, total: a9, location: a10, taken_back: a11, none_shipped: a12, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12); let _: (&u64, &Option<catalog_client::ItemNumber>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<u64>, &u64, &u64, &Option<std::sync::Arc<str>>, &Option<u64>, &Option<catalog_client::v2::LocationCode>, &u64, &bool) = v; } } } };
 const _: () = { fn f(a0: u64) -> catalog_client::v2::ChannelLine { catalog_client::v2::ChannelLine::new(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::ChannelLine) -> u8 { catalog_client::v2::ChannelLine::min_level(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::ChannelLine) -> bool { catalog_client::v2::ChannelLine::has_identifier(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::ChannelLine) -> u64 { catalog_client::v2::ChannelLine::have_left(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ChannelLine) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ChannelLine) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::ChannelOrder) { match v { catalog_client::v2::ChannelOrder { version: a0, lines: a1, locations: a2, sold_at_ms: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&u64, &Vec<catalog_client::v2::MatchedLine>, &Vec<catalog_client::v2::LocationCode>, &Option<u64>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::ChannelOrder) { match v { catalog_client::v2::ChannelOrder { version: a0, lines: a1, locations: a2, sold_at_ms: a3, discount: a4, kept: a5, .. } => { let v = (a0, a1, a2, a3, a4, a5); let _: (&u64, &Vec<catalog_client::v2::MatchedLine>, &Vec<catalog_client::v2::LocationCode>, &Option<u64>, &Option<u64>, &Vec<catalog_client::v2::MatchedLine>) = v; } } } };
 const _: () = { fn f(a0: u64, a1: Vec<catalog_client::v2::MatchedLine>) -> catalog_client::v2::ChannelOrder { catalog_client::v2::ChannelOrder::new(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::ChannelOrder) -> u8 { catalog_client::v2::ChannelOrder::min_level(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::ChannelOrder) -> bool { catalog_client::v2::ChannelOrder::is_unmatched(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::ChannelOrder, a1: bool) -> bool { catalog_client::v2::ChannelOrder::awaits_item(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::ChannelOrder) -> impl Iterator<Item = &catalog_client::v2::MatchedLine> + Clone { catalog_client::v2::ChannelOrder::all_lines(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ChannelOrder) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ChannelOrder) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::ChannelReport) { match v { catalog_client::v2::ChannelReport { channel: a0, number: a1, version: a2, lines: a3, cancelled: a4, customer: a5, locations: a6, sold_at_ms: a7, currency: a8, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8); let _: (&std::sync::Arc<str>, &std::sync::Arc<str>, &u64, &Vec<catalog_client::v2::ChannelLine>, &bool, &Option<std::sync::Arc<str>>, &Vec<catalog_client::v2::LocationCode>, &Option<u64>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::ChannelReport) { match v { catalog_client::v2::ChannelReport { channel: a0, number: a1, version: a2, lines: a3, cancelled: a4, customer: a5, locations: a6, sold_at_ms: a7, currency: a8, discount: a9, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9); let _: (&std::sync::Arc<str>, &std::sync::Arc<str>, &u64, &Vec<catalog_client::v2::ChannelLine>, &bool, &Option<std::sync::Arc<str>>, &Vec<catalog_client::v2::LocationCode>, &Option<u64>, &Option<std::sync::Arc<str>>, &Option<u64>) = v; } } } };
 const _: () = { fn f(a0: std::sync::Arc<str>, a1: std::sync::Arc<str>, a2: u64, a3: Vec<catalog_client::v2::ChannelLine>) -> catalog_client::v2::ChannelReport { catalog_client::v2::ChannelReport::new(a0, a1, a2, a3) } };
 const _: () = { fn f(a0: &catalog_client::v2::ChannelReport) -> u8 { catalog_client::v2::ChannelReport::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ChannelReport) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -598,6 +642,11 @@ const _: () = { fn f(a0: catalog_client::ItemNumber, a1: u64) -> catalog_client:
 const _: () = { fn f(a0: &catalog_client::v2::CountRow) -> u8 { catalog_client::v2::CountRow::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::CountRow) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::CountRow) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Credits) { match v { catalog_client::v2::Credits { lines: a0, refunded: a1, .. } => { let v = (a0, a1); let _: (&Vec<catalog_client::v2::LineCredit>, &u64) = v; } } } };
+const _: () = { fn f(a0: Vec<catalog_client::v2::LineCredit>, a1: u64) -> catalog_client::v2::Credits { catalog_client::v2::Credits::new(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::Credits) -> u8 { catalog_client::v2::Credits::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Credits) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Credits) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::Cursor) { match v { catalog_client::v2::Cursor { version: a0, step: a1 } => { let v = (a0, a1); let _: (&catalog_client::Version, &u32) = v; } } } };
 const _: () = { const C: catalog_client::v2::Cursor = catalog_client::v2::Cursor::START; };
 const _: () = { fn f(v: catalog_client::v2::Cursor) -> impl Clone + Copy + Eq + Ord + PartialEq + PartialOrd + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::fmt::Display + std::hash::Hash + std::str::FromStr { v } };
@@ -620,6 +669,9 @@ const _: () = { fn f(v: &catalog_client::v2::Data) { match v {
     catalog_client::v2::Data::UpgradeRequired => {}
     catalog_client::v2::Data::Changes { 0: a0 } => { let v = (a0,); let _: (&Option<catalog_client::v2::ChangePage>,) = v; }
     catalog_client::v2::Data::ItemSummary { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::ItemSummary,) = v; }
+    catalog_client::v2::Data::ErasurePreview { 0: a0 } => { let v = (a0,); let _: (&Box<catalog_client::v2::ErasureSurvey>,) = v; }
+    catalog_client::v2::Data::Retention { 0: a0 } => { let v = (a0,); let _: (&Box<catalog_client::v2::RetentionStatus>,) = v; }
+    catalog_client::v2::Data::Holders { 0: a0 } => { let v = (a0,); let _: (&Vec<catalog_client::v2::Holder>,) = v; }
     _ => {} } } };
 const _: () = { fn f(a0: catalog_client::v2::Data, a1: catalog_client::v2::legacy::OrderForm) -> catalog_client::protocol::Data { catalog_client::v2::Data::into_legacy(a0, a1) } };
 const _: () = { fn f(v: catalog_client::v2::Data) -> impl Clone + Eq + From<catalog_client::protocol::Data> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -646,6 +698,9 @@ const _: () = { fn f(v: &catalog_client::v2::EntryKind) { match v {
     catalog_client::v2::EntryKind::Owed => {}
     catalog_client::v2::EntryKind::Promised => {}
     catalog_client::v2::EntryKind::ChannelOrder => {}
+    catalog_client::v2::EntryKind::Refund => {}
+    catalog_client::v2::EntryKind::Correction => {}
+    catalog_client::v2::EntryKind::Warning => {}
     _ => {} } } };
 const _: () = { const C: &[catalog_client::v2::EntryKind] = catalog_client::v2::EntryKind::ALL; };
 const _: () = { fn f(a0: catalog_client::v2::EntryKind) { let _: &'static str = catalog_client::v2::EntryKind::name(a0); } };
@@ -656,6 +711,21 @@ const _: () = { fn f(a0: Vec<catalog_client::OrderId>) -> catalog_client::v2::Er
 const _: () = { fn f(a0: &catalog_client::v2::Erasure) -> u8 { catalog_client::v2::Erasure::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Erasure) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Erasure) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::ErasurePreviewQuery) { match v { catalog_client::v2::ErasurePreviewQuery { days: a0, resume: a1, .. } => { let v = (a0, a1); let _: (&u32, &Option<Box<catalog_client::v2::ErasureSurvey>>) = v; } } } };
+const _: () = { fn f(a0: u32) -> catalog_client::v2::ErasurePreviewQuery { catalog_client::v2::ErasurePreviewQuery::new(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::ErasurePreviewQuery) -> u8 { catalog_client::v2::ErasurePreviewQuery::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::ErasurePreviewQuery) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::ErasurePreviewQuery) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::ErasureRun) { match v { catalog_client::v2::ErasureRun { started_ms: a0, before_ms: a1, finished_ms: a2, due: a3, orders: a4, holds: a5, waiting: a6, revision: a7, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7); let _: (&u64, &u64, &Option<u64>, &u64, &u64, &u64, &u64, &catalog_client::Revision) = v; } } } };
+const _: () = { fn f(a0: u64, a1: u64) -> catalog_client::v2::ErasureRun { catalog_client::v2::ErasureRun::new(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::ErasureRun) -> u8 { catalog_client::v2::ErasureRun::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::ErasureRun) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::ErasureRun) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::ErasureSurvey) { match v { catalog_client::v2::ErasureSurvey { before_ms: a0, now_ms: a1, orders: a2, waiting: a3, scanned: a4, is_complete: a5, .. } => { let v = (a0, a1, a2, a3, a4, a5); let _: (&u64, &u64, &u64, &u64, &u64, &bool) = v; } } } };
+const _: () = { fn f(a0: u64, a1: u64) -> catalog_client::v2::ErasureSurvey { catalog_client::v2::ErasureSurvey::new(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::ErasureSurvey) -> u8 { catalog_client::v2::ErasureSurvey::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::ErasureSurvey) -> impl Clone + Copy + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::ErasureSurvey) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { const C: u8 = catalog_client::v2::FIRST_LEVEL; };
 const _: () = { fn f(v: &catalog_client::v2::Fulfilment) { match v {
     catalog_client::v2::Fulfilment::Unshipped => {}
@@ -663,9 +733,10 @@ const _: () = { fn f(v: &catalog_client::v2::Fulfilment) { match v {
     catalog_client::v2::Fulfilment::Shipped => {} } } };
 const _: () = { fn f(v: catalog_client::v2::Fulfilment) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Fulfilment) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::HoldDetails) { match v { catalog_client::v2::HoldDetails { hold: a0, skus: a1, place: a2, ticket: a3, position: a4, options: a5, currency: a6, from: a7, terms: a8, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8); let _: (&catalog_client::Hold, &catalog_client::v2::LineSkus, &Option<catalog_client::v2::HoldState>, &Option<u64>, &Option<u64>, &catalog_client::v2::LineOptions, &Option<std::sync::Arc<str>>, &Vec<catalog_client::v2::Allocation>, &Option<std::sync::Arc<catalog_client::v2::Terms>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::HoldDetails) { match v { catalog_client::v2::HoldDetails { hold: a0, skus: a1, place: a2, ticket: a3, position: a4, options: a5, currency: a6, from: a7, terms: a8, by: a9, is_overdue: a10, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10); let _: (&catalog_client::Hold, &catalog_client::v2::LineSkus, &Option<catalog_client::v2::HoldState>, &Option<u64>, &Option<u64>, &catalog_client::v2::LineOptions, &Option<std::sync::Arc<str>>, &Vec<catalog_client::v2::Allocation>, &Option<std::sync::Arc<catalog_client::v2::Terms>>, &Option<std::sync::Arc<str>>, &bool) = v; } } } };
 const _: () = { fn f(a0: catalog_client::Hold) -> catalog_client::v2::HoldDetails { catalog_client::v2::HoldDetails::new(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::HoldDetails) -> u8 { catalog_client::v2::HoldDetails::min_level(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::HoldDetails) { let _: Option<&catalog_client::v2::Basket> = catalog_client::v2::HoldDetails::basket(a0); } };
 const _: () = { fn f(a0: &catalog_client::v2::HoldDetails) -> catalog_client::v2::HoldState { catalog_client::v2::HoldDetails::state(a0) } };
 const _: () = { fn f(v: catalog_client::v2::HoldDetails) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::ops::Deref { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::HoldDetails) -> impl serde::de::Deserialize<'de> { v } };
@@ -680,11 +751,16 @@ const _: () = { fn f(a0: catalog_client::OrderId) -> catalog_client::v2::HoldPur
 const _: () = { fn f(a0: &catalog_client::v2::HoldPurchase) -> u8 { catalog_client::v2::HoldPurchase::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::HoldPurchase) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::HoldPurchase) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::HoldQuery) { match v { catalog_client::v2::HoldQuery { after: a0, limit: a1, customer: a2, item: a3, state: a4, reference: a5, .. } => { let v = (a0, a1, a2, a3, a4, a5); let _: (&Option<catalog_client::OrderId>, &u32, &Option<String>, &Option<catalog_client::ItemNumber>, &catalog_client::v2::HoldFilter, &Option<String>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::HoldQuery) { match v { catalog_client::v2::HoldQuery { after: a0, limit: a1, customer: a2, item: a3, state: a4, reference: a5, by: a6, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6); let _: (&Option<catalog_client::OrderId>, &u32, &Option<String>, &Option<catalog_client::ItemNumber>, &catalog_client::v2::HoldFilter, &Option<String>, &Option<std::sync::Arc<str>>) = v; } } } };
 const _: () = { fn f(a0: Option<catalog_client::OrderId>, a1: u32) -> catalog_client::v2::HoldQuery { catalog_client::v2::HoldQuery::new(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::HoldQuery) -> u8 { catalog_client::v2::HoldQuery::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::HoldQuery) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::HoldQuery) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::HoldRelease) { match v { catalog_client::v2::HoldRelease { by: a0, after: a1, .. } => { let v = (a0, a1); let _: (&std::sync::Arc<str>, &Option<catalog_client::OrderId>) = v; } } } };
+const _: () = { fn f(a0: std::sync::Arc<str>) -> catalog_client::v2::HoldRelease { catalog_client::v2::HoldRelease::new(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::HoldRelease) -> u8 { catalog_client::v2::HoldRelease::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::HoldRelease) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::HoldRelease) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::HoldState) { match v {
     catalog_client::v2::HoldState::Held => {}
     catalog_client::v2::HoldState::Ended => {}
@@ -696,11 +772,21 @@ const _: () = { fn f(v: &catalog_client::v2::HoldState) { match v {
 const _: () = { fn f(a0: catalog_client::v2::HoldState) { let _: &'static str = catalog_client::v2::HoldState::name(a0); } };
 const _: () = { fn f(v: catalog_client::v2::HoldState) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::HoldState) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Holder) { match v { catalog_client::v2::Holder { by: a0, holds: a1, places: a2, units: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&Option<std::sync::Arc<str>>, &u64, &u64, &u64) = v; } } } };
+const _: () = { fn f(a0: Option<std::sync::Arc<str>>, a1: u64, a2: u64, a3: u64) -> catalog_client::v2::Holder { catalog_client::v2::Holder::new(a0, a1, a2, a3) } };
+const _: () = { fn f(a0: &catalog_client::v2::Holder) -> u8 { catalog_client::v2::Holder::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Holder) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Holder) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::HoldsReleased) { match v { catalog_client::v2::HoldsReleased { holds: a0, places: a1, next: a2, .. } => { let v = (a0, a1, a2); let _: (&u64, &u64, &Option<catalog_client::OrderId>) = v; } } } };
+const _: () = { fn f(a0: u64, a1: u64, a2: Option<catalog_client::OrderId>) -> catalog_client::v2::HoldsReleased { catalog_client::v2::HoldsReleased::new(a0, a1, a2) } };
+const _: () = { fn f(a0: &catalog_client::v2::HoldsReleased) -> u8 { catalog_client::v2::HoldsReleased::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::HoldsReleased) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::HoldsReleased) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::InvalidChangeCursor) { match v { catalog_client::v2::InvalidChangeCursor => {} } } };
 const _: () = { fn f(v: catalog_client::v2::InvalidChangeCursor) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + std::error::Error + std::fmt::Debug + std::fmt::Display { v } };
 const _: () = { fn f(v: &catalog_client::v2::InvalidCursor) { match v { catalog_client::v2::InvalidCursor => {} } } };
 const _: () = { fn f(v: catalog_client::v2::InvalidCursor) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + std::error::Error + std::fmt::Debug + std::fmt::Display { v } };
-const _: () = { fn f(v: &catalog_client::v2::ItemDetails) { match v { catalog_client::v2::ItemDetails { item: a0, stock: a1, profile: a2, warehouse: a3, rank: a4, sellable: a5, .. } => { let v = (a0, a1, a2, a3, a4, a5); let _: (&catalog_client::Item, &Option<catalog_client::Stock>, &Option<std::sync::Arc<catalog_client::v2::Profile>>, &Option<Box<catalog_client::v2::WarehouseStock>>, &Option<u32>, &Option<Option<u64>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::ItemDetails) { match v { catalog_client::v2::ItemDetails { item: a0, stock: a1, profile: a2, warehouse: a3, rank: a4, sellable: a5, parts: a6, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6); let _: (&catalog_client::Item, &Option<catalog_client::Stock>, &Option<std::sync::Arc<catalog_client::v2::Profile>>, &Option<Box<catalog_client::v2::WarehouseStock>>, &Option<u32>, &Option<Option<u64>>, &Box<[catalog_client::v2::KitPart]>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::Item) -> catalog_client::v2::ItemDetails { catalog_client::v2::ItemDetails::new(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::ItemDetails) -> u8 { catalog_client::v2::ItemDetails::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ItemDetails) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -710,13 +796,13 @@ const _: () = { fn f(a0: catalog_client::ItemNumber) -> catalog_client::v2::Item
 const _: () = { fn f(a0: &catalog_client::v2::ItemPatch) -> u8 { catalog_client::v2::ItemPatch::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ItemPatch) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ItemPatch) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::ItemQuery) { match v { catalog_client::v2::ItemQuery { topic: a0, words: a1, after: a2, limit: a3, with_stock: a4, sku: a5, barcode: a6, product: a7, numbers: a8, on_sale: a9, without_profiles: a10, max_quantity: a11, skus: a12, without_attributes: a13, fuzzy: a14, sort: a15, after_key: a16, in_stock: a17, location: a18, by_relevance: a19, after_rank: a20, owed: a21, promised: a22, products: a23, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12, a13, a14, a15, a16, a17, a18, a19, a20, a21, a22, a23); let _: (&Option<String>, &Option<String>, &Option<catalog_client::ItemNumber>, &Option<u32>, &bool, &Option<String>, &Option<String>, &Option<String>, &Option<Vec<catalog_client::ItemNumber>>, &catalog_client::v2::SaleFilter, &bool, &Option<u64>, &Option<Vec<std::sync::Arc<str>>>, &bool, &bool, &Option<catalog_client::v2::Sort>, &Vec<u8>, &bool, &Option<catalog_client::v2::LocationCode>, &bool, &Option<u32>, &bool, &bool, &Option<Vec<std::sync::Arc<str>>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::ItemQuery) { match v { catalog_client::v2::ItemQuery { topic: a0, words: a1, after: a2, limit: a3, with_stock: a4, sku: a5, barcode: a6, product: a7, numbers: a8, on_sale: a9, without_profiles: a10, max_quantity: a11, skus: a12, without_attributes: a13, fuzzy: a14, sort: a15, after_key: a16, in_stock: a17, location: a18, by_relevance: a19, after_rank: a20, owed: a21, promised: a22, products: a23, kits: a24, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12, a13, a14, a15, a16, a17, a18, a19, a20, a21, a22, a23, a24); let _: (&Option<String>, &Option<String>, &Option<catalog_client::ItemNumber>, &Option<u32>, &bool, &Option<String>, &Option<String>, &Option<String>, &Option<Vec<catalog_client::ItemNumber>>, &catalog_client::v2::SaleFilter, &bool, &Option<u64>, &Option<Vec<std::sync::Arc<str>>>, &bool, &bool, &Option<catalog_client::v2::Sort>, &Vec<u8>, &bool, &Option<catalog_client::v2::LocationCode>, &bool, &Option<u32>, &bool, &bool, &Option<Vec<std::sync::Arc<str>>>, &bool) = v; } } } };
 const _: () = { fn f(a0: Option<String>, a1: Option<String>, a2: Option<catalog_client::ItemNumber>, a3: Option<u32>) -> catalog_client::v2::ItemQuery { catalog_client::v2::ItemQuery::new(a0, a1, a2, a3) } };
 const _: () = { fn f(a0: &catalog_client::v2::ItemQuery) -> u8 { catalog_client::v2::ItemQuery::min_level(a0) } };
 const _: () = { fn f(a0: &mut catalog_client::v2::ItemQuery, a1: &catalog_client::Item) -> () { catalog_client::v2::ItemQuery::continue_after(a0, a1) } };
 const _: () = { fn f(v: catalog_client::v2::ItemQuery) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ItemQuery) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::ItemSales) { match v { catalog_client::v2::ItemSales { item_number: a0, totals: a1, title: a2, sku: a3, options: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::ItemNumber, &catalog_client::v2::Totals, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &catalog_client::v2::NamedTexts) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::ItemSales) { match v { catalog_client::v2::ItemSales { item_number: a0, totals: a1, title: a2, sku: a3, options: a4, refunded: a5, corrected: a6, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6); let _: (&catalog_client::ItemNumber, &catalog_client::v2::Totals, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &catalog_client::v2::NamedTexts, &u128, &i128) = v; } } } };
 const _: () = { fn f(a0: catalog_client::ItemNumber, a1: catalog_client::v2::Totals) -> catalog_client::v2::ItemSales { catalog_client::v2::ItemSales::new(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::ItemSales) -> u8 { catalog_client::v2::ItemSales::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ItemSales) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -736,7 +822,7 @@ const _: () = { fn f(a0: catalog_client::v2::Cursor, a1: u64, a2: catalog_client
 const _: () = { fn f(a0: &catalog_client::v2::JournalEntry) -> u8 { catalog_client::v2::JournalEntry::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::JournalEntry) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::JournalEntry) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::JournalLine) { match v { catalog_client::v2::JournalLine { item_number: a0, quantity: a1, on_hand_change: a2, unit_cost: a3, sku: a4, previous_unit_cost: a5, locations: a6, list_cost: a7, quantities: a8, requires_shipping: a9, committed_change: a10, owed_change: a11, promised_change: a12, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12); let _: (&catalog_client::ItemNumber, &u64, &i64, &u64, &Option<std::sync::Arc<str>>, &Option<u64>, &Vec<(catalog_client::v2::LocationCode, i64)>, &Option<u64>, &Vec<(catalog_client::v2::LocationCode, u64)>, &Option<bool>, &i64, &i64, &i64) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::JournalLine) { match v { catalog_client::v2::JournalLine { item_number: a0, quantity: a1, on_hand_change: a2, unit_cost: a3, sku: a4, previous_unit_cost: a5, locations: a6, list_cost: a7, quantities: a8, requires_shipping: a9, committed_change: a10, owed_change: a11, promised_change: a12, line: a13, kit: a14, kit_quantity: a15, refunded: a16, corrected: a17, warning: a18, on_shelf: a19, previous_on_shelf: a20, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12, a13, a14, a15, a16, a17, a18, a19, a20); let _: (&catalog_client::ItemNumber, &u64, &i64, &u64, &Option<std::sync::Arc<str>>, &Option<u64>, &Vec<(catalog_client::v2::LocationCode, i64)>, &Option<u64>, &Vec<(catalog_client::v2::LocationCode, u64)>, &Option<bool>, &i64, &i64, &i64, &Option<std::sync::Arc<str>>, &Option<catalog_client::ItemNumber>, &u64, &u64, &i64, &Option<catalog_client::v2::WarningKind>, &Option<u64>, &Option<u64>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::ItemNumber, a1: u64, a2: i64, a3: u64) -> catalog_client::v2::JournalLine { catalog_client::v2::JournalLine::new(a0, a1, a2, a3) } };
 const _: () = { fn f(a0: &catalog_client::v2::JournalLine) -> u8 { catalog_client::v2::JournalLine::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::JournalLine) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -751,8 +837,28 @@ const _: () = { fn f(a0: Option<catalog_client::v2::Cursor>, a1: u32, a2: bool) 
 const _: () = { fn f(a0: &catalog_client::v2::JournalQuery) -> u8 { catalog_client::v2::JournalQuery::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::JournalQuery) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::JournalQuery) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::KitPart) { match v { catalog_client::v2::KitPart { item_number: a0, quantity: a1, title: a2, sku: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&catalog_client::ItemNumber, &u64, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(a0: catalog_client::ItemNumber, a1: u64) -> catalog_client::v2::KitPart { catalog_client::v2::KitPart::new(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::KitPart) -> u8 { catalog_client::v2::KitPart::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::KitPart) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::KitPart) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::LineCredit) { match v { catalog_client::v2::LineCredit { returned: a0, returned_total: a1, refunded: a2, .. } => { let v = (a0, a1, a2); let _: (&Vec<u64>, &u64, &u64) = v; } } } };
+const _: () = { fn f(a0: Vec<u64>, a1: u64, a2: u64) -> catalog_client::v2::LineCredit { catalog_client::v2::LineCredit::new(a0, a1, a2) } };
+const _: () = { fn f(a0: &catalog_client::v2::LineCredit) -> u8 { catalog_client::v2::LineCredit::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::LineCredit) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::LineCredit) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: catalog_client::v2::LineOptions) -> Vec<(catalog_client::ItemNumber, catalog_client::v2::NamedTexts)> { v } };
+const _: () = { fn f(v: &catalog_client::v2::LineReturn) { match v { catalog_client::v2::LineReturn { line: a0, quantity: a1, item_number: a2, sku: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&std::sync::Arc<str>, &u64, &Option<catalog_client::ItemNumber>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(a0: std::sync::Arc<str>, a1: u64) -> catalog_client::v2::LineReturn { catalog_client::v2::LineReturn::new(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::LineReturn) -> u8 { catalog_client::v2::LineReturn::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::LineReturn) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::LineReturn) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: catalog_client::v2::LineSkus) -> Vec<(catalog_client::ItemNumber, std::sync::Arc<str>)> { v } };
+const _: () = { fn f(v: &catalog_client::v2::LineTerms) { match v { catalog_client::v2::LineTerms { id: a0, total: a1, .. } => { let v = (a0, a1); let _: (&Option<std::sync::Arc<str>>, &Option<u64>) = v; } } } };
+const _: () = { fn f() -> catalog_client::v2::LineTerms { catalog_client::v2::LineTerms::new() } };
+const _: () = { fn f(a0: &catalog_client::v2::LineTerms) -> u8 { catalog_client::v2::LineTerms::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::LineTerms) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::LineTerms) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::Location) { match v { catalog_client::v2::Location { code: a0, name: a1, priority: a2, sells: a3, updating: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::v2::LocationCode, &std::sync::Arc<str>, &u32, &catalog_client::v2::Sells, &Option<catalog_client::v2::QuantityUpdate>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::v2::LocationCode, a1: std::sync::Arc<str>, a2: u32, a3: catalog_client::v2::Sells) -> catalog_client::v2::Location { catalog_client::v2::Location::new(a0, a1, a2, a3) } };
 const _: () = { fn f(a0: &catalog_client::v2::Location) -> u8 { catalog_client::v2::Location::min_level(a0) } };
@@ -775,23 +881,30 @@ const _: () = { const C: &str = catalog_client::v2::MAIN; };
 const _: () = { const C: usize = catalog_client::v2::MAX_ATTRIBUTE_BYTES; };
 const _: () = { const C: usize = catalog_client::v2::MAX_COUNT_ROWS; };
 const _: () = { const C: usize = catalog_client::v2::MAX_ERASED_IDS; };
+const _: () = { const C: u32 = catalog_client::v2::MAX_ERASE_AFTER_DAYS; };
 const _: () = { const C: u32 = catalog_client::v2::MAX_GRACE_SECONDS; };
 const _: () = { const C: usize = catalog_client::v2::MAX_IDENTIFIER; };
+const _: () = { const C: usize = catalog_client::v2::MAX_KITS_OF_PART; };
+const _: () = { const C: usize = catalog_client::v2::MAX_LINE_ID; };
 const _: () = { const C: usize = catalog_client::v2::MAX_LOCATIONS; };
 const _: () = { const C: usize = catalog_client::v2::MAX_LOCATION_CODE; };
 const _: () = { const C: usize = catalog_client::v2::MAX_LOCATION_CODES; };
 const _: () = { const C: usize = catalog_client::v2::MAX_NAMED_TEXTS; };
 const _: () = { const C: usize = catalog_client::v2::MAX_OPTION_BYTES; };
+const _: () = { const C: usize = catalog_client::v2::MAX_PARTS; };
 const _: () = { const C: u64 = catalog_client::v2::MAX_PLACES; };
 const _: () = { const C: usize = catalog_client::v2::MAX_REASON; };
 const _: () = { const C: usize = catalog_client::v2::MAX_REFERENCES; };
+const _: () = { const C: usize = catalog_client::v2::MAX_ROWS; };
 const _: () = { const C: usize = catalog_client::v2::MAX_SHIPMENTS; };
 const _: () = { const C: usize = catalog_client::v2::MAX_SHIPMENT_LINES; };
 const _: () = { const C: usize = catalog_client::v2::MAX_SUMMARY_TOPICS; };
 const _: () = { const C: u32 = catalog_client::v2::MAX_WAIT_SECONDS; };
-const _: () = { fn f(v: &catalog_client::v2::MatchedLine) { match v { catalog_client::v2::MatchedLine { reported: a0, item: a1, .. } => { let v = (a0, a1); let _: (&catalog_client::v2::ChannelLine, &Option<catalog_client::OrderLine>) = v; } } } };
+const _: () = { const C: usize = catalog_client::v2::MAX_WARNINGS; };
+const _: () = { fn f(v: &catalog_client::v2::MatchedLine) { match v { catalog_client::v2::MatchedLine { reported: a0, item: a1, parts: a2, may_be_renamed: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&catalog_client::v2::ChannelLine, &Option<catalog_client::OrderLine>, &Vec<catalog_client::OrderLine>, &bool) = v; } } } };
 const _: () = { fn f(a0: catalog_client::v2::ChannelLine, a1: Option<catalog_client::OrderLine>) -> catalog_client::v2::MatchedLine { catalog_client::v2::MatchedLine::new(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::MatchedLine) -> u8 { catalog_client::v2::MatchedLine::min_level(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::MatchedLine) -> bool { catalog_client::v2::MatchedLine::is_unmatched(a0) } };
 const _: () = { fn f(v: catalog_client::v2::MatchedLine) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::MatchedLine) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: catalog_client::v2::NamedTexts) -> Vec<(std::sync::Arc<str>, std::sync::Arc<str>)> { v } };
@@ -800,24 +913,32 @@ const _: () = { fn f(a0: catalog_client::v2::Purchase, a1: u32) -> catalog_clien
 const _: () = { fn f(a0: &catalog_client::v2::NewHold) -> u8 { catalog_client::v2::NewHold::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::NewHold) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::NewHold) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::NewItem) { match v { catalog_client::v2::NewItem { item_number: a0, title: a1, topic: a2, cost: a3, quantity: a4, per_customer: a5, profile: a6, keep_title: a7, keep_topic: a8, keep_cost: a9, elsewhere: a10, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10); let _: (&Option<catalog_client::ItemNumber>, &std::sync::Arc<str>, &std::sync::Arc<str>, &u64, &u64, &Option<Option<u64>>, &Option<Box<catalog_client::v2::ProfilePatch>>, &bool, &bool, &bool, &Vec<(catalog_client::v2::LocationCode, u64)>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::NewItem) { match v { catalog_client::v2::NewItem { item_number: a0, title: a1, topic: a2, cost: a3, quantity: a4, per_customer: a5, profile: a6, keep_title: a7, keep_topic: a8, keep_cost: a9, elsewhere: a10, if_unchanged: a11, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11); let _: (&Option<catalog_client::ItemNumber>, &std::sync::Arc<str>, &std::sync::Arc<str>, &u64, &u64, &Option<Option<u64>>, &Option<Box<catalog_client::v2::ProfilePatch>>, &bool, &bool, &bool, &Vec<(catalog_client::v2::LocationCode, u64)>, &Option<Box<catalog_client::v2::ItemValues>>) = v; } } } };
 const _: () = { fn f(a0: Option<catalog_client::ItemNumber>, a1: std::sync::Arc<str>, a2: std::sync::Arc<str>, a3: u64, a4: u64) -> catalog_client::v2::NewItem { catalog_client::v2::NewItem::new(a0, a1, a2, a3, a4) } };
 const _: () = { fn f(a0: &catalog_client::v2::NewItem) -> u8 { catalog_client::v2::NewItem::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::NewItem) -> impl Clone + Eq + From<catalog_client::NewItem> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::NewItem) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::NewPart) { match v { catalog_client::v2::NewPart { item_number: a0, quantity: a1, sku: a2, .. } => { let v = (a0, a1, a2); let _: (&catalog_client::ItemNumber, &u64, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(a0: catalog_client::ItemNumber, a1: u64) -> catalog_client::v2::NewPart { catalog_client::v2::NewPart::new(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::NewPart) -> u8 { catalog_client::v2::NewPart::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::NewPart) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::NewPart) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::Opening) { match v { catalog_client::v2::Opening { item_number: a0, seed: a1, if_due: a2, sku: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&catalog_client::ItemNumber, &u64, &bool, &Option<std::sync::Arc<str>>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::ItemNumber) -> catalog_client::v2::Opening { catalog_client::v2::Opening::new(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Opening) -> u8 { catalog_client::v2::Opening::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Opening) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Opening) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::OrderDetails) { match v { catalog_client::v2::OrderDetails { order: a0, buyer: a1, returned: a2, cancelled: a3, skus: a4, erased: a5, options: a6, currency: a7, from: a8, shipping: a9, terms: a10, reported: a11, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11); let _: (&std::sync::Arc<catalog_client::Order>, &catalog_client::Buyer, &Vec<catalog_client::Line>, &bool, &catalog_client::v2::LineSkus, &bool, &catalog_client::v2::LineOptions, &Option<std::sync::Arc<str>>, &Vec<catalog_client::v2::Allocation>, &Option<Box<catalog_client::v2::Shipping>>, &Option<std::sync::Arc<catalog_client::v2::Terms>>, &Option<Box<catalog_client::v2::ChannelOrder>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::OrderDetails) { match v { catalog_client::v2::OrderDetails { order: a0, buyer: a1, returned: a2, cancelled: a3, skus: a4, erased: a5, options: a6, currency: a7, from: a8, shipping: a9, terms: a10, reported: a11, credits: a12, warnings: a13, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12, a13); let _: (&std::sync::Arc<catalog_client::Order>, &catalog_client::Buyer, &Vec<catalog_client::Line>, &bool, &catalog_client::v2::LineSkus, &bool, &catalog_client::v2::LineOptions, &Option<std::sync::Arc<str>>, &Vec<catalog_client::v2::Allocation>, &Option<Box<catalog_client::v2::Shipping>>, &Option<std::sync::Arc<catalog_client::v2::Terms>>, &Option<Box<catalog_client::v2::ChannelOrder>>, &Option<Box<catalog_client::v2::Credits>>, &Box<[catalog_client::v2::OrderWarning]>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::v2::OrderDetails) -> catalog_client::FullOrder { catalog_client::v2::OrderDetails::into_legacy(a0) } };
 const _: () = { fn f(a0: std::sync::Arc<catalog_client::Order>, a1: catalog_client::Buyer, a2: Vec<catalog_client::Line>) -> catalog_client::v2::OrderDetails { catalog_client::v2::OrderDetails::new(a0, a1, a2) } };
 const _: () = { fn f(a0: &catalog_client::v2::OrderDetails) -> u8 { catalog_client::v2::OrderDetails::min_level(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::OrderDetails) { let _: Option<&catalog_client::v2::Basket> = catalog_client::v2::OrderDetails::basket(a0); } };
+const _: () = { fn f(a0: &catalog_client::v2::OrderDetails) -> u64 { catalog_client::v2::OrderDetails::returned_total(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::OrderDetails) -> u64 { catalog_client::v2::OrderDetails::refunded(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::OrderDetails) -> catalog_client::v2::OrderState { catalog_client::v2::OrderDetails::state(a0) } };
 const _: () = { fn f(v: catalog_client::v2::OrderDetails) -> impl Clone + Eq + From<catalog_client::FullOrder> + From<std::sync::Arc<catalog_client::Order>> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::OrderDetails) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::OrderQuery) { match v { catalog_client::v2::OrderQuery { after: a0, limit: a1, newest_first: a2, customer: a3, item: a4, state: a5, from_ms: a6, to_ms: a7, fulfilment: a8, location: a9, reference: a10, id_suffix: a11, shipment_reference: a12, channel: a13, unmatched: a14, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12, a13, a14); let _: (&Option<catalog_client::Version>, &u32, &bool, &Option<String>, &Option<catalog_client::ItemNumber>, &Option<catalog_client::v2::OrderState>, &Option<u64>, &Option<u64>, &Option<catalog_client::v2::Fulfilment>, &Option<catalog_client::v2::LocationCode>, &Option<String>, &Option<u32>, &Option<String>, &Option<std::sync::Arc<str>>, &bool) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::OrderQuery) { match v { catalog_client::v2::OrderQuery { after: a0, limit: a1, newest_first: a2, customer: a3, item: a4, state: a5, from_ms: a6, to_ms: a7, fulfilment: a8, location: a9, reference: a10, id_suffix: a11, shipment_reference: a12, channel: a13, unmatched: a14, ready: a15, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12, a13, a14, a15); let _: (&Option<catalog_client::Version>, &u32, &bool, &Option<String>, &Option<catalog_client::ItemNumber>, &Option<catalog_client::v2::OrderState>, &Option<u64>, &Option<u64>, &Option<catalog_client::v2::Fulfilment>, &Option<catalog_client::v2::LocationCode>, &Option<String>, &Option<u32>, &Option<String>, &Option<std::sync::Arc<str>>, &bool, &Option<bool>) = v; } } } };
 const _: () = { fn f(a0: Option<catalog_client::Version>, a1: u32, a2: bool) -> catalog_client::v2::OrderQuery { catalog_client::v2::OrderQuery::new(a0, a1, a2) } };
 const _: () = { fn f(a0: &catalog_client::v2::OrderQuery) -> u8 { catalog_client::v2::OrderQuery::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::OrderQuery) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
@@ -829,6 +950,11 @@ const _: () = { fn f(v: &catalog_client::v2::OrderState) { match v {
     catalog_client::v2::OrderState::Cancelled => {} } } };
 const _: () = { fn f(v: catalog_client::v2::OrderState) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::OrderState) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::OrderWarning) { match v { catalog_client::v2::OrderWarning { kind: a0, item_number: a1, quantity: a2, time_ms: a3, line: a4, location: a5, .. } => { let v = (a0, a1, a2, a3, a4, a5); let _: (&catalog_client::v2::WarningKind, &catalog_client::ItemNumber, &u64, &u64, &Option<std::sync::Arc<str>>, &Option<catalog_client::v2::LocationCode>) = v; } } } };
+const _: () = { fn f(a0: catalog_client::v2::WarningKind, a1: catalog_client::ItemNumber, a2: u64, a3: u64) -> catalog_client::v2::OrderWarning { catalog_client::v2::OrderWarning::new(a0, a1, a2, a3) } };
+const _: () = { fn f(a0: &catalog_client::v2::OrderWarning) -> u8 { catalog_client::v2::OrderWarning::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::OrderWarning) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::OrderWarning) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::Outcome) { match v {
     catalog_client::v2::Outcome::Added { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::ItemDetails,) = v; }
     catalog_client::v2::Outcome::Changed { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::ItemDetails,) = v; }
@@ -881,13 +1007,16 @@ const _: () = { fn f(v: &catalog_client::v2::Outcome) { match v {
     catalog_client::v2::Outcome::WarehouseCounted { 0: a0 } => { let v = (a0,); let _: (&Box<catalog_client::v2::WarehouseCount>,) = v; }
     catalog_client::v2::Outcome::WarehouseRefused { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::WarehouseRefusal,) = v; }
     catalog_client::v2::Outcome::Reported { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::OrderDetails,) = v; }
+    catalog_client::v2::Outcome::Refunded { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::OrderDetails,) = v; }
+    catalog_client::v2::Outcome::BasketRefused { 0: a0 } => { let v = (a0,); let _: (&Box<catalog_client::v2::BasketRefusal>,) = v; }
+    catalog_client::v2::Outcome::HoldsReleased { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::HoldsReleased,) = v; }
     _ => {} } } };
 const _: () = { fn f(a0: &catalog_client::v2::Outcome) -> bool { catalog_client::v2::Outcome::took_effect(a0) } };
 const _: () = { fn f(a0: catalog_client::v2::Outcome, a1: catalog_client::v2::legacy::OrderForm) -> catalog_client::Outcome { catalog_client::v2::Outcome::into_legacy(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::Outcome) -> Option<catalog_client::Outcome> { catalog_client::v2::Outcome::to_legacy(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Outcome) -> impl Clone + Eq + From<catalog_client::Outcome> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Outcome) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Profile) { match v { catalog_client::v2::Profile { sku: a0, barcode: a1, product: a2, options: a3, source_id: a4, attributes: a5, untracked: a6, off_sale: a7, opens_at_ms: a8, no_shipping: a9, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9); let _: (&Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &catalog_client::v2::NamedTexts, &Option<std::sync::Arc<str>>, &catalog_client::v2::NamedTexts, &bool, &bool, &Option<u64>, &bool) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Profile) { match v { catalog_client::v2::Profile { sku: a0, barcode: a1, product: a2, options: a3, source_id: a4, attributes: a5, untracked: a6, off_sale: a7, opens_at_ms: a8, no_shipping: a9, parts: a10, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10); let _: (&Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &catalog_client::v2::NamedTexts, &Option<std::sync::Arc<str>>, &catalog_client::v2::NamedTexts, &bool, &bool, &Option<u64>, &bool, &Box<[catalog_client::Line]>) = v; } } } };
 const _: () = { fn f() -> catalog_client::v2::Profile { catalog_client::v2::Profile::new() } };
 const _: () = { fn f(a0: &catalog_client::v2::Profile) -> u8 { catalog_client::v2::Profile::min_level(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Profile, a1: &catalog_client::v2::ProfilePatch) -> catalog_client::v2::Profile { catalog_client::v2::Profile::patched(a0, a1) } };
@@ -895,12 +1024,12 @@ const _: () = { fn f(a0: &catalog_client::v2::Profile) -> bool { catalog_client:
 const _: () = { fn f(a0: &catalog_client::v2::Profile) -> bool { catalog_client::v2::Profile::attributes_fit(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Profile) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Profile) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::ProfilePatch) { match v { catalog_client::v2::ProfilePatch { sku: a0, barcode: a1, product: a2, options: a3, source_id: a4, attributes: a5, tracked: a6, on_sale: a7, clear_attributes: a8, opens_at_ms: a9, requires_shipping: a10, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10); let _: (&Option<Option<std::sync::Arc<str>>>, &Option<Option<std::sync::Arc<str>>>, &Option<Option<std::sync::Arc<str>>>, &Option<catalog_client::v2::NamedTexts>, &Option<Option<std::sync::Arc<str>>>, &Vec<(std::sync::Arc<str>, Option<std::sync::Arc<str>>)>, &Option<bool>, &Option<bool>, &bool, &Option<Option<u64>>, &Option<bool>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::ProfilePatch) { match v { catalog_client::v2::ProfilePatch { sku: a0, barcode: a1, product: a2, options: a3, source_id: a4, attributes: a5, tracked: a6, on_sale: a7, clear_attributes: a8, opens_at_ms: a9, requires_shipping: a10, parts: a11, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11); let _: (&Option<Option<std::sync::Arc<str>>>, &Option<Option<std::sync::Arc<str>>>, &Option<Option<std::sync::Arc<str>>>, &Option<catalog_client::v2::NamedTexts>, &Option<Option<std::sync::Arc<str>>>, &Vec<(std::sync::Arc<str>, Option<std::sync::Arc<str>>)>, &Option<bool>, &Option<bool>, &bool, &Option<Option<u64>>, &Option<bool>, &Option<Vec<catalog_client::v2::NewPart>>) = v; } } } };
 const _: () = { fn f() -> catalog_client::v2::ProfilePatch { catalog_client::v2::ProfilePatch::new() } };
 const _: () = { fn f(a0: &catalog_client::v2::ProfilePatch) -> u8 { catalog_client::v2::ProfilePatch::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ProfilePatch) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ProfilePatch) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Purchase) { match v { catalog_client::v2::Purchase { lines: a0, buyer: a1, sku_lines: a2, ahead: a3, sourcing: a4, shipped: a5, reference: a6, unit_costs: a7, channel: a8, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8); let _: (&Vec<catalog_client::GuardedLine>, &catalog_client::Buyer, &Vec<catalog_client::v2::SkuLine>, &bool, &Option<Box<catalog_client::v2::Sourcing>>, &bool, &Option<std::sync::Arc<str>>, &Vec<Option<u64>>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Purchase) { match v { catalog_client::v2::Purchase { lines: a0, buyer: a1, sku_lines: a2, ahead: a3, sourcing: a4, shipped: a5, reference: a6, unit_costs: a7, channel: a8, line_terms: a9, discount: a10, positions: a11, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11); let _: (&Vec<catalog_client::GuardedLine>, &catalog_client::Buyer, &Vec<catalog_client::v2::SkuLine>, &bool, &Option<Box<catalog_client::v2::Sourcing>>, &bool, &Option<std::sync::Arc<str>>, &Vec<Option<u64>>, &Option<std::sync::Arc<str>>, &Vec<catalog_client::v2::LineTerms>, &Option<u64>, &Vec<u8>) = v; } } } };
 const _: () = { fn f(a0: Vec<catalog_client::GuardedLine>, a1: catalog_client::Buyer) -> catalog_client::v2::Purchase { catalog_client::v2::Purchase::new(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::Purchase) -> u8 { catalog_client::v2::Purchase::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Purchase) -> impl Clone + Eq + From<catalog_client::Purchase> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -928,6 +1057,9 @@ const _: () = { fn f(v: &catalog_client::v2::ReadScope) { match v {
     catalog_client::v2::ReadScope::WaitingList { 0: a0 } => { let v = (a0,); let _: (&catalog_client::ItemNumber,) = v; }
     catalog_client::v2::ReadScope::Changes { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::ChangeQuery,) = v; }
     catalog_client::v2::ReadScope::ItemSummary { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::ItemQuery,) = v; }
+    catalog_client::v2::ReadScope::ErasurePreview { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::ErasurePreviewQuery,) = v; }
+    catalog_client::v2::ReadScope::Retention => {}
+    catalog_client::v2::ReadScope::Holders => {}
     _ => {} } } };
 const _: () = { fn f(a0: &catalog_client::v2::ReadScope) -> u8 { catalog_client::v2::ReadScope::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ReadScope) -> impl Clone + Eq + From<catalog_client::protocol::ReadScope> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
@@ -937,6 +1069,11 @@ const _: () = { fn f(a0: catalog_client::OrderId, a1: catalog_client::v2::Locati
 const _: () = { fn f(a0: &catalog_client::v2::Reallocation) -> u8 { catalog_client::v2::Reallocation::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Reallocation) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Reallocation) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Refund) { match v { catalog_client::v2::Refund { order: a0, amount: a1, line: a2, reason: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&catalog_client::OrderId, &u64, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(a0: catalog_client::OrderId, a1: u64) -> catalog_client::v2::Refund { catalog_client::v2::Refund::new(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::Refund) -> u8 { catalog_client::v2::Refund::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Refund) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Refund) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::Request) { match v {
     catalog_client::v2::Request::Submit { commands: a0, wait_ms: a1 } => { let v = (a0, a1); let _: (&Vec<catalog_client::v2::Command>, &u32) = v; }
     catalog_client::v2::Request::Read { scope: a0, at: a1, wait_ms: a2 } => { let v = (a0, a1, a2); let _: (&catalog_client::v2::ReadScope, &catalog_client::protocol::ReadAt, &u32) = v; }
@@ -950,7 +1087,12 @@ const _: () = { fn f(v: &catalog_client::v2::Response) { match v {
     catalog_client::v2::Response::Control { 0: a0 } => { let v = (a0,); let _: (&catalog_client::protocol::Response,) = v; } } } };
 const _: () = { fn f(v: catalog_client::v2::Response) -> impl Clone + Eq + From<catalog_client::protocol::Response> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Response) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Return) { match v { catalog_client::v2::Return { order: a0, lines: a1, restock: a2, sku_lines: a3, reason: a4, location: a5, unshipped: a6, if_returned: a7, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7); let _: (&catalog_client::OrderId, &Vec<catalog_client::Line>, &bool, &Vec<catalog_client::v2::SkuLine>, &Option<std::sync::Arc<str>>, &Option<catalog_client::v2::LocationCode>, &bool, &Option<u64>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::RetentionStatus) { match v { catalog_client::v2::RetentionStatus { erase_after_days: a0, run: a1, next_run_ms: a2, behind_ms: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&Option<u32>, &Option<catalog_client::v2::ErasureRun>, &Option<u64>, &u64) = v; } } } };
+const _: () = { fn f() -> catalog_client::v2::RetentionStatus { catalog_client::v2::RetentionStatus::new() } };
+const _: () = { fn f(a0: &catalog_client::v2::RetentionStatus) -> u8 { catalog_client::v2::RetentionStatus::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::RetentionStatus) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::RetentionStatus) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Return) { match v { catalog_client::v2::Return { order: a0, lines: a1, restock: a2, sku_lines: a3, reason: a4, location: a5, unshipped: a6, if_returned: a7, basket_lines: a8, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8); let _: (&catalog_client::OrderId, &Vec<catalog_client::Line>, &bool, &Vec<catalog_client::v2::SkuLine>, &Option<std::sync::Arc<str>>, &Option<catalog_client::v2::LocationCode>, &bool, &Option<u64>, &Vec<catalog_client::v2::LineReturn>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::OrderId, a1: Vec<catalog_client::Line>, a2: bool) -> catalog_client::v2::Return { catalog_client::v2::Return::new(a0, a1, a2) } };
 const _: () = { fn f(a0: &catalog_client::v2::Return) -> u8 { catalog_client::v2::Return::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Return) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -977,12 +1119,12 @@ const _: () = { fn f(v: &catalog_client::v2::SaleState) { match v {
     catalog_client::v2::SaleState::Drawing => {} } } };
 const _: () = { fn f(v: catalog_client::v2::SaleState) -> impl Clone + Copy + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::SaleState) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Sales) { match v { catalog_client::v2::Sales { periods: a0, items: a1, more: a2, currency: a3, other_currencies: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&Vec<catalog_client::v2::Totals>, &Vec<catalog_client::v2::ItemSales>, &bool, &Option<std::sync::Arc<str>>, &Vec<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Sales) { match v { catalog_client::v2::Sales { periods: a0, items: a1, more: a2, currency: a3, other_currencies: a4, refunded: a5, corrected: a6, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6); let _: (&Vec<catalog_client::v2::Totals>, &Vec<catalog_client::v2::ItemSales>, &bool, &Option<std::sync::Arc<str>>, &Vec<std::sync::Arc<str>>, &Vec<u128>, &Vec<i128>) = v; } } } };
 const _: () = { fn f(a0: Vec<catalog_client::v2::Totals>, a1: Vec<catalog_client::v2::ItemSales>, a2: bool) -> catalog_client::v2::Sales { catalog_client::v2::Sales::new(a0, a1, a2) } };
 const _: () = { fn f(a0: &catalog_client::v2::Sales) -> u8 { catalog_client::v2::Sales::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Sales) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Sales) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::SalesQuery) { match v { catalog_client::v2::SalesQuery { bounds_ms: a0, item_limit: a1, item_offset: a2, currency: a3, channel: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&Vec<u64>, &u32, &u32, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::SalesQuery) { match v { catalog_client::v2::SalesQuery { bounds_ms: a0, item_limit: a1, item_offset: a2, currency: a3, channel: a4, whole_kits: a5, .. } => { let v = (a0, a1, a2, a3, a4, a5); let _: (&Vec<u64>, &u32, &u32, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &bool) = v; } } } };
 const _: () = { fn f(a0: Vec<u64>) -> catalog_client::v2::SalesQuery { catalog_client::v2::SalesQuery::new(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::SalesQuery) -> u8 { catalog_client::v2::SalesQuery::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::SalesQuery) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
@@ -995,7 +1137,7 @@ const _: () = { const C: [catalog_client::v2::Sells; 3] = catalog_client::v2::Se
 const _: () = { fn f(a0: catalog_client::v2::Sells) { let _: &'static str = catalog_client::v2::Sells::name(a0); } };
 const _: () = { fn f(v: catalog_client::v2::Sells) -> impl Clone + Copy + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Sells) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Shipment) { match v { catalog_client::v2::Shipment { order: a0, lines: a1, sku_lines: a2, location: a3, reference: a4, from: a5, .. } => { let v = (a0, a1, a2, a3, a4, a5); let _: (&catalog_client::OrderId, &Vec<catalog_client::Line>, &Vec<catalog_client::v2::SkuLine>, &Option<catalog_client::v2::LocationCode>, &Option<std::sync::Arc<str>>, &Option<catalog_client::v2::LocationCode>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Shipment) { match v { catalog_client::v2::Shipment { order: a0, lines: a1, sku_lines: a2, location: a3, reference: a4, from: a5, if_shipped: a6, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6); let _: (&catalog_client::OrderId, &Vec<catalog_client::Line>, &Vec<catalog_client::v2::SkuLine>, &Option<catalog_client::v2::LocationCode>, &Option<std::sync::Arc<str>>, &Option<catalog_client::v2::LocationCode>, &Option<u64>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::OrderId, a1: Vec<catalog_client::Line>) -> catalog_client::v2::Shipment { catalog_client::v2::Shipment::new(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::Shipment) -> u8 { catalog_client::v2::Shipment::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Shipment) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -1010,20 +1152,20 @@ const _: () = { fn f(a0: u64, a1: Vec<catalog_client::v2::Allocation>) -> catalo
 const _: () = { fn f(a0: &catalog_client::v2::ShipmentRecord) -> u8 { catalog_client::v2::ShipmentRecord::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ShipmentRecord) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ShipmentRecord) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Shipping) { match v { catalog_client::v2::Shipping { shipped: a0, to_ship: a1, references: a2, shipments: a3, presumed_back: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&Vec<catalog_client::Line>, &Vec<catalog_client::v2::Allocation>, &Vec<std::sync::Arc<str>>, &Vec<catalog_client::v2::ShipmentRecord>, &u64) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Shipping) { match v { catalog_client::v2::Shipping { shipped: a0, to_ship: a1, references: a2, shipments: a3, presumed_back: a4, waiting_for: a5, .. } => { let v = (a0, a1, a2, a3, a4, a5); let _: (&Vec<catalog_client::Line>, &Vec<catalog_client::v2::Allocation>, &Vec<std::sync::Arc<str>>, &Vec<catalog_client::v2::ShipmentRecord>, &u64, &Vec<catalog_client::v2::Allocation>) = v; } } } };
 const _: () = { fn f(a0: Vec<catalog_client::Line>, a1: Vec<catalog_client::v2::Allocation>) -> catalog_client::v2::Shipping { catalog_client::v2::Shipping::new(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::Shipping) -> u8 { catalog_client::v2::Shipping::min_level(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Shipping) -> catalog_client::v2::Fulfilment { catalog_client::v2::Shipping::fulfilment(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Shipping) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Shipping) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Shop) { match v { catalog_client::v2::Shop { name: a0, currency: a1, former_currencies: a2, shipments: a3, locations: a4, locations_since: a5, former_locations: a6, low_stock: a7, strict_stock: a8, foreign_currencies: a9, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9); let _: (&Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Vec<(catalog_client::Version, std::sync::Arc<str>)>, &bool, &Vec<catalog_client::v2::Location>, &Option<catalog_client::Version>, &Vec<catalog_client::v2::LocationCode>, &Option<u64>, &bool, &Vec<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Shop) { match v { catalog_client::v2::Shop { name: a0, currency: a1, former_currencies: a2, shipments: a3, locations: a4, locations_since: a5, former_locations: a6, low_stock: a7, strict_stock: a8, foreign_currencies: a9, erase_after_days: a10, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10); let _: (&Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Vec<(catalog_client::Version, std::sync::Arc<str>)>, &bool, &Vec<catalog_client::v2::Location>, &Option<catalog_client::Version>, &Vec<catalog_client::v2::LocationCode>, &Option<u64>, &bool, &Vec<std::sync::Arc<str>>, &Option<u32>) = v; } } } };
 const _: () = { fn f() -> catalog_client::v2::Shop { catalog_client::v2::Shop::new() } };
 const _: () = { fn f(a0: &catalog_client::v2::Shop) -> u8 { catalog_client::v2::Shop::min_level(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Shop, a1: &str) { let _: Option<&catalog_client::v2::Location> = catalog_client::v2::Shop::location(a0, a1); } };
 const _: () = { fn f(a0: &catalog_client::v2::Shop, a1: catalog_client::Version) -> bool { catalog_client::v2::Shop::had_locations_at(a0, a1) } };
 const _: () = { fn f(v: catalog_client::v2::Shop) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Shop) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::ShopPatch) { match v { catalog_client::v2::ShopPatch { name: a0, currency: a1, shipments: a2, low_stock: a3, strict_stock: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&Option<Option<std::sync::Arc<str>>>, &Option<Option<std::sync::Arc<str>>>, &Option<bool>, &Option<Option<u64>>, &Option<bool>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::ShopPatch) { match v { catalog_client::v2::ShopPatch { name: a0, currency: a1, shipments: a2, low_stock: a3, strict_stock: a4, erase_after_days: a5, .. } => { let v = (a0, a1, a2, a3, a4, a5); let _: (&Option<Option<std::sync::Arc<str>>>, &Option<Option<std::sync::Arc<str>>>, &Option<bool>, &Option<Option<u64>>, &Option<bool>, &Option<Option<u32>>) = v; } } } };
 const _: () = { fn f() -> catalog_client::v2::ShopPatch { catalog_client::v2::ShopPatch::new() } };
 const _: () = { fn f(a0: &catalog_client::v2::ShopPatch) -> u8 { catalog_client::v2::ShopPatch::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ShopPatch) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -1061,7 +1203,7 @@ const _: () = { fn f<'de>(v: catalog_client::v2::Submitted) -> impl serde::de::D
 const _: () = { fn f(v: &catalog_client::v2::Sum) { match v { catalog_client::v2::Sum { units: a0, amount: a1 } => { let v = (a0, a1); let _: (&u128, &u128) = v; } } } };
 const _: () = { fn f(v: catalog_client::v2::Sum) -> impl Clone + Copy + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Sum) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Terms) { match v { catalog_client::v2::Terms { reference: a0, list_costs: a1, channel: a2, .. } => { let v = (a0, a1, a2); let _: (&Option<std::sync::Arc<str>>, &Vec<(catalog_client::ItemNumber, u64)>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Terms) { match v { catalog_client::v2::Terms { reference: a0, list_costs: a1, channel: a2, basket: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&Option<std::sync::Arc<str>>, &Vec<(catalog_client::ItemNumber, u64)>, &Option<std::sync::Arc<str>>, &Option<Box<catalog_client::v2::Basket>>) = v; } } } };
 const _: () = { fn f() -> catalog_client::v2::Terms { catalog_client::v2::Terms::new() } };
 const _: () = { fn f(a0: &catalog_client::v2::Terms) -> u8 { catalog_client::v2::Terms::min_level(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Terms, a1: catalog_client::ItemNumber) -> Option<u64> { catalog_client::v2::Terms::list_cost(a0, a1) } };
@@ -1132,6 +1274,7 @@ const _: () = { fn f(v: &catalog_client::v2::WarehouseFault) { match v {
     catalog_client::v2::WarehouseFault::VersionConflict => {}
     catalog_client::v2::WarehouseFault::OtherCurrency => {}
     catalog_client::v2::WarehouseFault::OrderOfChannel => {}
+    catalog_client::v2::WarehouseFault::ShipmentsChanged => {}
     _ => {} } } };
 const _: () = { fn f(v: catalog_client::v2::WarehouseFault) -> impl Clone + Copy + Eq + Ord + PartialEq + PartialOrd + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::WarehouseFault) -> impl serde::de::Deserialize<'de> { v } };
@@ -1145,6 +1288,18 @@ const _: () = { fn f() -> catalog_client::v2::WarehouseStock { catalog_client::v
 const _: () = { fn f(a0: &catalog_client::v2::WarehouseStock) -> u8 { catalog_client::v2::WarehouseStock::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::WarehouseStock) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::WarehouseStock) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::WarningKind) { match v {
+    catalog_client::v2::WarningKind::CountedSince => {}
+    catalog_client::v2::WarningKind::UnitsKept => {}
+    catalog_client::v2::WarningKind::OverShipped => {}
+    catalog_client::v2::WarningKind::ShippedLowered => {}
+    catalog_client::v2::WarningKind::LocationChanged => {}
+    catalog_client::v2::WarningKind::ParcelUnclear => {}
+    catalog_client::v2::WarningKind::BecameKit => {}
+    _ => {} } } };
+const _: () = { fn f(a0: catalog_client::v2::WarningKind) { let _: &'static str = catalog_client::v2::WarningKind::code(a0); } };
+const _: () = { fn f(v: catalog_client::v2::WarningKind) -> impl Clone + Copy + Eq + Ord + PartialEq + PartialOrd + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::WarningKind) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::Withdrawal) { match v { catalog_client::v2::Withdrawal { item_number: a0, if_match: a1, end_holds: a2, sku: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&catalog_client::ItemNumber, &Option<catalog_client::Version>, &bool, &Option<std::sync::Arc<str>>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::ItemNumber, a1: Option<catalog_client::Version>) -> catalog_client::v2::Withdrawal { catalog_client::v2::Withdrawal::new(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::Withdrawal) -> u8 { catalog_client::v2::Withdrawal::min_level(a0) } };

@@ -1,4 +1,4 @@
-//! Uses every public item that catalog-client and order-client had in 1.3.0, as a user's program might.
+//! Uses every public item that catalog-client and order-client had in 1.4.0, as a user's program might.
 //!
 //! If this does not compile, a released item was removed or changed, or a released type gained a variant or a field.
 //! Undo that, and add a new item beside the released one.
