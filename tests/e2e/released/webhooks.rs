@@ -73,7 +73,7 @@ async fn every_released_type_of_event_is_delivered() {
         let report = json!({"version": version, "lines": [line]});
         Shop::new(&cluster).put("/v1/channels/fair/orders/1", report).await.expect(200);
     }
-    run("add-stock sku:CUP 5 --promised; refund corrected --price 1").await;
+    run("add-stock sku:CUP 5 --promised; refund corrected 1").await;
     for kind in of_journal {
         assert_arrives(kind, "cursor").await;
     }
