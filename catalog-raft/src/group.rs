@@ -7,6 +7,7 @@ pub mod archive_source;
 pub mod archiver_queue;
 pub mod backlog;
 pub mod backups;
+pub mod blocking;
 pub mod clocks;
 pub mod deliveries;
 pub mod disk_check;

@@ -3,17 +3,21 @@
 //! Each module imports only from those after it: `replica` wires everything; `serve` answers clients; `group` proposes, reads and
 //! changes members; `network` carries Raft's messages; `log` and `state` store what Raft gives them; `disk` is RocksDB.
 
+mod build_id;
 pub mod disk;
 #[cfg(test)]
 #[path = "../model/src/golden.rs"]
 mod golden;
 pub mod group;
+pub mod halt;
 pub mod hosted;
 pub mod log;
 pub mod metrics;
 pub mod metrics_page;
 pub mod network;
 pub mod new_store;
+#[cfg(debug_assertions)]
+mod planted_bug;
 pub mod raft;
 pub mod recover;
 pub mod replica;

@@ -8,9 +8,12 @@ use std::{
 
 use anyhow::{Context, ensure};
 use catalog_raft::{
-    hosted, new_store, recover, replica,
+    hosted, new_store,
+    recover::{self, Recovered},
+    replica,
     rescue::{self, Rescued},
     restore,
+    state::describe_panics_in_rules,
 };
 use cluster_config::{CatalogNode, Layout};
 use server_kit::{arguments, server};
@@ -18,7 +21,7 @@ use server_kit::{arguments, server};
 /// How long blocking tasks may take once the replica is down.
 const BLOCKING_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The exit status of a rescue whose backup may lack acknowledged writes, and of a drill that could not read the bucket.
+/// The exit status of a rescue or a recovery whose backup may lack acknowledged writes, and of a drill that could not read the bucket.
 const INCOMPLETE: u8 = 3;
 
 /// Threads constantly free memory that others have allocated. The allocator of libc takes a tenth of the CPU time for that under
@@ -43,7 +46,7 @@ Examples:
   # Prepare a backup, which the store restores when all replicas start with empty folders
   catalog-raft -c layout.toml -i 1 --run-dir /var/lib/catalog-store --restore recovered.backup
 
-cluster-config apply --restore does a whole restore on all machines. See docs/operations/recovery.md in the manual.";
+cluster-config rescue and cluster-config apply --restore do all steps on all machines. See docs/operations/recovery.md in the manual.";
 
 /// A replica of the catalog.
 #[derive(Debug, clap::Parser)]
@@ -62,11 +65,16 @@ struct Args {
     /// For cluster-config install: only prints what a replica's folder has.
     #[arg(long, value_name = "FOLDER", hide = true)]
     inspect: Option<PathBuf>,
-    /// Only writes a backup of a stopped replica's folder, for when most replicas are lost. Exits with
-    /// status 3 if the backup was written, but the folder is damaged and writes may be missing.
+    /// Only writes a backup of the folder of a stopped or halted replica; - is standard output. Exits with
+    /// status 3 if the backup was written, but writes may be missing: the folder is damaged, or has an entry that this
+    /// program cannot apply.
     #[arg(long, num_args = 2, value_names = ["FOLDER", "BACKUP"], conflicts_with_all = ["check", "check_config", "restore"])]
     rescue: Option<Vec<PathBuf>>,
+    /// For cluster-config rescue: prints as JSON what --rescue would find, and writes no backup.
+    #[arg(long, requires = "rescue", hide = true)]
+    examine: bool,
     /// Only writes a backup from the archive at URL, s3://BUCKET/PREFIX or file:///FOLDER. It changes nothing else.
+    /// Exits with status 3 if the backup was written, but ends before an entry that this program cannot apply.
     #[arg(long, num_args = 2, value_names = ["URL", "BACKUP"], conflicts_with_all = ["check", "check_config", "restore", "rescue"])]
     recover: Option<Vec<String>>,
     #[command(flatten)]
@@ -87,22 +95,34 @@ struct Pod {
 
 fn main() -> ExitCode {
     server_kit::version::set_commit(option_env!("CATALOG_STORE_COMMIT"));
-    let Args { server: args, pod, restore, new_store, inspect, rescue, recover, recovery } = arguments::of_process();
+    let Args { server: args, pod, restore, new_store, inspect, rescue, examine, recover, recovery } =
+        arguments::of_process();
     if let Some(folder) = inspect {
         let printed = new_store::Contents::of(&folder).map(|contents| server_kit::say!("{contents:?}"));
         return server::ended("catalog-raft", printed.map_err(Into::into));
     }
     if let Some([url, file]) = recover.as_deref() {
-        let recovered = recover::recover(url, file.as_ref(), &recovery);
+        describe_panics_in_rules();
+        let recovered = match recover::recover(url, file.as_ref(), &recovery) {
+            Ok(Recovered::BeforeFailedEntry) => return INCOMPLETE.into(),
+            recovered => recovered.map(drop),
+        };
         let is_inconclusive = recovered.as_ref().is_err_and(|error| recovery.is_inconclusive(error));
         let code = server::ended("catalog-raft", recovered);
         return if is_inconclusive { INCOMPLETE.into() } else { code };
     }
+    if rescue.is_some() {
+        describe_panics_in_rules();
+    }
     let result = match rescue.as_deref() {
-        Some([folder, file]) => match rescue::rescue(folder, file) {
-            Ok(Rescued::Incomplete) => return ExitCode::from(INCOMPLETE),
-            rescued => rescued.map(drop),
-        },
+        Some([folder, file]) if examine => rescue::examine(folder, file),
+        Some([folder, file]) => {
+            let is_stdout = file.as_os_str() == "-";
+            match if is_stdout { rescue::rescue_to_stdout(folder) } else { rescue::rescue(folder, file) } {
+                Ok(Rescued::Incomplete) => return ExitCode::from(INCOMPLETE),
+                rescued => rescued.map(drop),
+            }
+        }
         _ => run(args, pod, restore, new_store),
     };
     server::ended("catalog-raft", result)
@@ -156,6 +176,7 @@ fn run(args: server::Args, pod: Pod, restore: Option<PathBuf>, is_new_store: boo
         // A replica that has lost a task must not continue to answer.
         std::process::abort();
     }));
+    describe_panics_in_rules();
     server::raise_file_limit();
     server_kit::memory::watch_limit();
     let runtime = server::blocking_runtime(&layout)?;

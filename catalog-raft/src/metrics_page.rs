@@ -42,12 +42,19 @@ pub struct MetricsPage {
     pub archive: Option<Arc<ArchiveProgress>>,
 }
 
+/// Both a running and a halted replica have this metric.
+pub fn write_halted(page: &mut Exposition<'_>, entry: u64, next_step: &str) {
+    let help = "The log entry at which this replica has halted, and the operator's next step; or 0 and none.";
+    page.info("catalog_halted_info", help, [[("entry", entry.to_string().as_str()), ("next_step", next_step)]]);
+}
+
 impl MetricsPage {
     /// All metrics as they are now.
     pub fn text(self: &Arc<Self>) -> String {
         let this = self.clone();
         metrics::text(move |page| {
             this.raft(page);
+            write_halted(page, 0, "none");
             this.entries(page);
             this.disk(page);
             this.requests(page);

@@ -19,7 +19,7 @@ use archive::{Forbidden, History, Identities, Listed, RETRY_SECONDS, Store, Unav
 use catalog_model::Revision;
 use cluster_config::ArchiveUrl;
 use openraft::{RaftSnapshotBuilder, storage::RaftStateMachine};
-use server_kit::{output::note, text::grouped};
+use server_kit::{failed_entry::FailedEntry, output::note, text::grouped};
 
 pub use self::target::Until;
 use self::{replay::Replay, shortfall::Shortfall, source::Source};
@@ -55,11 +55,20 @@ impl Options {
     }
 }
 
+/// What a recovered backup has.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Recovered {
+    /// The target, or as much of it as `--allow-partial` has accepted.
+    AsAsked,
+    /// Only what precedes an entry that this program cannot apply. The reason was printed.
+    BeforeFailedEntry,
+}
+
 /// Writes the state that the archive at `url` has, at its end or at `--until`, to the backup `file`.
 ///
 /// # Errors
 /// That state cannot be recovered, or `file` exists. The message says what to do, and no backup is written.
-pub fn recover(url: &str, file: &Path, options: &Options) -> anyhow::Result<()> {
+pub fn recover(url: &str, file: &Path, options: &Options) -> anyhow::Result<Recovered> {
     let url: ArchiveUrl = url.parse().map_err(anyhow::Error::msg)?;
     ensure!(file.as_os_str() != "-", "a recovery needs room for a database beside its backup: name a file");
     ensure!(file.symlink_metadata().is_err(), "{} exists already: name another file", file.display());
@@ -69,7 +78,7 @@ pub fn recover(url: &str, file: &Path, options: &Options) -> anyhow::Result<()> 
     tokio::runtime::Runtime::new()?.block_on(run(&source, file, options))
 }
 
-async fn run(source: &Source, file: &Path, options: &Options) -> anyhow::Result<()> {
+async fn run(source: &Source, file: &Path, options: &Options) -> anyhow::Result<Recovered> {
     let all = History::all(&source.store).await?;
     let mut history = choice::choose(&source.store, &all, options.history.as_deref()).await?;
     note(format_args!("listing history {}", history.id));
@@ -79,7 +88,11 @@ async fn run(source: &Source, file: &Path, options: &Options) -> anyhow::Result<
     let mut usable = history.clone();
     let work = WorkFolder::beside(file)?;
     let mut replay = begin(source, &mut usable, target, work.path(), options.drill).await?;
-    if let Some(obstacle) = replay.apply(source, &mut usable, target).await? {
+    let obstacle = replay.apply(source, &mut usable, target).await?;
+    let left_out = replay.failed.as_ref().map(|failed| left_out(failed, target));
+    if let Some(left_out) = &left_out {
+        ensure!(!options.drill, "{left_out}");
+    } else if let Some(obstacle) = obstacle {
         shortfall.of_revision(obstacle, replay.revision(), replay.time_ms())?;
     }
     let (revision, hash) = replay.machine.state().hash();
@@ -95,7 +108,22 @@ async fn run(source: &Source, file: &Path, options: &Options) -> anyhow::Result<
     work.publish(snapshot.path()).with_context(|| format!("{} cannot be written", file.display()))?;
     let (orders, revision) = (grouped(contents.orders), grouped(contents.revision));
     note(format_args!("{} has {orders} orders, up to revision {revision}; {}", file.display(), contents.origin()));
-    Ok(())
+    let Some(left_out) = left_out else { return Ok(Recovered::AsAsked) };
+    if options.allow_partial {
+        note(format_args!("WARNING: {left_out}"));
+        return Ok(Recovered::AsAsked);
+    }
+    note(format_args!("INCOMPLETE: {left_out}. To accept the loss instead, add --allow-partial"));
+    Ok(Recovered::BeforeFailedEntry)
+}
+
+fn left_out(failed: &FailedEntry, target: Revision) -> String {
+    format!(
+        "this program cannot apply {failed}. The recovery leaves out that entry and {} later ones. They may have been \
+         acknowledged, because the archive has only entries that a replica has applied. Recover with that replica's \
+         program, or with a fixed one",
+        grouped(target - failed.index)
+    )
 }
 
 /// Starts from the newest base up to `target` that can be read, and lists the segments after it.

@@ -14,6 +14,7 @@ use cluster_config::{CatalogNode, Layout, webhooks::Guard};
 use futures::future::join_all;
 use openraft::{Config, SnapshotPolicy, async_runtime::watch::WatchReceiver};
 use server_kit::{
+    examination::BuildInUse,
     http::Gate,
     security::{Security, refusal_log::RefusalLog, transport::catalog_client},
     server,
@@ -24,12 +25,14 @@ use tokio::{
 };
 
 use crate::{
+    build_id::build_id,
     disk::{self, Db, Space},
     group::{
         archive_progress::{ArchiveProgress, MAX_KEPT_ENTRIES},
         archive_source::ArchiveSource,
         backlog,
         backups::Backups,
+        blocking::BlockList,
         clocks::now_ms,
         deliveries, disk_check, founding, handover, held_stock, hold_clock,
         integrity::{IntegrityMonitor, RefusedByGroup},
@@ -45,6 +48,7 @@ use crate::{
         test_clock::TestClock,
         upgrade::Upgrades,
     },
+    halt::{self, Halted},
     log::{LogStore, mark},
     metrics_page::MetricsPage,
     network::{Elections, Failover, Identity, Network, Roles, start_pulses, watch_roles},
@@ -86,7 +90,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
     let config = Arc::new(config(&layout)?);
 
     let tail = usize::try_from(layout.raft.log_cache_bytes).context("log_cache_bytes is too large")?;
-    let (db, log, machine) = tokio::select! {
+    let (db, log, mut machine) = tokio::select! {
         opened = async {
             if let Some(line) = restore::begin(&layout, &node, &security.transport, &data).await? {
                 security.audit.act(line);
@@ -95,6 +99,18 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         } => opened?,
         () = &mut signal => return Ok(()),
     };
+    if let Some(note) = halt::note::read(&data) {
+        if note.is_final() && machine.state().applied() < note.entry.index {
+            let halted = Halted::new(note.entry, &node, &machine.state(), &log, security)?;
+            drop((db, log, machine));
+            return halt::serve(halted, &layout, client_listener, peer_listener, signal).await;
+        }
+        tokio::spawn(halt::note::remove_when_applied(data.clone(), note.entry.index, machine.state()));
+    }
+    // A dev store cannot start again, and a simulation has all replicas in one process. Both end with the error.
+    if !layout.is_dev_store && !threads::IS_SIMULATED {
+        machine.on_failed_entry = Some(halt::note_and_restart);
+    }
     // In a task of its own, because this one may be inside a write that waits for space.
     let terminated = tokio::spawn({
         let space = db.space().clone();
@@ -131,6 +147,11 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
     // The check before the start gives each replica less time than a slow name service takes.
     let peers = layout.catalogs.iter().map(|node| catalog_net::resolve_ahead(&node.peer));
     drop(timeout(RESOLVE_TIMEOUT, join_all(peers)).await);
+    let since_ms = if is_empty { 0 } else { now_ms() };
+    disk::start::record_build(
+        &db,
+        BuildInUse { build: build_id().to_owned(), since_index: log.last_index(), since_ms },
+    )?;
     // Before Raft starts, and after the first look at the free space, on which the writes of this check depend.
     let integrity = Arc::new(IntegrityMonitor::new(identity.clone(), &node, db.clone(), log.clone(), state.clone())?);
     integrity.check_before_start(&layout.catalogs).await?;
@@ -138,8 +159,9 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
     let leadership = Leadership::new(raft.clone(), network.clone(), log.clone());
     let peers = catalog_client(&layout, &node.name, &security.transport);
     let reads = Reads::new(&node.name, raft.clone(), leadership, state.clone(), peers, &integrity, is_loaded);
-    let proposals =
-        Proposals::new(&node.name, raft.clone(), state.clone(), space.clone(), metrics, integrity.clocks().clone());
+    let blocked = BlockList::of(&layout.blocked_requests);
+    let clocks = integrity.clocks().clone();
+    let proposals = Proposals::new(&node.name, raft.clone(), state.clone(), space.clone(), metrics, clocks, blocked);
     let failover = Failover::new(raft.clone(), elections, integrity.fault());
     let symptoms = Symptoms::new(failover.clone(), reads.clone());
     let archive = layout.archive.as_ref().map(|_| Arc::<ArchiveProgress>::default());
@@ -210,6 +232,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         metrics: Arc::new(metrics),
         deadline: layout.deadline,
         draining: AtomicBool::new(false),
+        blocked_requests: layout.blocked_requests.clone(),
         log_requests: layout.log_requests,
     });
 

@@ -2,15 +2,20 @@
 
 use std::{
     fs::{self, File},
-    io,
-    path::{Path, PathBuf},
+    io::{self, IsTerminal, Write},
+    path::Path,
 };
 
 use anyhow::{Context, ensure};
-use futures::stream;
+use archive::HistoryId;
 use openraft::{RaftSnapshotBuilder, storage::RaftStateMachine};
 use rocksdb::{Direction, IteratorMode};
-use server_kit::{output::note, text::grouped};
+use server_kit::{
+    examination::{Examination, LogPosition},
+    failed_entry::{FailedEntry, RUNBOOK},
+    output::note,
+    text::{grouped, shown_json},
+};
 
 use crate::{
     disk::{
@@ -18,9 +23,10 @@ use crate::{
         codec::{StoredLogId, decode_entry},
         keys::{CF_LOG, CF_STATE, STATE_INSTALLING, log_key},
     },
+    halt,
     log::mark::MarkFile,
     raft::Entry,
-    state::{SNAPSHOTS, Snapshot, StateMachine, read_applied},
+    state::{SNAPSHOTS, Snapshot, StateMachine, apply_until_failure, read_applied},
     work_folder::WorkFolder,
 };
 
@@ -40,47 +46,107 @@ pub enum Rescued {
 /// committed when the other replicas were lost.
 pub fn rescue(folder: &Path, file: &Path) -> anyhow::Result<Rescued> {
     let (from, to) = (folder.display(), file.display());
+    let work = copy_beside(folder, file)?;
+    let runtime = tokio::runtime::Runtime::new()?;
+    let (mut machine, found) = runtime.block_on(replay(work.path())).with_context(|| unusable(folder))?;
+    note(format_args!("applied {} entries of its log, writing the backup", grouped(found.revision - found.applied)));
+    let built = runtime.block_on(async { machine.get_snapshot_builder().await.build_snapshot().await });
+    let Snapshot { snapshot, .. } = built.with_context(|| unusable(folder))?;
+    let written = File::open(snapshot.path())?;
+    let contents = snapshot_file::check(&written).context("its snapshot").with_context(|| unusable(folder))?;
+    work.publish(snapshot.path()).with_context(|| format!("{to} cannot be written"))?;
+    let (orders, revision) = (grouped(contents.orders), grouped(contents.revision));
+    note(format_args!("{to} has {orders} orders, up to revision {revision}; {}", contents.origin()));
+    if let Some(failed) = &found.failed {
+        note(format_args!("INCOMPLETE: {}", left_out(failed, &found)));
+    }
+    if let Some(damage) = &found.damage {
+        note(format_args!(
+            "INCOMPLETE: {from} is damaged: {damage}. Acknowledged orders may be missing. Keep the folder, and restore {to} only \
+             if no other replica's folder and no backup has more"
+        ));
+    }
+    Ok(if found.failed.is_none() && found.damage.is_none() { Rescued::Complete } else { Rescued::Incomplete })
+}
+
+/// As [`rescue`], to standard output. A container has no other way to hand a file out. It works beside `folder`.
+pub fn rescue_to_stdout(folder: &Path) -> anyhow::Result<Rescued> {
+    ensure!(!io::stdout().is_terminal(), "a backup cannot go to a terminal: redirect the output, or name a file");
+    let parent = std::path::absolute(folder)?.with_file_name("");
+    // The name is that of the installer's work folders, which it removes if a recovery was killed.
+    let scratch = tempfile::Builder::new().prefix(".recovery.").tempdir_in(&parent);
+    let scratch = scratch.with_context(|| format!("{} cannot be written: name a file", parent.display()))?;
+    let file = scratch.path().join("rescued.backup");
+    let rescued = rescue(folder, &file)?;
+    let mut stdout = io::stdout().lock();
+    let written = io::copy(&mut File::open(file)?, &mut stdout).and_then(|_| stdout.flush());
+    written.context("the backup cannot be written to standard output")?;
+    Ok(rescued)
+}
+
+/// Prints what a rescue of `folder` would find, as JSON. It works beside `file`, which it does not write.
+pub fn examine(folder: &Path, file: &Path) -> anyhow::Result<()> {
+    let work = copy_beside(folder, file)?;
+    let (_, found) = tokio::runtime::Runtime::new()?.block_on(replay(work.path()))?;
+    server_kit::say!("{}", shown_json(&serde_json::to_string(&found)?));
+    Ok(())
+}
+
+fn unusable(folder: &Path) -> String {
+    format!(
+        "nothing can be rescued from {}; try another replica's folder, or restore the last backup",
+        folder.display()
+    )
+}
+
+fn left_out(failed: &FailedEntry, found: &Examination) -> String {
+    let acknowledged = if found.build.as_ref().is_some_and(|it| it.build == failed.build && it.predates(failed)) {
+        "This replica has acknowledged none of them, but a replica with another build may have"
+    } else {
+        "They may have been acknowledged, because another build has used this folder"
+    };
+    format!(
+        "this program cannot apply {failed}. The backup leaves out that entry and {} later ones. {acknowledged}. See {RUNBOOK}",
+        grouped(found.last_log.index - failed.index)
+    )
+}
+
+fn copy_beside(folder: &Path, file: &Path) -> anyhow::Result<WorkFolder> {
+    let (from, to) = (folder.display(), file.display());
     ensure!(
         folder.join("db").join("CURRENT").try_exists().with_context(|| format!("{from} cannot be read"))?,
         "{from} has no data of a replica: name the folder of one, such as run/catalog-1"
     );
-    ensure!(file.as_os_str() != "-", "a rescue needs room for a copy of {from} beside its backup: name a file");
     ensure!(file.symlink_metadata().is_err(), "{to} exists already: name another file");
     ensure!(!is_inside(file, folder)?, "{to} is inside {from}, which must stay as it is: name a file elsewhere");
     ensure!(!disk::is_in_use(folder)?, "{from} is in use: stop its replica first");
     let work = WorkFolder::beside(file)?;
     note(format_args!("copying {from}"));
     copy(folder, work.path()).with_context(|| format!("{from} cannot be copied to {}", work.path().display()))?;
-    let damaged =
-        || format!("nothing can be rescued from {from}; try another replica's folder, or restore the last backup");
-    let (snapshot, loss) =
-        tokio::runtime::Runtime::new()?.block_on(write_snapshot(work.path())).with_context(damaged)?;
-    let written = File::open(&snapshot)?;
-    let contents = snapshot_file::check(&written).context("its snapshot").with_context(damaged)?;
-    work.publish(&snapshot).with_context(|| format!("{to} cannot be written"))?;
-    let (orders, revision) = (grouped(contents.orders), grouped(contents.revision));
-    note(format_args!("{to} has {orders} orders, up to revision {revision}; {}", contents.origin()));
-    let Some(loss) = loss else { return Ok(Rescued::Complete) };
-    note(format_args!(
-        "INCOMPLETE: {from} is damaged: {loss}. Acknowledged orders may be missing. Keep the folder, and restore {to} only if no \
-         other replica's folder and no backup has more"
-    ));
-    Ok(Rescued::Incomplete)
+    Ok(work)
 }
 
-/// Applies the log in the copy of a folder. Returns a snapshot of the result, and what it lacks.
-async fn write_snapshot(copy: &Path) -> anyhow::Result<(PathBuf, Option<String>)> {
+/// Applies the log in the copy of a folder.
+async fn replay(copy: &Path) -> anyhow::Result<(StateMachine, Examination)> {
     let db = Db::open(copy)?;
     review_snapshots(&db)?;
     let mut machine = StateMachine::open(db.clone())?;
-    let had = machine.state().applied();
-    apply_log(&db, &mut machine).await?;
     let applied = machine.state().applied();
-    let loss = loss(&db, applied)?;
-    ensure!(applied > 0, "{}", loss.as_deref().unwrap_or("its replica has never stored anything"));
-    note(format_args!("applied {} entries of its log, writing the backup", grouped(applied - had)));
-    let Snapshot { snapshot, .. } = machine.get_snapshot_builder().await.build_snapshot().await?;
-    Ok((snapshot.path().to_owned(), loss))
+    let (last_log, failed) = apply_log(&db, &mut machine).await?;
+    let state = machine.state();
+    let damage = loss(&db, last_log.index)?;
+    ensure!(state.applied() > 0, "{}", damage.as_deref().unwrap_or("its replica has never stored anything"));
+    let found = Examination {
+        group: HistoryId::of(state.group()).map(|id| id.to_string()),
+        applied,
+        last_log,
+        revision: state.applied(),
+        failed,
+        noted: halt::note::read(copy).map(|note| note.entry).filter(|entry| entry.index > applied),
+        build: disk::start::read_build(&db)?,
+        damage,
+    };
+    Ok((machine, found))
 }
 
 /// Removes damaged snapshots from the copy, because the database may be intact. Has one installed that is ahead of the database.
@@ -107,7 +173,7 @@ fn review_snapshots(db: &Db) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Why the state at revision `applied` may lack acknowledged writes. RocksDB silently drops everything after damage in its WAL, so
+/// Why a log that can be read up to `applied` may lack acknowledged writes. RocksDB silently drops everything after damage in its WAL, so
 /// only the mark shows that.
 fn loss(db: &Db, applied: u64) -> anyhow::Result<Option<String>> {
     let Ok(mark) = MarkFile::open(db.dir(), false) else {
@@ -137,10 +203,14 @@ fn is_inside(file: &Path, folder: &Path) -> io::Result<bool> {
     Ok(existing.is_some_and(|path| path.starts_with(folder)))
 }
 
-/// Applies the rest of the log, as far as it can be read.
-async fn apply_log(db: &Db, machine: &mut StateMachine) -> anyhow::Result<()> {
-    let mut next = machine.state().applied() + 1;
+/// Applies the rest of the log, as far as it can be read and applied. Returns its last readable entry, and the entry on
+/// which the rules panic.
+async fn apply_log(db: &Db, machine: &mut StateMachine) -> anyhow::Result<(LogPosition, Option<FailedEntry>)> {
+    let position = |id: StoredLogId| LogPosition { term: id.term, index: id.index };
+    let mut last = read_applied(db)?.last_log_id.map(position).unwrap_or_default();
+    let mut failed = None;
     loop {
+        let next = last.index + 1;
         let from = log_key(next);
         let rows = db.raw().iterator_cf(db.cf(CF_LOG), IteratorMode::From(&from, Direction::Forward));
         let mut entries: Vec<Entry> = Vec::with_capacity(TOGETHER);
@@ -160,13 +230,15 @@ async fn apply_log(db: &Db, machine: &mut StateMachine) -> anyhow::Result<()> {
             }
         }
         if entries.is_empty() && end.is_none() {
-            return Ok(());
+            return Ok((last, failed));
         }
-        next += entries.len() as u64;
-        machine.apply(stream::iter(entries.into_iter().map(|entry| Ok((entry, None))))).await?;
+        last = entries.last().map_or(last, |entry| position(entry.log_id.into()));
+        if failed.is_none() {
+            failed = apply_until_failure(machine, entries).await?;
+        }
         if let Some(why) = end {
             note(format_args!("{why}: the backup ends before that"));
-            return Ok(());
+            return Ok((last, failed));
         }
     }
 }

@@ -6,12 +6,14 @@
 mod applied;
 mod build;
 mod current_snapshot;
+mod guard;
 mod hash_samples;
 mod index;
 mod install;
 mod items;
 mod lookup;
 mod machine;
+mod offline;
 mod reads;
 mod reports;
 mod restored;
@@ -46,7 +48,9 @@ use rocksdb::{Direction, IteratorMode, WriteBatch};
 
 pub use applied::{Applied, decode_applied, encode_applied, read_applied};
 pub use current_snapshot::CurrentSnapshot;
+pub use guard::describe_panics_in_rules;
 pub use machine::{SNAPSHOTS, StateMachine};
+pub use offline::apply_until_failure;
 pub use reports::Indexer;
 pub use restored::{Restored, bootstrap_from_backup};
 pub use snapshot::{

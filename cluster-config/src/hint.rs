@@ -12,6 +12,10 @@ pub const LAYOUT: Argument = Argument { make: "LAYOUT=", installed: "-c " };
 /// Turns on TLS and tokens.
 pub const SECURE: Argument = Argument { make: "SECURE=yes", installed: "--secure" };
 pub const NO_EXAMPLES: Argument = Argument { make: "EXAMPLES=no", installed: "--no-examples" };
+/// Has `rescue` accept that acknowledged orders may be lost.
+pub const FORCE: Argument = Argument { make: "FORCE=yes", installed: "--force" };
+/// The whole command that installs other programs.
+pub const UPGRADE: Argument = Argument { make: "make upgrade", installed: "cluster-config apply --package FILE" };
 /// The addresses of a new replica.
 pub const ADDRESSES: Argument =
     Argument { make: "CLIENT=host:port PEER=host:port", installed: "--client host:port --peer host:port" };

@@ -95,6 +95,18 @@ tests:
         exp_samples:
           - {labels: '{alertname="CatalogReplicaDiffers", cluster="bad"}', value: 1}
 
+  - name: a replica halts
+    interval: 1m
+    input_series:
+      - {series: 'catalog_halted_info{cluster="bad", instance="a", entry="57", next_step="fix"}', values: _ 1x9}
+      - {series: 'catalog_halted_info{cluster="good", instance="z", entry="0", next_step="none"}', values: 1x9}
+    promql_expr_test:
+      - {eval_time: 1m, exp_samples: [], expr: *firing}
+      - eval_time: 2m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CatalogReplicaHalted", cluster="bad"}', value: 1}
+
   - name: one sync in ten is slow
     interval: 1m
     input_series:

@@ -22,6 +22,14 @@ groups:
           summary: "Replica {{ $labels.instance }} does not respond."
           runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-server-is-down
 
+      - alert: CatalogReplicaHalted
+        expr: catalog_halted_info{next_step!="none"}
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: "Replica {{ $labels.instance }} has halted at log entry {{ $labels.entry }}. Next step: {{ $labels.next_step }}."
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-replica-has-halted
+
       - alert: CatalogServerDown
         expr: up{job="catalog-store", role!="catalog"} == 0
         for: 2m

@@ -127,12 +127,13 @@ export class Cluster {
   }
 
   #drawHeadline(cluster, status) {
-    const down = [...cluster.catalogs, ...cluster.orders].filter((view) => !view.active).map((view) => view.node);
+    const down = [...cluster.catalogs, ...cluster.orders].filter((view) => !view.active && !view.halted).map((view) => view.node);
+    const halted = cluster.catalogs.filter((view) => view.halted).map((view) => view.node);
     const term = status.find((one) => one.node === cluster.leader && one.role === "leader")?.term;
     const leads = cluster.leader ? `${cluster.leader} leads${term ? ` in term ${count(term)}` : ""}` : "Nobody leads";
     const from = this.#isOld ? `As it was at ${clock.format(this.#lastMessage)}: ` : "";
     const sick = cluster.catalogs.filter((view) => view.active && view.symptom).map((view) => view.node);
-    const troubles = [["Not answering", down], ["Sick", sick]].filter(([, nodes]) => nodes.length > 0).map(([what, nodes]) => `${what}: ${nodes.join(", ")}.`);
+    const troubles = [["Halted", halted], ["Not answering", down], ["Sick", sick]].filter(([, nodes]) => nodes.length > 0).map(([what, nodes]) => `${what}: ${nodes.join(", ")}.`);
     setText(this.headline, `${from}${verdictOf(cluster, sick)} ${leads}. ${troubles.join(" ") || "All servers answer."}`);
     setAttr(this.headline, "data-bad", this.#isOld || !cluster.leader || troubles.length > 0);
   }

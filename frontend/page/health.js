@@ -19,6 +19,7 @@ export function haltOf({ frontend, catalogs, orders, leader }) {
   const age = frontend.led_age_ms ?? Infinity;
   if (!leader && age >= ELECTION_MS) {
     const down = catalogs.filter((one) => !one.active).length;
+    if (catalogs.some((one) => one.halted)) return halted("the catalogs have stopped because of an error");
     return halted(2 * down >= catalogs.length ? ofThem(down, catalogs.length, "catalog") : "the catalogs have no leader");
   }
   if (orders.length > 0 && orders.every((one) => !one.active)) return halted(ofThem(orders.length, orders.length, "order server"));

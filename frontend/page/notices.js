@@ -93,6 +93,8 @@ export class Notices {
       case "/problems/upgrade-required":
         if (isPlace) return [say("the shop is being upgraded, and has no waiting lists yet. Try again later")];
         return [say("the shop is being upgraded. You can pay for the hold as it is, or let it go and hold something else")];
+      case "/problems/request-blocked":
+        return [say("the shop cannot process this request. Please contact the shop")];
       case "/problems/too-many-holds":
         return [say(`too many ${noun()}s are on hold at the moment. You can buy them, or try again later`)];
       default:

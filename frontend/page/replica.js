@@ -5,7 +5,7 @@ import { clock, count, h, many, s, setAttr, setText } from "./dom.js";
 /** The last entries of the log, each shown as a cell. */
 export const CELLS = 40;
 const CELL = { width: 7, height: 18, step: 8 };
-const ROLES = { leader: "Leader", follower: "Follower", candidate: "Candidate", learner: "Learner", alone: "No majority", differs: "Differs", down: "Down" };
+const ROLES = { leader: "Leader", follower: "Follower", candidate: "Candidate", learner: "Learner", alone: "No majority", differs: "Differs", halted: "Halted", down: "Down" };
 const BARS = [["last_log", "last"], ["committed", "committed"], ["applied", "applied"], ["purged", "purged"]];
 
 export class Replica {
@@ -40,7 +40,7 @@ export class Replica {
     const said = status && (view.active || status.role === "differs") ? status.role : "down";
     const role = said === "leader" && leader !== view.node ? "alone" : said;
     setAttr(this.element, "data-role", role);
-    setText(this.badge, ROLES[role] ?? role);
+    setText(this.badge, view.halted ? ROLES.halted : ROLES[role] ?? role);
     setText(this.line, [view.address, known && `term ${count(known.term)}`, known && many(known.orders, "order")].filter(Boolean).join(" · "));
     const at = known ?? { last_log: 0, committed: 0, applied: 0, purged: 0 };
     const first = Math.max(1, scale.end - CELLS + 1);
@@ -56,6 +56,7 @@ export class Replica {
     }
     setAttr(this.lag, "data-behind", isBehind || role === "alone" || Boolean(view.symptom));
     setText(this.why, view.symptom ?? view.why ?? "");
+    if (view.halted) return setText(this.lag, "It cannot apply a log entry, so it does not serve");
     if (role === "down") {
       // The time of day instead of a duration, so that screen readers do not announce it every second.
       this.#silentSince ??= view.silent_ms === undefined ? null : Date.now() - view.silent_ms;

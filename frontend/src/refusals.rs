@@ -4,7 +4,7 @@ use order_link::REFUSALS;
 use server_kit::metrics::Counter;
 
 /// The codes that are counted besides those of orders and holds. All others count as the last.
-const OWN: [&str; 15] = [
+const OWN: [&str; 16] = [
     "not-on-sale",
     "not-open",
     "already-waiting",
@@ -17,6 +17,7 @@ const OWN: [&str; 15] = [
     "price-unclear",
     "refund-too-large",
     "item-is-kit",
+    "request-blocked",
     "not-found",
     "bad-request",
     "other",

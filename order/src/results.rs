@@ -6,7 +6,7 @@ use order_link::{NotPlaced, REFUSALS, v2::Placed};
 use server_kit::metrics::Counter;
 
 /// What took effect, and the refusals that only this server counts. All others count as the last.
-const OWN: [&str; 24] = [
+const OWN: [&str; 25] = [
     "placed",
     "held",
     "waiting",
@@ -30,6 +30,7 @@ const OWN: [&str; 24] = [
     "key-reused",
     "expired",
     "upgrade-required",
+    "request-blocked",
     "invalid",
 ];
 const COUNT: usize = REFUSALS.len() + OWN.len();

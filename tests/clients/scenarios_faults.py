@@ -105,6 +105,14 @@ class Writes(Ordering):
             self.proxies.script.extend([first, too_late])
             self.order_fails(kind)
 
+    def test_a_blocked_request_is_not_retried_and_denies_no_earlier_attempt(self) -> None:
+        # A further attempt would reach the store, and succeed.
+        blocked = problem(422, "request-blocked")
+        self.proxies.script.append(blocked)
+        self.order_fails("RequestBlocked")
+        self.proxies.script.extend([problem(503, "outcome-unknown"), blocked])
+        self.order_fails("OutcomeUnknown")
+
     def test_one_deadline_covers_all_attempts(self) -> None:
         def dribble(exchange: Exchange) -> None:
             exchange.respond(201, {})

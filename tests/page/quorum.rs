@@ -84,3 +84,22 @@ async fn the_countdown_stops_without_a_quorum() {
     browser.until(&format!("{LEFT} > 500")).await;
     assert_eq!(browser.value("times.includes('0:00')").await, false);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_cluster_view_names_the_entry_at_which_a_replica_has_halted() {
+    let Some(browser) = browser("the_cluster_view_names_the_entry_at_which_a_replica_has_halted").await else { return };
+    let bug = vec![("CATALOG_TEST_PLANTED_BUG".into(), "order:ada".into())];
+    let plant = |cluster: &TestCluster| cluster.override_start("catalog-1", |start| start.environment = bug.clone());
+    let (cluster, ()) = TestCluster::start_after("page-halted", Options::single(), plant).await;
+    open(&browser, &cluster).await;
+    browser.click("a[data-to=cluster]").await;
+    let order = r#"{"lines": [{"item_number": 1, "quantity": 1}], "customer": "ada"}"#;
+    Client::new().post(cluster.front() + "/v1/orders", order).await.expect(503);
+
+    browser.until_text(".headline", "Halted: catalog-1.").await;
+    browser.until_text(".replica .badge", "Halted").await;
+    browser.until_text(".replica .why", "halted at entry ").await;
+    browser.until_text(".replica .why", "drop the entry and block its request").await;
+    rules::are_kept(&browser, "the cluster with a halted replica").await;
+    browser.picture("halted-cluster-light-desktop.png", true).await;
+}

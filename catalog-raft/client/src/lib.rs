@@ -83,7 +83,7 @@ pub mod protocol {
 /// Commands, outcomes and reads in forms that can grow. Build a struct with `new`, then set its optional fields.
 pub mod v2 {
     pub use catalog_model::v2::{
-        Absence, Action, Allocation, Answer, Basket, BasketFault, BasketLine, BasketRefusal, Cancellation,
+        Absence, Action, Allocation, Answer, Basket, BasketFault, BasketLine, BasketRefusal, Blocked, Cancellation,
         ChangeCursor, ChangePage, ChangeQuery, ChangedItem, ChannelLine, ChannelOrder, ChannelReport, Command,
         CountRow, Credits, Cursor, DEFAULT_CLAIM_SECONDS, Data, EntryKind, Erasure, ErasurePreviewQuery, ErasureRun,
         ErasureSurvey, FIRST_LEVEL, Fulfilment, HoldDetails, HoldFilter, HoldPurchase, HoldQuery, HoldRelease,

@@ -65,6 +65,7 @@ pub const PROBLEM_TYPES: &[(&str, u16, &str)] = &[
     ("price-unclear", 409, "The item was sold at different prices. Name the `line` that comes back."),
     ("rate-exceeded", 429, "The token has sent more than its rate. Retry after `Retry-After`."),
     ("refund-too-large", 409, "Only the amount `left` of the order, or of its `line`, can still be paid back."),
+    ("request-blocked", 422, "The request triggers a bug in the store, so the operator has blocked it. Do not retry."),
     ("request-timeout", 408, "The body did not arrive in time, and this attempt did nothing. Retry."),
     ("returns-changed", 409, "The order has `returned` another number than `if_returned`. Read it again."),
     ("sale-running", 409, "An opening time cannot be set while customers of an open sale wait."),

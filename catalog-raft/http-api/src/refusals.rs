@@ -19,6 +19,10 @@ use crate::{
 pub(crate) const UNREADABLE: &str = "the request took effect, but this server is too old to read the result: upgrade it, and \
                                      retry with the same Idempotency-Key";
 
+/// Why a blocked request is refused. The leader does not look for an earlier attempt of every kind of request.
+pub(crate) const BLOCKED: &str = "the store's operator has blocked this request, because it triggers a bug in the store. This \
+    attempt did nothing, but an earlier one may have taken effect. Do not retry it: contact the operator";
+
 /// The problem for an outcome without effect, or for one that this server cannot read; `None` for a success.
 pub fn refusal_of(outcome: &Outcome) -> Option<Problem> {
     if outcome.took_effect() {
@@ -144,6 +148,7 @@ pub fn refusal_of(outcome: &Outcome) -> Option<Problem> {
         Outcome::WarehouseRefused(refusal) => warehouse::problem_of(refusal),
         Outcome::BasketRefused(refusal) => basket_problems::problem_of(refusal),
         Outcome::UpgradeRequired { .. } => upgrade_required(),
+        Outcome::Blocked(_) => Problem::of(outcome, BLOCKED),
         _ => Problem::of(outcome, invalid().detail),
     })
 }

@@ -116,6 +116,7 @@ pub fn facts(outcome: &Outcome) -> Facts<'_> {
         Outcome::KeyReused => refused(422, "key-reused", Nothing),
         Outcome::Expired => refused(422, "expired", Nothing),
         Outcome::UpgradeRequired { .. } => refused(409, "upgrade-required", Nothing),
+        Outcome::Blocked(_) => refused(422, "request-blocked", Nothing),
         Outcome::Unrecognized(_) => refused(422, "invalid", Unnamed),
     }
 }

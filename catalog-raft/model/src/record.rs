@@ -198,6 +198,7 @@ macro_rules! record {
                 }
 
                 // No decoder calls this. It lists the fields for `tests/fuzzing`, so that tests cover a new field by themselves.
+                #[allow(unused_mut, unused_variables, reason = "a record may have no fields yet")]
                 fn visit_map<A: serde::de::MapAccess<'de>>(self, mut input: A) -> Result<$name, A::Error> {
                     Ok($name {
                         $($field: Fields::named(&mut input, stringify!($field))?,)*

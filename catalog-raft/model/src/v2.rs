@@ -55,7 +55,7 @@ pub use self::{
     },
     message::{REQUEST, RESPONSE, ReadAnswer, Request, Response, Submitted},
     notes::{Notes, ShortLine},
-    outcome::{Annotated, Answer, Outcome, RowFault, UnrecognizedOutcome},
+    outcome::{Annotated, Answer, Blocked, Outcome, RowFault, UnrecognizedOutcome},
     profile::{
         MAX_ATTRIBUTE_BYTES, MAX_FORMER_CURRENCIES, MAX_IDENTIFIER, MAX_NAMED_TEXTS, MAX_OPTION_BYTES, NamedTexts,
         Profile, ProfilePatch, Shop, ShopPatch,

@@ -57,8 +57,11 @@ pub fn outcome_for_level(mut outcome: Outcome, level: u8) -> Option<Outcome> {
         Outcome::Reported(_) if level < 9 => Some(Outcome::Unrecognized(UnrecognizedOutcome::new(true))),
         Outcome::Refunded(order) if level < 10 => Some(Outcome::Returned(order)),
         Outcome::HoldsReleased(_) if level < 10 => Some(Outcome::Released),
-        Outcome::BasketRefused(_) if level < 7 => Some(Outcome::Invalid),
-        Outcome::BasketRefused(_) if level < 10 => Some(Outcome::Unrecognized(UnrecognizedOutcome::new(false))),
+        Outcome::BasketRefused(_) | Outcome::Blocked(_) if level < 7 => Some(Outcome::Invalid),
+        // 1.4.0 announces level 10 and lacks `Blocked`. It skips the outcome by its length, with the same result.
+        Outcome::BasketRefused(_) | Outcome::Blocked(_) if level < 10 => {
+            Some(Outcome::Unrecognized(UnrecognizedOutcome::new(false)))
+        }
         Outcome::Annotated(mut annotated) if level < 10 => {
             annotated.outcome = outcome_for_level(annotated.outcome, level)?;
             Some(Outcome::Annotated(annotated))

@@ -37,6 +37,7 @@ use crate::{
     ledger::Ledger,
     level::Level,
     limits::Limits,
+    progress::Progress,
     rows::{self, Hashes, IdempotencyKeys, JournalStart, Meta, RowWrite},
     selling::Selling,
     waiting::{WaitingCounts, advance::advance, pause::pause_sales},
@@ -128,6 +129,20 @@ impl Catalogue {
         commands: &[Command],
         ledger: &dyn Ledger,
     ) -> io::Result<Applied> {
+        self.apply_observed(index, time_ms, level, commands, ledger, &mut |_| ())
+    }
+
+    /// As [`Catalogue::apply`], and tells `observe` of each part of the work before it begins.
+    pub fn apply_observed(
+        &mut self,
+        index: Revision,
+        time_ms: u64,
+        level: Level,
+        commands: &[Command],
+        ledger: &dyn Ledger,
+        observe: &mut dyn FnMut(Progress),
+    ) -> io::Result<Applied> {
+        observe(Progress::BeforeCommands);
         // The first entry of a group is at index 0 and has no commands. The revision is 0 before and after it.
         let is_first = index == 0 && self.applied() == 0 && commands.is_empty();
         assert!(is_first || index > self.applied(), "entry {index} after entry {} was applied", self.applied());
@@ -154,6 +169,7 @@ impl Catalogue {
         let mut answers = Vec::with_capacity(commands.len());
         let first_n = level.first_n(time_ms, self.group);
         for (n, command) in (first_n..).zip(commands) {
+            observe(Progress::Command(answers.len()));
             changes.version.n = n;
             let (answer, notes) = self.answer(&mut changes, command, ledger)?;
             if notes != Notes::default() {
@@ -161,6 +177,7 @@ impl Catalogue {
             }
             answers.push(answer);
         }
+        observe(Progress::AfterCommands);
         // Raft's own entries have no time to give to a hold or to the journal.
         if level >= Level::Six && (time_ms > 0 || !commands.is_empty()) {
             changes.version.n = first_n + commands.len() as u32;

@@ -4,6 +4,8 @@ pub mod agreement;
 pub mod archive_status;
 pub mod arguments;
 pub mod bulk;
+pub mod examination;
+pub mod failed_entry;
 pub mod firewall;
 pub mod help;
 pub mod http;

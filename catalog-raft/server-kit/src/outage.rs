@@ -12,6 +12,8 @@ pub struct Server<'a> {
     pub address: &'a str,
     /// Whether it answers, even if only with an error.
     pub answers: bool,
+    /// Whether it is a replica that cannot apply a log entry.
+    pub has_halted: bool,
 }
 
 /// Why nothing can be bought, in one sentence; `None` if orders work. `is_led` says whether a majority of the catalogs
@@ -21,7 +23,14 @@ pub fn explain(servers: &[Server<'_>], is_led: bool, is_installed: bool) -> Opti
     let (catalogs, orders): (Vec<_>, Vec<_>) = (of_kind("catalog-"), of_kind("order-"));
     let (all, needed) = (catalogs.len(), catalogs.len() / 2 + 1);
     let lost = down(&catalogs);
-    if !is_led && all - lost.len() >= needed {
+    let halted = catalogs.iter().filter(|server| server.has_halted).count();
+    if !is_led && halted > 0 && all - halted < needed {
+        return Some(format!(
+            "nothing can be bought: {halted} of {all} catalogs cannot apply a log entry, and {needed} must run; the line of \
+             each has the next step"
+        ));
+    }
+    if !is_led && all - lost.len() - halted >= needed {
         return Some(
             "nothing can be bought: the catalogs have no leader that a majority agrees on; if that stays so for more than a few \
              seconds, their logs say who cannot reach whom"
@@ -30,7 +39,8 @@ pub fn explain(servers: &[Server<'_>], is_led: bool, is_installed: bool) -> Opti
     }
     let (what, lost) = if !is_led {
         let are = if lost.len() == 1 { "is" } else { "are" };
-        (format!("{} of {all} catalogs {are} down, and {needed} must be up", lost.len()), lost)
+        let also = if halted > 0 { format!(", {halted} cannot apply a log entry") } else { String::new() };
+        (format!("{} of {all} catalogs {are} down{also}, and {needed} must be up", lost.len()), lost)
     } else if !orders.is_empty() && down(&orders).len() == orders.len() {
         ("no order server is up".to_owned(), orders)
     } else {
@@ -69,13 +79,14 @@ fn is_here(address: &str) -> bool {
 mod tests {
     use super::*;
 
-    /// Servers at `host`. Those whose name ends in `!` are down.
+    /// Servers at `host`. Those whose name ends in `!` are down, and with `?` they have halted.
     fn told(names: &str, host: &str, is_led: bool) -> Option<String> {
         let address = format!("{host}:1");
         let server = |name: &'static str| Server {
-            name: name.trim_end_matches('!'),
+            name: name.trim_end_matches(['!', '?']),
             address: &address,
             answers: !name.ends_with('!'),
+            has_halted: name.ends_with('?'),
         };
         explain(&names.to_owned().leak().split(' ').map(server).collect::<Vec<_>>(), is_led, false)
     }
@@ -97,6 +108,8 @@ mod tests {
                 "1 of 1 catalogs is down, and 1 must be up; cluster-config up starts catalog-1",
             ),
             ("catalog-1 catalog-2 catalog-3! order-1 frontend-1", false, "the catalogs have no leader"),
+            ("catalog-1? catalog-2? catalog-3 order-1", false, "2 of 3 catalogs cannot apply a log entry"),
+            ("catalog-1? catalog-2! catalog-3 order-1", false, "1 of 3 catalogs is down, 1 cannot apply a log entry"),
             (
                 "catalog-1 order-1! order-2! frontend-1",
                 true,
@@ -109,7 +122,12 @@ mod tests {
         let elsewhere =
             told("catalog-1! catalog-2! catalog-3 order-1 frontend-1", "10.1.0.11", false).expect("no quorum");
         assert!(elsewhere.contains("`systemctl start catalog-raft@1` at 10.1.0.11:1"), "{elsewhere}");
-        let down = ["catalog-4", "order-1"].map(|name| Server { name, address: "127.0.0.1:1", answers: false });
+        let down = ["catalog-4", "order-1"].map(|name| Server {
+            name,
+            address: "127.0.0.1:1",
+            answers: false,
+            has_halted: false,
+        });
         assert_eq!(start(&down, true), "systemctl start catalog-raft@4 order@1 starts catalog-4, order-1");
     }
 }

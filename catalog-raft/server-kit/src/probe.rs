@@ -45,6 +45,15 @@ pub struct Status {
     /// What an operator should mend.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
+    /// The ids and fingerprints of the requests that it refuses.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub blocked_requests: Vec<String>,
+    /// The entry at which it has halted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failed_entry: Option<crate::failed_entry::FailedEntry>,
+    /// With `failed_entry`: the code of the operator's next step.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub next_step: Option<String>,
     /// How far the archive has come, if there is one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub archive: Option<crate::archive_status::ArchiveStatus>,

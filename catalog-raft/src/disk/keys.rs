@@ -39,6 +39,8 @@ pub const META_START: &[u8] = b"start";
 pub const META_KNOWN_REPLICAS: &[u8] = b"fellows";
 /// Since when programs that know the newest level use this disk.
 pub const META_PROGRAM: &[u8] = b"program";
+/// The build that uses this disk, and since when. Earlier releases ignore it, so it needs no format of its own.
+pub const META_BUILD: &[u8] = b"build";
 /// What the operators of the group have said and done: see `group::notes`.
 pub const META_NOTES: &[u8] = b"notes";
 /// The backup that the group was founded with; absent in others.

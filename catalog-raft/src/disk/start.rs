@@ -6,11 +6,12 @@
 use std::io;
 
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use server_kit::examination::BuildInUse;
 
 use super::{
     codec::{from_bytes, to_bytes},
     db::Db,
-    keys::{CF_META, META_ARCHIVED, META_FAULT, META_KNOWN_REPLICAS, META_NOTES, META_PROGRAM, META_START},
+    keys::{CF_META, META_ARCHIVED, META_BUILD, META_FAULT, META_KNOWN_REPLICAS, META_NOTES, META_PROGRAM, META_START},
 };
 
 /// One start of a replica.
@@ -53,6 +54,30 @@ pub fn program_since(db: &Db, newest: u8, now_ms: u64, is_empty: bool) -> io::Re
 /// Whether no program of an earlier level has used this disk.
 pub fn is_first_program(db: &Db) -> io::Result<bool> {
     Ok(matches!(read::<(u8, u64)>(db, META_PROGRAM)?, Some((_, 0))))
+}
+
+/// Records that `starting` uses this disk, unless the same build did at the last start. [`begin`] must follow: it counts
+/// this start, and syncs the record before any entry is applied.
+pub fn record_build(db: &Db, starting: BuildInUse) -> io::Result<()> {
+    let unchanged = read_build(db)?.filter(|in_use| in_use.build == starting.build);
+    let BuildInUse { build, since_index, since_ms } = unchanged.unwrap_or(starting);
+    if !db.space().is_low_now() {
+        write(db, META_BUILD, &(build, since_index, since_ms, count_of_starts(db)? + 1));
+    }
+    Ok(())
+}
+
+/// The build of the last start. `None` if that was a release which counts its starts but keeps no such record.
+pub fn read_build(db: &Db) -> io::Result<Option<BuildInUse>> {
+    let Some((build, since_index, since_ms, start)) = read::<(String, u64, u64, u64)>(db, META_BUILD)? else {
+        return Ok(None);
+    };
+    // The record is ahead of the count if a start has ended before it was counted.
+    Ok((start >= count_of_starts(db)?).then_some(BuildInUse { build, since_index, since_ms }))
+}
+
+fn count_of_starts(db: &Db) -> io::Result<u64> {
+    Ok(read::<Start>(db, META_START)?.unwrap_or_default().count)
 }
 
 /// What the group remembers of its operators.

@@ -32,7 +32,7 @@ use openraft::{
 };
 use tokio::{sync::Semaphore, time::Instant};
 
-use super::clocks::Clocks;
+use super::{blocking::BlockList, clocks::Clocks};
 use crate::{
     disk::Space,
     metrics::{Metrics, Micros},
@@ -62,6 +62,7 @@ pub struct Proposals {
     space: Arc<Space>,
     metrics: Arc<Metrics>,
     time: Arc<EntryTime>,
+    blocked: Arc<BlockList>,
 }
 
 /// What an entry says of the time, so that every replica sees the same.
@@ -99,6 +100,7 @@ impl Proposals {
         space: Arc<Space>,
         metrics: Arc<Metrics>,
         clocks: Arc<Clocks>,
+        blocked: BlockList,
     ) -> Self {
         let raft = Arc::new(raft);
         let time = Arc::new(EntryTime { clocks, idle: IdleTime::default(), turn: Semaphore::new(1) });
@@ -108,11 +110,11 @@ impl Proposals {
             let (time, raft, metrics, state) = (elapsed.clone(), proposer.clone(), counted.clone(), rules.clone());
             async move { propose_all(&raft, &metrics, &time, state.level(), submissions).await }
         });
-        Self { raft, state, waiting, name: name.into(), space, metrics, time }
+        Self { raft, state, waiting, name: name.into(), space, metrics, time, blocked: blocked.into() }
     }
 
-    /// Commits commands in order and returns their answers. One that needs a higher level than the group's is refused alone, and
-    /// never reaches the log.
+    /// Commits commands in order and returns their answers. One that is blocked, or needs a higher level than the group's,
+    /// is refused alone, and never reaches the log.
     ///
     /// # Errors
     /// After [`Refusal::Unknown`] the commands may still take effect; after any other refusal they never will.
@@ -137,20 +139,23 @@ impl Proposals {
         }
         let deadline = Instant::now() + wait;
         let level = self.state.level() as u8;
-        if commands.iter().all(|command| command.action.min_level() <= level) {
+        if commands.iter().all(|command| command.action.min_level() <= level) && !self.blocked.has_any_of(&commands) {
             return self.commit(commands, deadline).await;
         }
-        // A follower or a new leader may not have applied the rise of the level yet. One that has committed an entry has.
+        // A follower or a new leader may not have applied the rise of the level, or an earlier attempt of a blocked
+        // order. A replica that has committed an entry has applied both.
         self.commit(Vec::new(), deadline).await.map_err(|refusal| match refusal {
-            Refusal::Unknown => Refusal::Unavailable("the group's level could not be confirmed in time".to_owned()),
+            Refusal::Unknown => Refusal::Unavailable("the group's state could not be confirmed in time".to_owned()),
             other => other,
         })?;
         let level = self.state.level() as u8;
         commands.iter_mut().for_each(|command| command.action.drop_hints_above(level));
+        let blocked = self.blocked.remove_from(&mut commands, &self.state);
         let downgrade = Downgrade::to_level(&mut commands, level);
         let (answers, timing) =
             if commands.is_empty() { Committed::default() } else { self.commit(commands, deadline).await? };
-        Ok((downgrade.complete(answers, self.state.applied()), timing))
+        let revision = self.state.applied();
+        Ok((blocked.complete(downgrade.complete(answers, revision), revision), timing))
     }
 
     async fn commit(&self, commands: Vec<Command>, deadline: Instant) -> Result<Committed, Refusal> {

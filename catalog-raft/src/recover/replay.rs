@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, fs, path::Path, time::Instant};
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, bail, ensure};
 use archive::{History, SegmentName};
 use catalog_model::{
     CommandId, KeyOrigin, OrderId, Revision,
@@ -13,8 +13,8 @@ use catalog_model::{
 };
 use catalog_rules::Level;
 use futures::{StreamExt, stream};
-use openraft::{EntryPayload, entry::RaftEntry, storage::RaftStateMachine};
-use server_kit::{output::note, text::grouped};
+use openraft::{EntryPayload, entry::RaftEntry};
+use server_kit::{failed_entry::FailedEntry, output::note, text::grouped};
 
 use super::source::{Entries, PROGRESS_EVERY, Source, is_locked, is_unusable};
 use crate::{
@@ -24,7 +24,7 @@ use crate::{
         keys::{CF_STATE, STATE_INSTALLING},
     },
     raft::{Batch, Commands, Entry},
-    state::{SNAPSHOTS, StateMachine, read_applied},
+    state::{SNAPSHOTS, StateMachine, apply_until_failure, read_applied},
 };
 
 /// Segments that are downloaded at the same time. A quiet day has thousands of small ones.
@@ -32,6 +32,8 @@ const DOWNLOADS: usize = 32;
 
 pub(super) struct Replay {
     pub machine: StateMachine,
+    /// The archived entry before which the replay has stopped, because the rules panic on it.
+    pub failed: Option<FailedEntry>,
     db: Db,
     /// The last revision at which the state hash was compared.
     verified: Revision,
@@ -48,6 +50,7 @@ impl Replay {
         note("loading it");
         Ok(Self {
             machine: StateMachine::open(db.clone()).context("the base cannot be loaded")?,
+            failed: None,
             db,
             verified: revision,
         })
@@ -107,7 +110,10 @@ impl Replay {
                 segment => segment?,
             };
             entries.retain(|entry| (revision + 1..=target).contains(&entry.log_id.index));
-            self.apply_entries(entries).await?;
+            self.failed = apply_until_failure(&mut self.machine, entries).await?;
+            if self.failed.is_some() {
+                break;
+            }
             let (revision, hash) = self.machine.state().hash();
             if let Some(expected) = state_hash.filter(|_| revision == name.last) {
                 ensure!(
@@ -176,10 +182,10 @@ impl Replay {
         let commands = Commands::new(applied.state.clock.time_ms, vec![command]);
         let batch = Batch::encode(applied.state.level.max(level), &commands);
         let id = StoredLogId { index: last.index + 1, ..last };
-        self.apply_entries(vec![Entry::new(id.into(), EntryPayload::Normal(batch))]).await
-    }
-
-    async fn apply_entries(&mut self, entries: Vec<Entry>) -> anyhow::Result<()> {
-        Ok(self.machine.apply(stream::iter(entries.into_iter().map(|entry| Ok((entry, None))))).await?)
+        let entry = Entry::new(id.into(), EntryPayload::Normal(batch));
+        match apply_until_failure(&mut self.machine, vec![entry]).await? {
+            Some(failed) => bail!("a later erasure or removal of a token needs a fixed program: {failed}"),
+            None => Ok(()),
+        }
     }
 }

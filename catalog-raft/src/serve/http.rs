@@ -64,6 +64,8 @@ pub struct Api {
     pub draining: AtomicBool,
     /// Whether each request is logged.
     pub log_requests: bool,
+    /// The layout's `blocked_requests`.
+    pub blocked_requests: Vec<String>,
     /// Only a dev store has one.
     pub test_clock: Option<Arc<TestClock>>,
 }
@@ -114,6 +116,9 @@ struct FullStatus {
     /// Why no snapshot is written.
     #[serde(skip_serializing_if = "Option::is_none")]
     snapshot_error: Option<String>,
+    /// The ids and fingerprints of the requests that this replica refuses while it leads.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    blocked_requests: Vec<String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -144,7 +149,8 @@ fn status(api: &Api) -> axum::Json<FullStatus> {
     if status.leader == Some(status.id) {
         warnings.extend(deliveries::warnings(api.reads.state()));
     }
-    axum::Json(FullStatus { status, level, last_backup, archive, warnings, snapshot_error })
+    let blocked_requests = api.blocked_requests.clone();
+    axum::Json(FullStatus { status, level, last_backup, archive, warnings, snapshot_error, blocked_requests })
 }
 
 fn metrics(api: &Api) -> Response {

@@ -70,6 +70,11 @@ impl CurrentSnapshot {
         self.lock().saved.clone()
     }
 
+    /// The revision of the snapshot; 0 without one.
+    pub fn revision(&self) -> Revision {
+        self.lock().saved.as_ref().and_then(|(header, _)| header.last_log_id).map_or(0, |id| id.index)
+    }
+
     /// The length of the file; 0 without one.
     pub(super) fn bytes(&self) -> u64 {
         self.lock().saved.as_ref().map_or(0, |(_, file)| file.len())

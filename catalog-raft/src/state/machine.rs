@@ -4,7 +4,11 @@
 //! behind the entries, unsynced, so the state on disk is never ahead of the log. The answers are sent before it is written, since a
 //! majority has the entries in its log.
 
-use std::{fs, io, path::PathBuf, sync::Arc};
+use std::{
+    fs, io,
+    path::{Path, PathBuf},
+    sync::Arc,
+};
 
 use catalog_rules::Level;
 use futures::{Stream, StreamExt};
@@ -12,12 +16,13 @@ use openraft::{
     EntryPayload,
     storage::{EntryResponder, RaftStateMachine},
 };
+use server_kit::failed_entry::FailedEntry;
 use tokio::sync::oneshot;
 
 use super::{
     build::{self, SnapshotBuilder, Source},
     current_snapshot::{CurrentSnapshot, SavedSnapshot},
-    index, install,
+    guard, index, install,
     lookup::{DiskLedger, Pending},
     snapshot::{self, SnapshotFile},
 };
@@ -45,6 +50,8 @@ pub struct StateMachine {
     applied: Applied,
     folder: PathBuf,
     next: NextSnapshot,
+    /// Ends the process after a panic in the rules, given the replica's folder. Without it, applying returns an error.
+    pub on_failed_entry: Option<fn(&Path, &FailedEntry) -> !>,
 }
 
 /// The snapshot that is written before openraft hears of it: openraft would end the store over one that cannot be written.
@@ -66,11 +73,17 @@ impl StateMachine {
         let (state, applied) = State::open(db, current)?;
         let state = Arc::new(state);
         index::build_in_background(&state);
-        Ok(Self { state, applied, folder, next: NextSnapshot::None })
+        Ok(Self { state, applied, folder, next: NextSnapshot::None, on_failed_entry: None })
     }
 
     pub fn state(&self) -> Arc<State> {
         self.state.clone()
+    }
+
+    fn end_if_entry_failed(&self, error: &io::Error) {
+        if let (Some(failed), Some(end)) = (guard::failed_entry(error), self.on_failed_entry) {
+            end(self.state.dir(), failed);
+        }
     }
 
     fn apply_together(&mut self, entries: Vec<EntryToApply>) -> io::Result<()> {
@@ -87,13 +100,10 @@ impl StateMachine {
         while let Some((entry, commands, responder)) = decoded.next() {
             let index = entry.log_id.index;
             let (level, commands) = commands.unwrap_or((catalog.level(), Commands::new(0, Vec::new())));
-            let Commands { time_ms, commands, idle_ms, skipped_ms } = commands;
-            catalog.idle(idle_ms);
-            if let Some(skipped_ms) = skipped_ms {
-                catalog.skip(skipped_ms);
-            }
             let ledger = DiskLedger { db, pending: &pending };
-            let applied = catalog.apply(index, time_ms, level, &commands, &ledger)?;
+            let applied = guard::apply(&mut catalog, entry.log_id.into(), level, &commands, &ledger);
+            // Still under the lock, so that nobody reads the half-changed state.
+            let applied = applied.inspect_err(|error| self.end_if_entry_failed(error))?;
             self.state.hash_samples().record(index, || catalog.hash());
             if decoded.len() > 0 {
                 pending.add(&applied);

@@ -35,6 +35,12 @@ pub(super) fn check(layout: &Layout) -> Result<(), String> {
     if let Some(id) = layout.preferred_leaders.iter().find(|id| !ids.contains(id)) {
         return Err(format!("`preferred_leaders`: there is no [[catalog]] with id {id}; choose among {ids:?}"));
     }
+    if let Some(entry) = layout.blocked_requests.iter().find(|entry| !is_id_or_fingerprint(entry)) {
+        return Err(format!(
+            "`blocked_requests`: `{entry}` is neither a command's id, which is a UUID, nor a fingerprint of 16 hexadecimal \
+             digits; copy both from the halted replica's status"
+        ));
+    }
     layout.archive.iter().try_for_each(|archive| archive.check())?;
     check_addresses(layout)?;
     check_certificates(layout)?;
@@ -54,6 +60,11 @@ pub(super) fn check(layout: &Layout) -> Result<(), String> {
         }
     }
     Ok(())
+}
+
+fn is_id_or_fingerprint(entry: &str) -> bool {
+    let lengths = Vec::from_iter(entry.split('-').map(str::len));
+    matches!(lengths[..], [16] | [8, 4, 4, 4, 12]) && entry.chars().all(|c| c == '-' || c.is_ascii_hexdigit())
 }
 
 fn check_addresses(layout: &Layout) -> Result<(), String> {

@@ -103,6 +103,19 @@ pub fn secured(text: &str, tokens: &str) -> Result<String, Error> {
     Ok(layout.to_string())
 }
 
+/// Adds those of `entries` to `blocked_requests` that it lacks.
+pub fn block_requests(text: &str, entries: &[String]) -> Result<String, Error> {
+    let mut layout = parse(text)?;
+    for entry in entries {
+        let comment = "Requests that trigger a bug in the rules. Remove them once a fixed program runs.";
+        let blocked = top_level_list(&mut layout, "blocked_requests", comment)?;
+        if !blocked.iter().any(|known| known.as_str() == Some(entry)) {
+            blocked.push(entry);
+        }
+    }
+    Ok(layout.to_string())
+}
+
 /// Writes a layout's file, as [`crate::file::replace`] does.
 pub fn save(path: &Path, text: &str) -> std::io::Result<()> {
     crate::file::replace(path, text, 0o666)
@@ -168,19 +181,31 @@ fn pass_on_preference(layout: &mut DocumentMut, old: u64, new: Option<u64>) {
     }
 }
 
-/// Adds an id to `retired`. A new list goes to the top of the file, below the comment there.
 fn retire(layout: &mut DocumentMut, old: u64) -> Result<(), Error> {
     let old = i64::try_from(old).map_err(|_| invalid("an id is too great"))?;
-    if let Some(retired) = layout.get_mut("retired") {
-        let retired = retired.as_array_mut().ok_or_else(|| invalid("`retired` is a list of ids"))?;
-        if !retired.iter().any(|id| id.as_integer() == Some(old)) {
-            retired.push(old);
-        }
-        return Ok(());
+    let retired = top_level_list(layout, "retired", "Ids of removed replicas. They are never used again.")?;
+    if !retired.iter().any(|id| id.as_integer() == Some(old)) {
+        retired.push(old);
     }
+    Ok(())
+}
+
+fn top_level_list<'a>(
+    layout: &'a mut DocumentMut,
+    key: &str,
+    comment: &str,
+) -> Result<&'a mut toml_edit::Array, Error> {
+    if !layout.contains_key(key) {
+        add_list(layout, key, comment);
+    }
+    layout[key].as_array_mut().ok_or_else(|| invalid(&format!("`{key}` is a list")))
+}
+
+/// A new list goes to the top of the file, below the comment there.
+fn add_list(layout: &mut DocumentMut, key: &str, comment: &str) {
     let is_first = layout.iter().all(|(_, item)| !item.is_value());
-    layout["retired"] = value(toml_edit::Array::from_iter([old]));
-    let mut prefix = "# Ids of removed replicas. They are never used again.\n".to_owned();
+    layout[key] = value(toml_edit::Array::new());
+    let mut prefix = format!("# {comment}\n");
     let mut tables: Vec<&mut Table> = layout
         .iter_mut()
         .flat_map(|(_, item)| match item {
@@ -199,10 +224,9 @@ fn retire(layout: &mut DocumentMut, old: u64) -> Result<(), Error> {
         }
         first.decor_mut().set_prefix(format!("\n{own}"));
     }
-    if let Some(mut key) = layout.key_mut("retired") {
+    if let Some(mut key) = layout.key_mut(key) {
         key.leaf_decor_mut().set_prefix(prefix);
     }
-    Ok(())
 }
 
 #[cfg(test)]

@@ -44,6 +44,8 @@ pub(super) struct RawLayout {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     preferred_leaders: Vec<u64>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    blocked_requests: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     retired: Vec<u64>,
     #[serde(default)]
     catalog: Vec<RawCatalog>,
@@ -200,6 +202,7 @@ impl RawLayout {
             holds_upgrades: self.upgrade == Upgrade::Hold,
             archive: self.archive,
             preferred_leaders: self.preferred_leaders,
+            blocked_requests: self.blocked_requests.iter().map(|entry| entry.trim().to_ascii_lowercase()).collect(),
             retired: self.retired,
             catalogs,
             orders: edges("order", self.order, folder),
@@ -258,6 +261,7 @@ impl RawLayout {
             image_origins: from.image_origins.clone(),
             upgrade: if from.holds_upgrades { Upgrade::Hold } else { Upgrade::Finish },
             preferred_leaders: from.preferred_leaders.clone(),
+            blocked_requests: from.blocked_requests.clone(),
             retired: from.retired.clone(),
             order: edges(&from.orders)?,
             frontend: edges(&from.frontends)?,

@@ -33,6 +33,7 @@ impl Layout {
             holds_upgrades,
             archive,
             preferred_leaders,
+            blocked_requests,
             catalogs,
             orders,
             frontends,
@@ -62,7 +63,8 @@ impl Layout {
         if let Some(own) = catalogs.iter().find(|it| it.name == node) {
             let guarded = BTreeSet::from_iter(self.own_addresses().filter(|_| !webhooks.allow.is_empty()));
             let rules = (raft, webhooks, guarded, holds_upgrades, archive.is_some(), preferred_leaders);
-            format!("{:?}", (&of_servers, own, rules))
+            // Without a list, the text is that of 1.4.0.
+            format!("{:?}{}", (&of_servers, own, rules), blocked_requests.join(","))
         } else if let Some(own) = edge(frontends) {
             let orders = Vec::from_iter(orders.iter().map(|it| (it.id, &it.address)));
             // A front end refuses to add a webhook whose target is not allowed.
@@ -94,6 +96,7 @@ mod tests {
         assert_eq!(changed(format!("{text}[webhooks]\nallow = ['public']")), "catalog-1 frontend-1");
         assert_eq!(changed(text.replace("50003", "50009")), "frontend-1");
         assert_eq!(changed(text.replace("[[frontend]]", "[[frontend]]\ncertificate = 'a'\nkey = 'b'")), "frontend-1");
+        assert_eq!(changed(format!("blocked_requests = ['0123456789abcdef']\n{text}")), "catalog-1");
         assert_eq!(changed(text.replace("s3://a", "s3://b")), "archiver");
         assert_eq!(changed(format!("deadline_ms = 9\n{text}")), "catalog-1 order-1 frontend-1");
     }

@@ -242,7 +242,8 @@ export class Attempts {
     // A hold that could not be bought can be bought later, and so by an attempt that is still on its way.
     if (status === 409 && /^POST \/v1\/holds\/[^/]+\/order/.test(this.what)) return code === "cancelled";
     // Only these come from the replicas, which know what became of an earlier attempt.
-    return [404, 409, 412, 422].includes(status) && !["not-found", "upgrade-required", "expired"].includes(code);
+    const isAboutAttempt = ["not-found", "upgrade-required", "expired", "request-blocked"].includes(code);
+    return [404, 409, 412, 422].includes(status) && !isAboutAttempt;
   }
 
   /**

@@ -54,6 +54,7 @@ pub fn of(problem: &Problem) -> String {
              --key if you gave one",
             field("left")
         ),
+        "request-blocked" => format!("{detail}. catalogctl status lists the blocked requests"),
         "refund-too-large" => format!("{detail}, in minor units, with a new --key if you gave one"),
         "no-such-line" => format!("{detail}; see catalogctl orders ORDER"),
         "price-unclear" => format!(

@@ -107,9 +107,9 @@ impl Store {
                 Attempt::Refused(problem) if problem.code == "expired" && (doubt.is_some() || request.is_repeated) => {
                     return Err(request.without_outcome(doubt, &problem.detail));
                 }
-                // A token that was removed meanwhile says nothing of an earlier attempt.
+                // A token that was removed meanwhile says nothing of an earlier attempt, and neither does a block.
                 Attempt::Refused(problem)
-                    if matches!(&*problem.code, "token-needed" | "not-permitted")
+                    if matches!(&*problem.code, "token-needed" | "not-permitted" | "request-blocked")
                         && (doubt.is_some() || request.is_repeated) =>
                 {
                     return Err(request.without_outcome(doubt, &advice::of(&problem)));

@@ -27,7 +27,7 @@ const STORAGE_KEY = "admin-writes";
 export const RETRY_WITHIN_MS = 23 * 3_600_000;
 const RETRIES = 3;
 /** These refusals say nothing about earlier attempts. */
-const NOT_FINAL = ["token-needed", "not-permitted", "upgrade-required"];
+const NOT_FINAL = ["token-needed", "not-permitted", "upgrade-required", "request-blocked"];
 
 /** @type {Pending[]} */
 let pending = [];

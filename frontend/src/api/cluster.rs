@@ -8,7 +8,7 @@ use bytes::Bytes;
 use catalog_model::{Revision, protocol::Status};
 use catalog_net::client::ReplicaAddress;
 use futures::stream;
-use http_api::backend::request::Call;
+use http_api::{backend::request::Call, symptoms::HALTED_AT};
 use hyper::{
     StatusCode,
     header::{CACHE_CONTROL, HeaderValue, VARY},
@@ -79,6 +79,10 @@ struct CatalogView<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = String)]
     why: Option<Arc<str>>,
+    /// Present if it has halted, because it cannot apply a log entry. `why` then names the entry and the next step.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    halted: Option<bool>,
     /// What is wrong with its machine or its network, if the replicas find it sick.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -213,6 +217,7 @@ fn catalogs(front: &Front) -> Vec<CatalogView<'_>> {
         let (active, status): (bool, Option<Status>) = view(replica);
         let in_layout =
             front.layout.catalogs.iter().find(|node| node.id == replica.id).map(|node| node.client.as_str());
+        let why = catalog.why_down(replica.id);
         views.push(CatalogView {
             node: &replica.name,
             // A replica that joined after the layout was read reports its own address.
@@ -221,7 +226,8 @@ fn catalogs(front: &Front) -> Vec<CatalogView<'_>> {
             term: status.as_ref().map(|status| status.term),
             applied: status.as_ref().map(|status| status.applied),
             role: status.map(|status| status.role),
-            why: catalog.why_down(replica.id),
+            halted: why.as_ref().is_some_and(|why| why.starts_with(HALTED_AT)).then_some(true),
+            why,
             symptom: front.symptoms.of(&replica.name),
             silent_ms: catalog.status_age(replica.id).filter(|_| !active).map(|age| age.as_millis() as u64),
         });

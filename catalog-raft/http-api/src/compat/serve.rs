@@ -10,7 +10,7 @@ use super::{Operation, command_action, error_body, methods_of, parse_get, parse_
 use crate::{
     backend::request::Call,
     basket_problems,
-    refusals::not_placed,
+    refusals::{BLOCKED, not_placed},
     response::{self, IDEMPOTENCY_KEY, Refused},
 };
 
@@ -34,6 +34,7 @@ pub async fn write(call: &Call, operation: &Operation) -> Result<Response, Refus
     let (status, body) = match placed.answer.outcome.plain() {
         // The frozen outcomes cannot say that the item is a kit.
         Outcome::BasketRefused(refusal) => (422, error_body(&basket_problems::problem_of(refusal).detail)),
+        Outcome::Blocked(_) => (422, error_body(BLOCKED)),
         _ => write_body(operation, &placed.answer.outcome.into_legacy(OrderForm::Plain)),
     };
     let mut response = response::json(StatusCode::from_u16(status).unwrap_or(StatusCode::OK), body);

@@ -11,7 +11,8 @@ pub(crate) const UNSUPPORTED_MEDIA_TYPE: &str = "`unsupported-media-type`: send 
 pub(crate) const UNPROCESSABLE: &str = "`invalid-item`, `invalid-order`, `invalid`, `too-large`: a value is out of \
     range. `customer-needed`: `item_number` has a limit for each customer. `key-reused`: the key was used for another \
     request. `expired`: the request came too late to be told from a retry; look whether it took effect before you use \
-    a new key. `discount-too-large`: the lines cost only `left`. `too-many-rows`: split the order.";
+    a new key. `discount-too-large`: the lines cost only `left`. `too-many-rows`: split the order. \
+    `request-blocked`: the operator has blocked this request; this attempt did nothing, and a retry will not help.";
 pub(crate) const OVERLOADED: &str = "`overloaded`: too many requests are waiting. `rate-exceeded`: more than the \
     token's rate. This attempt did nothing, but an earlier one may have: retry.";
 pub(crate) const UNAVAILABLE: &str = "`unavailable`: no majority of the replicas, or none that is new enough; this \

@@ -263,6 +263,17 @@ pub enum Outcome {
     BasketRefused(Box<BasketRefusal>),
     /// Holds and places of one token were released.
     HoldsReleased(HoldsReleased),
+    /// The operator has blocked the command, because it triggers a bug in the rules. It was not logged, so this says
+    /// nothing about an earlier attempt.
+    Blocked(Blocked),
+}
+
+record! {
+    /// See [`Outcome::Blocked`].
+    #[derive(Default)]
+    #[non_exhaustive]
+    pub struct Blocked: Response {}
+    optional {}
 }
 
 record! {

@@ -191,6 +191,7 @@ fn outcomes_keep_their_bytes() {
         (Outcome::Refunded(cancelled()), "36090304050000000001010101"),
         (Outcome::BasketRefused(Box::new(BasketRefusal::new(BasketFault::TooManyKits))), "370c00"),
         (Outcome::HoldsReleased(HoldsReleased::new(1, 2, Some(ID))), "380102010900"),
+        (Outcome::Blocked(Blocked::new()), "3900"),
     ];
     variants_keep(&outcomes);
     for (outcome, _) in outcomes {

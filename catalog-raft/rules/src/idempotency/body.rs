@@ -168,6 +168,11 @@ impl Body {
     }
 }
 
+/// A hash of what a command asks for, which is the same under any id and in every release.
+pub fn fingerprint_of(action: &Action) -> u64 {
+    Body::of(action).fingerprint()
+}
+
 pub(crate) fn unguarded(lines: &[GuardedLine]) -> Vec<Line> {
     lines.iter().map(|line| Line { item_number: line.item_number, quantity: line.quantity }).collect()
 }

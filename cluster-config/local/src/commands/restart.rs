@@ -6,11 +6,12 @@ use std::{
 };
 
 use anyhow::{Context, bail, ensure};
+use cluster_config::hint::TOOL;
 use local_cluster::launch::{ARCHIVER, Cluster};
 use server_kit::say;
 
 use super::{
-    archiver, majority, resolve,
+    archiver, down, majority, resolve,
     serving::{self, Progress, log_end},
     signals::STOP_TIMEOUT,
     supervisor, up,
@@ -43,6 +44,9 @@ pub async fn restart(cluster: &Cluster, name: &str, from: Option<&Path>) -> anyh
         return archiver::restart(cluster);
     }
     let is_rolling = nodes.len() > 1;
+    if is_rolling {
+        stop_halted(cluster).await?;
+    }
     let (mut running, down): (Vec<String>, Vec<String>) =
         nodes.into_iter().partition(|node| cluster.process(node).is_some());
     start_together(cluster, &down).await?;
@@ -63,6 +67,16 @@ pub async fn restart(cluster: &Cluster, name: &str, from: Option<&Path>) -> anyh
         start_together(cluster, &[node]).await?;
     }
     if name == "all" { archiver::restart(cluster) } else { Ok(()) }
+}
+
+/// Stops the halted replicas, so that they start together. If no replica is ready, it stops the others too: with their old
+/// program, they would fail on the same entry as soon as a majority is back.
+async fn stop_halted(cluster: &Cluster) -> anyhow::Result<()> {
+    let unready = majority::unready(cluster).await;
+    let halted = Vec::from_iter(unready.keys().filter(|node| serving::is_halted(&unready[*node])).cloned());
+    let stops_all = !halted.is_empty() && unready.len() == cluster.layout.catalogs.len();
+    let replicas = if stops_all { unready.into_keys().collect() } else { halted };
+    down::stop_together(cluster, &replicas, &|line| say!("{line}"))
 }
 
 /// Starts nodes that are down, then supervises those that run. A node that ends while this command waits for it stays
@@ -125,6 +139,10 @@ pub async fn wait_until_caught_up(cluster: &Cluster, node: &str) -> anyhow::Resu
         };
         let has_ended = cluster.is_local(node) && cluster.process(node).is_none();
         ensure!(!has_ended, "{node} has ended{}", log_end(&cluster.run_dir, node));
+        ensure!(
+            !serving::is_halted(&why),
+            "{node} has halted, because it cannot apply a log entry: {TOOL} status has the next step"
+        );
         if deadline.is_over() {
             let is_not = if is_catalog { "has not caught up" } else { "does not serve" };
             let (seconds, end) = (deadline.connect_timeout().as_secs(), log_end(&cluster.run_dir, node));

@@ -10,6 +10,7 @@ use std::{
 use anyhow::bail;
 use cluster_config::hint::{NODE, TOOL};
 use futures::future::join_all;
+use http_api::symptoms::{HALTED, unready_state};
 use local_cluster::launch::{Cluster, State};
 use server_kit::say;
 
@@ -63,6 +64,9 @@ pub async fn wait(cluster: &Cluster, nodes: &[String]) -> anyhow::Result<()> {
         if let Some(ended) = missing.keys().find(|node| cluster.is_local(node) && cluster.process(node).is_none()) {
             bail!("{ended} has ended{}", log_end(&cluster.run_dir, ended));
         }
+        if let Some(halted) = missing.keys().find(|node| is_halted(&missing[*node])) {
+            bail!("{halted} has halted, because it cannot apply a log entry: {TOOL} status has the next step");
+        }
         if deadline.elapsed() >= progress_at + TIMEOUT {
             let end = log_end(&cluster.run_dir, node);
             bail!("{node} does not serve after {} s: {why}{end}", deadline.elapsed().as_secs());
@@ -75,6 +79,11 @@ pub async fn wait(cluster: &Cluster, nodes: &[String]) -> anyhow::Result<()> {
         }
         tokio::time::sleep(POLL).await;
     }
+}
+
+/// Whether `why` is the reason of a halted replica. Waiting for such a replica is useless.
+pub fn is_halted(why: &str) -> bool {
+    unready_state(why) == Some(HALTED)
 }
 
 /// The nodes that do not serve yet, each with the reason.

@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 
 use catalog_model::protocol::DIFFERS;
 use cluster_config::hint::TOOL;
-use http_api::symptoms::{IS_SICK, UNREADY, diagnose, is_unready, unready_state};
+use http_api::symptoms::{HALTED, IS_SICK, UNREADY, diagnose, is_unready, unready_state};
 use local_cluster::launch::{Cluster, State, supervised_in};
 use serde::Serialize;
 use server_kit::{
     agreement::{self, ReplicaState},
+    failed_entry::blocked_line,
     outage, say,
     table::table,
     text::shown_json,
@@ -21,7 +22,7 @@ use crate::probe::{self, Status};
 #[derive(Debug, Serialize)]
 struct NodeState {
     node: String,
-    /// `up`, `down`, `paused`, or if it runs but does not serve: `starting`, `stalled`, `sick` or `unready`.
+    /// `up`, `down`, `paused`, or if it runs but does not serve: `starting`, `stalled`, `sick`, `halted` or `unready`.
     state: &'static str,
     pid: Option<i32>,
     address: Option<String>,
@@ -54,6 +55,9 @@ pub async fn status(cluster: &Cluster, json: bool) -> anyhow::Result<()> {
             say!("{why}");
         }
         super::archiver::print_status(cluster, &statuses);
+        if let Some(line) = blocked_line(statuses.values().map(|status| &status.blocked_requests[..])) {
+            say!("{line}");
+        }
         for (node, status) in &statuses {
             status.warnings.iter().filter(|it| !it.contains(IS_SICK)).for_each(|warning| say!("{node}: {warning}"));
         }
@@ -71,6 +75,7 @@ pub async fn status(cluster: &Cluster, json: bool) -> anyhow::Result<()> {
             name: node,
             address: address.as_deref().unwrap_or_default(),
             answers: *state == "up" || is_unready(state),
+            has_halted: *state == HALTED,
         });
         if let Some(why) = outage::explain(&servers.collect::<Vec<_>>(), leader.is_some(), cluster.is_installed) {
             say!("{why}");

@@ -241,7 +241,8 @@ class Attempts:
         if status == 409 and re.match(r"POST /v1/holds/[^/]+/order", self._what):
             return code == "cancelled"
         # Only these come from the replicas, which know what became of an earlier attempt.
-        return status in (404, 409, 412, 422) and code not in ("not-found", "upgrade-required", "expired")
+        is_about_attempt = code in ("not-found", "upgrade-required", "expired", "request-blocked")
+        return status in (404, 409, 412, 422) and not is_about_attempt
 
     def _give_up(self, why: str) -> None:
         """Begins no more attempts. Raises once none is running, because until then one can still succeed."""

@@ -5,6 +5,7 @@ pub(super) const RESTORE: &str = "\
 catalogctl cannot restore. For a restore or disaster recovery, use these programs:
   cluster-config apply --restore FILE|URL   restores a production store from a backup or from the archive
   cluster-config restore FILE               restores a cluster on this machine; in a clone, make restore BACKUP=FILE
+  cluster-config rescue                     makes a store sell again that has halted, or has lost most of its disks
   catalog-raft --recover URL FILE           writes a backup from the archive, up to any time or revision
   catalog-raft --rescue FOLDER FILE         writes a backup from the disk of a stopped replica
 Read the steps first: \"When something is lost\", docs/operations/recovery.md in the manual.";

@@ -12,10 +12,11 @@ use std::{
 
 use cluster_config::{hint::TOOL, layout::is_loopback};
 use futures::future::join_all;
-use http_api::symptoms::{IS_SICK, is_unready};
+use http_api::symptoms::{HALTED, IS_SICK, is_unready};
 use installer::bundle;
 use server_kit::{
     archive_status::ArchiveStatus,
+    failed_entry::blocked_line,
     outage,
     security::{
         inspect,
@@ -147,8 +148,12 @@ async fn check_rights(tools: &Tools) -> Result<(), Failure> {
 /// Why nothing can be bought. `None` if the store can sell.
 fn outage(tools: &Tools, servers: &[Server]) -> Option<String> {
     let (name, is_installed) = (&tools.store.cluster.name, tools.store.cluster.is_installed());
-    let seen =
-        servers.iter().map(|one| outage::Server { name: &one.node, address: &one.address, answers: answers(one) });
+    let seen = servers.iter().map(|one| outage::Server {
+        name: &one.node,
+        address: &one.address,
+        answers: answers(one),
+        has_halted: one.state == HALTED,
+    });
     let seen: Vec<_> = seen.collect();
     if !servers.iter().any(answers) {
         if let Some(layout) = &tools.store.cluster.layout
@@ -200,6 +205,9 @@ fn print(tools: &mut Tools, servers: &[Server]) -> Result<(), Failure> {
     }
     if let Some(why) = disagreement(servers) {
         tools.out.line(why)?;
+    }
+    if let Some(line) = blocked_line(reported(servers).map(|said| &said.blocked_requests[..])) {
+        tools.out.line(line)?;
     }
     if let Some(level) = reported(servers).filter_map(|said| said.level).max() {
         let last = reported(servers).filter_map(|said| said.last_backup).min_by_key(|backup| backup.age_seconds);

@@ -156,6 +156,16 @@ fn refusals_are_not_retried() {
 }
 
 #[test]
+fn a_blocked_request_is_not_retried_and_denies_no_earlier_attempt() {
+    let store = FakeStore::open(3);
+    store.reply_with([Reply::Refuse(422, "request-blocked", None)]);
+    ctl(&store, &["buy", "1"]).expect(1).says("catalogctl status lists the blocked requests");
+    assert_eq!(store.state().received.len(), 1);
+    store.reply_with([Reply::LoseAnswer, Reply::Refuse(422, "request-blocked", None)]);
+    ctl(&store, &["set-cost", "1", "9"]).expect(4);
+}
+
+#[test]
 fn if_a_front_end_is_down_the_next_is_asked() {
     let (store, gone) = (FakeStore::open(3), FakeStore::open(0).address.clone());
     let both = format!("{gone},http://{}", store.address);

@@ -106,7 +106,7 @@ impl Outcome {
             Self::Shipped(_) | Self::Transferred(_) | Self::WarehouseCounted(_) | Self::WebhookChanged(_) => Old::Loaded(0),
             Self::Reported(_) | Self::Refunded(_) => Old::Loaded(0),
             Self::HoldsReleased(_) => Old::Released,
-            Self::BasketRefused(_) => Old::Invalid,
+            Self::BasketRefused(_) | Self::Blocked(_) => Old::Invalid,
             Self::Annotated(annotated) => annotated.outcome.into_legacy(form),
             // No frozen action has these outcomes.
             Self::UpgradeRequired { .. }

@@ -4,12 +4,13 @@ use std::{collections::BTreeMap, time::Duration};
 
 use catalog_model::protocol::DIFFERS;
 use futures::future::join_all;
-use http_api::symptoms::{Diagnosis, UNREADY, diagnose, unready_state};
+use http_api::symptoms::{Diagnosis, HALTED, UNREADY, diagnose, unready_state};
 use reqwest::Client;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use server_kit::{
     agreement::{self, ReplicaState},
     archive_status::ArchiveStatus,
+    failed_entry::FailedEntry,
 };
 
 use crate::commands::Tools;
@@ -39,6 +40,9 @@ struct ServerView {
     role: Option<String>,
     term: Option<u64>,
     applied: Option<u64>,
+    #[serde(default)]
+    halted: bool,
+    why: Option<String>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -56,6 +60,12 @@ pub(super) struct Status {
     pub last_backup: Option<LastBackup>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub archive: Option<ArchiveStatus>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub blocked_requests: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failed_entry: Option<FailedEntry>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub next_step: Option<String>,
     /// Shown among those of its [`Server`].
     #[serde(default, skip_serializing)]
     pub warnings: Vec<String>,
@@ -71,7 +81,7 @@ pub(super) struct LastBackup {
 #[derive(Debug, Serialize)]
 pub(super) struct Server {
     pub node: String,
-    /// `up`, `down`, or if it answers but does not serve: `starting`, `stalled`, `sick` or `unready`.
+    /// `up`, `down`, or if it answers but does not serve: `starting`, `stalled`, `sick`, `halted` or `unready`.
     pub state: &'static str,
     pub address: String,
     /// Why it does not serve.
@@ -89,7 +99,7 @@ pub(super) struct Server {
 #[derive(Debug, Clone, Serialize)]
 #[serde(untagged)]
 pub(super) enum Replica {
-    Reported(Status),
+    Reported(Box<Status>),
     /// Reported by a front end, because the replica cannot be reached from here.
     Viewed {
         role: Option<String>,
@@ -131,7 +141,7 @@ pub(super) async fn look(tools: &Tools) -> Vec<Server> {
         for (known, seen) in [(&mut catalogs, cluster.catalogs), (&mut orders, cluster.orders)] {
             for seen in seen {
                 let before = known.entry(seen.node.clone()).or_default();
-                if seen.active || before.node.is_empty() {
+                if seen.active || seen.halted || before.node.is_empty() {
                     *before = seen;
                 }
             }
@@ -156,7 +166,8 @@ pub(super) async fn look(tools: &Tools) -> Vec<Server> {
 
 async fn replica(http: &Client, scheme: &str, seen: ServerView) -> Server {
     let front = format!("{scheme}://{}", seen.address);
-    let (said, server) = tokio::join!(get::<Status>(http, &front, "/v1/status"), server(http, scheme, seen.clone()));
+    let (said, server) =
+        tokio::join!(get::<Box<Status>>(http, &front, "/v1/status"), server(http, scheme, seen.clone()));
     let ServerView { active, role, term, applied, .. } = seen;
     let seen = Replica::Viewed { role, term, applied };
     let replica = said.map(Replica::Reported).or(active.then_some(seen));
@@ -165,7 +176,7 @@ async fn replica(http: &Client, scheme: &str, seen: ServerView) -> Server {
 
 /// Asks a server whether it serves. If it cannot be reached from here, the report of the front ends counts.
 async fn server(http: &Client, scheme: &str, seen: ServerView) -> Server {
-    let ServerView { node, address, active, .. } = seen;
+    let ServerView { node, address, active, halted, why: reported_why, .. } = seen;
     let sent = http.get(format!("{scheme}://{address}/readyz")).timeout(QUICK).send().await;
     let (state, why) = match sent {
         Ok(answer) if answer.status().is_success() => ("up", None),
@@ -174,6 +185,7 @@ async fn server(http: &Client, scheme: &str, seen: ServerView) -> Server {
             (unready_state(&why).unwrap_or(UNREADY), Some(why))
         }
         Err(_) if active => ("up", None),
+        Err(_) if halted => (HALTED, reported_why),
         Err(_) => ("down", None),
     };
     Server { node, state, address, why, lag: None, warnings: Vec::new(), replica: None }
@@ -193,7 +205,7 @@ fn why(body: &[u8]) -> String {
 
 pub(super) fn reported(servers: &[Server]) -> impl Iterator<Item = &Status> {
     servers.iter().filter_map(|server| match &server.replica {
-        Some(Replica::Reported(status)) => Some(status),
+        Some(Replica::Reported(status)) => Some(&**status),
         _ => None,
     })
 }
@@ -217,7 +229,8 @@ fn leader(servers: &[Server]) -> Option<&Status> {
 pub(super) fn is_led(servers: &[Server]) -> bool {
     let replicas = servers.iter().filter(|server| server.node.starts_with("catalog-"));
     let can_say = reported(servers).count();
-    let states = replicas.clone().filter_map(|server| match server.replica.as_ref()? {
+    let running = replicas.clone().filter(|server| server.state != HALTED);
+    let states = running.filter_map(|server| match server.replica.as_ref()? {
         Replica::Reported(said) => Some((said.role.as_str(), said.term)),
         Replica::Viewed { role, term, .. } if can_say == 0 => Some((role.as_deref()?, (*term)?)),
         Replica::Viewed { .. } => None,
@@ -233,7 +246,8 @@ pub(super) fn answers(server: &Server) -> bool {
 /// Whether there is no leader although enough replicas are up to elect one.
 pub(super) fn is_electing(servers: &[Server]) -> bool {
     let replicas = servers.iter().filter(|server| server.node.starts_with("catalog-"));
-    !is_led(servers) && replicas.clone().filter(|server| answers(server)).count() > replicas.count() / 2
+    !is_led(servers)
+        && replicas.clone().filter(|server| answers(server) && server.state != HALTED).count() > replicas.count() / 2
 }
 
 pub(super) fn disagreement(servers: &[Server]) -> Option<String> {

@@ -28,7 +28,7 @@ impl Store {
         }
         let layout = Layout::parse(&text, "layout.toml".as_ref()).unwrap();
         let archive = Some(ArchiveStatus { revision: Some(9), ..ArchiveStatus::default() });
-        let replica = Some(Replica::Reported(Status { archive, ..Status::default() }));
+        let replica = Some(Replica::Reported(Box::new(Status { archive, ..Status::default() })));
         let servers = layout.http_addresses().map(|(node, address)| {
             let (node, address, replica) = (node.into(), address.into(), replica.clone());
             Server { node, address, replica, state: "up", why: None, lag: None, warnings: Vec::new() }

@@ -1,0 +1,70 @@
+//! The operator's next step for a halted replica. It depends on what the replicas that still run have done with the entry.
+
+use catalog_model::protocol::Status;
+use cluster_config::hint::{TOOL, UPGRADE};
+use server_kit::failed_entry::{FailedEntry, RUNBOOK};
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum NextStep {
+    /// A majority runs, but has not applied the entry yet. Or the other replicas have not been asked yet.
+    Wait,
+    /// A majority has applied the entry, so the store sells.
+    RepairReplica { version: String },
+    /// The entry may have been acknowledged, and too few replicas run.
+    InstallProgram { replica: String, version: String },
+    /// No running replica has applied the entry, and a request may be its cause.
+    FixOrRescue,
+    /// The same, but no request can be blocked.
+    Fix,
+}
+
+impl NextStep {
+    /// `running` has the status of each other replica that responds.
+    pub(super) fn of(entry: &FailedEntry, voters: usize, running: &[Status]) -> Self {
+        let majority = voters / 2 + 1;
+        let running: Vec<&Status> = running.iter().filter(|status| status.voters.contains(&status.id)).collect();
+        let applied: Vec<&&Status> = running.iter().filter(|status| status.applied >= entry.index).collect();
+        match applied.first() {
+            Some(status) if applied.len() >= majority => Self::RepairReplica { version: status.version.clone() },
+            _ if running.len() >= majority => Self::Wait,
+            Some(status) => Self::InstallProgram { replica: status.node.clone(), version: status.version.clone() },
+            None if entry.may_be_caused_by_request() => Self::FixOrRescue,
+            None => Self::Fix,
+        }
+    }
+
+    /// For programs and alerts.
+    pub(super) fn code(&self) -> &'static str {
+        match self {
+            Self::Wait => "wait",
+            Self::RepairReplica { .. } => "repair-replica",
+            Self::InstallProgram { .. } => "install-program",
+            Self::FixOrRescue => "fix-or-rescue",
+            Self::Fix => "fix",
+        }
+    }
+
+    /// For the operator of the replica `name`.
+    pub(super) fn text(&self, name: &str) -> String {
+        let step = match self {
+            Self::Wait => "The other replicas may still apply the entry: check again in a few seconds".to_owned(),
+            Self::RepairReplica { version } => format!(
+                "A majority has applied the entry with version {version}, and the store sells. If that is another build, \
+                 install it here: {UPGRADE}. Otherwise this machine is at fault: stop and replace {name}"
+            ),
+            Self::InstallProgram { replica, version } => format!(
+                "{replica} has applied the entry, so the entry stands: do not rescue. Install the program of {replica}, \
+                 version {version}, on the other replicas: {UPGRADE}"
+            ),
+            Self::FixOrRescue => format!(
+                "No running replica has applied the entry. Install a fixed program: {UPGRADE}. Or, to sell again without \
+                 one, drop the entry and block its request: {TOOL} rescue"
+            ),
+            Self::Fix => format!(
+                "No running replica has applied the entry, and no request has caused the panic, so a rescue cannot help. \
+                 Install a fixed program: {UPGRADE}"
+            ),
+        };
+        format!("{step}. See {RUNBOOK}")
+    }
+}
