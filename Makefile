@@ -26,6 +26,8 @@ PEER ?=
 # The folder that `make backup` writes to, and the file that `make restore` reads.
 TO ?= backups
 BACKUP ?=
+# FORCE=yes has `make rescue` go on although acknowledged orders may be lost.
+FORCE ?=
 # The replica that `make demo` kills: a name or `leader`. Default: catalog-2, then the leader.
 VICTIM ?=
 # The size of the sale in `make drop`.
@@ -93,11 +95,13 @@ secure := $(if $(filter yes,$(SECURE)),--secure)
 $(if $(filter-out yes no,$(EXAMPLES)),$(error EXAMPLES is yes or no, not $(EXAMPLES)))
 $(if $(filter-out source,$(ROCKSDB)),$(error ROCKSDB is source or empty, not $(ROCKSDB)))
 $(if $(filter-out long hosts simulation,$(SUITE))$(word 2,$(SUITE)),$(error SUITE is long, hosts or simulation, not $(SUITE)))
+$(if $(filter-out yes no,$(FORCE)),$(error FORCE is yes or no, not $(FORCE)))
+force := $(if $(filter yes,$(FORCE)),--force)
 sick := $(if $(filter yes,$(SICK)),--sick)
 examples := $(if $(filter no,$(EXAMPLES)),--no-examples)
 
 .DEFAULT_GOAL := help
-.PHONY: help up demo drop test test-full test-rules test-upgrade status kill stop restart upgrade backup restore pause resume logs down clean check fix bench cost growth questions bench-peers microbench faults faults-mutants overload simulate simulation tools build harness browser page images compose-up compose-demo compose-down dist replace add remove
+.PHONY: help up demo drop test test-full test-rules test-upgrade status kill stop restart upgrade backup restore rescue pause resume logs down clean check fix bench cost growth questions bench-peers microbench faults faults-mutants overload simulate simulation tools build harness browser page images compose-up compose-demo compose-down dist replace add remove
 
 # A line that begins with `##@` names the group of the targets below it. Lines with the same name form one group.
 help:
@@ -159,6 +163,12 @@ backup: ## backs up everything, without downtime [TO=backups]
 restore: build ## prepares a backup, which the next make up restores; first run make down, and move run/catalog-* aside [BACKUP=FILE]
 	@if [ -z '$(BACKUP)' ]; then echo 'name a backup: make restore BACKUP=backups/...' >&2; exit 1; fi
 	@$(BUILT)/cluster-config $(layout) restore --from $(BUILT) '$(BACKUP)'
+
+# A build would delay the rescue, so it is made only for a cluster whose programs lack the command.
+rescue: ## makes the store sell again after its replicas have halted, or most disks are lost; run it again to resume [FORCE=yes]
+	@if [ ! -x $(INSTALLED) ]; then echo 'no cluster here: run make up first' >&2; exit 1; fi
+	@if $(INSTALLED) rescue --help >/dev/null 2>&1; then $(INSTALLED) $(layout) rescue $(force); \
+	else $(MAKE) --no-print-directory build && $(BUILT)/cluster-config $(layout) rescue --from $(BUILT) $(force); fi
 
 ##@ Try failures
 pause: ## freezes a node (SIGSTOP) [NODE=...]
@@ -223,7 +233,7 @@ test-upgrade: tools ## tests a rolling upgrade from the real programs of an earl
 	@$(tests) upgrade '$(FROM)'
 
 .PHONY: test-systemd test-kubernetes release-check
-test-systemd: $(if $(PROGRAMS),,build) ## tests the Debian package under a real systemd; needs root and micromamba [PROGRAMS=FOLDER ONLY=units,by-hand,go-live,access,recovery,upgrade,verdict SEED=1 RELEASE=1.4.0]
+test-systemd: $(if $(PROGRAMS),,build) ## tests the Debian package under a real systemd; needs root and micromamba [PROGRAMS=FOLDER ONLY=units,by-hand,go-live,access,recovery,rescue,upgrade,verdict SEED=1 RELEASE=1.4.0]
 	@ONLY='$(ONLY)' SEED='$(SEED)' RELEASE='$(RELEASE)' tests/deploy/systemd '$(or $(PROGRAMS),$(BUILT))'
 
 test-kubernetes: $(if $(PROGRAMS),,build) ## tests the Helm chart on a real Kubernetes; needs root, Docker and micromamba [PROGRAMS=FOLDER]

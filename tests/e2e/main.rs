@@ -9,6 +9,7 @@ mod crash;
 mod csrf;
 mod dev_store;
 mod disk;
+mod failed_entries;
 mod faulty_peers;
 mod golden;
 mod histories;

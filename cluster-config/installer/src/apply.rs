@@ -13,6 +13,7 @@ mod firewall;
 mod fleet;
 mod plan;
 mod replacement;
+mod rescue;
 mod restore;
 pub(crate) mod tokens;
 
@@ -27,6 +28,7 @@ use cluster_config::{Layout, layout::edit};
 use rustix::fs::{FlockOperation, flock};
 use server_kit::{output::note, say};
 
+pub use self::rescue::rescue;
 use self::{
     aside::Aside,
     fleet::{Fleet, Member},
@@ -74,13 +76,13 @@ pub struct Apply {
 impl Apply {
     pub fn run(&self, layout: &str) -> anyhow::Result<()> {
         let loaded = Layout::load(layout)?;
-        let path = loaded.file.as_deref().context("an included layout has no machines: run cluster-config init")?;
-        ensure!(
-            !path.with_file_name(INSTALLED_BUNDLE).exists(),
-            "this is a machine's layout: run this in the operator's folder. If that is lost, see cluster-config pull --help"
-        );
+        let path = operators_path(&loaded)?;
         let _lock = lock(path)?;
-        let hosts = bundle::hosts(&loaded);
+        self.run_locked(&loaded, path)
+    }
+
+    fn run_locked(&self, loaded: &Layout, path: &Path) -> anyhow::Result<()> {
+        let hosts = bundle::hosts(loaded);
         if let Some(unknown) = self.without.iter().find(|host| !hosts.contains(host)) {
             bail!("the layout has no machine {unknown}: name one of {}", hosts.join(", "));
         }
@@ -89,7 +91,7 @@ impl Apply {
 
         let _sharing = Sharing::begin();
         let (original, mut has_begun) = (fs::read_to_string(path)?, false);
-        let applied = self.survey(&loaded, path, package).and_then(|fleet| {
+        let applied = self.survey(loaded, path, package).and_then(|fleet| {
             let applied = self.apply(&fleet, path, &mut has_begun);
             for member in fleet.members.iter().filter(|_| package.is_some()) {
                 // The next upload removes what stays.
@@ -103,7 +105,7 @@ impl Apply {
             edit::save(path, &original)?;
             let bundles = path.with_file_name(bundle::MACHINES);
             replacement.new.iter().for_each(|new| drop(fs::remove_file(bundles.join(bundle::file_name(new)))));
-            bundle::refresh(&loaded)?;
+            bundle::refresh(loaded)?;
         }
         applied
     }
@@ -171,6 +173,11 @@ impl Apply {
             fs::remove_file(marker)?;
         }
         changed.map_err(|error| anyhow!("{error:#}\napply has stopped: correct the cause, and run it again"))?;
+        // The store sells, so the backup of a rescue is out of date.
+        let rescue = path.with_file_name(crate::rescue::FOLDER);
+        if rescue.join(crate::rescue::BACKUP).exists() {
+            crate::rescue::forget(&rescue)?;
+        }
         retire(fleet)?;
         if self.restore.restore.is_some() || self.put_back.is_some() {
             let restored = tokens::adopt_after_restore(path).context(
@@ -312,6 +319,15 @@ fn retire(fleet: &Fleet) -> anyhow::Result<()> {
         fs::remove_file(bundle)?;
     }
     Ok(())
+}
+
+fn operators_path(layout: &Layout) -> anyhow::Result<&Path> {
+    let path = layout.file.as_deref().context("an included layout has no machines: run cluster-config init")?;
+    ensure!(
+        !path.with_file_name(INSTALLED_BUNDLE).exists(),
+        "this is a machine's layout: run this in the operator's folder. If that is lost, see cluster-config pull --help"
+    );
+    Ok(path)
 }
 
 fn lock(layout: &Path) -> anyhow::Result<File> {

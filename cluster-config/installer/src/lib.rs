@@ -1,5 +1,5 @@
-//! Sets up a store for production, and changes it: the commands `init`, `bundle`, `install`, `apply` and `pull` of the program
-//! `cluster-config`.
+//! Sets up a store for production, and changes it: the commands `init`, `bundle`, `install`, `apply`, `rescue` and `pull` of
+//! the program `cluster-config`.
 //!
 //! `machine` has what is done on one machine. `install` does that by hand, and `apply` on all machines, through `step`.
 //!
@@ -14,5 +14,6 @@ pub mod init;
 pub mod install;
 mod machine;
 pub mod pull;
+pub mod rescue;
 mod ssh;
 pub mod step;

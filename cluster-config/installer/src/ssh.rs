@@ -15,13 +15,13 @@ use std::{
     thread,
 };
 
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
 use serde::de::DeserializeOwned;
 use server_kit::{say, text::shell_word};
 
 pub use self::{failure::Failure, shared::Sharing};
 use crate::{
-    machine::package::Package,
+    machine::{package::Package, recovery},
     step::messages::{RESPONSE, Request},
 };
 
@@ -46,6 +46,8 @@ const KEEP_PROGRAM: &str = "for at in $bin /usr/local/bin /usr/bin; do if knows 
     then cp --remove-destination $at/cluster-config $cache/cluster-config; break; fi; done";
 /// What a script prints after this line is its error.
 const FAILURE: &str = "cluster-config-failure";
+/// What a script prints after this line is a backup.
+const BACKUP_FOLLOWS: &str = "cluster-config-backup";
 /// These override the operator's configuration. A second connection could not bind the forwarded ports again, and the log level keeps
 /// the causes of failures while it drops banners.
 const OPTIONS: [&str; 5] =
@@ -88,6 +90,25 @@ pub fn ask<T: DeserializeOwned>(host: &str, request: &Request, rest: impl Read +
     // The parser's message could quote a key.
     let response: Option<Result<T, String>> = serde_json::from_str(&response).ok();
     response.context("its response is not understood: use the same release here")?.map_err(anyhow::Error::msg)
+}
+
+/// Copies the backup that a step has written on `host`. Returns its length.
+pub fn download_backup(host: &str, to: &mut File) -> anyhow::Result<u64> {
+    let script = format!("echo; echo {BACKUP_FOLLOWS}; cat {}", recovery::staged().display());
+    let mut ssh = spawn(command(host, &shared::options(host)?).arg(as_root(&script)))?;
+    drop(ssh.stdin.take());
+    let (from, errors) = ssh.stdout.take().zip(ssh.stderr.take()).context("both are pipes")?;
+    let complaint = thread::spawn(|| read_all(errors));
+    let mut from = BufReader::new(from);
+    // A login script may print before the command does.
+    (&mut from).split(b'\n').map_while(Result::ok).find(|line| line == BACKUP_FOLLOWS.as_bytes());
+    let copied = io::copy(&mut from, to);
+    drop(from);
+    let status = ssh.wait()?;
+    let copied = copied.context("the backup cannot be saved")?;
+    let complaint = complaint.join().unwrap_or_default();
+    ensure!(status.success(), "the backup cannot be fetched from {host} ({status}): {}", complaint.trim());
+    Ok(copied)
 }
 
 /// Runs a script of any length, and returns its response.

@@ -7,6 +7,7 @@ mod change;
 mod check;
 pub(crate) mod messages;
 mod recover;
+mod rescue;
 
 use std::{
     fs,
@@ -86,6 +87,7 @@ async fn run(
             return Ok(json!(check::report(machine, package, may_set_aside, put_back.as_deref()).await?));
         }
         Step::Recover(request) => return Ok(json!(recover::run(machine, *request).await?)),
+        Step::Rescue(step) => return rescue::run(machine, step).await,
         Step::RevokeTokens => {
             machine.revoke_tokens()?;
             let layout = machine.before.as_ref().context("no layout is installed")?;

@@ -9,6 +9,7 @@ pub mod machines;
 mod majority;
 mod membership;
 pub mod replicas;
+pub mod rescue;
 pub mod restart;
 pub mod restore;
 mod services;

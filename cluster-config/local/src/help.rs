@@ -25,6 +25,8 @@ const PRODUCTION: Group = Group {
             "Go back to a point in time. This drops all later orders",
         ),
         ("apply --put-back before.2026-12-24T150000Z", "Undo a restore"),
+        ("rescue", "Sell again after the replicas have halted at a log entry"),
+        ("rescue --force --package catalog-store_*.deb", "Sell again after losing two machines of three"),
         ("pull", "Update a copy of the operator's folder that has missed a change"),
         ("pull 10.1.0.11", "Make a new operator's folder, if yours is lost"),
         ("bundle -c shop/layout.toml", "Write the bundles, to install them by hand"),

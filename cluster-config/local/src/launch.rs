@@ -14,6 +14,7 @@ use std::{
 };
 
 use anyhow::{Context, bail, ensure};
+use installer::rescue;
 use rustix::{
     fs::{FlockOperation, flock},
     process::Signal,
@@ -117,6 +118,11 @@ impl Cluster {
         if self.process(node).is_some() {
             return Ok(false);
         }
+        // With some folders set aside, the replicas could found a new, empty store.
+        ensure!(
+            !self.run_dir.join(rescue::FOLDER).join(rescue::PLAN).exists(),
+            "cannot start {node}, because a rescue was interrupted: run {TOOL} rescue again"
+        );
         let program = self.program(binary);
         ensure!(program.is_file(), "cannot start {node}: {} is missing; run {TOOL} up", program.display());
         self.wait_for_ports(node)?;

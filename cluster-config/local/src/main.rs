@@ -26,7 +26,7 @@ mod programs;
 #[command(name = "cluster-config", version, after_help = help::CLOSING)]
 struct Cli {
     /// The layout: the number of an included one (1 to 4), or a path. Default: the layout that runs here. Without one, `up` takes 4,
-    /// and `status`, `replace`, `add` and `remove` take /etc/catalog-store/layout.toml. `apply`, `pull`, `bundle` and
+    /// and `status`, `replace`, `add` and `remove` take /etc/catalog-store/layout.toml. `apply`, `pull`, `bundle`, `rescue` and
     /// `add --host` take shop/layout.toml, or else layout.toml.
     #[arg(short = 'c', long = "config", global = true)]
     config: Option<String>,
@@ -111,6 +111,23 @@ enum Command {
         /// Folder of built programs. Default: the folder of this program.
         #[arg(long)]
         from: Option<PathBuf>,
+    },
+    /// Makes a store sell again that has halted at a log entry, or has lost most of its disks.
+    ///
+    /// It stops the servers, restores a backup of the most advanced replica's folder, blocks the request on which the rules
+    /// panic, and starts the servers. It keeps the old folders, and refuses if it could lose an acknowledged order. If it is
+    /// interrupted, run it again. It acts on the cluster in the run folder, or else over ssh on the machines of the
+    /// operator's folder. See docs/operations/failed-entries.md in the manual.
+    Rescue {
+        /// Rescues even if acknowledged orders may be lost, as when disks are gone for good.
+        #[arg(long)]
+        force: bool,
+        /// On this machine: a folder of built programs to use and install. Default: the folder of this program.
+        #[arg(long)]
+        from: Option<PathBuf>,
+        /// Over ssh: a Debian package or tarball to use and install. New machines and those with 1.4.0 need one.
+        #[arg(long, value_name = "FILE", conflicts_with = "from")]
+        package: Option<PathBuf>,
     },
     /// Freezes a server (SIGSTOP).
     Pause {
@@ -287,16 +304,31 @@ async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
             if *no_examples {
                 examples::leave_out(&mut cluster)?;
             }
-            if *secure {
-                return commands::up::up_secure(cluster, from.as_deref()).await;
+            let code = match secure {
+                true => commands::up::up_secure(cluster, from.as_deref()).await?,
+                false => commands::up::up(&cluster, from.as_deref(), *check).await?,
+            };
+            if code == ExitCode::SUCCESS {
+                commands::rescue::forget_if_staged(run_dir)?;
             }
-            return commands::up::up(&cluster, from.as_deref(), *check).await;
+            return Ok(code);
         }
         Command::Restore { backup, from } => {
             let cluster = run_folder::create(config, run_dir)?;
             let from = programs::folder(from.as_deref(), run_dir)?;
             commands::restore::restore(&cluster, &from, backup)?;
         }
+        Command::Rescue { force, from, package } => match named() {
+            Ok(cluster) if !cluster.is_installed && package.is_none() => {
+                let from = programs::to_install(from.as_deref(), run_dir)?;
+                commands::rescue::rescue(cluster, from.as_deref(), *force).await?;
+            }
+            Err(error) if config.is_some() || bundle::operators_layout(None).is_err() => return Err(error),
+            _ => {
+                anyhow::ensure!(from.is_none(), "--from is for a cluster on this machine: over ssh, use --package");
+                installer::apply::rescue(bundle::operators_layout(config)?, package.as_deref(), *force)?;
+            }
+        },
         Command::Dev(options) => {
             anyhow::ensure!(
                 config.is_none() && cli.run_dir.is_none(),

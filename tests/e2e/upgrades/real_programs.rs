@@ -7,6 +7,7 @@
 
 mod baskets;
 mod channels;
+mod failed_entry;
 mod features;
 mod mixed_group;
 mod operator_folder;

@@ -66,7 +66,7 @@ pub(super) fn put_back(fleet: &Fleet, name: &str, aside: &Aside) -> anyhow::Resu
         .context("the store is stopped: run this command again")
 }
 
-fn stop(fleet: &Fleet) -> anyhow::Result<()> {
+pub(super) fn stop(fleet: &Fleet) -> anyhow::Result<()> {
     if fleet.members.iter().any(|member| member.report.was_installed) {
         say!("stopping the store");
         fleet.members.iter().try_for_each(|member| member.run(Step::StopSelling))?;

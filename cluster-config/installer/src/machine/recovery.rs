@@ -96,11 +96,12 @@ pub fn check(backup: &Path) -> anyhow::Result<()> {
     run(Command::new(program("catalogctl")?).args(["backup", "--check"]).arg(std::path::absolute(backup)?))
 }
 
-fn staged() -> PathBuf {
+pub fn staged() -> PathBuf {
     Path::new(DATA).join(format!("{WORK}staged/recovered.backup"))
 }
 
-fn begin() -> anyhow::Result<PathBuf> {
+/// Makes an empty folder for [`staged`], and returns that path.
+pub fn begin() -> anyhow::Result<PathBuf> {
     clear()?;
     DirBuilder::new().recursive(true).mode(0o750).create(DATA)?;
     DirBuilder::new().mode(0o700).create(staged().parent().context("it is in a folder")?)?;

@@ -72,6 +72,19 @@ pub enum Step {
     },
     /// Follows when all machines serve. Until then, an interrupted restore can be repeated.
     Finish,
+    Rescue(RescueStep),
+}
+
+#[derive(Serialize, Deserialize)]
+pub enum RescueStep {
+    /// Responds with the examination of the stopped replica's folder, or with why that cannot be read.
+    Examine,
+    /// Responds with the archive's last revision of this store.
+    LastArchived { group: String },
+    /// Writes a backup of the folder, and responds with its length. The next `Check` removes it.
+    WriteBackup { revision: u64 },
+    /// Starts the servers as they are installed, after a refusal.
+    Start,
 }
 
 #[derive(Clone, Serialize, Deserialize)]

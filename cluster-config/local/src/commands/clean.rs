@@ -10,7 +10,8 @@ use server_kit::say;
 use super::down::running_in;
 
 /// Made by the launcher and the demo.
-const LAUNCHER_FILES: [&str; 6] = ["cluster.json", "group.lock", "keeper.lock", "keeper.out", "demo", "demo.txt"];
+const LAUNCHER_FILES: [&str; 8] =
+    ["cluster.json", "group.lock", "keeper.lock", "keeper.out", "rescue", "rescue.lock", "demo", "demo.txt"];
 /// The cluster's copy of a shipped layout, and what it refers to. Beside a user's layout, these are the user's.
 const LAYOUT_FILES: [&str; 5] = ["layout.toml", "no-items.csv", "tokens.toml", "tls", "tls-authority"];
 /// What follows a server's name and a dot. A rotated log has a number after that.

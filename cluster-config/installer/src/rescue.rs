@@ -1,0 +1,102 @@
+//! `rescue`: makes a store sell again that has halted at a log entry, or has lost most of its disks. It restores a backup of
+//! the most advanced replica's folder, and blocks the request on which the rules panic.
+//!
+//! This module has what a rescue on this machine and one over ssh share: how folders are read, and the decision.
+
+mod decision;
+
+use std::{
+    fs, io,
+    path::Path,
+    process::{Command, Stdio},
+    time::Duration,
+};
+
+use anyhow::{Context, ensure};
+use archive::{History, HistoryId, Store};
+use cluster_config::{ArchiveUrl, Layout};
+use server_kit::{examination::Examination, failed_entry::blocked_line, say};
+
+pub use self::decision::{Folder, Plan, Survey, refuse_missing};
+pub use crate::machine::aside::new_name as new_aside_name;
+
+/// The folder of an unfinished rescue, beside the layout or in the run folder.
+pub const FOLDER: &str = "rescue";
+/// The [`Plan`] in that folder. It is written last, so the backup beside it is complete.
+pub const PLAN: &str = "plan.json";
+pub const BACKUP: &str = "rescued.backup";
+
+/// The exit status of `catalog-raft --rescue` for a backup that leaves something out. The examination has shown what.
+const INCOMPLETE: i32 = 3;
+/// Sales wait meanwhile, and `--force` goes on without the archive.
+const ARCHIVE_RETRIES: Duration = Duration::from_secs(10);
+
+/// What a rescue of `folder` would find, or why it cannot be read. `program` is `catalog-raft`, which works beside `scratch`.
+pub fn examine(mut program: Command, folder: &Path, scratch: &Path) -> anyhow::Result<Result<Examination, String>> {
+    let output = program.arg("--rescue").args([folder, scratch]).arg("--examine").stderr(Stdio::piped()).output();
+    let output = output.context("cannot run catalog-raft")?;
+    if !output.status.success() {
+        let printed = String::from_utf8_lossy(&output.stderr);
+        let why = printed.lines().last().unwrap_or_default().trim_start_matches("catalog-raft: ");
+        return Ok(Err(format!("{why} ({})", output.status)));
+    }
+    serde_json::from_slice(&output.stdout).context("catalog-raft is of another release: install one package").map(Ok)
+}
+
+/// Writes a backup of `folder` that must end at `revision`.
+pub fn write_backup(mut program: Command, folder: &Path, backup: &Path, revision: u64) -> anyhow::Result<()> {
+    let output = program.arg("--rescue").args([folder, backup]).stderr(Stdio::piped()).output();
+    let output = output.context("cannot run catalog-raft")?;
+    let printed = String::from_utf8_lossy(&output.stderr);
+    ensure!(matches!(output.status.code(), Some(0 | INCOMPLETE)), "no backup was written:\n{}", printed.trim());
+    let (written, _) = snapshot_file::peek_state(fs::File::open(backup)?)?;
+    ensure!(
+        written == revision,
+        "the backup ends at revision {written} instead of {revision}, so the rules fail only at times: run this again"
+    );
+    Ok(())
+}
+
+/// The last revision that the archive has of the store `group`; 0 if it has none.
+pub async fn last_archived(url: &ArchiveUrl, variables: archive::Variables, group: &str) -> anyhow::Result<u64> {
+    let store = Store::open_with(url, variables)?.retrying_for(ARCHIVE_RETRIES, |line| say!("{line}"));
+    let group: HistoryId = group.parse().ok().context("the id of the store is not understood")?;
+    let Some(id) = group.latest_in(&store.histories().await?) else { return Ok(0) };
+    let mut history = History::with_bases(&store, id).await?;
+    history.list_segments(&store, history.newest_base(), None).await?;
+    Ok(history.last_object())
+}
+
+/// Follows a rescue, when the store of `layout` sells.
+pub fn print_next_steps(layout: &Layout) {
+    say!("the store is rescued. Work through \"After a restore\" in docs/operations/backup.md");
+    if let Some(line) = blocked_line([&layout.blocked_requests[..]]) {
+        say!("{line}");
+    }
+}
+
+/// Removes the folder of a rescue, whose backup has customers' names.
+pub fn forget(folder: &Path) -> anyhow::Result<()> {
+    // The plan goes first, because it vouches for the backup.
+    let removed =
+        ignore_missing(fs::remove_file(folder.join(PLAN))).and_then(|()| ignore_missing(fs::remove_dir_all(folder)));
+    removed.with_context(|| format!("cannot remove {}", folder.display()))
+}
+
+fn ignore_missing(result: io::Result<()>) -> io::Result<()> {
+    result.or_else(|error| if error.kind() == io::ErrorKind::NotFound { Ok(()) } else { Err(error) })
+}
+
+/// Reads the plan in the folder of a rescue, if there is one.
+pub fn read_plan<T: serde::de::DeserializeOwned>(folder: &Path) -> anyhow::Result<Option<T>> {
+    let path = folder.join(PLAN);
+    let bytes = crate::machine::files::read(&path)?;
+    let plan = bytes.map(|bytes| serde_json::from_slice(&bytes)).transpose();
+    plan.with_context(|| format!("{} is damaged", path.display()))
+}
+
+pub fn write_plan(folder: &Path, plan: &impl serde::Serialize) -> anyhow::Result<()> {
+    let path = folder.join(PLAN);
+    let written = cluster_config::file::replace(&path, serde_json::to_vec_pretty(plan)?, 0o600);
+    written.with_context(|| format!("cannot write {}", path.display()))
+}

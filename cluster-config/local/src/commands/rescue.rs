@@ -1,0 +1,181 @@
+//! `rescue` for a cluster on this machine. It can be killed at any point, and run again.
+//!
+//! | the folder `rescue` has | so far | the next run |
+//! |---|---|---|
+//! | no plan | no data has changed | begins again |
+//! | the plan | folders may be set aside, so no server can be started | sets the rest aside, and stages the backup |
+//! | the file `staged` | the restore is staged, and the new store may have sold | only starts the servers |
+
+use std::{
+    fs::{self, DirBuilder, File},
+    os::unix::fs::DirBuilderExt,
+    path::{Path, PathBuf},
+    process::Command,
+    time::Duration,
+};
+
+use anyhow::{Context, ensure};
+use cluster_config::{hint::TOOL, layout::edit};
+use installer::rescue::{self, BACKUP, Folder, PLAN, Plan, Survey};
+use local_cluster::{
+    launch::{ARCHIVER, Cluster, lock_within},
+    run_folder,
+};
+use serde::{Deserialize, Serialize};
+use server_kit::say;
+
+use super::{down, restore, supervisor, up};
+use crate::probe;
+
+const STAGED: &str = "staged";
+/// How long a program that a killed rescue has started may take to end.
+const LOCK_TIMEOUT: Duration = Duration::from_secs(60);
+
+#[derive(Debug, Serialize, Deserialize)]
+struct Unfinished {
+    plan: Plan,
+    /// The folder in the run folder that keeps the old data.
+    aside: String,
+    /// The replicas that have a folder to set aside.
+    replicas: Vec<String>,
+}
+
+/// `catalog-raft`, for the steps of a rescue.
+struct Program {
+    path: PathBuf,
+    lock: File,
+}
+
+impl Program {
+    /// Its standard input is the lock. So if this process is killed, the next rescue waits until the program has ended.
+    fn command(&self) -> anyhow::Result<Command> {
+        let mut command = Command::new(&self.path);
+        command.stdin(self.lock.try_clone()?);
+        Ok(command)
+    }
+}
+
+/// The programs in the folder `from`, or else the installed ones, read the folders and run the restored store.
+pub async fn rescue(mut cluster: Cluster, from: Option<&Path>, is_forced: bool) -> anyhow::Result<()> {
+    if let Some(node) = cluster.layout.catalogs.iter().find(|node| !cluster.is_local(&node.name)) {
+        anyhow::bail!("{} runs on another machine: see \"By hand\" in docs/operations/failed-entries.md", node.name);
+    }
+    let lock = lock_within(&cluster.run_dir.join("rescue.lock"), LOCK_TIMEOUT)?;
+    let lock = lock.context("another rescue runs: wait for it")?;
+    let program = Program { path: from.unwrap_or(&cluster.run_dir.join("bin")).join("catalog-raft"), lock };
+    let folder = cluster.run_dir.join(rescue::FOLDER);
+    if !folder.join(STAGED).exists() {
+        let unfinished = match rescue::read_plan(&folder)? {
+            Some(unfinished) => unfinished,
+            None if sells(&cluster).await => {
+                say!("the store sells, so there is nothing to rescue; nothing was changed");
+                return Ok(());
+            }
+            None => prepare(&cluster, &program, &folder, is_forced).await?,
+        };
+        stage(&mut cluster, &program, &folder, &unfinished)?;
+    }
+    let started = up::up(&cluster, from, false).await;
+    // Also after a failure: if the restored store has halted too, the next rescue must begin anew.
+    forget_if_staged(&cluster.run_dir)?;
+    started.context("the backup is staged, but the store does not sell")?;
+    rescue::print_next_steps(&cluster.layout);
+    Ok(())
+}
+
+/// Ends a rescue that had only the start of the servers left.
+pub fn forget_if_staged(run_dir: &Path) -> anyhow::Result<()> {
+    let folder = run_dir.join(rescue::FOLDER);
+    if folder.join(STAGED).exists() { rescue::forget(&folder) } else { Ok(()) }
+}
+
+async fn sells(cluster: &Cluster) -> bool {
+    super::majority::unready(cluster).await.len() < cluster.layout.catalogs.len()
+        && probe::agreed_leader(&probe::statuses(cluster).await, cluster.layout.catalogs.len()).is_some()
+}
+
+/// Stops the servers, and writes the backup and the plan. After a refusal, the servers run again.
+async fn prepare(cluster: &Cluster, program: &Program, folder: &Path, is_forced: bool) -> anyhow::Result<Unfinished> {
+    let replicas = cluster.layout.catalogs.iter().map(|node| node.name.as_str());
+    rescue::refuse_missing(&Vec::from_iter(replicas.filter(|name| !has_database(cluster, name))), is_forced)?;
+    let mut running = cluster.nodes();
+    running.push(ARCHIVER.to_owned());
+    running.retain(|node| cluster.process(node).is_some());
+    say!("stopping the servers");
+    down::stop_in_order(cluster, |_| ()).await?;
+    let prepared = write_backup(cluster, program, folder, is_forced).await;
+    if prepared.is_err() {
+        rescue::forget(folder)?;
+        say!("starting the servers again");
+        running.iter().try_for_each(|node| cluster.start(node).map(drop))?;
+        supervisor::supervise(cluster, &running)?;
+    }
+    prepared
+}
+
+fn has_database(cluster: &Cluster, replica: &str) -> bool {
+    cluster.run_dir.join(replica).join("db").exists()
+}
+
+async fn write_backup(
+    cluster: &Cluster,
+    program: &Program,
+    folder: &Path,
+    is_forced: bool,
+) -> anyhow::Result<Unfinished> {
+    rescue::forget(folder)?;
+    DirBuilder::new().mode(0o700).create(folder).with_context(|| format!("cannot make {}", folder.display()))?;
+    say!("examining the replicas' folders");
+    let mut folders = Vec::new();
+    for node in &cluster.layout.catalogs {
+        let mut examined = Folder::empty(&node.name);
+        if has_database(cluster, &node.name) {
+            let data = cluster.run_dir.join(&node.name);
+            examined.found = rescue::examine(program.command()?, &data, &folder.join(&node.name))?;
+        }
+        examined.print();
+        folders.push(examined);
+    }
+    let survey = Survey::of(&folders)?;
+    let mut archived = Ok(0);
+    if let (Some(archive), Some(group)) = (&cluster.layout.archive, survey.group()) {
+        archived =
+            rescue::last_archived(&archive.url, Default::default(), group).await.map_err(|error| format!("{error:#}"));
+    }
+    let plan = survey.decide(archived, is_forced)?;
+    say!("writing the backup");
+    rescue::write_backup(program.command()?, &cluster.run_dir.join(&plan.source), &folder.join(BACKUP), plan.revision)?;
+    let replicas = cluster.layout.catalogs.iter().map(|node| node.name.clone());
+    let replicas = replicas.filter(|name| cluster.run_dir.join(name).exists()).collect();
+    let aside = rescue::new_aside_name();
+    ensure!(!cluster.run_dir.join(&aside).exists(), "the folder {aside} exists already: run {TOOL} rescue again");
+    let unfinished = Unfinished { plan, aside, replicas };
+    rescue::write_plan(folder, &unfinished)?;
+    Ok(unfinished)
+}
+
+/// Blocks the request, sets the old folders aside, and stages the backup. Each part can be repeated.
+fn stage(cluster: &mut Cluster, program: &Program, folder: &Path, unfinished: &Unfinished) -> anyhow::Result<()> {
+    if !unfinished.plan.blocked.is_empty() {
+        say!("blocking the request");
+        run_folder::rewrite(cluster, |text| edit::block_requests(text, &unfinished.plan.blocked))?;
+    }
+    let aside = cluster.run_dir.join(&unfinished.aside);
+    say!("keeping the old folders in {}", aside.display());
+    DirBuilder::new().recursive(true).mode(0o700).create(&aside)?;
+    for replica in unfinished.replicas.iter().filter(|replica| !aside.join(replica).exists()) {
+        let data = cluster.run_dir.join(replica);
+        fs::rename(&data, aside.join(replica))
+            .with_context(|| format!("cannot move {} to {}: move it by hand", data.display(), aside.display()))?;
+    }
+    File::open(&aside)?.sync_all()?;
+    say!("staging the backup");
+    let mut command = program.command()?;
+    // It then leaves out its advice to start the replicas.
+    command.env("RUN_BY_CLUSTER_CONFIG", "1");
+    restore::stage(cluster, command, &folder.join(BACKUP))?;
+    fs::rename(folder.join(PLAN), folder.join(STAGED))?;
+    File::open(folder)?.sync_all()?;
+    say!("starting the servers");
+    Ok(())
+}

@@ -1,0 +1,129 @@
+//! `cluster-config rescue` on one machine. `tests/deploy/recovery-steps` runs it over ssh.
+
+use std::{fs, process::Stdio};
+
+use tests::{Options, archive::TestArchive};
+use tokio::{
+    io::{AsyncBufReadExt, BufReader},
+    process::Command,
+};
+
+use super::{
+    FIXED,
+    scene::{BUG, Scene, VARIABLE, VICTIM, VICTIMS_KEY},
+};
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_rescue_keeps_all_other_orders_and_blocks_the_request_until_it_is_fixed() {
+    let archive = TestArchive::new();
+    let mut scene = Scene::start("rescue", archive.add_to(Options::new()), BUG).await;
+    archive.start(&scene.cluster).unwrap();
+    scene.cluster.wait_archived().await.unwrap();
+    scene.order_as_victim();
+    let halted = scene.wait_for_advice("fix-or-rescue", "block its request: cluster-config rescue").await;
+    let index = scene.failed_index(&halted).await;
+    let said =
+        scene.sh(BUG, &format!("catalog-raft --rescue {halted} - >by-hand"), 3, "acknowledged none of them").await;
+    assert!(said.contains(&format!("cannot apply entry {index} ")) && !said.contains(VICTIM), "{said}");
+    scene.sh(FIXED, "catalogctl -o json backup --check by-hand", 0, &format!("\"revision\":{}", index - 1)).await;
+    scene.tool(BUG, "rescue", 0, "No client has had a response").await;
+    assert_eq!(scene.finish().await, 422);
+    scene.cluster.wait_archived().await.unwrap();
+
+    let shop = scene.shop();
+    for key in [VICTIMS_KEY, "a-second-click"] {
+        let problem = shop.post_under(key, "frontend-1", "/v1/orders", scene.victims_order()).await.expect(422).json();
+        assert_eq!(problem["type"], "/problems/request-blocked");
+    }
+    let buy = format!("catalogctl buy {} --customer {VICTIM}", scene.item);
+    scene.sh(FIXED, &buy, 1, "operator has blocked this request").await;
+    scene.tool(FIXED, "status", 0, "blocked requests: ").await;
+    scene.sh(FIXED, "catalogctl status", 0, "blocked requests: ").await;
+    scene.sh(FIXED, "ls -d before.*/catalog-[123]/db | wc -l; ! ls rescue", 0, "3\n").await;
+
+    scene.sh(FIXED, "sed -i /^blocked_requests/d layout.toml", 0, "").await;
+    scene.tool(FIXED, "restart all", 0, "").await;
+    shop.post_under(VICTIMS_KEY, "frontend-1", "/v1/orders", scene.victims_order()).await.expect(201);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_block_denies_no_order_that_was_placed_before() {
+    let mut scene = Scene::start("rescue-earlier", Options::single(), FIXED).await;
+    let earlier = async |scene: &Scene| {
+        scene.shop().post_under("earlier", "frontend-1", "/v1/orders", scene.victims_order()).await.expect(201).json()
+    };
+    let placed = earlier(&scene).await;
+    scene.sold.lock().unwrap().push("earlier".to_owned());
+    scene.plant("catalog-1", BUG).await;
+    scene.order_as_victim();
+    scene.wait_for_advice("fix-or-rescue", "rescue").await;
+    scene.tool(BUG, "rescue", 0, "the store is rescued").await;
+    assert_eq!(scene.finish().await, 422);
+
+    // The planted bug would also hit a replay, which a bug in the execution of an order cannot.
+    scene.tool(FIXED, "restart all", 0, "").await;
+    assert_eq!(earlier(&scene).await["id"], placed["id"]);
+    scene.shop().post_under("later", "frontend-1", "/v1/orders", scene.victims_order()).await.expect(422);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_rescue_that_is_killed_at_each_step_finds_the_request_behind_a_later_panic() {
+    let bug = format!("after:{VICTIM}");
+    let mut scene = Scene::start("rescue-killed", Options::new().catalogs(5), &bug).await;
+    scene.order_as_victim();
+    scene.wait_for_advice("fix-or-rescue", "after its commands").await;
+    let mut refused_starts = 0;
+    for step in ["stopping", "examining", "writing", "blocking", "keeping", "staging", "starting", "catalog-2 started"]
+    {
+        let mut rescue = Command::new(scene.cluster.data("bin/cluster-config"));
+        rescue.arg("--run-dir").arg(&scene.cluster.cluster.run_dir).arg("rescue").env(VARIABLE, &bug);
+        let mut rescue = rescue.stdin(Stdio::null()).stdout(Stdio::piped()).spawn().unwrap();
+        let mut lines = BufReader::new(rescue.stdout.take().unwrap()).lines();
+        while let Some(line) = lines.next_line().await.unwrap() {
+            println!("until {step}: {line}");
+            if line.starts_with(step) {
+                break;
+            }
+        }
+        rescue.kill().await.unwrap();
+        if scene.cluster.data("rescue/plan.json").exists() {
+            scene.tool(&bug, "up", 1, "a rescue was interrupted").await;
+            refused_starts += 1;
+        }
+    }
+    assert!(refused_starts > 0, "no kill has hit the part in which the folders move");
+    scene.tool(&bug, "rescue", 0, "").await;
+    assert_eq!(scene.finish().await, 422);
+    scene.sh(FIXED, "ls -d before.*/catalog-*/db | wc -l; ! ls rescue", 0, "5\n").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_rescue_refuses_to_drop_an_entry_that_another_build_has_acknowledged() {
+    let mut scene = Scene::start("rescue-refused", Options::new().steady(), FIXED).await;
+    let leader = scene.cluster.leader().await;
+    for follower in scene.cluster.followers().await {
+        scene.plant(&follower, BUG).await;
+    }
+    scene.order_as_victim();
+    scene.wait_for_advice("install-program", "do not rescue").await;
+    scene.tool(BUG, "rescue", 1, &format!("the program of {leader} applies")).await;
+    assert!(!scene.cluster.data("rescue").exists());
+    // The leader's state has the entry, so even this loses nothing.
+    scene.tool(BUG, "rescue --force", 0, &format!("from the folder of {leader}")).await;
+    assert_eq!(scene.finish().await, 201);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn one_disk_of_three_is_enough() {
+    let mut scene = Scene::start("rescue-disks", Options::new().steady(), FIXED).await;
+    let lost = scene.cluster.followers().await;
+    scene.cluster.kill_at_once(&lost);
+    scene.tool(FIXED, "rescue", 1, "there is nothing to rescue").await;
+    for replica in &lost {
+        fs::remove_dir_all(scene.cluster.data(replica)).unwrap();
+    }
+    scene.tool(FIXED, "rescue", 1, "mount it if it still exists").await;
+    let said = scene.tool(FIXED, "rescue --force", 0, "the store is rescued").await;
+    assert!(!said.contains("blocked"), "{said}");
+    scene.finish().await;
+}
