@@ -95,10 +95,7 @@ async fn a_restored_backup_has_all_orders_before_it() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_disk_of_three_is_enough_for_all_orders() {
-    let step = &blocks("docs/operations/recovery.md", "The majority")[0][1];
-    let mut rescue = blocks(BACKUP, "Restore a backup").remove(0);
-    rescue.iter_mut().for_each(|command| *command = command.replace(EXAMPLE, "rescued.backup"));
-    rescue.insert(1, step.replace("left$ sudo ", "run/built/").replace("/var/lib/catalog-store", "run"));
+    let rescue = blocks("docs/operations/recovery.md", "The majority").pop().expect("the block for a clone");
     let reader = Reader::new("rescue").await;
     let shop = Shop::new(&reader.cluster);
     buy(&shop, 5).await;
