@@ -21,7 +21,7 @@ impl Tally {
     }
 
     pub fn subtract(&mut self, by: &Option<Arc<str>>, held: &[OrderLine]) {
-        let counts = self.0.get_mut(by).expect("it was added");
+        let counts = self.0.get_mut(by).expect("only what was added is subtracted");
         counts.records -= 1;
         counts.units -= units_in(held);
         if counts.records == 0 {

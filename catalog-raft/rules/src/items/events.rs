@@ -67,7 +67,7 @@ impl EventEncoder {
                 let topic = before.topic.unwrap_or(last);
                 encode_onto(&mut self.encoded, &Change::Withdrawn { item_number, topic, version });
             }
-            (_, None) => unreachable!("an item is withdrawn through Draft::withdraws"),
+            (_, None) => unreachable!("an item is withdrawn through EntryChanges::withdraws"),
         }
     }
 

@@ -22,7 +22,7 @@ fn allocate(
     let has = |code: &LocationCode, line: &Line| free(line.item_number, code) >= line.quantity;
     let whole = candidates.iter().find(|code| lines.iter().all(|line| has(code, line)));
     if whole.is_none() && !split {
-        let line = lines.iter().find(|line| !has(candidates[0], line)).expect("it lacks one");
+        let line = lines.iter().find(|line| !has(candidates[0], line)).expect("no candidate has all lines");
         let refusal = refusal_of_units(WarehouseFault::CannotFill, line.item_number, None, line.quantity);
         return Err(Outcome::WarehouseRefused(refusal));
     }
