@@ -89,6 +89,8 @@ impl MemoryStore {
     pub(crate) fn apply(&mut self, time_ms: u64, mut commands: Vec<Command>) -> Applied {
         let downgrade = Downgrade::to_level(&mut commands, self.level as u8);
         let index = self.catalogue.applied() + 1;
+        #[cfg(test)]
+        crate::tests::record(&self.catalogue, time_ms, self.level, &commands);
         let applied = self.catalogue.apply(index, time_ms, self.level, &commands, &self.ledger).expect(INTACT);
         applied.rows.iter().for_each(|row| self.ledger.write(row));
         erased_rows(&applied.erased).for_each(|row| self.ledger.write(&row));

@@ -17,6 +17,7 @@ mod fates;
 mod feed;
 mod fuzz;
 mod golden;
+mod histories;
 mod hoarding;
 mod idempotency_keys;
 mod import;
@@ -60,6 +61,7 @@ use catalog_model::{
     v2::{self, legacy::ResponseForm},
 };
 
+pub(super) use self::histories::record;
 use super::{
     Catalogue, EncodedEvent, IdempotencyKeyRow, Ledger, Level, Limits, Restore, Row,
     reports::{Rows, Tables},
@@ -193,7 +195,9 @@ impl Ledger for Store {
             return Ok(None);
         };
         let version = rows::read_order_id(version)?;
-        let order = self.orders().into_iter().find(|order| order.version == version);
+        let row = self.tables[&Table::Orders].range(..=rows::version_key(version).to_vec()).next_back();
+        let orders = row.map_or(Ok(Vec::new()), |(_, value)| rows::read_orders(value))?;
+        let order = orders.into_iter().find(|order| order.version == version);
         Ok(Some(Arc::new(order.expect("each order id has its order"))))
     }
 
@@ -315,6 +319,7 @@ impl Replica {
     fn apply(&mut self, time_ms: u64, commands: &[v2::Command]) -> super::Applied {
         let index = self.next();
         let cached = stock_events::CachedStock::of(&self.catalogue);
+        record(&self.catalogue, time_ms, self.level(), commands);
         let applied = self.catalogue.apply(index, time_ms, self.level(), commands, &self.store).unwrap();
         cached.check(&self.catalogue, &applied);
         self.store.write(&self.catalogue, &applied);

@@ -16,6 +16,7 @@ use super::{
     absent_units::{arrive, count_short, promise},
     channels::{line, report_with},
     corrections::read,
+    draws::Draws,
     warehouse_random::{CODES, ITEMS, KINDS, Step, Units, run, stock},
 };
 use crate::{
@@ -137,6 +138,17 @@ pub(super) fn check_entry(replica: &Replica, commands: &[Command], answers: &[An
         let item = view.item(units.item_number).unwrap();
         assert!(view.pooled_free(item) >= view.shelves.owed_in_pool(item.item_number), "{units:?} is owed");
     }
+}
+
+pub(super) fn run_seed(seed: u64) {
+    let mut draws = Draws(seed);
+    let mut step = || {
+        let kind = draws.below((KINDS + NEW_KINDS).into()) as u8;
+        let locations = [(); 2].map(|()| draws.below(4) as usize);
+        (kind, 1 + draws.below(2), draws.below(9), locations, 1 + draws.below(8) as usize)
+    };
+    let entries = Vec::from_iter((0..40).map(|_| vec![step(), step()]));
+    run([Level::Eight, Level::NEWEST], 0, 5, &entries);
 }
 
 proptest! {

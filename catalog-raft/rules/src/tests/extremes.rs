@@ -29,9 +29,9 @@ use crate::{Level, MemoryStore, reports::check_sales_query};
 
 const STEPS: usize = 400;
 const REPEATS: usize = (u64::MAX / MAX_NUMBER) as usize + 2;
-const VALID: [u64; 10] = [0, 1, 1, 1, 2, 1 << 26, MAX_NUMBER / 2, MAX_NUMBER - 1, MAX_NUMBER, MAX_NUMBER];
+pub(super) const VALID: [u64; 10] = [0, 1, 1, 1, 2, 1 << 26, MAX_NUMBER / 2, MAX_NUMBER - 1, MAX_NUMBER, MAX_NUMBER];
 /// As signed numbers, the last three are the most negative one, the lowest valid one, and -1.
-const EDGES: [u64; 7] =
+pub(super) const EDGES: [u64; 7] =
     [0, u32::MAX as u64, MAX_NUMBER + 1, i64::MAX as u64, 1 << 63, MAX_NUMBER.wrapping_neg(), u64::MAX];
 const LOCATIONS: [&str; 3] = ["main", "north", "south"];
 
@@ -144,7 +144,7 @@ impl Run {
 }
 
 /// The innermost name that says what a part means.
-fn field(path: &Path) -> &'static str {
+pub(super) fn field(path: &Path) -> &'static str {
     path.iter().rfind(|name| !["0", "1"].contains(name)).unwrap_or(&"")
 }
 
@@ -230,7 +230,7 @@ impl Choices for Run {
 }
 
 /// Returns the kinds of actions that took effect.
-fn run(seed: u64) -> BTreeSet<String> {
+pub(super) fn run(seed: u64) -> BTreeSet<String> {
     let level = [Level::NEWEST, Level::NEWEST, Level::Seven, Level::Six][seed as usize % 4];
     let random = TestRng::from_seed(RngAlgorithm::ChaCha, &seed.to_le_bytes().repeat(4));
     let mut run = Run {

@@ -48,6 +48,10 @@ fn all_habits() -> Vec<Habit> {
     HARMFUL.into_iter().chain([Habit::SplitsAndMerges]).collect()
 }
 
+pub(super) fn trade_with_all_habits(seed: u64) {
+    Merchant::new(seed, Level::NEWEST).trade(&all_habits(), STEPS).unwrap_or_else(|violation| panic!("{violation}"));
+}
+
 #[test]
 fn no_habit_puts_an_absent_unit_on_sale() {
     let all = all_habits();
