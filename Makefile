@@ -39,6 +39,8 @@ MINUTES ?=
 SEED ?=
 EPISODES ?=
 SECONDS ?=
+# A failing history that `make fuzz-rules` has kept. Without it, that target runs for MINUTES.
+INPUT ?=
 # The number of seeds that `make simulate` runs, unless MINUTES is set.
 SEEDS ?= 100
 # STEADY=yes simulates only faults that must cause no election.
@@ -344,6 +346,11 @@ faults-mutants: harness ## plants each bug of tests/mutants, and reports which c
 	@mv "$$CARGO_TARGET_DIR/debug/simulate" $(BUILT)-mutants/
 	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)-mutants' CARGO_BUILD_RUSTC_WRAPPER='$(CURDIR)/.ci/build/rustc' RUST_BACKTRACE=0 \
 		.ci/build/with-target $(BUILT)/mutants $(if $(ONLY),--only '$(ONLY)')
+
+.PHONY: fuzz-rules
+fuzz-rules: tools ## looks for a log that makes the rules panic, or replays one [MINUTES=10 INPUT=FILE]
+	@$(if $(INPUT),RULES_HISTORY='$(abspath $(INPUT))' $(CARGO) test --locked --quiet -p catalog-rules --lib -- \
+		--ignored the_given_history_plays,tests/fuzzing/rules '$(or $(MINUTES),10)')
 
 overload: build ## sends ten times the load that the store can serve, and reports latencies [SECONDS=60]
 	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)' OVERLOAD_SECONDS='$(or $(SECONDS),60)' \

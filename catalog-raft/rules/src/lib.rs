@@ -8,6 +8,9 @@
 //! `sale`, `baskets`, `kits`, `warehouse`, `channels`, `webhooks`, `journal`, `retention` and `idempotency`.
 //! `commands` picks the rule, each rule works on a `Context`, and [`rows`] knows how its results are stored.
 
+// libFuzzer brings its own `main`.
+#![cfg_attr(all(test, feature = "libfuzzer"), no_main)]
+
 mod baskets;
 mod catalogue;
 mod channels;

@@ -1,6 +1,10 @@
 //! No log makes the rules fail. The histories of the other tests are recorded, mutated, and played again.
+//!
+//! `make fuzz-rules` lets libFuzzer choose what to mutate, by coverage. The test here mutates blindly, from a seed.
 
 mod command_mutation;
+#[cfg(feature = "libfuzzer")]
+mod guided;
 mod history;
 mod mutation;
 mod player;
