@@ -116,6 +116,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         let space = db.space().clone();
         async move {
             signal.await;
+            halt::stop_restarting();
             space.stop_waiting();
         }
     });

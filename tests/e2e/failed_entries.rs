@@ -35,6 +35,10 @@ async fn halted_replicas_name_the_entry_and_a_fixed_program_heals_them() {
         (replica["halted"] == true && why.contains(&named) && why.contains(" rescue")).then_some(()).ok_or(replica)
     })
     .await;
+    for path in ["/v1/items/1?read=linearizable", "/readyz"] {
+        let shown = shop.get(path).await.expect(503).text();
+        assert!(!shown.contains("panicked"), "buyers get no report of the bug: {shown}");
+    }
     let (sells, said) = cluster.runs("catalogctl", &["status"]).await;
     assert!(!sells && said.contains(&named) && said.contains("nothing can be bought"), "{said}");
     let log = cluster.log(&halted);

@@ -147,7 +147,10 @@ impl Halted {
         let (hello, _reader, mut writer) = frame::accept(stream).await?;
         let is_trusted = peer.is_some() || !transport.is_tls_only();
         let is_told = is_trusted && matches!(hello.purpose, Purpose::Client | Purpose::Watch | Purpose::Backup);
-        let reason = if is_told { self.reason() } else { "this replica has halted".to_owned() };
+        let mut reason = "it has halted".to_owned();
+        if is_told {
+            reason = format!("{reason}\n{}", self.reason());
+        }
         frame::answer_hello(&mut writer, &Welcome::Refused(reason)).await
     }
 }

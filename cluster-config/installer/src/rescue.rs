@@ -9,10 +9,11 @@ use std::{
     fs, io,
     path::Path,
     process::{Command, Stdio},
+    thread,
     time::Duration,
 };
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, bail, ensure};
 use archive::{History, HistoryId, Store};
 use cluster_config::{ArchiveUrl, Layout};
 use server_kit::{examination::Examination, failed_entry::blocked_line, say};
@@ -41,6 +42,23 @@ pub fn examine(mut program: Command, folder: &Path, scratch: &Path) -> anyhow::R
         return Ok(Err(format!("{why} ({})", output.status)));
     }
     serde_json::from_slice(&output.stdout).context("catalog-raft is of another release: install one package").map(Ok)
+}
+
+/// Calls `examine` for all replicas at the same time, because each loads a whole state while sales wait. Prints the results.
+pub fn examine_all<T: Sync>(
+    replicas: &[T],
+    examine: impl Fn(&T) -> anyhow::Result<Folder> + Sync,
+) -> anyhow::Result<Vec<Folder>> {
+    say!("examining the replicas' folders");
+    let folders: Vec<Folder> = thread::scope(|scope| {
+        let running = Vec::from_iter(replicas.iter().map(|replica| scope.spawn(|| examine(replica))));
+        running
+            .into_iter()
+            .map(|one| one.join().unwrap_or_else(|_| bail!("a thread panicked")))
+            .collect::<anyhow::Result<_>>()
+    })?;
+    folders.iter().for_each(Folder::print);
+    Ok(folders)
 }
 
 /// Writes a backup of `folder` that must end at `revision`.

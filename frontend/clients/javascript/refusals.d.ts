@@ -62,6 +62,7 @@ export class OutOfStock extends Refused { lines: NonNullable<Problem["lines"]>; 
 export class PriceChanged extends Refused {}
 export class PriceUnclear extends Refused {}
 export class RefundTooLarge extends Refused {}
+export class RequestBlocked extends Refused {}
 export class ReturnsChanged extends Refused {}
 export class SaleRunning extends Refused {}
 export class ShipmentReturned extends Refused {}

@@ -61,6 +61,7 @@ export const OutOfStock = refusalClass("OutOfStock", "out-of-stock");
 export const PriceChanged = refusalClass("PriceChanged", "price-changed");
 export const PriceUnclear = refusalClass("PriceUnclear", "price-unclear");
 export const RefundTooLarge = refusalClass("RefundTooLarge", "refund-too-large");
+export const RequestBlocked = refusalClass("RequestBlocked", "request-blocked");
 export const ReturnsChanged = refusalClass("ReturnsChanged", "returns-changed");
 export const SaleRunning = refusalClass("SaleRunning", "sale-running");
 export const ShipmentReturned = refusalClass("ShipmentReturned", "shipment-returned");

@@ -106,7 +106,7 @@ async fn check(link: &Arc<ReplicaLink>) -> Result<Status, String> {
             let began = Instant::now();
             status(link, began + TIMEOUT).await.inspect(|_| link.round_trips().record(began))
         }
-        Ok(Err(why)) => Err(why.to_string()),
+        Ok(Err(why)) => Err(why.0.to_string()),
         Err(_) => Err("it does not answer".to_owned()),
     }
 }

@@ -34,8 +34,11 @@ const RELAY_PAUSE: Duration = Duration::from_millis(500);
 const LONGEST_PAUSE: Duration = Duration::from_millis(500);
 
 /// The replica could not be reached, so it has not received the request.
+///
+/// A replica may refuse a connection with two lines. The first is for the errors of requests, which buyers see, and the
+/// second for operators.
 #[derive(Debug, Clone, thiserror::Error)]
-#[error("{0}")]
+#[error("{}", .0.lines().next().unwrap_or_default())]
 pub(super) struct NotReached(pub(super) Arc<str>);
 
 #[derive(Debug)]
@@ -193,6 +196,7 @@ impl ReplicaLink {
     }
 
     pub(super) fn set_down(&self, why: &str) {
+        let why = why.split_once('\n').map_or(why, |(_, for_operators)| for_operators);
         *self.why_down.lock().unwrap_or_else(PoisonError::into_inner) = why.into();
         // An earlier timeout must not hide an error that only an operator can mend.
         let is_news = why.contains("certificate") && !self.has_logged_certificate.swap(true, Ordering::Relaxed);

@@ -120,17 +120,13 @@ fn replicas(fleet: &Fleet) -> impl Iterator<Item = (&str, &Member)> {
 }
 
 fn examine(fleet: &Fleet) -> anyhow::Result<Vec<Folder>> {
-    say!("examining the replicas' folders");
-    let mut folders = Vec::new();
-    for (replica, member) in replicas(fleet) {
+    rescue::examine_all(&Vec::from_iter(replicas(fleet)), |(replica, member)| {
         let mut folder = Folder::empty(replica);
         if member.report.contents == Some(Contents::Data) {
             folder.found = member.ask(Step::Rescue(RescueStep::Examine), io::empty())?;
         }
-        folder.print();
-        folders.push(folder);
-    }
-    Ok(folders)
+        Ok(folder)
+    })
 }
 
 /// How an interrupted rescue continues. `None` if its backup is out of date.

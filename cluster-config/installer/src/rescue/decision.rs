@@ -30,7 +30,7 @@ impl Folder {
         Self { replica: replica.to_owned(), found: Err("it has no data".to_owned()) }
     }
 
-    pub fn print(&self) {
+    pub(super) fn print(&self) {
         match &self.found {
             Ok(found) => {
                 let end = found.failed.as_ref().map(|failed| format!(", and entry {} fails", failed.index));

@@ -125,17 +125,14 @@ async fn write_backup(
 ) -> anyhow::Result<Unfinished> {
     rescue::forget(folder)?;
     DirBuilder::new().mode(0o700).create(folder).with_context(|| format!("cannot make {}", folder.display()))?;
-    say!("examining the replicas' folders");
-    let mut folders = Vec::new();
-    for node in &cluster.layout.catalogs {
+    let folders = rescue::examine_all(&cluster.layout.catalogs, |node| {
         let mut examined = Folder::empty(&node.name);
         if has_database(cluster, &node.name) {
             let data = cluster.run_dir.join(&node.name);
             examined.found = rescue::examine(program.command()?, &data, &folder.join(&node.name))?;
         }
-        examined.print();
-        folders.push(examined);
-    }
+        Ok(examined)
+    })?;
     let survey = Survey::of(&folders)?;
     let mut archived = Ok(0);
     if let (Some(archive), Some(group)) = (&cluster.layout.archive, survey.group()) {
