@@ -1,6 +1,6 @@
 //! `cluster-config rescue` on one machine. `tests/deploy/recovery-steps` runs it over ssh.
 
-use std::{fs, process::Stdio};
+use std::{fs, path::Path, process::Stdio};
 
 use tests::{Options, archive::TestArchive};
 use tokio::{
@@ -72,29 +72,37 @@ async fn a_rescue_that_is_killed_at_each_step_finds_the_request_behind_a_later_p
     let mut scene = Scene::start("rescue-killed", Options::new().catalogs(5), &bug).await;
     scene.order_as_victim();
     scene.wait_for_advice("fix-or-rescue", "after its commands").await;
-    let mut refused_starts = 0;
-    for step in ["stopping", "examining", "writing", "blocking", "keeping", "staging", "starting", "catalog-2 started"]
-    {
-        let mut rescue = Command::new(scene.cluster.data("bin/cluster-config"));
-        rescue.arg("--run-dir").arg(&scene.cluster.cluster.run_dir).arg("rescue").env(VARIABLE, &bug);
-        let mut rescue = rescue.stdin(Stdio::null()).stdout(Stdio::piped()).spawn().unwrap();
-        let mut lines = BufReader::new(rescue.stdout.take().unwrap()).lines();
-        while let Some(line) = lines.next_line().await.unwrap() {
-            println!("until {step}: {line}");
-            if line.starts_with(step) {
-                break;
-            }
-        }
-        rescue.kill().await.unwrap();
-        if scene.cluster.data("rescue/plan.json").exists() {
-            scene.tool(&bug, "up", 1, "a rescue was interrupted").await;
-            refused_starts += 1;
-        }
+    // However late a kill arrives, this program keeps the rescue from getting beyond the move of the folders.
+    let script = r#"[[ $* != *--restore* ]] || { kill -9 $PPID; exit; }; exec "${0%/*}/../bin/catalog-raft" "$@""#;
+    let wrapper =
+        format!("mkdir killing; printf '#!/bin/bash\\n%s\\n' '{script}' >killing/catalog-raft; chmod +x killing/*");
+    scene.sh(FIXED, &wrapper, 0, "").await;
+    let killing = scene.cluster.data("killing");
+    for step in ["stopping", "examining", "writing", "blocking", "keeping", "the end"] {
+        kill_rescue_at(&scene, &bug, step, &killing).await;
     }
-    assert!(refused_starts > 0, "no kill has hit the part in which the folders move");
+    scene.tool(&bug, "up", 1, "a rescue was interrupted").await;
+    for step in ["staging", "starting", "catalog-2 started"] {
+        kill_rescue_at(&scene, &bug, step, &scene.cluster.data("bin")).await;
+    }
     scene.tool(&bug, "rescue", 0, "").await;
     assert_eq!(scene.finish().await, 422);
     scene.sh(FIXED, "ls -d before.*/catalog-*/db | wc -l; ! ls rescue", 0, "5\n").await;
+}
+
+/// Runs a rescue with the programs in `from`, until it prints a line that begins with `step`.
+async fn kill_rescue_at(scene: &Scene, bug: &str, step: &str, from: &Path) {
+    let mut rescue = Command::new(scene.cluster.data("bin/cluster-config"));
+    rescue.arg("--run-dir").arg(&scene.cluster.cluster.run_dir).args(["rescue", "--from"]).arg(from);
+    let mut rescue = rescue.env(VARIABLE, bug).stdin(Stdio::null()).stdout(Stdio::piped()).spawn().unwrap();
+    let mut lines = BufReader::new(rescue.stdout.take().unwrap()).lines();
+    while let Some(line) = lines.next_line().await.unwrap() {
+        println!("until {step}: {line}");
+        if line.starts_with(step) {
+            break;
+        }
+    }
+    rescue.kill().await.unwrap();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -103,7 +103,7 @@ pub(super) fn entries_mut(steps: &mut [Step]) -> impl Iterator<Item = &mut Entry
 
 impl fmt::Display for History {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(out, "{:?}", self.start)?;
+        writeln!(out, "{:?}; each issued_at counts back from the index of its entry", self.start)?;
         self.steps.iter().try_for_each(|step| writeln!(out, "{step:?}"))
     }
 }
