@@ -257,6 +257,7 @@ check: tools ## checks formatting, lints, imports, documentation and licences; c
 	@python3 .ci/check/cycles.py
 	@python3 .ci/check/target_names.py
 	@python3 .ci/check/features.py
+	@.ci/check/adoption
 	@.ci/build/mutants
 	@$(CARGO) clippy --locked --workspace --all-targets -- -D warnings
 	@$(CARGO) clippy --locked -p simulation --features simulation --all-targets -- -D warnings
