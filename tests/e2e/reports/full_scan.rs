@@ -73,10 +73,15 @@ pub async fn journal(shop: &Shop<'_>, filter: &str) -> Vec<Value> {
 /// Waits for the last opening.
 async fn journal_that_sums_to_stock(shop: &Shop<'_>) -> Vec<Value> {
     let mut on_hand = BTreeMap::new();
+    let mut kits = BTreeSet::new();
     for item in pages(shop, "/v1/items?limit=1000&on_sale=any", "items").await {
+        let item_number = number(&item["item_number"]);
         // The units of a kit are those of its parts.
-        let units = if item["parts"].is_array() { 0 } else { number(&item["quantity"]) };
-        on_hand.insert(number(&item["item_number"]), units);
+        if item["parts"].is_array() {
+            kits.insert(item_number);
+        } else {
+            on_hand.insert(item_number, number(&item["quantity"]));
+        }
     }
     for line in pages(shop, "/v1/holds?limit=1000", "holds").await.iter().flat_map(|hold| list(&hold["lines"])) {
         on_hand.entry(number(&line["item_number"])).and_modify(|units| *units += number(&line["quantity"]));
@@ -85,7 +90,9 @@ async fn journal_that_sums_to_stock(shop: &Shop<'_>) -> Vec<Value> {
     let entries = journal(shop, "").await;
     for line in entries.iter().flat_map(|entry| list(&entry["lines"])).filter(|line| line["locations"].is_array()) {
         let item = number(&line["item_number"]);
-        on_hand.insert(item, number(&shop.get(&format!("/v1/items/{item}/stock")).await.json()["on_hand"]));
+        if !kits.contains(&item) {
+            on_hand.insert(item, number(&shop.get(&format!("/v1/items/{item}/stock")).await.json()["on_hand"]));
+        }
     }
     eventually("the journal sums to the units on hand", || async {
         let (entries, mut rest) = (journal(shop, "").await, on_hand.clone());
