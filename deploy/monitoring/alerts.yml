@@ -23,7 +23,7 @@ groups:
           runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-server-is-down
 
       - alert: CatalogReplicaHalted
-        expr: catalog_halted_info{next_step!="none"}
+        expr: catalog_halted_info unless catalog_halted_info{next_step="none"}
         for: 15s
         labels: {severity: critical}
         annotations:

@@ -20,7 +20,7 @@ pub fn make(cluster: &TestCluster) -> String {
          upgrade) verb=restart node='all --from {built}' ;;\n  \
          backup) '{built}/catalogctl' -c '{selector}' backup backups/; return ;;\n  \
          restore) node=\"--from {built} ${{2#BACKUP=}}\" ;;\n  \
-         rescue) node=${{2/FORCE=yes/--force}} ;;\n  \
+         rescue) node=${{2:+--force}} ;;\n  \
          esac\n  '{built}/cluster-config' -c '{selector}' --run-dir '{run_dir}' \"$verb\" $node\n}}"
     )
 }
