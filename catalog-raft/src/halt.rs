@@ -1,8 +1,8 @@
 //! What a replica does about a log entry on which the rules panic.
 //!
-//! It writes a [note](note) and starts again, which clears a passing fault of memory. If the same build fails on the same
-//! entry twice, the replica halts: it does not start Raft, and only [reports](server) the entry and the
-//! [next step](advice). To its group it is simply down. Another build, or a restart by the operator, tries again.
+//! It writes a note and starts again, which clears a passing fault of memory. If the same build fails on the same
+//! entry twice, the replica halts: it does not start Raft, and only reports the entry and the next step. To its
+//! group it is simply down. Another build, or a restart by the operator, tries again.
 //!
 //! # Invariants
 //!
