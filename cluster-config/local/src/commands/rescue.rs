@@ -76,7 +76,7 @@ pub async fn rescue(mut cluster: Cluster, from: Option<&Path>, is_forced: bool) 
         stage(&mut cluster, &program, &folder, &unfinished)?;
     }
     let started = up::up(&cluster, from, false).await;
-    // Also after a failure: if the restored store has halted too, the next rescue must begin anew.
+    // Also after a failure: if the restored store has halted too, the next rescue must start over.
     forget_if_staged(&cluster.run_dir)?;
     started.context("the backup is staged, but the store does not sell")?;
     rescue::print_next_steps(&cluster.layout);

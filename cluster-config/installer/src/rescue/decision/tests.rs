@@ -1,3 +1,5 @@
+//! When a rescue proceeds, which folder it chooses, and when it refuses.
+
 use server_kit::{
     examination::{BuildInUse, LogPosition},
     failed_entry::{FailedCommand, Stage},
