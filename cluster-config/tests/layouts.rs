@@ -78,7 +78,7 @@ fn layout_4_lists_all_settings_with_their_defaults() {
     // The `[raft]` table ends the top level, so the nodes come after it.
     let explicit = parse(&format!("{listed}{GOOD}")).expect("a good layout");
     assert_eq!(explicit, parse(GOOD).expect("a good layout"));
-    assert_eq!(listed.lines().count(), 26, "{listed}");
+    assert_eq!(listed.lines().count(), 27, "{listed}");
 }
 
 #[test]
