@@ -21,6 +21,7 @@ COPY --from=build --chown=65532:65532 /src/image/data/ /var/lib/catalog-store/
 # The layout is mounted at this path; the instance says which of its kind a container is.
 ENV CATALOG_STORE_CONFIG=/etc/catalog-store/layout.toml \
     CATALOG_STORE_INSTANCE=1 \
+    CATALOG_STORE_IN_CONTAINER=yes \
     CATALOG_STORE_RUN_DIR=/var/lib/catalog-store
 USER 65532:65532
 VOLUME /var/lib/catalog-store

@@ -6,6 +6,7 @@
 
 mod containers;
 mod gone;
+mod halted;
 mod layouts;
 mod ports;
 mod project;

@@ -43,6 +43,11 @@ pub struct Project {
 impl Project {
     /// A project without running containers. `None`, with a message, if this machine cannot run containers.
     pub async fn new(name: &str) -> Option<Self> {
+        Self::of_file(name, &repository().join("compose.yaml")).await
+    }
+
+    /// The same for a changed copy of `compose.yaml`.
+    pub async fn of_file(name: &str, file: &Path) -> Option<Self> {
         if let Some(why) = unavailable() {
             tests::skip(why);
             return None;
@@ -51,7 +56,7 @@ impl Project {
         let (tag, _) = IMAGES.get_or_init(images).await;
         let project = format!("cs{}-{}", std::process::id(), NEXT.fetch_add(1, Ordering::Relaxed));
         let guard = Guard::new(REMOVE, &[&project]);
-        let compose = Compose::new(&repository().join("compose.yaml"), &project, tag, &free_address().expect("a port"));
+        let compose = Compose::new(file, &project, tag, &free_address().expect("a port"));
         Some(Self { compose, name: name.to_owned(), _guard: guard })
     }
 

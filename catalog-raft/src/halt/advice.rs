@@ -4,6 +4,9 @@ use catalog_model::protocol::Status;
 use cluster_config::hint::{TOOL, UPGRADE};
 use server_kit::failed_entry::{FailedEntry, RUNBOOK};
 
+/// The images set this variable. They have neither `make` nor `cluster-config`.
+const IN_CONTAINER: &str = "CATALOG_STORE_IN_CONTAINER";
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum NextStep {
     /// A majority runs, but has not applied the entry yet. Or the other replicas have not been asked yet.
@@ -46,23 +49,29 @@ impl NextStep {
 
     /// For the operator of the replica `name`.
     pub(super) fn text(&self, name: &str) -> String {
+        let mut install = UPGRADE.to_string();
+        let mut rescue = format!("{TOOL} rescue");
+        if std::env::var_os(IN_CONTAINER).is_some() {
+            install = "recreate the containers with its image".to_owned();
+            rescue = "follow the manual's steps for a rescue by hand".to_owned();
+        }
         let step = match self {
             Self::Wait => "The other replicas may still apply the entry: check again in a few seconds".to_owned(),
             Self::RepairReplica { version } => format!(
                 "A majority has applied the entry with version {version}, and the store sells. If that is another build, \
-                 install it here: {UPGRADE}. Otherwise this machine is at fault: stop and replace {name}"
+                 install it here: {install}. Otherwise this machine is at fault: stop and replace {name}"
             ),
             Self::InstallProgram { replica, version } => format!(
                 "{replica} has applied the entry, so the entry stands: do not rescue. Install the program of {replica}, \
-                 version {version}, on the other replicas: {UPGRADE}"
+                 version {version}, on the other replicas: {install}"
             ),
             Self::FixOrRescue => format!(
-                "No running replica has applied the entry. Install a fixed program: {UPGRADE}. Or, to sell again without \
-                 one, drop the entry and block its request: {TOOL} rescue"
+                "No running replica has applied the entry. Install a fixed program: {install}. Or, to sell again without \
+                 one, drop the entry and block its request: {rescue}"
             ),
             Self::Fix => format!(
                 "No running replica has applied the entry, and no request has caused the panic, so a rescue cannot help. \
-                 Install a fixed program: {UPGRADE}"
+                 Install a fixed program: {install}"
             ),
         };
         format!("{step}. See {RUNBOOK}")
