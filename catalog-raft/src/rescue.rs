@@ -45,7 +45,8 @@ pub enum Rescued {
 /// Writes all that the replica's folder `folder` has to `file`, with its whole log applied. That may include orders that were not
 /// committed when the other replicas were lost.
 pub fn rescue(folder: &Path, file: &Path) -> anyhow::Result<Rescued> {
-    let (from, to) = (folder.display(), file.display());
+    let from = folder.display();
+    let to = file.display();
     let work = copy_beside(folder, file)?;
     let runtime = tokio::runtime::Runtime::new()?;
     let (mut machine, found) = runtime.block_on(replay(work.path())).with_context(|| unusable(folder))?;
@@ -55,7 +56,8 @@ pub fn rescue(folder: &Path, file: &Path) -> anyhow::Result<Rescued> {
     let written = File::open(snapshot.path())?;
     let contents = snapshot_file::check(&written).context("its snapshot").with_context(|| unusable(folder))?;
     work.publish(snapshot.path()).with_context(|| format!("{to} cannot be written"))?;
-    let (orders, revision) = (grouped(contents.orders), grouped(contents.revision));
+    let orders = grouped(contents.orders);
+    let revision = grouped(contents.revision);
     note(format_args!("{to} has {orders} orders, up to revision {revision}; {}", contents.origin()));
     if let Some(failed) = &found.failed {
         note(format_args!("INCOMPLETE: {}", left_out(failed, &found)));
@@ -112,7 +114,8 @@ fn left_out(failed: &FailedEntry, found: &Examination) -> String {
 }
 
 fn copy_beside(folder: &Path, file: &Path) -> anyhow::Result<WorkFolder> {
-    let (from, to) = (folder.display(), file.display());
+    let from = folder.display();
+    let to = file.display();
     ensure!(
         folder.join("db").join("CURRENT").try_exists().with_context(|| format!("{from} cannot be read"))?,
         "{from} has no data of a replica: name the folder of one, such as run/catalog-1"

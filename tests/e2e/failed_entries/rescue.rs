@@ -1,4 +1,4 @@
-//! `cluster-config rescue` on one machine. `tests/deploy/recovery-steps` runs it over ssh.
+//! `cluster-config rescue` on one machine. `tests/deploy/rescue-steps` runs it over ssh.
 
 use std::{fs, path::Path, process::Stdio};
 

@@ -43,7 +43,8 @@ impl Scene {
         local_cluster::run_folder::remember(&cluster.cluster).unwrap();
         // As after `make up`, so that the commands copy no programs.
         for program in ["cluster-config", "catalogctl"] {
-            let (from, to) = (binaries().unwrap().join(program), cluster.data("bin").join(program));
+            let from = binaries().unwrap().join(program);
+            let to = cluster.data("bin").join(program);
             fs::hard_link(&from, &to).or_else(|_| fs::copy(&from, &to).map(drop)).unwrap();
         }
         let item = Shop::new(&cluster).own_item(1, STOCK).await.number;
@@ -84,12 +85,15 @@ impl Scene {
     }
 
     pub fn order_as_victim(&mut self) {
-        let (front, order) = (self.cluster.front(), self.victims_order());
+        let front = self.cluster.front();
+        let order = self.victims_order();
         self.victim = Some(tokio::spawn(async move { insist(&Client::new(), &front, VICTIMS_KEY, &order).await }));
     }
 
     fn keep_buying(&self, customer: u32) -> JoinHandle<()> {
-        let (front, sold, is_over) = (self.cluster.front(), self.sold.clone(), self.is_over.clone());
+        let front = self.cluster.front();
+        let sold = self.sold.clone();
+        let is_over = self.is_over.clone();
         let order = json!({"lines": [{"item_number": self.item, "quantity": 1}]});
         tokio::spawn(async move {
             let client = Client::new();
@@ -105,7 +109,8 @@ impl Scene {
         let urls = Vec::from_iter(self.cluster.catalogs().iter().map(|node| self.cluster.url(node) + "/v1/status"));
         let is_over = self.is_over.clone();
         tokio::spawn(async move {
-            let (client, mut hashes) = (Client::new(), BTreeMap::new());
+            let client = Client::new();
+            let mut hashes = BTreeMap::new();
             while !is_over.load(Relaxed) {
                 for url in &urls {
                     let Some(answer) = client.try_send(Request::get(url)).await.ok().filter(|it| it.status == 200)
