@@ -1,6 +1,7 @@
 //! A bug in the rules: replicas halt, `status` gives the next step, and following it loses no acknowledged order.
 //! `catalog-raft/src/planted_bug.rs` has the bugs.
 
+mod blocked;
 mod rescue;
 mod scene;
 
@@ -17,7 +18,8 @@ async fn halted_replicas_name_the_entry_and_a_fixed_program_heals_them() {
     let mut scene = Scene::start("halt-all", Options::new().secure(), BUG).await;
     scene.order_as_victim();
     let halted = scene.wait_for_advice("fix-or-rescue", "Install a fixed program").await;
-    let (cluster, shop) = (&scene.cluster, scene.shop());
+    let cluster = &scene.cluster;
+    let shop = scene.shop();
     let entry = &shop.get_at(&halted, "/v1/status").await.expect(200).json()["failed_entry"];
     assert_eq!(entry["command"]["kind"], "Buy", "{entry}");
     assert!(entry["place"].as_str().unwrap().contains("planted_bug.rs:"), "{entry}");
