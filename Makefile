@@ -11,7 +11,7 @@ export CARGO_TARGET_DIR
 # `source` compiles RocksDB even where micromamba could install a prebuilt one. What ships or is measured always compiles it.
 ROCKSDB ?=
 export ROCKSDB
-bench cost growth questions microbench test-systemd test-kubernetes: override ROCKSDB = source
+bench growth questions microbench test-systemd test-kubernetes: override ROCKSDB = source
 
 # A number for cluster-config/config_N.toml, or a path. Default: the layout that is running, or else 4.
 LAYOUT ?=
@@ -72,8 +72,11 @@ RESUME ?=
 ITEMS ?=
 ORDERS ?=
 WATCHERS ?=
-# The cargo profile of `make microbench`: dist (default) or dev.
+# The cargo profile of `make cost` and `make microbench`: dist (default) or dev.
 PROFILE ?=
+# The profile of the programs that are measured. Only counts, not times, can be compared between development builds.
+measured := dist
+cost: measured := $(or $(PROFILE),dist)
 # DRIVER=loadgen uses our load generator instead of wrk.
 DRIVER ?=
 # Another version for `make bench` and `make cost` to compare with: a release such as 1.4.0, or a folder with its programs.
@@ -97,6 +100,7 @@ secure := $(if $(filter yes,$(SECURE)),--secure)
 $(if $(filter-out yes no,$(EXAMPLES)),$(error EXAMPLES is yes or no, not $(EXAMPLES)))
 $(if $(filter-out source,$(ROCKSDB)),$(error ROCKSDB is source or empty, not $(ROCKSDB)))
 $(if $(filter-out long hosts simulation,$(SUITE))$(word 2,$(SUITE)),$(error SUITE is long, hosts or simulation, not $(SUITE)))
+$(if $(filter-out dist dev,$(PROFILE)),$(error PROFILE is dist or dev, not $(PROFILE)))
 $(if $(filter-out yes no,$(FORCE)),$(error FORCE is yes or no, not $(FORCE)))
 force := $(if $(filter yes,$(FORCE)),--force)
 sick := $(if $(filter yes,$(SICK)),--sick)
@@ -291,16 +295,16 @@ compose-down: ## stops and removes the containers, keeps their data [VOLUMES=yes
 dist: tools ## builds a tarball and a Debian package in run/dist
 	@.ci/build/dist
 
-# Measures release builds with the rows $(1), unless ONLY names others. Data goes to /var/tmp, because /tmp may be in memory,
+# Measures the programs with the rows $(1), unless ONLY names others. Data goes to /var/tmp, because /tmp may be in memory,
 # where syncing costs nothing.
 define measure
-	@.ci/build/programs $(BUILT)-dist --bench --profile dist
-	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)-dist' TMPDIR="$${TMPDIR:-/var/tmp}" \
-		$(BUILT)-dist/bench --only '$(or $(ONLY),$(1))' $(if $(ROUNDS),--rounds '$(ROUNDS)') \
+	@.ci/build/programs $(BUILT)-$(measured) --bench --profile $(measured)
+	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)-$(measured)' TMPDIR="$${TMPDIR:-/var/tmp}" \
+		$(BUILT)-$(measured)/bench --only '$(or $(ONLY),$(1))' $(if $(ROUNDS),--rounds '$(ROUNDS)') \
 		$(if $(SECONDS),--seconds '$(SECONDS)') $(if $(TIMES),--times '$(TIMES)') $(if $(ITEMS),--items '$(ITEMS)') \
 		$(if $(ORDERS),--orders '$(ORDERS)') $(if $(WATCHERS),--watchers '$(WATCHERS)') $(if $(RESUME),--resume) \
 		$(if $(filter loadgen,$(DRIVER)),--loadgen) $(if $(ROUND_TRIP),--round-trip '$(ROUND_TRIP)') \
-		$(if $(BASELINE),--baseline $(if $(baseline_commit),"$$(.ci/build/released $(baseline_commit) dist)",'$(BASELINE)')) \
+		$(if $(BASELINE),--baseline $(if $(baseline_commit),"$$(.ci/build/released $(baseline_commit) $(measured:dev=like-dev))",'$(BASELINE)')) \
 		$(if $(DOCS),--docs docs/benchmarks.md)
 endef
 
@@ -308,7 +312,7 @@ endef
 bench: tools ## measures the store beside its peers [ROUNDS=3 SECONDS=3 TIMES=20 ONLY=lookup,buy,failover,growth,... DRIVER=loadgen BASELINE=1.4.0|FOLDER DOCS=yes RESUME=yes]
 	$(call measure,peers)
 
-cost: tools ## counts the instructions, allocations, system calls, context switches and rows of one order [BASELINE=1.4.0|FOLDER]
+cost: tools ## counts the instructions, allocations, system calls, context switches and rows of one order [BASELINE=1.4.0|FOLDER PROFILE=dev]
 	$(call measure,cost)
 
 bench-peers: tools ## installs the peers of make bench that are missing
