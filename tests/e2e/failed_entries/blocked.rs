@@ -16,18 +16,18 @@ async fn each_kind_of_write_is_refused_under_a_blocked_key_and_succeeds_under_an
     let lines = json!([{"item_number": item, "quantity": 1}]);
     shop.post_under("order", "frontend-1", "/v1/orders", json!({"lines": lines})).await.expect(201);
     shop.post_under("hold", "frontend-1", "/v1/holds", json!({"lines": lines})).await.expect(201);
-    let book = json!({"title": "A book", "topic": "Blocks", "cost": 1, "quantity": 1});
+    let book = json!({"title": "A book", "topic": "Blocks", "cost": 1, "quantity": 1, "sku": "BOOK"});
     let kit = json!({"title": "A kit", "topic": "Blocks", "cost": 1, "parts": lines});
     let writes: [(Method, &str, Value); 15] = [
-        (Method::POST, "/v1/items", book.clone()),
+        (Method::POST, "/v1/items", book),
         (Method::POST, "/v1/items", kit),
-        (Method::POST, "/v1/items:batch", json!({"items": [book]})),
+        (Method::POST, "/v1/items:batch", json!({"items": [{"sku": "BOOK", "cost": 2}], "existing": "update"})),
         (Method::PATCH, &format!("/v1/items/{item}"), json!({"add_quantity": 5})),
         (Method::PUT, &format!("/v1/items/{item}/stock"), json!({"on_hand": 50})),
         (Method::POST, "/v1/stock:batch", json!({"counts": [{"item_number": item, "on_hand": 40}]})),
         (Method::PATCH, "/v1/shop", json!({"name": "Another name"})),
         (Method::POST, "/v1/orders", json!({"lines": lines})),
-        (Method::POST, "/v1/holds", json!({"lines": lines, "wait": true})),
+        (Method::POST, "/v1/holds", json!({"lines": lines, "wait": true, "customer": "ada"})),
         (Method::PATCH, "/v1/holds/hold", json!({"seconds": 900})),
         (Method::POST, "/v1/orders/order/shipments", json!({})),
         (Method::POST, "/v1/orders/order/refunds", json!({"amount": 1})),
