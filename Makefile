@@ -8,7 +8,7 @@ endif
 CARGO_TARGET_DIR ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/catalog-store/target
 export CARGO_TARGET_DIR
 
-# `source` compiles RocksDB even where micromamba could install a prebuilt one. What ships or is measured always compiles it.
+# `source` compiles RocksDB even where micromamba could install a prebuilt one. Release builds always compile it.
 ROCKSDB ?=
 export ROCKSDB
 bench growth questions microbench test-systemd test-kubernetes: override ROCKSDB = source
