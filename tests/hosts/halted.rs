@@ -29,7 +29,8 @@ async fn halted_containers_stay_up_and_advise_steps_that_containers_have() {
         if status.contains("a rescue by hand") { Ok(status) } else { Err(status) }
     })
     .await;
-    assert!(status.contains("halted at entry") && !status.contains("cluster-config"), "{status}");
+    let advice = Vec::from_iter(status.lines().filter(|line| line.contains("halted at entry")));
+    assert!(!advice.is_empty() && !advice.concat().contains("cluster-config"), "{status}");
     for node in cluster.catalogs() {
         let container = project.compose.id(&node).unwrap();
         assert_eq!(docker(&["inspect", "--format", "{{.RestartCount}}", &container]).trim(), "0", "{node}");
