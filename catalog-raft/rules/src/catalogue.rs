@@ -35,7 +35,7 @@ use crate::{
     items::view::View,
     items::writeback::WriteBack,
     ledger::Ledger,
-    level::Level,
+    level::{Feature, Level},
     limits::Limits,
     progress::Progress,
     rows::{self, Hashes, IdempotencyKeys, JournalStart, Meta, RowWrite},
@@ -150,10 +150,10 @@ impl Catalogue {
         // A new leader may not know yet that the level has risen. All replicas apply what it proposes by the risen one.
         let level = level.max(self.level);
         self.level = level;
-        if level >= Level::Five && self.group == 0 {
+        if level.has(Feature::GroupId) && self.group == 0 {
             self.group = group_id(index, time_ms, commands);
         }
-        if level >= Level::Six && self.selling.journal.since == 0 {
+        if level.has(Feature::Journal) && self.selling.journal.since == 0 {
             self.selling.journal = JournalStart { since: index, opened_to: Some(0) };
         }
         let mut changes = EntryChanges::new(index, time_ms, level);
@@ -163,7 +163,7 @@ impl Catalogue {
             pause_sales(&mut context);
             webhooks::pause_after_restore(&mut context);
         }
-        if level >= Level::Four && time_ms > 0 {
+        if level.has(Feature::StoreTime) && time_ms > 0 {
             self.pass_time(&mut changes, ledger)?;
         }
         let mut answers = Vec::with_capacity(commands.len());
@@ -179,7 +179,7 @@ impl Catalogue {
         }
         observe(Progress::AfterCommands);
         // Raft's own entries have no time to give to a hold or to the journal.
-        if level >= Level::Six && (time_ms > 0 || !commands.is_empty()) {
+        if level.has(Feature::Journal) && (time_ms > 0 || !commands.is_empty()) {
             changes.version.n = first_n + commands.len() as u32;
             self.take_steps(&mut changes, ledger)?;
         }
@@ -190,7 +190,7 @@ impl Catalogue {
                 erasure::note_retry(&mut context, command, &answer.outcome)?;
             }
         }
-        if level >= Level::Three && !commands.is_empty() {
+        if level.has(Feature::DayLongKeys) && !commands.is_empty() {
             let horizon = self.window.horizon();
             self.idempotency_keys.end_entry(
                 &mut changes,

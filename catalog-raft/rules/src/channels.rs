@@ -38,7 +38,7 @@ use self::{
 use crate::{
     context::{Context, Stop},
     currencies::{code_of, era_for, present_era},
-    level::Level,
+    level::Feature,
     orders::{lookup::find, rules::record},
     rows::{OrderExtras, OrderSource, StoredReport},
     units::Units,
@@ -75,7 +75,7 @@ pub(crate) fn report(context: &mut Context<'_>, report: &ChannelReport) -> Resul
     let mut now = next_version(context, &mut shop, report, &before)?;
     let plan = stock::plan(context, &before, &mut now);
     plan.check(context)?;
-    let is_level_nine = context.changes.level < Level::Ten;
+    let is_level_nine = !context.has(Feature::KeptUnits);
     let entries = if is_level_nine { level_nine::entries(&before, &now) } else { entries::entries(&before, &now)? };
 
     if shop != context.selling.shop {
@@ -141,7 +141,7 @@ fn is_repeat(context: &Context<'_>, report: &ChannelReport, extras: &OrderExtras
         let mut line = line.clone();
         line.none_shipped = false;
         line.id.take_if(|_| !has_ids);
-        line.title.take_if(|_| extras.erased && context.changes.level >= Level::Ten);
+        line.title.take_if(|_| extras.erased && context.has(Feature::ErasedTitles));
         line
     };
     report.lines.iter().map(comparable).eq(order.lines.iter().map(|line| comparable(&line.reported)))
@@ -178,7 +178,7 @@ fn next_version(
     order.locations = report.locations.clone();
     order.sold_at_ms = report.sold_at_ms;
     order.discount = report.discount;
-    if context.changes.level >= Level::Ten {
+    if context.has(Feature::KeptUnits) {
         if before.erased {
             stored.order.erase_titles();
             order.erase_titles();

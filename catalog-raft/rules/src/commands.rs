@@ -14,7 +14,7 @@ use crate::{
     holds::{by_token, rules as holds},
     idempotency::body::Body,
     items::{count, import, profile_rules, rules as items},
-    level::Level,
+    level::Feature,
     orders::{refunds, returns, rules as orders, supply::Supply},
     retention, tokens,
     waiting::{ahead, rules as waiting},
@@ -68,7 +68,7 @@ fn with_item_number(context: &Context<'_>, action: &Action) -> Result<Option<Act
 
 #[deny(clippy::wildcard_enum_match_arm)]
 fn decide(context: &mut Context<'_>, command: &Command, body: &Body) -> Result<Outcome, Stop> {
-    if is_channel_order_id(command.id) && context.changes.level >= Level::Nine {
+    if is_channel_order_id(command.id) && context.has(Feature::Channels) {
         return Err(Outcome::KeyReused.into());
     }
     let resolved = with_item_number(context, &command.action)?;

@@ -11,6 +11,7 @@ use crate::{
     entry_changes::EntryChanges,
     items::view::View,
     ledger::Ledger,
+    level::Feature,
     rows::{OrderExtras, OrderSource, Table, version_key},
     selling::Selling,
 };
@@ -46,6 +47,12 @@ impl From<io::Error> for Stop {
 }
 
 impl Context<'_> {
+    /// Whether the level of the entry has a feature.
+    #[inline(always)]
+    pub fn has(&self, feature: Feature) -> bool {
+        self.changes.level.has(feature)
+    }
+
     /// The order with this id, also one that this entry has placed.
     pub fn order(&self, id: OrderId) -> io::Result<Option<Arc<Order>>> {
         match self.changes.placed.iter().rev().find(|order| order.id == id) {

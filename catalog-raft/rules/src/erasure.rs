@@ -9,7 +9,7 @@ use catalog_model::{
 
 use crate::{
     context::{Context, Stop},
-    level::Level,
+    level::Feature,
     rows::{OrderExtras, StoredHold, StoredPlace, Table, version_key},
 };
 
@@ -33,7 +33,7 @@ pub(crate) fn note_retry(context: &mut Context<'_>, command: &Command, outcome: 
         (Action::Buy(_), Outcome::Placed(order)) => order.erased,
         (Action::ReportOrder(report), Outcome::Reported(order)) => {
             let has_titles = report.lines.iter().any(|line| line.title.is_some());
-            order.erased && (report.customer.is_some() || (has_titles && context.changes.level >= Level::Ten))
+            order.erased && (report.customer.is_some() || (has_titles && context.has(Feature::ErasedTitles)))
         }
         (Action::Hold(new), Outcome::Held(hold)) => hold.buyer != new.purchase.buyer,
         (Action::Hold(_), Outcome::NoSuchHold(_)) => {
@@ -58,7 +58,7 @@ pub(crate) fn erase_hold_or_place(context: &mut Context<'_>, id: OrderId) -> io:
 fn erase_place(context: &mut Context<'_>, id: OrderId) -> bool {
     let place = context.selling.waiting.place(id).filter(|place| place.buyer != Buyer::default());
     let Some(place) = place.cloned() else { return false };
-    let erased = context.changes.level >= Level::Seven;
+    let erased = context.has(Feature::ErasureEndsPlaces);
     context.put_place(id, Some(StoredPlace { buyer: Buyer::default(), erased, ..place }));
     // Without its name the place would not keep its customer from joining again, and from getting twice the limit.
     if erased && place.state == HoldState::Waiting {
@@ -87,7 +87,7 @@ fn erase_order(context: &mut Context<'_>, id: OrderId) -> io::Result<bool> {
 /// Erases the order that has these extras. Returns whether there was anything to erase.
 pub(crate) fn erase_extras(context: &mut Context<'_>, order: Version, before: OrderExtras) -> bool {
     let mut now = OrderExtras { buyer: Buyer::default(), ..before.clone() };
-    if let Some(report) = now.report.as_deref_mut().filter(|_| context.changes.level >= Level::Ten) {
+    if let Some(report) = now.report.as_deref_mut().filter(|_| context.has(Feature::ErasedTitles)) {
         report.order.erase_titles();
     }
     if now == before {

@@ -11,7 +11,7 @@ use catalog_model::{
 use crate::{
     context::Context,
     items::stock::stock_of,
-    level::Level,
+    level::Feature,
     rows::{JournalRow, JournalStart, StoredEntry},
     warehouse::locations::main,
 };
@@ -61,7 +61,7 @@ impl Context<'_> {
     /// Adds an entry for the present command.
     pub fn journal(&mut self, kind: EntryKind, order: Option<OrderId>, mut lines: Vec<JournalLine>) {
         let changes = &mut *self.changes;
-        if changes.level < Level::Six {
+        if !changes.level.has(Feature::Journal) {
             return;
         }
         // Main alone is not stored, so a shop without locations has the rows of earlier levels.
@@ -105,7 +105,9 @@ impl Context<'_> {
     pub fn journal_last_name(&mut self, item: &Item) {
         let options = self.view.profiles.get(item.item_number).map(|profile| profile.options.unpack());
         let changes = &mut *self.changes;
-        if let Some(row) = changes.journal.get_mut(&changes.version).filter(|_| changes.level >= Level::Seven) {
+        if let Some(row) =
+            changes.journal.get_mut(&changes.version).filter(|_| changes.level.has(Feature::WithdrawalDetails))
+        {
             row.withdrawn = Some((item.title.clone(), options.unwrap_or_default()));
         }
     }
@@ -118,7 +120,7 @@ impl Context<'_> {
         record: &ShipmentRecord,
         mut lines: Vec<JournalLine>,
     ) {
-        let has_records = self.changes.level >= Level::Eight;
+        let has_records = self.has(Feature::ShipmentRecords);
         for line in lines.iter_mut().filter(|_| has_records) {
             let item_number = line.item_number;
             for units in record.lines.iter().filter(|units| units.item_number == item_number) {
@@ -134,7 +136,7 @@ impl Context<'_> {
 
     /// Rows keep it from level 9 on.
     pub fn add_committed_change(&self, line: &mut JournalLine, change: i64) {
-        line.committed_change += if self.changes.level >= Level::Nine { change } else { 0 };
+        line.committed_change += if self.has(Feature::CommittedInJournal) { change } else { 0 };
     }
 
     /// A line about a live item, without a change.

@@ -5,8 +5,12 @@
 //! reaches a level only when all members know it. Until then a program of before the upgrade can read what is stored,
 //! so a replica can go back.
 
+mod features;
+
 use catalog_model::Version;
 use serde::{Deserialize, Serialize};
+
+pub(crate) use self::features::Feature;
 
 /// The rules of an entry, by the number that is in the log. Append-only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Serialize, Deserialize)]

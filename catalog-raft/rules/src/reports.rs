@@ -45,7 +45,7 @@ pub use self::{
 use self::{indexer::Progress, scan::Span};
 use crate::{
     items::view::View,
-    level::Level,
+    level::Feature,
     rows::{Meta, Table},
     warehouse::shortages::Shortages,
 };
@@ -120,9 +120,9 @@ impl<'a> Reports<'a> {
             ReadScope::Orders(query) if !orders::is_filtered(query) || orders::wants_unshipped(query) => {
                 self.order_page(query)
             }
-            ReadScope::ErasurePreview(_) if self.meta.level < Level::Ten => Data::UpgradeRequired,
+            ReadScope::ErasurePreview(_) if !self.meta.level.has(Feature::ErasureByAge) => Data::UpgradeRequired,
             ReadScope::ErasurePreview(query) => Data::ErasurePreview(Box::new(self.preview_erasure(query))),
-            _ if self.meta.level < Level::Six => Data::UpgradeRequired,
+            _ if !self.meta.level.has(Feature::Journal) => Data::UpgradeRequired,
             ReadScope::Orders(query) if query.shipment_reference.is_some() => self.orders_by_shipment(query, at_least),
             ReadScope::Orders(query) => self.with_index(at_least, |reports| reports.order_page(query)),
             ReadScope::Journal(query) => self.journal(query, at_least),

@@ -6,7 +6,7 @@ use catalog_model::v2::{
     Data, MAX_REMOVED_TOKENS, MAX_TOKENS_IN_REMOVAL, Outcome, RemovedTokenQuery, TokenHash, TokenRemoval,
 };
 
-use crate::{catalogue::Catalogue, context::Context, level::Level, rows::Table};
+use crate::{catalogue::Catalogue, context::Context, level::Feature, rows::Table};
 
 pub(crate) fn remove(context: &mut Context<'_>, removal: &TokenRemoval) -> Outcome {
     let removed = &mut context.selling.removed_tokens;
@@ -24,7 +24,7 @@ pub(crate) fn remove(context: &mut Context<'_>, removal: &TokenRemoval) -> Outco
 impl Catalogue {
     /// All removed tokens, or none if the client has as many.
     pub fn removed_tokens(&self, query: &RemovedTokenQuery) -> Data {
-        if self.level < Level::Ten {
+        if !self.level.has(Feature::RemovedTokens) {
             return Data::UpgradeRequired;
         }
         let removed = &self.selling.removed_tokens;

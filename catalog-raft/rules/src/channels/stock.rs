@@ -9,7 +9,11 @@ use catalog_model::{
 
 use super::{entries::Entries, level_nine, lines::items_of, money, placement};
 use crate::{
-    context::Context, items::stock::Cause, journal::add_change, level::Level, rows::OrderExtras,
+    context::Context,
+    items::stock::Cause,
+    journal::add_change,
+    level::{Feature, Level},
+    rows::OrderExtras,
     warehouse::locations::or_main_if_gone,
 };
 
@@ -35,7 +39,7 @@ impl Move {
 /// Gives `now` the sources and the returned units that its version asks for, and returns the difference.
 pub(super) fn plan(context: &Context<'_>, before: &OrderExtras, now: &mut OrderExtras) -> Plan {
     let shop = &context.selling.shop;
-    let is_level_nine = context.changes.level < Level::Ten;
+    let is_level_nine = !context.has(Feature::KeptUnits);
     let items = items_of(now);
     let has_shipments = now.stored_report().commits && shop.shipments;
     let commits = |item_number| has_shipments && context.view.requires_shipping(item_number);
@@ -116,7 +120,7 @@ impl Plan {
         let mut others = Vec::<JournalLine>::new();
         let mut debts = Vec::new();
         let mut moves = Vec::from_iter(self.0);
-        if level >= Level::Ten {
+        if level.has(Feature::DriftOfAllShelves) {
             // An untracked shelf that runs out takes from the others, which must have got their units back by then.
             moves.sort_by_key(|((item_number, _), change)| (*item_number, change.gone > 0));
         }
@@ -144,7 +148,7 @@ impl Plan {
             }
             debts.push((item_number, code, taken - of_free));
         }
-        if level >= Level::Ten {
+        if level.has(Feature::KeptUnits) {
             locate_rows(&mut entries, extras);
         }
         entries.extend(others.chunks(MAX_LINES).map(|lines| (EntryKind::ChannelOrder, lines.to_vec())));
@@ -162,7 +166,7 @@ fn book(entries: &mut Entries, code: &LocationCode, rest: &mut JournalLine, leve
     for (kind, rows) in entries.iter_mut().filter(|(kind, _)| *kind != EntryKind::Correction) {
         let sign = if *kind == EntryKind::Order { 1 } else { -1 };
         for row in rows.iter_mut().filter(|row| row.item_number == rest.item_number) {
-            let share = |change: i64, sign: i64, booked: i64| match level < Level::Ten {
+            let share = |change: i64, sign: i64, booked: i64| match !level.has(Feature::KeptUnits) {
                 true => change,
                 false => sign * (sign * change).clamp(0, row.quantity.cast_signed() - booked.abs()),
             };

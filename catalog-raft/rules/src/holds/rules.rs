@@ -13,7 +13,7 @@ use crate::{
     currencies::inherited_mark,
     idempotency::body::Body,
     items::stock::Cause,
-    level::Level,
+    level::Feature,
     orders::{rules as orders, supply::Supply},
     rows::{Claim, OrderExtras, OrderSource, StoredHold, Table, id_key},
     sale::{Sale, Taker},
@@ -56,7 +56,7 @@ pub(crate) fn hold(context: &mut Context<'_>, id: OrderId, new: &NewHold, body: 
     let awaited = sale.units.iter().find(|line| context.selling.waiting.count(line.item_number) > 0);
     let mut claim = replaced
         .and_then(|old| old.claim.clone())
-        .filter(|_| awaited.is_some() && context.changes.level >= Level::Nine);
+        .filter(|_| awaited.is_some() && context.has(Feature::ShrinkingHolds));
     if let Some(line) = awaited.filter(|_| claim.is_some() && sale.units.len() > 1) {
         return Err(context.out_of_stock(line.item_number, line.quantity, 0).into());
     }
@@ -128,7 +128,7 @@ pub(crate) fn buy(
         sale.allocate(context, hold.sourcing.as_deref(), supply, is_shipped)?;
         sale.take(context, customer, Taker::order(supply))?;
         from = sale.from;
-    } else if context.changes.level >= Level::Six {
+    } else if context.has(Feature::Journal) {
         if is_shipped {
             context.check_held_on_shelf(&hold)?;
         }
@@ -191,7 +191,7 @@ pub(crate) fn end_due(context: &mut Context<'_>) -> io::Result<()> {
         context.changes.ended_holds += 1;
     }
     context.pay_owed();
-    let sooner_ms = if context.changes.level >= Level::Six { 0 } else { SOONER_BELOW_SIX_MS };
+    let sooner_ms = if context.has(Feature::EndedHolds) { 0 } else { SOONER_BELOW_SIX_MS };
     for _ in 0..DUE_HOLDS {
         let Some((grace_ends_ms, id)) = context.selling.holds.next_to_forget() else { break };
         if grace_ends_ms > now_ms + sooner_ms {
@@ -209,7 +209,7 @@ fn is_duration(seconds: u32) -> bool {
 impl Context<'_> {
     /// The token's name to store with a new hold or place.
     pub fn holder(&self) -> Option<Arc<str>> {
-        self.changes.by.clone().filter(|_| self.changes.level >= Level::Ten)
+        self.changes.by.clone().filter(|_| self.has(Feature::HolderNames))
     }
 
     /// The hold or place as it is now.
@@ -236,8 +236,7 @@ impl Context<'_> {
         };
         Ok(match absence {
             Absence::Bought => Outcome::AlreadyBought,
-            // The outcome is stored, so below level 6 it must stay what earlier releases store.
-            _ if self.changes.level < Level::Six => Outcome::NoSuchHold(Absence::Unknown),
+            _ if !self.has(Feature::EndedHolds) => Outcome::NoSuchHold(Absence::Unknown),
             absence => Outcome::NoSuchHold(absence),
         })
     }
@@ -262,7 +261,7 @@ impl Context<'_> {
             by: None,
             ..*hold
         };
-        self.put_hold(id, (self.changes.level >= Level::Six).then_some(mark));
+        self.put_hold(id, (self.has(Feature::EndedHolds)).then_some(mark));
         Ok(())
     }
 

@@ -14,7 +14,7 @@ use crate::{
     context::Context,
     entry_changes::EntryChanges,
     ledger::Ledger,
-    level::Level,
+    level::Feature,
     notes::{note_further_faults, sku_of_refusal},
     rows::{DedupRecord, Remembered},
 };
@@ -43,8 +43,8 @@ impl Catalogue {
         let mut notes = std::mem::take(&mut context.changes.noted);
         note_further_faults(&context, &command.action, &outcome, &mut notes);
         let sku = sku_of_refusal(&context, &outcome);
-        let stored_since = if notes.committed.is_empty() { Level::Seven } else { Level::Eight };
-        if notes != Notes::default() && changes.level >= stored_since {
+        let storing = if notes.committed.is_empty() { Feature::StoredNotes } else { Feature::StoredCommittedNotes };
+        if notes != Notes::default() && changes.level.has(storing) {
             // The stock may have changed when a retry comes.
             let mut annotated = outcome.clone();
             annotated.annotate(notes.clone());
@@ -84,7 +84,7 @@ impl Catalogue {
             if let Some(answer) = repeats::of_ledger(&context, command, body)? {
                 return Ok(Some(answer));
             }
-            if context.changes.level >= Level::Three
+            if context.has(Feature::DayLongKeys)
                 && let Some((first, of, outcome)) = self.idempotency_keys.first_answer(command.id, ledger)?
             {
                 if of != body.fingerprint() {
@@ -116,7 +116,7 @@ impl Catalogue {
                 Remembered::Returned
             }
             Outcome::Annotated(annotated)
-                if changes.level >= Level::Ten
+                if changes.level.has(Feature::NotesWithoutOrder)
                     && matches!(annotated.outcome, Outcome::Returned(_) | Outcome::Shipped(_)) =>
             {
                 Remembered::ReturnedWith(Box::new(annotated.notes.clone()))
@@ -125,7 +125,7 @@ impl Catalogue {
         };
         let record = DedupRecord { id: command.id, fingerprint: body.fingerprint(), outcome };
         if record.outcome != Remembered::Placed {
-            let lasts = changes.level >= Level::Three && command.origin == KeyOrigin::Client;
+            let lasts = changes.level.has(Feature::DayLongKeys) && command.origin == KeyOrigin::Client;
             let records = if lasts { &mut changes.idempotency_keys } else { &mut changes.others };
             records.push((changes.version.n, record.clone()));
         }

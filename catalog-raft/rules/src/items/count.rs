@@ -17,7 +17,7 @@ use super::stock::{Cause, stock_of};
 use crate::{
     context::{Context, Stop},
     journal::add_change,
-    level::Level,
+    level::Feature,
     warehouse::{deliveries::Delivery, locations, refusal_of_units},
 };
 
@@ -87,7 +87,7 @@ pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Out
         changed += u64::from(change != 0 || owed_change != 0);
         let mut line = context.journal_line(item_number);
         add_change(&mut line, location, change);
-        (line.on_shelf, line.previous_on_shelf) = shelf.filter(|_| context.changes.level >= Level::Ten).unzip();
+        (line.on_shelf, line.previous_on_shelf) = shelf.filter(|_| context.has(Feature::ShelfInCounts)).unzip();
         context.journal(EntryKind::Count, None, vec![line]);
         if context.view.is_tracked(item_number) {
             context.add_owed(item_number, location, owed_change, None);
@@ -100,7 +100,7 @@ pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Out
     let counted = count.rows.len() as u64;
     let (&first, _) = positions.iter().find(|(_, rows)| rows[0].0 == 0).expect("there is a first row");
     let stock = stock_of(context.view, context.selling, first).expect("it was just counted");
-    if counted == 1 && context.changes.level >= Level::Nine {
+    if counted == 1 && context.has(Feature::StockNotes) {
         let noted = &mut context.changes.noted;
         noted.warehouse = Some(Box::new(context.selling.warehouse_stock(context.view, first)));
         noted.sellable = context.view.item(first).map(|item| context.view.offer(item));

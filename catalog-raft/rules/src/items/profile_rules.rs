@@ -16,7 +16,7 @@ use catalog_model::{
 use super::{profiles::Identifier, stock::Cause};
 use crate::{
     context::Context,
-    level::Level,
+    level::Feature,
     rows::{Table, item_key},
     units::Units,
     waiting::set::List,
@@ -40,7 +40,7 @@ impl Context<'_> {
         let before = self.view.profiles.unpacked(item_number).unwrap_or_default();
         let mut now = before.patched(patch);
         // A system that sends its rows again after the opening must not close the item.
-        if self.changes.level >= Level::Seven && before.opens_at_ms.is_none() {
+        if self.has(Feature::PastOpenings) && before.opens_at_ms.is_none() {
             now.opens_at_ms.take_if(|at_ms| *at_ms <= self.changes.time_ms);
         }
         if !now.parts.is_empty() {
@@ -195,7 +195,7 @@ impl Context<'_> {
             let profile = self.view.profiles.get(line.item_number).filter(|profile| !profile.options.is_empty())?;
             Some((line.item_number, profile.options.unpack()))
         };
-        lines.iter().filter(|_| self.changes.level >= Level::Seven).filter_map(options).collect()
+        lines.iter().filter(|_| self.has(Feature::OrderOptions)).filter_map(options).collect()
     }
 }
 
@@ -216,7 +216,7 @@ pub(crate) fn change_shop(context: &mut Context<'_>, patch: &ShopPatch) -> Outco
     }
     if let Some(former) = context.selling.shop.currency.clone()
         && shop.currency.as_ref() != Some(&former)
-        && context.changes.level >= Level::Seven
+        && context.has(Feature::FormerCurrencies)
     {
         if shop.former_currencies.len() >= MAX_FORMER_CURRENCIES {
             return Outcome::TooLarge;

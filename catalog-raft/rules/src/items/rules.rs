@@ -13,7 +13,7 @@ use super::{profile_rules::ProfileChange, stock::Cause, view::View};
 use crate::{
     context::{Context, Stop},
     kits::parts::{NewSkus, kit_refusal},
-    level::Level,
+    level::{Feature, Level},
     rows::Row,
     warehouse::{deliveries::Delivery, locations, refusal_of_units},
 };
@@ -54,11 +54,11 @@ pub(super) fn check_first_stock(context: &Context<'_>, row: &NewItem) -> Result<
 
 /// The number for an item that is added without one.
 fn next_number(view: &View, level: Level) -> Option<ItemNumber> {
-    match level {
-        // Numbers end at MAX_NUMBER, so this one cannot overflow.
-        Level::One => Some(view.greatest_number().unwrap_or(0) + 1),
-        _ => view.next_number(),
+    if level.has(Feature::FreeNumbers) {
+        return view.next_number();
     }
+    // Numbers end at MAX_NUMBER, so this one cannot overflow.
+    Some(view.greatest_number().unwrap_or(0) + 1)
 }
 
 pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Outcome, Stop> {
@@ -163,14 +163,13 @@ pub(crate) fn withdraw(context: &mut Context<'_>, withdrawal: &Withdrawal) -> Re
     context.journal_stock_at(EntryKind::Withdrawn, item_number, &changes);
     context.journal_last_name(&item);
     context.changes.withdraws(&item);
-    let knows_when = context.changes.level >= Level::Seven;
+    let knows_when = context.has(Feature::WithdrawalDetails);
     let row = if knows_when { Row::WithdrawnAt(context.changes.version.revision) } else { Row::Withdrawn };
     context.view.withdraw(item_number, row);
     context.clear_shelves(item_number);
     context.changes.note_committed(item_number, context.view.shelves.committed(item_number));
     context.set_profile(item_number, Profile::default());
-    // The outcome is stored, so below level 6 it must stay what earlier releases store.
-    let holds = if context.changes.level >= Level::Six {
+    let holds = if context.has(Feature::HoldsInOutcomes) {
         context.selling.holds.newest_with(&[item_number].into())
     } else {
         Vec::new()

@@ -2,7 +2,7 @@
 
 use catalog_model::{ItemNumber, Stock, v2::Outcome};
 
-use crate::{context::Context, items::view::View, level::Level, selling::Selling};
+use crate::{context::Context, items::view::View, level::Feature, selling::Selling};
 
 /// Why the available units of an item change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -59,8 +59,7 @@ impl Context<'_> {
 
     /// The refusal of a line for which only `left` units can be had.
     pub fn out_of_stock(&self, item_number: ItemNumber, wanted: u64, left: u64) -> Outcome {
-        // The outcome is stored, so below level 6 it must stay what earlier releases store.
-        let held = if self.changes.level >= Level::Six { self.selling.held_in_pool(item_number) } else { 0 };
+        let held = if self.has(Feature::HoldsInOutcomes) { self.selling.held_in_pool(item_number) } else { 0 };
         Outcome::OutOfStock { item_number, wanted, left, held, waiting: self.selling.waiting.count(item_number) }
     }
 

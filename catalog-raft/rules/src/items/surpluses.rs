@@ -10,7 +10,7 @@ use catalog_model::{
 
 use crate::{
     context::Context,
-    level::Level,
+    level::Feature,
     rows::{Surplus, Table, item_key},
 };
 
@@ -21,7 +21,7 @@ impl Context<'_> {
 
     /// Notes that a count has changed the units on a shelf by `change`.
     pub fn note_count(&mut self, item_number: ItemNumber, code: &LocationCode, change: i64) -> io::Result<()> {
-        if change > 0 && self.changes.level >= Level::Ten {
+        if change > 0 && self.has(Feature::Surpluses) {
             let before = self.last_surplus(item_number)?;
             let now = Surplus::new(self.changes.version, self.changes.time_ms, code.clone());
             self.changes.selling.change(Table::Surpluses, &item_key(item_number), before.as_ref(), Some(&now));
@@ -32,7 +32,7 @@ impl Context<'_> {
     /// The warning for restocked units that were sold at `sold` and left at `left_ms`, if a count has found a surplus
     /// since. Goods can come back to any location.
     pub fn counted_since(&self, units: Line, sold: Version, left_ms: u64) -> io::Result<Option<OrderWarning>> {
-        if units.quantity == 0 || self.changes.level < Level::Ten || self.view.item(units.item_number).is_none() {
+        if units.quantity == 0 || !self.has(Feature::Surpluses) || self.view.item(units.item_number).is_none() {
             return Ok(None);
         }
         let surplus = self.last_surplus(units.item_number)?;

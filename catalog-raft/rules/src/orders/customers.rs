@@ -10,7 +10,7 @@ use catalog_model::{ItemNumber, Line, Version, v2::Outcome};
 use super::supply::Supply;
 use crate::{
     context::{Context, Stop},
-    level::Level,
+    level::Feature,
     rows::{CustomerLimit, StoredHold, Table, customer_key, item_key},
     units::Units,
 };
@@ -130,7 +130,7 @@ impl Context<'_> {
 
     /// Sets or removes the limits of distinct items.
     pub fn set_limits(&mut self, limits: impl IntoIterator<Item = (ItemNumber, Option<u64>)>) -> io::Result<()> {
-        let counts_earlier_holds = self.changes.level >= Level::Six;
+        let counts_earlier_holds = self.has(Feature::LimitsCountHolds);
         let mut first_limits = BTreeSet::new();
         for (item_number, units) in limits {
             let before = self.selling.limits.get(&item_number).copied();

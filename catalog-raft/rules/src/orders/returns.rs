@@ -16,7 +16,7 @@ use crate::{
     context::{Context, Stop},
     items::stock::Cause,
     journal::{add_change, share_changes},
-    level::Level,
+    level::Feature,
     orders::rules as orders,
     rows::{OrderExtras, Source},
     units::{Units, kits_in},
@@ -58,7 +58,7 @@ pub(crate) fn take_back(context: &mut Context<'_>, units: &Return, lines: &[Line
         location: units.location.as_ref(),
         presumed_back: 0,
     };
-    let is_unclear = !units.unshipped && context.changes.level >= Level::Nine;
+    let is_unclear = !units.unshipped && context.has(Feature::StockNotes);
     let presumed = if is_unclear { presumed_shipped(&extras.sources, &lines) } else { Vec::new() };
     let outcome = give_back(context, order, &extras, &selection, &terms)?;
     context.changes.noted.presumed_price = selection.unclear;
@@ -137,7 +137,7 @@ pub(crate) fn cancel(context: &mut Context<'_>, cancellation: &Cancellation) -> 
         };
         return give_back(context, order, &extras, &selection, &terms);
     }
-    if is_channel_order_id(id) && context.changes.level >= Level::Nine {
+    if is_channel_order_id(id) && context.has(Feature::Channels) {
         return Err(Outcome::NoSuchOrder.into());
     }
     // A void id stays void, and has one row in the ledger.
@@ -224,8 +224,9 @@ fn give_back(
         false => terms.restock_committed && context.counts_committed(extras, item_number),
     };
     // The holds of a withdrawn item count too: what an earlier release has refused must stay refused.
+    let skips_unstocked = level.has(Feature::UntrackedSales) && !level.has(Feature::Undeducted);
     let may_grow = |item_number| {
-        context.view.is_tracked(item_number) && (level != Level::Seven || !extras.unstocked.contains(&item_number))
+        context.view.is_tracked(item_number) && !(skips_unstocked && extras.unstocked.contains(&item_number))
     };
     for line in lines.iter().filter(|line| terms.restock_committed && may_grow(line.item_number)) {
         // Held units come back some day, and a stock must not exceed what a number can be.
@@ -243,7 +244,7 @@ fn give_back(
         context.ensure_opening(item_number);
         let mut entry = JournalLine::new(item_number, line.quantity, 0, 0);
         for (origin, units, is_shipped) in take_from(context, &mut sources, line, terms.only_committed) {
-            let named = terms.location.filter(|_| is_shipped || level < Level::Eight);
+            let named = terms.location.filter(|_| is_shipped || !level.has(Feature::ReturnsInPlace));
             let code = named.unwrap_or(locations::or_main_if_gone(&context.selling.shop, &origin));
             let change = if restocks(context, item_number, is_shipped) {
                 context.move_stock_at(item_number, code, units.cast_signed(), cause)
@@ -263,7 +264,7 @@ fn give_back(
         }
         share_changes(&entry, rows);
     }
-    if lines.is_empty() && level >= Level::Eight {
+    if lines.is_empty() && level.has(Feature::CancellationDetails) {
         // Nothing is left to take back, but readers look for the entry under the order's items.
         let units = Units::of_rows(&order.lines);
         let none = units.iter().map(|line| Line { item_number: line.item_number, quantity: 0 });
@@ -273,13 +274,13 @@ fn give_back(
     let limited: Units = lines.iter().copied().chain(kits).collect();
     context.remove_bought_units(extras.buyer.customer.as_deref(), order.version, &limited)?;
     let returned = Units::from_iter(extras.returned.iter().chain(lines.iter()).copied()).to_vec();
-    let cancelled = extras.cancelled || (cause == Cause::Cancellation && context.changes.level >= Level::Six);
+    let cancelled = extras.cancelled || (cause == Cause::Cancellation && context.has(Feature::CancelledMark));
     let mut now = OrderExtras { returned, cancelled, credits: account.into_credits(), ..extras.clone() };
     if !extras.sources.is_empty() {
         now.sources = sources;
     }
     let presumed_back = extras.presumed_back + terms.presumed_back;
-    if level >= Level::Eight {
+    if level.has(Feature::CancellationDetails) {
         now.presumed_back = presumed_back;
     }
     if now != *extras {

@@ -11,7 +11,7 @@ use super::supply::Supply;
 use crate::{
     context::{Context, Stop},
     idempotency::body::Body,
-    level::Level,
+    level::Feature,
     rows::{OrderExtras, OrderSource},
     sale::{Sale, Taker},
 };
@@ -44,20 +44,20 @@ pub(crate) fn record(
     mut extras: OrderExtras,
 ) -> OrderDetails {
     let Context { view, changes, .. } = context;
-    if changes.level >= Level::Six {
+    if changes.level.has(Feature::Journal) {
         // With these, the order is its own entry in the journal.
         extras.by = changes.by.clone();
         extras.unstocked.extend(lines.iter().map(|line| line.item_number).filter(|number| !view.is_stocked(*number)));
         extras.unstocked.dedup();
     }
-    if changes.level >= Level::Eight && !extras.sources.is_empty() {
+    if changes.level.has(Feature::ShipmentRecords) && !extras.sources.is_empty() {
         extras.shipments = Some(Vec::new());
     }
-    if changes.level >= Level::Nine && !lines.is_empty() {
+    if changes.level.has(Feature::CommittedInJournal) && !lines.is_empty() {
         extras.committed_items.extend(extras.sources.iter().filter(|one| one.committed > 0).map(|one| one.item_number));
         extras.committed_items.dedup();
     }
-    if changes.level >= Level::Ten && extras.committed_items.is_empty() && !lines.is_empty() {
+    if changes.level.has(Feature::DriftOfAllShelves) && extras.committed_items.is_empty() && !lines.is_empty() {
         extras.tracked_later.extend(extras.unstocked.iter().filter(|number| context.has_drift(**number)));
     }
     if extras != OrderExtras::default() {

@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     channels::lines::units_of,
-    level::Level,
+    level::Feature,
     rows::{JournalRow, OrderExtras, RowWrite, Table, id_key},
     units::kits_in,
 };
@@ -65,7 +65,7 @@ impl Reports<'_> {
     }
 
     pub(super) fn channel_of_id(&self, order: OrderId) -> Option<Arc<str>> {
-        let version = (self.meta.level >= Level::Nine).then(|| self.get(Table::OrderIds, &id_key(order)))??;
+        let version = (self.meta.level.has(Feature::Channels)).then(|| self.get(Table::OrderIds, &id_key(order)))??;
         channel_of(&self.extras(version)).cloned()
     }
 

@@ -17,7 +17,7 @@ use super::{
     scan::Span,
 };
 use crate::{
-    level::Level,
+    level::Feature,
     rows::{OrderExtras, RowWrite, Table},
 };
 
@@ -48,7 +48,7 @@ impl Reports<'_> {
         let tails =
             [(Table::Orders, self.tail()), (Table::Journal, self.tail()), (Table::Journal, self.shipment_tail())];
         let has_rows = |(table, tail)| self.rows(table, &[], tail).next().is_some();
-        let is_due = self.meta.level >= Level::Six && tails.into_iter().any(has_rows);
+        let is_due = self.meta.level.has(Feature::Journal) && tails.into_iter().any(has_rows);
         self.finish(is_due.then(|| self.index(self.tail_within(self.bounds.batch))))
     }
 

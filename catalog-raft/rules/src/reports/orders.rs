@@ -22,7 +22,7 @@ use super::{
 };
 use crate::{
     currencies::present_era,
-    level::Level,
+    level::Feature,
     rows::{JournalRow, Table, id_key},
     units::{Units, kits_in},
     warehouse::locations::or_main,
@@ -104,7 +104,7 @@ impl Reports<'_> {
         // Released programs expect a line, so an order without a known item is listed only for those who ask for it.
         let is_asked_for = query.item.is_none()
             && (query.channel.is_some() || query.unmatched || query.customer.is_some() || query.reference.is_some());
-        let may_have_kit = self.meta.level >= Level::Ten && !order.lines.is_empty();
+        let may_have_kit = self.meta.level.has(Feature::Baskets) && !order.lines.is_empty();
         let fits = (has_item(&order) || may_have_kit || is_channel_order_id(order.id))
             && query.id_suffix.is_none_or(|suffix| order.id.0 as u32 == suffix)
             && query.from_ms.is_none_or(|from_ms| from_ms <= order.time_ms)

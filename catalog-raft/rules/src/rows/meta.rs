@@ -5,7 +5,7 @@ use std::io;
 use catalog_model::{Revision, record};
 use serde::{Deserialize, Serialize};
 
-use crate::level::Level;
+use crate::level::{Feature, Level};
 
 use super::{
     encoding::{decode, encode_onto},
@@ -54,7 +54,7 @@ impl Meta {
     /// The same state as the first of a new `group`, whose members all know `level`.
     #[must_use]
     pub fn restored(self, level: Level, group: u128) -> Self {
-        let is_marked = level >= Level::Seven;
+        let is_marked = level.has(Feature::PauseAfterRestore);
         Self { level, group, must_pause_sales: is_marked, parent_group: if is_marked { self.group } else { 0 }, ..self }
     }
 }

@@ -8,7 +8,7 @@ use catalog_model::{
 };
 use smallvec::SmallVec;
 
-use crate::{context::Context, level::Level, orders::supply::Supply, units::Units};
+use crate::{context::Context, level::Feature, orders::supply::Supply, units::Units};
 
 /// A purchase whose items exist and are on offer.
 pub(super) struct Request<'a> {
@@ -67,7 +67,7 @@ pub(super) fn resolve<'a>(
     for line in units.iter() {
         request.items.push((on_offer(context, line, supply)?, line.quantity));
     }
-    request.needs_basket = context.changes.level >= Level::Ten
+    request.needs_basket = context.has(Feature::Baskets)
         && (!purchase.line_terms.is_empty()
             || purchase.discount.is_some()
             || units.iter().any(|line| context.view.is_kit(line.item_number))

@@ -8,7 +8,7 @@ use xxhash_rust::xxh3::xxh3_128_with_seed;
 use crate::{
     context::Context,
     currencies::inherited_mark,
-    level::Level,
+    level::Feature,
     orders::supply::Supply,
     rows::{Claim, Draw, StoredHold, StoredList, StoredPlace, Table, Turn, item_key},
     sale::{Sale, Taker},
@@ -158,7 +158,7 @@ impl Context<'_> {
         let Some(item) = self.view.item(item_number) else { return (0, 0) };
         let mut held = self.selling.held_in_pool(item_number);
         let (available, ever) = if self.view.is_tracked(item_number) {
-            if self.changes.level >= Level::Nine {
+            if self.has(Feature::PlacesAwaitAllHolds) {
                 // Their location may sell again before the holds end.
                 held = self.selling.holds.held(item_number);
             }

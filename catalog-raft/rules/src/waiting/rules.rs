@@ -11,7 +11,7 @@ use super::set::List;
 use crate::{
     context::{Context, Stop},
     idempotency::body::Body,
-    level::Level,
+    level::Feature,
     orders::supply::Supply,
     rows::{Draw, StoredPlace, Table, Turn, id_key},
     sale::Sale,
@@ -114,7 +114,6 @@ pub(crate) fn open(context: &mut Context<'_>, opening: &Opening) -> Result<Outco
     }
     let progress = context.selling.waiting.progress(context.view, item_number);
     let mut progress = progress.ok_or(Outcome::NoSuchItem { item_number })?;
-    // The outcome is stored, so below level 7 it must stay what earlier releases store.
     progress.paused = context.is_list_paused(item_number);
     Ok(Outcome::Opened(progress))
 }
@@ -122,7 +121,7 @@ pub(crate) fn open(context: &mut Context<'_>, opening: &Opening) -> Result<Outco
 impl Context<'_> {
     /// Whether a pause keeps the list of an item as it is. Below level 7 it only stops promotions.
     pub(super) fn is_list_paused(&self, item_number: ItemNumber) -> bool {
-        self.changes.level >= Level::Seven && self.view.is_paused(item_number)
+        self.has(Feature::PausedLists) && self.view.is_paused(item_number)
     }
 
     /// Ends a place at its customer's request. Returns whether there was one to end.

@@ -9,7 +9,7 @@ use super::{
     locations::{self, is_pooled, locations_of},
     refusal_at, refusal_of_units,
 };
-use crate::{Level, context::Context, items::stock::Cause, orders::supply::Supply, units::Units};
+use crate::{context::Context, items::stock::Cause, level::Feature, orders::supply::Supply, units::Units};
 
 /// Takes all lines from the first candidate that has them. Otherwise, with `split`, each line from the first that has it, or from each
 /// in turn. The candidates together must have every line.
@@ -82,7 +82,7 @@ impl Context<'_> {
             return free();
         }
         // A hold that replaces another keeps its units, and gets no others.
-        let replaced = supply.replaced().filter(|_| self.changes.level >= Level::Nine);
+        let replaced = supply.replaced().filter(|_| self.has(Feature::ShrinkingHolds));
         replaced.map_or(0, |hold| hold.units_at(item_number, |at| at == &**code).min(free()))
     }
 

@@ -11,7 +11,7 @@ use super::{
 };
 use crate::{
     context::{Context, Stop},
-    level::Level,
+    level::Feature,
 };
 
 pub(crate) fn change(context: &mut Context<'_>, change: &LocationChange) -> Result<Outcome, Stop> {
@@ -40,7 +40,7 @@ pub(crate) fn change(context: &mut Context<'_>, change: &LocationChange) -> Resu
         if before.is_ok_and(|before| (before.sells == Sells::Always) != (now.sells == Sells::Always)) {
             now.updating = match check_unused(context, code) {
                 Ok(()) => None,
-                Err(in_use) if context.changes.level < Level::Eight => return Err(in_use.into()),
+                Err(in_use) if !context.has(Feature::ClosingLocations) => return Err(in_use.into()),
                 Err(_) if now.updating.is_some() => return Err(refusal_at(WarehouseFault::LocationBusy, code).into()),
                 Err(_) => Some(QuantityUpdate::new(0, context.changes.by.clone())),
             };
@@ -66,8 +66,7 @@ fn check_unused(context: &Context<'_>, code: &LocationCode) -> Result<(), Outcom
         if item_number.is_none() {
             return Ok(());
         }
-        // The outcome is stored, so below level 8 it must stay what earlier releases store.
-        refusal.item_number = item_number.filter(|_| context.changes.level >= Level::Eight);
+        refusal.item_number = item_number.filter(|_| context.has(Feature::ClosingLocations));
     }
     Err(Outcome::WarehouseRefused(refusal))
 }

@@ -23,7 +23,7 @@ use super::locations::locations_of;
 use crate::{
     context::Context,
     items::{stock::Cause, view::View},
-    level::Level,
+    level::Feature,
     rows::{Shelf, StoredShelves, Table, item_key},
     selling::Selling,
 };
@@ -120,7 +120,7 @@ impl Context<'_> {
     /// Adds to the free and to the committed units of a shelf. The caller has checked that the results are in range.
     pub fn change_shelf(&mut self, item_number: ItemNumber, code: &LocationCode, available: i64, committed: i64) {
         let mut undeducted = self.view.shelves.undeducted(item_number, code);
-        if self.changes.level >= Level::Eight && !self.view.is_tracked(item_number) {
+        if self.has(Feature::Undeducted) && !self.view.is_tracked(item_number) {
             // The rest was sold while the item was tracked, so the free units lack it.
             let deducted = undeducted.cast_signed().saturating_add(committed).min(0);
             undeducted = undeducted.saturating_add_signed(committed);
@@ -181,7 +181,7 @@ impl Context<'_> {
         for shelf in self.view.shelves.of(item_number).to_vec() {
             self.change_shelf(item_number, &shelf.location, -shelf.available.cast_signed(), 0);
         }
-        if self.changes.level >= Level::Nine {
+        if self.has(Feature::FormerSku) {
             let former_sku = self.view.profiles.get(item_number).and_then(|profile| profile.sku.clone());
             self.replace_shelves(item_number, |row| StoredShelves {
                 former_sku,

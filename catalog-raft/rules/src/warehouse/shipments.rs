@@ -16,7 +16,7 @@ use crate::{
     idempotency::body::merged,
     items::stock::Cause,
     journal::add_change,
-    level::Level,
+    level::Feature,
     orders::lookup::{find, journal_line_of, lines_of},
     rows::{OrderExtras, Source},
 };
@@ -85,12 +85,12 @@ pub(crate) fn ship(context: &mut Context<'_>, shipment: &Shipment, lines: &[Line
     }
     context.journal_shipment(EntryKind::Shipment, order.id, &record, journal);
     shipment.reference.iter().for_each(|reference| now.add_reference(reference));
-    if context.changes.level >= Level::Ten {
+    if context.has(Feature::ShortShelves) {
         let is_short =
             |units: &&Allocation| context.selling.shortage_at(context.view, units.item_number, &units.location) > 0;
         context.changes.noted.short_shelves = record.lines.iter().filter(is_short).cloned().collect();
     }
-    if context.changes.level >= Level::Eight {
+    if context.has(Feature::ShipmentRecords) {
         records.push(record);
         now.keep_shipments(records);
     }
@@ -139,8 +139,7 @@ pub(crate) fn left_to_ship(
     };
     short.map(|line| line.item_number).map_or(Ok(lines), |item| {
         let mut refusal = refusal_of_units(WarehouseFault::NotLeftToShip, item, None, left_of(item));
-        // The outcome is stored, so below level 8 it must stay what earlier releases store.
-        refusal.is_cancelled = extras.cancelled && context.changes.level >= Level::Eight;
+        refusal.is_cancelled = extras.cancelled && context.has(Feature::CancellationDetails);
         Err(Outcome::WarehouseRefused(refusal))
     })
 }

@@ -9,7 +9,7 @@ use super::locations::{main, or_main};
 use crate::{
     context::Context,
     idempotency::body::merged,
-    level::Level,
+    level::Feature,
     rows::{OrderExtras, Source},
     units::Units,
 };
@@ -94,17 +94,16 @@ impl OrderExtras {
 impl Context<'_> {
     /// Whether an order's committed units of an item are part of its stock, so that they can become free or be exchanged.
     pub fn counts_committed(&self, extras: &OrderExtras, item_number: ItemNumber) -> bool {
-        self.counts_shipped(extras, item_number)
-            || (self.changes.level >= Level::Eight && self.view.is_stocked(item_number))
+        self.counts_shipped(extras, item_number) || (self.has(Feature::Undeducted) && self.view.is_stocked(item_number))
     }
 
     /// Whether its shipped ones were. Those that left while the item was untracked bring none back, unless tracking it
     /// has deducted them.
     pub fn counts_shipped(&self, extras: &OrderExtras, item_number: ItemNumber) -> bool {
         let were_deducted = extras.tracked_later.contains(&item_number)
-            || (self.changes.level >= Level::Ten && extras.committed_items.contains(&item_number));
+            || (self.has(Feature::DriftOfAllShelves) && extras.committed_items.contains(&item_number));
         let took_none = extras.unstocked.contains(&item_number) && !were_deducted;
-        self.view.is_stocked(item_number) && (self.changes.level < Level::Seven || !took_none)
+        self.view.is_stocked(item_number) && (!self.has(Feature::UntrackedSales) || !took_none)
     }
 
     /// Refuses lines whose committed units would be more than a number can be. No stock bounds those of an untracked item.

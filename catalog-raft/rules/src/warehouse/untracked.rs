@@ -9,14 +9,14 @@ use catalog_model::{
 };
 
 use super::locations::{locations_of, main};
-use crate::{context::Context, items::stock::Cause, level::Level, rows::Balance};
+use crate::{context::Context, items::stock::Cause, level::Feature, rows::Balance};
 
 const MAX_DRIFT: i64 = MAX_NUMBER.cast_signed();
 
 impl Context<'_> {
     pub fn add_drift(&mut self, item_number: ItemNumber, code: &LocationCode, change: i64) {
         let has_shelf = self.view.item(item_number).is_some() && !self.view.is_kit(item_number);
-        if change != 0 && self.changes.level >= Level::Nine && has_shelf {
+        if change != 0 && self.has(Feature::Drift) && has_shelf {
             self.change_balance(item_number, code, |one| one.drift = (one.drift + change).clamp(-MAX_DRIFT, MAX_DRIFT));
         }
     }
@@ -42,7 +42,7 @@ impl Context<'_> {
         if !self.has_drift(item_number) {
             return;
         }
-        let others = self.candidates(None).into_iter().filter(|_| self.changes.level >= Level::Ten);
+        let others = self.candidates(None).into_iter().filter(|_| self.has(Feature::DriftOfAllShelves));
         let codes: Vec<_> = std::iter::once(code).chain(others).cloned().collect();
         for code in &codes {
             let moved = change.max(-self.shelf_balance(item_number, code).max(0));
@@ -62,7 +62,7 @@ impl Context<'_> {
     pub fn regained(&self, item_number: ItemNumber, code: &LocationCode) -> u64 {
         let shelves = &self.view.shelves;
         let units = shelves.drift_at(item_number, code) - shelves.undeducted(item_number, code).cast_signed();
-        if self.changes.level >= Level::Ten { units.max(0).unsigned_abs() } else { 0 }
+        if self.has(Feature::DriftOfAllShelves) { units.max(0).unsigned_abs() } else { 0 }
     }
 
     /// Brings the free units in line with the shelf as far as they go, and takes the held ones out of them. From
@@ -71,7 +71,7 @@ impl Context<'_> {
         let mut codes =
             Vec::from_iter(locations_of(&self.selling.shop).iter().map(|Location { code, .. }| code.clone()));
         codes.sort_unstable();
-        let owes_shipped = self.changes.level >= Level::Ten;
+        let owes_shipped = self.has(Feature::DriftOfAllShelves);
         for Balance { location, .. } in self.view.shelves.balances(item_number).to_vec() {
             if owes_shipped && !codes.contains(&location) {
                 // A removed location has no units, but what it lacks was taken from the others' figures.
@@ -94,7 +94,7 @@ impl Context<'_> {
             debts.push((code, (change - wanted).min(most.cast_signed())));
         }
         self.journal_stock_at(EntryKind::Count, item_number, &changes);
-        if self.changes.level >= Level::Nine {
+        if self.has(Feature::Debts) {
             debts.iter().for_each(|(code, units)| self.add_owed(item_number, code, *units, None));
         }
     }
