@@ -350,7 +350,7 @@ impl Catalogue {
             if self.view.kept(item_number).is_some_and(|kept| kept.dirty_since == since) {
                 let kept = self.view.kept_mut(item_number).expect(HAS_ROW);
                 kept.dirty_since = 0;
-                changes.rows.push(rows::put_item(item_number, &kept.row));
+                changes.rows.push(rows::put_item(item_number, kept.row()));
             }
         }
         debug_assert!(
@@ -370,12 +370,12 @@ impl Catalogue {
         let mut event = EventEncoder::new(index, touched.len());
         for item_number in touched {
             let kept = self.view.changed_mut(item_number, index).expect(HAS_ROW);
-            write.put_instead(&rows::item_key(item_number), &kept.row);
+            write.put_instead(&rows::item_key(item_number), kept.row());
             let hash = write.hash();
             let old_hash = kept.replace_hash(hash);
             self.hashes.items = self.hashes.items.wrapping_add(hash).wrapping_sub(old_hash);
             if let Some((_, before)) = rewritten.next_if(|(next, _)| *next == item_number) {
-                event.rewritten(item_number, before, &kept.row, &write);
+                event.rewritten(item_number, before, kept.row(), &write);
                 kept.dirty_since = 0;
                 changes.rows.push(write.clone());
                 continue;

@@ -10,6 +10,7 @@
 //! - Where a version has two readings, the order gets a warning that names the item.
 //! - A report is never refused for lack of stock, for a limit or for a waiting list.
 
+mod booking;
 mod entries;
 mod figures;
 mod kept;

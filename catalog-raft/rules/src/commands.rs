@@ -32,7 +32,7 @@ pub(super) fn execute(context: &mut Context<'_>, command: &Command, body: &Body)
     context.changes.by = command.by.clone().filter(|by| by.chars().count() <= MAX_REASON);
     context.changes.reason = reason.cloned();
     let decided = decide(context, command, body);
-    context.pay_owed();
+    context.settle_stock();
     match decided {
         Ok(outcome) | Err(Stop::Refused(outcome)) => Ok(outcome),
         Err(Stop::Disk(error)) => Err(error),

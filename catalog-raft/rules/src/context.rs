@@ -3,7 +3,7 @@
 use std::{io, sync::Arc};
 
 use catalog_model::{
-    Order, OrderId,
+    ItemNumber, Order, OrderId,
     v2::{OrderDetails, Outcome},
 };
 
@@ -51,6 +51,19 @@ impl Context<'_> {
     #[inline(always)]
     pub fn has(&self, feature: Feature) -> bool {
         self.changes.level.has(feature)
+    }
+
+    /// Gives a live item the version of the present change, which writes its row and tells watchers.
+    pub fn renew_version(&mut self, item_number: ItemNumber) {
+        if let Some(item) = self.view.set_version(item_number, self.changes.version) {
+            self.changes.note_change(item);
+        }
+    }
+
+    /// The same, for an item that may still lack its opening entry in the journal.
+    pub fn touch(&mut self, item_number: ItemNumber) {
+        self.ensure_opening(item_number);
+        self.renew_version(item_number);
     }
 
     /// The order with this id, also one that this entry has placed.

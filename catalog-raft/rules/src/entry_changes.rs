@@ -2,15 +2,13 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use catalog_model::{
-    Item, ItemNumber, Line, Order, Revision, Version,
-    v2::{LocationCode, Notes},
-};
+use catalog_model::{Item, ItemNumber, Line, Order, Revision, Version, v2::Notes};
 
 use crate::{
     level::Level,
     rows::{DedupRecord, JournalRow, RowWrite, StoredList},
     selling_rows::SellingRows,
+    stock::Unsettled,
     waiting::WaitingCounts,
 };
 
@@ -41,8 +39,7 @@ pub(super) struct EntryChanges {
     pub reason: Option<Arc<str>>,
     /// What its rule has noted for the sender.
     pub noted: Notes,
-    /// Where it may have freed units that are owed.
-    pub unsettled: Vec<(ItemNumber, LocationCode)>,
+    pub unsettled: Unsettled,
     /// How many of `placed` are channels' orders, which have no lines there.
     pub channel_orders: u64,
     pub journal: BTreeMap<Version, JournalRow>,
@@ -77,7 +74,7 @@ impl EntryChanges {
             placed,
             notes: Vec::new(),
             noted: Notes::default(),
-            unsettled: Vec::new(),
+            unsettled: Unsettled::default(),
             channel_orders: 0,
             others,
             idempotency_keys,

@@ -13,7 +13,6 @@ use crate::{
     items::stock::stock_of,
     level::Feature,
     rows::{JournalRow, JournalStart, StoredEntry},
-    warehouse::locations::main,
 };
 
 impl JournalStart {
@@ -29,6 +28,11 @@ pub(crate) fn add_change(line: &mut JournalLine, code: &LocationCode, change: i6
         Some((_, sum)) => *sum += change,
         None => line.locations.push((code.clone(), change)),
     }
+}
+
+/// Makes a line concern a location, even if the units on hand there stay the same.
+pub(crate) fn name_location(line: &mut JournalLine, code: &LocationCode) {
+    add_change(line, code, 0);
 }
 
 /// Divides the changes of an item's stock among its rows, none of which gets more than its units.
@@ -52,7 +56,7 @@ pub(crate) fn share_changes(whole: &JournalLine, rows: &mut [JournalLine]) {
         }
         // A row without a location would be read as one at main.
         if let Some((code, _)) = whole.locations.last().filter(|_| row.locations.is_empty()) {
-            add_change(row, code, 0);
+            name_location(row, code);
         }
     }
 }
@@ -75,21 +79,6 @@ impl Context<'_> {
             (row.by, row.reason) = (changes.by.clone(), changes.reason.clone());
         }
         row.entries.push(StoredEntry { kind, order, lines });
-    }
-
-    /// Adds an entry about a live item whose units on hand change by `change`, at main.
-    pub fn journal_stock(&mut self, kind: EntryKind, item_number: ItemNumber, change: i64) {
-        self.journal_stock_at(kind, item_number, &[(main().clone(), change)]);
-    }
-
-    /// The same with a change at each of some locations.
-    pub fn journal_stock_at(&mut self, kind: EntryKind, item_number: ItemNumber, changes: &[(LocationCode, i64)]) {
-        let mut line = self.journal_line(item_number);
-        changes.iter().for_each(|(code, change)| add_change(&mut line, code, *change));
-        if kind == EntryKind::Adjustment {
-            line.quantity = line.on_hand_change.unsigned_abs();
-        }
-        self.journal(kind, None, vec![line]);
     }
 
     /// Adds an entry if a live item no longer costs `previous`.
@@ -124,7 +113,7 @@ impl Context<'_> {
         for line in lines.iter_mut().filter(|_| has_records) {
             let item_number = line.item_number;
             for units in record.lines.iter().filter(|units| units.item_number == item_number) {
-                add_change(line, &units.location, 0);
+                name_location(line, &units.location);
                 line.quantities.push((units.location.clone(), units.quantity));
             }
         }
@@ -132,11 +121,6 @@ impl Context<'_> {
         if let Some(row) = self.changes.journal.get_mut(&self.changes.version) {
             (row.reference, row.shipment) = (record.reference.clone(), has_records.then_some(record.id));
         }
-    }
-
-    /// Rows keep it from level 9 on.
-    pub fn add_committed_change(&self, line: &mut JournalLine, change: i64) {
-        line.committed_change += if self.has(Feature::CommittedInJournal) { change } else { 0 };
     }
 
     /// A line about a live item, without a change.
@@ -176,6 +160,8 @@ impl Context<'_> {
     }
 
     fn write_opening(&mut self, item_number: ItemNumber) {
-        self.journal_stock(EntryKind::Opening, item_number, self.on_hand(item_number).cast_signed());
+        let mut line = self.journal_line(item_number);
+        line.on_hand_change = line.quantity.cast_signed();
+        self.journal(EntryKind::Opening, None, vec![line]);
     }
 }

@@ -6,7 +6,8 @@
 //!
 //! [`Restore`] makes a catalogue from stored rows. The rules are grouped by subject, in `items`, `orders`, `holds`, `waiting`,
 //! `sale`, `baskets`, `kits`, `warehouse`, `channels`, `webhooks`, `journal`, `retention` and `idempotency`.
-//! `commands` picks the rule, each rule works on a `Context`, and [`rows`] knows how its results are stored.
+//! `commands` picks the rule, each rule works on a `Context`, `stock` alone moves units, and
+//! [`rows`] knows how its results are stored.
 
 // libFuzzer brings its own `main`.
 #![cfg_attr(all(test, feature = "libfuzzer"), no_main)]
@@ -43,6 +44,7 @@ mod search;
 mod selling;
 mod selling_rows;
 mod skip;
+mod stock;
 #[cfg(test)]
 mod tests;
 mod tokens;

@@ -3,6 +3,7 @@
 pub(crate) mod customers;
 pub(crate) mod lookup;
 pub(crate) mod refunds;
+mod restocking;
 pub(crate) mod returns;
 pub(crate) mod rules;
 pub(crate) mod supply;

@@ -13,10 +13,8 @@ use crate::{
     items::range::ItemRange,
     limits::Limits,
     rows::{
-        self, DedupRecord, Hashes, IdempotencyKeyRecords, Meta, OrderExtras, OrderSource, Remembered, Row, Table,
-        misplaced,
+        self, DedupRecord, Hashes, IdempotencyKeyRecords, Meta, OrderExtras, OrderSource, Remembered, Table, misplaced,
     },
-    units::Units,
 };
 
 /// A catalogue that is being restored. The rows of each table must come in ascending order of their keys.
@@ -150,10 +148,8 @@ impl Restore {
                 selling.shop = rows::read_value(value)?;
                 self.catalogue.view.shelves.set_locations(&selling.shop);
             }
-            Table::Shelves => {
-                self.catalogue.view.shelves.load(rows::read_item_key(key)?, rows::read_value(value)?, &selling.shop)
-            }
-            Table::Holds => selling.holds.put(rows::read_id_key(key)?, rows::read_value(value)?),
+            Table::Shelves => self.catalogue.load_shelves(rows::read_item_key(key)?, rows::read_value(value)?),
+            Table::Holds => self.catalogue.load_hold(rows::read_id_key(key)?, rows::read_value(value)?),
             Table::Webhooks => drop(selling.webhooks.insert(rows::read_id_key(key)?, rows::read_value(value)?)),
             Table::RemovedTokens => {
                 let hash =
@@ -294,35 +290,11 @@ impl Restore {
 }
 
 impl Catalogue {
-    /// Subtracts an order from the stock of its items, where their rows on disk lack it.
-    fn replay_order(&mut self, order: &Order) -> io::Result<()> {
-        for line in Units::of_rows(&order.lines).iter() {
-            // A switch of tracking rewrites the item's row, so the orders that the row lacks were placed under today's setting.
-            if !self.view.is_tracked(line.item_number) {
-                continue;
-            }
-            let lost =
-                || rows::invalid(format!("order {} does not fit the stock of item {}", order.id, line.item_number));
-            let kept = self.view.kept_mut(line.item_number).ok_or_else(lost)?;
-            // A withdrawn item has no stock.
-            let Row::Live(item) = &mut kept.row else { continue };
-            if item.version < order.version {
-                item.quantity = item.quantity.checked_sub(line.quantity).ok_or_else(lost)?;
-                item.version = order.version;
-                if kept.dirty_since == 0 {
-                    kept.dirty_since = order.version.revision;
-                    self.write_back.lacks(order.version.revision, line.item_number);
-                }
-            }
-        }
-        Ok(())
-    }
-
     /// Updates the hashes of items that have sold since their rows were written: the state hash is of the items as they are.
     fn hash_sold_items(&mut self, hashes: &mut Hashes) {
         for (_, item_number) in self.write_back.sorted() {
             let Some(kept) = self.view.kept_mut(*item_number) else { continue };
-            let hash = rows::put_item(*item_number, &kept.row).hash();
+            let hash = rows::put_item(*item_number, kept.row()).hash();
             let before = kept.replace_hash(hash);
             hashes.items = hashes.items.wrapping_add(hash).wrapping_sub(before);
         }

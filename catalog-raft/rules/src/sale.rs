@@ -22,9 +22,14 @@ use catalog_model::{
 
 use crate::{
     context::{Context, Stop},
-    items::stock::Cause,
     orders::supply::Supply,
+    rows::Source,
+    stock::{
+        Account::{self, Committed, Outside},
+        Movement,
+    },
     units::Units,
+    warehouse::locations::allocated,
 };
 
 /// A purchase with its prices.
@@ -37,21 +42,6 @@ pub(crate) struct Sale {
     pub units: Units,
     /// Where that comes from, once it is allocated. Empty if all comes from main.
     pub from: Vec<Allocation>,
-}
-
-/// Whom a sale takes its units for.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Taker {
-    Hold,
-    Order,
-    /// An order that goes ahead of waiting lists.
-    OrderAhead,
-}
-
-impl Taker {
-    pub fn order(supply: Supply<'_>) -> Self {
-        if matches!(supply, Supply::Ahead) { Self::OrderAhead } else { Self::Order }
-    }
 }
 
 impl Sale {
@@ -115,16 +105,35 @@ impl Sale {
         Ok(())
     }
 
-    /// Takes the allocated units out of stock, and counts them towards the customer's limits.
-    pub fn take(&self, context: &mut Context<'_>, customer: Option<&str>, taker: Taker) -> io::Result<()> {
-        let cause = if taker == Taker::Hold { Cause::Hold } else { Cause::Sale };
-        context.move_lines(&self.units, &self.from, -1, cause);
+    /// Counts the units towards the customer's limits.
+    pub fn count_for_limits(
+        &self,
+        context: &mut Context<'_>,
+        customer: Option<&str>,
+        supply: Supply<'_>,
+    ) -> io::Result<()> {
         if customer.is_some() && !context.selling.limits.is_empty() {
             context.add_units(customer, &Units::limited(&self.rows, self.terms.as_deref()))?;
         }
-        if taker == Taker::OrderAhead {
+        if matches!(supply, Supply::Ahead) {
             context.note_overtaking(customer, &self.units)?;
         }
         Ok(())
+    }
+
+    /// Takes the allocated units from `account` for an order. Those that wait for a shipment are committed, and the
+    /// others leave at once. Returns the sources to store, which are none if all have left from main without shipments.
+    pub fn take(&self, context: &mut Context<'_>, account: Account, is_shipped: bool) -> Vec<Source> {
+        let ships_later = context.selling.shop.shipments && !is_shipped;
+        let mut sources = Vec::new();
+        for (item_number, code, units) in allocated(&self.from, &self.units) {
+            let waits = ships_later && context.view.requires_shipping(item_number);
+            let destination = if waits { Committed } else { Outside };
+            context.move_sold_units(item_number, code, Movement::new(units, account, destination));
+            if ships_later || !self.from.is_empty() {
+                sources.push(Source::new(item_number, code.clone(), units, waits));
+            }
+        }
+        sources
     }
 }

@@ -7,14 +7,12 @@ pub(crate) mod deliveries;
 pub(crate) mod location_rules;
 pub(crate) mod locations;
 pub(crate) mod quantity_update;
-pub(crate) mod shelf_set;
 pub(crate) mod shelves;
 pub(crate) mod shipment_records;
 pub(crate) mod shipments;
 pub(crate) mod shortages;
 pub(crate) mod sources;
 pub(crate) mod transfers;
-pub(crate) mod untracked;
 
 use catalog_model::{
     ItemNumber,

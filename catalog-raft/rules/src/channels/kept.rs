@@ -3,6 +3,15 @@
 //! Channels split and merge lines, so versions are compared by the sums of each item. Units that have left are kept
 //! unless the channel states a lower figure. While a line may be an old one under another name, all missing units are
 //! kept, with their amount.
+//!
+//! | earlier version | report | kept |
+//! |---|---|---|
+//! | 3 × A, none shipped | no line for A | nothing: the units are free again |
+//! | 3 × A, 2 shipped | no line for A | 2 × A, shipped |
+//! | 3 × A, 2 shipped | 3 × A, without `shipped` | that 2 have left |
+//! | 3 × A, 2 shipped | 3 × A, `shipped` 1 | nothing: the channel has lowered its figure |
+//! | 3 × A, 2 shipped | 2 × A shipped, and 1 × A | nothing: the line was split |
+//! | 3 × A, 2 shipped | 3 of an unknown SKU | 3 × A, 2 shipped, with their amount |
 
 use std::collections::BTreeSet;
 
@@ -107,7 +116,7 @@ fn missing_units(before: &ChannelOrder, now: &ChannelOrder, item_number: ItemNum
     if !has_renamed && has_all_lines && now.lines.iter().filter(of_item).all(states_figure) {
         return Sums::default();
     }
-    // Only additional units can be the kept ones. When the others are shipped or returned, that is news.
+    // Only additional units can be the kept ones. Shipping or returning the existing lines does not settle kept units.
     let added = new.ordered.saturating_sub(old.ordered);
     let missing = |old: u64, of_kept: u64, new| {
         (old + of_kept).saturating_sub(new).max(of_kept.min(kept.ordered).saturating_sub(added))

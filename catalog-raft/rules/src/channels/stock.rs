@@ -3,17 +3,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog_model::{
-    ItemNumber, MAX_LINES, MAX_NUMBER, OrderId,
-    v2::{EntryKind, JournalLine, LocationCode, Outcome},
+    ItemNumber, MAX_NUMBER, OrderId,
+    v2::{JournalLine, LocationCode, Outcome},
 };
 
-use super::{entries::Entries, level_nine, lines::items_of, money, placement};
+use super::{booking::Booking, entries::Entries, level_nine, lines::items_of, money, placement};
 use crate::{
     context::Context,
-    items::stock::Cause,
-    journal::add_change,
-    level::{Feature, Level},
+    level::Feature,
     rows::OrderExtras,
+    stock::{
+        Account::{Committed, Free, Outside},
+        Cause, Movement,
+    },
     warehouse::locations::or_main_if_gone,
 };
 
@@ -106,93 +108,31 @@ impl Plan {
         Ok(())
     }
 
-    /// Moves the stock, and writes the journal. The changes that `entries` do not explain go into an entry about the
-    /// report. That is written in any case if the order `has_changed`: the indexes follow it.
+    /// Moves the stock, and writes the journal. If the order `has_changed`, it gets an entry even if no units move.
     pub fn apply(
         self,
         context: &mut Context<'_>,
         id: OrderId,
         extras: &OrderExtras,
-        mut entries: Entries,
+        entries: Entries,
         has_changed: bool,
     ) {
-        let level = context.changes.level;
-        let mut others = Vec::<JournalLine>::new();
-        let mut debts = Vec::new();
         let mut moves = Vec::from_iter(self.0);
-        if level.has(Feature::DriftOfAllShelves) {
+        if context.has(Feature::DriftOfAllShelves) {
             // An untracked shelf that runs out takes from the others, which must have got their units back by then.
             moves.sort_by_key(|((item_number, _), change)| (*item_number, change.gone > 0));
         }
+        let mut booking = Booking::new(extras, entries);
         for ((item_number, code), change) in moves {
             context.ensure_opening(item_number);
-            if change.committed != 0 {
-                context.change_shelf(item_number, &code, 0, change.committed);
-            }
-            context.move_untracked(item_number, &code, -change.gone);
-            let taken = if context.view.is_stocked(item_number) { change.taken() } else { 0 };
-            let of_free = taken.min(context.view.available_at(item_number, &code).cast_signed());
-            if of_free != 0 {
-                context.move_stock_at(item_number, &code, -of_free, Cause::Adjustment);
-            }
-            let mut rest = JournalLine::new(item_number, 0, -of_free, 0);
-            rest.committed_change = change.committed;
-            if !book(&mut entries, &code, &mut rest, level) {
-                if others.last().is_none_or(|last| last.item_number != item_number) {
-                    let cost = context.view.item(item_number).map_or(0, |item| item.cost);
-                    others.push(extras.journal_line(item_number, 0, cost));
-                }
-                let line = others.last_mut().expect("it was just added");
-                add_change(line, &code, rest.on_hand_change);
-                line.committed_change += rest.committed_change;
-            }
-            debts.push((item_number, code, taken - of_free));
+            let gone =
+                if context.view.is_stocked(item_number) { change.taken() - change.committed } else { change.gone };
+            let movement = Movement::signed(change.committed, Free, Committed) + Movement::signed(gone, Free, Outside);
+            let mut line = JournalLine::new(item_number, 0, 0, 0);
+            context.move_units(&mut line, &code, Cause::Channel, movement);
+            booking.add(context, &code, line);
         }
-        if level.has(Feature::KeptUnits) {
-            locate_rows(&mut entries, extras);
-        }
-        entries.extend(others.chunks(MAX_LINES).map(|lines| (EntryKind::ChannelOrder, lines.to_vec())));
-        if others.is_empty() && has_changed {
-            entries.push((EntryKind::ChannelOrder, Vec::new()));
-        }
-        entries.into_iter().for_each(|(kind, lines)| context.journal(kind, Some(id), lines));
-        debts.iter().for_each(|(item_number, code, units)| context.add_owed(*item_number, code, *units, Some(id)));
-    }
-}
-
-/// Moves the changes in `rest` to the item's rows, and returns whether those took all. A row takes no more than its
-/// own units, except at level 9.
-fn book(entries: &mut Entries, code: &LocationCode, rest: &mut JournalLine, level: Level) -> bool {
-    for (kind, rows) in entries.iter_mut().filter(|(kind, _)| *kind != EntryKind::Correction) {
-        let sign = if *kind == EntryKind::Order { 1 } else { -1 };
-        for row in rows.iter_mut().filter(|row| row.item_number == rest.item_number) {
-            let share = |change: i64, sign: i64, booked: i64| match !level.has(Feature::KeptUnits) {
-                true => change,
-                false => sign * (sign * change).clamp(0, row.quantity.cast_signed() - booked.abs()),
-            };
-            let on_hand = share(rest.on_hand_change, -sign, row.on_hand_change);
-            let committed = share(rest.committed_change, sign, row.committed_change);
-            rest.on_hand_change -= on_hand;
-            rest.committed_change -= committed;
-            let is_done = rest.on_hand_change == 0 && rest.committed_change == 0;
-            if is_done || on_hand != 0 || committed != 0 {
-                add_change(row, code, on_hand);
-                row.committed_change += committed;
-            }
-            if is_done {
-                return true;
-            }
-        }
-    }
-    false
-}
-
-/// A row that moved no stock would be read as one at main. It gets a location at which the order has its item.
-fn locate_rows(entries: &mut Entries, extras: &OrderExtras) {
-    let entries = entries.iter_mut().filter(|(kind, _)| *kind != EntryKind::Correction);
-    for row in entries.flat_map(|(_, rows)| rows).filter(|row| row.locations.is_empty()) {
-        if let Some(source) = extras.sources.iter().find(|source| source.item_number == row.item_number) {
-            add_change(row, &source.location, 0);
-        }
+        booking.write(context, id, has_changed);
+        context.record_debts(Some(id));
     }
 }

@@ -12,12 +12,11 @@ use crate::{
     context::{Context, Stop},
     currencies::inherited_mark,
     idempotency::body::Body,
-    items::stock::Cause,
     level::Feature,
     orders::{rules as orders, supply::Supply},
-    rows::{Claim, OrderExtras, OrderSource, StoredHold, Table, id_key},
-    sale::{Sale, Taker},
-    units::Units,
+    rows::{Claim, OrderExtras, OrderSource, StoredHold},
+    sale::Sale,
+    stock::Account::{Free, Held},
     waiting::rules::join,
 };
 
@@ -76,7 +75,7 @@ pub(crate) fn hold(context: &mut Context<'_>, id: OrderId, new: &NewHold, body: 
         context.leave(old);
     }
     context.forget_hold_if_full();
-    sale.take(context, purchase.buyer.customer.as_deref(), Taker::Hold)?;
+    sale.count_for_limits(context, purchase.buyer.customer.as_deref(), Supply::FREE)?;
     let ends_ms = context.end_within(seconds, claim.as_deref_mut());
     let hold = StoredHold {
         version: context.changes.version,
@@ -115,33 +114,31 @@ pub(crate) fn buy(
             None => Err(context.no_such_hold(id)?.into()),
         };
     };
-    let units = Units::of_rows(&hold.lines);
-    context.check_commitment(&units)?;
-    let mut from = hold.from.to_vec();
+    let mut sale = Sale::priced(hold.lines.clone(), hold.terms.clone());
+    sale.from = hold.from.to_vec();
+    context.check_commitment(&sale.units)?;
     if hold.has_ended {
         let customer = hold.buyer.customer.as_deref();
-        let mut sale = Sale::priced(hold.lines.clone(), hold.terms.clone());
         sale.check_again(context, hold.sourcing.as_deref(), supply)?;
         if !hold.erased {
             sale.check_limits(context, customer, supply)?;
         }
         sale.allocate(context, hold.sourcing.as_deref(), supply, is_shipped)?;
-        sale.take(context, customer, Taker::order(supply))?;
-        from = sale.from;
+        sale.count_for_limits(context, customer, supply)?;
     } else if context.has(Feature::Journal) {
         if is_shipped {
             context.check_held_on_shelf(&hold)?;
         }
         context.add_missed_units(&hold)?;
         // The units on hand fall, although no item changes.
-        for line in units.iter() {
+        for line in sale.units.iter() {
             context.ensure_opening(line.item_number);
         }
     }
-    context.put_hold(id, None);
+    context.remove_bought_hold(id);
     let extras = OrderExtras {
         source: if hold.has_ended { OrderSource::EndedHold } else { OrderSource::Hold },
-        sources: context.commit(&units, &from, is_shipped),
+        sources: sale.take(context, if hold.has_ended { Free } else { Held }, is_shipped),
         buyer: hold.buyer,
         terms: hold.terms,
         skus: hold.skus.into(),
@@ -183,14 +180,14 @@ pub(crate) fn end_due(context: &mut Context<'_>) -> io::Result<()> {
     let now_ms = context.selling.clock.now_ms;
     for _ in 0..DUE_HOLDS {
         let Some(id) = context.selling.holds.next_due(context.selling.due_ms()) else { break };
-        context.give_back(id)?;
+        context.stop_counting_hold(id)?;
         let hold = context.selling.holds.get(id).cloned();
         // The grace period begins now if a skip has ended the hold without its slack.
         let ended = hold.map(|hold| StoredHold { has_ended: true, ends_ms: hold.ends_ms.min(now_ms), ..hold });
         context.put_hold(id, ended);
         context.changes.ended_holds += 1;
     }
-    context.pay_owed();
+    context.settle_stock();
     let sooner_ms = if context.has(Feature::EndedHolds) { 0 } else { SOONER_BELOW_SIX_MS };
     for _ in 0..DUE_HOLDS {
         let Some((grace_ends_ms, id)) = context.selling.holds.next_to_forget() else { break };
@@ -243,7 +240,7 @@ impl Context<'_> {
 
     /// Ends a hold so that it cannot be bought, if there is one. Since level 6 that is remembered for its grace period.
     pub fn release_hold(&mut self, id: OrderId) -> io::Result<()> {
-        self.give_back(id)?;
+        self.stop_counting_hold(id)?;
         let Some(hold) = self.selling.holds.get(id) else { return Ok(()) };
         let ends_ms = hold.ends_ms.min(self.selling.clock.now_ms);
         let mark = StoredHold {
@@ -265,23 +262,10 @@ impl Context<'_> {
         Ok(())
     }
 
-    /// Puts the units of a hold back into stock, unless it has ended.
-    pub fn give_back(&mut self, id: OrderId) -> io::Result<()> {
+    /// Stops counting the units of a hold towards its customer's limits, unless it has ended.
+    pub fn stop_counting_hold(&mut self, id: OrderId) -> io::Result<()> {
         let Some(hold) = self.selling.holds.get(id).filter(|hold| !hold.has_ended).cloned() else { return Ok(()) };
-        self.move_lines(&Units::of_rows(&hold.lines), &hold.from, 1, Cause::Hold);
         self.remove_held_units(&hold)
-    }
-
-    /// Adds, replaces or removes a hold, in memory and on disk.
-    pub fn put_hold(&mut self, id: OrderId, hold: Option<StoredHold>) {
-        let before = self.selling.holds.remove(id);
-        before.iter().flat_map(|hold| &hold.lines).for_each(|line| self.selling.waiting.wake(line.item_number));
-        self.changes.selling.change(Table::Holds, &id_key(id), before.as_ref(), hold.as_ref());
-        let live = before.iter().chain(&hold).filter(|hold| !hold.has_ended);
-        self.changes.reserved.extend(live.flat_map(|hold| &hold.lines).map(|line| line.item_number));
-        if let Some(hold) = hold {
-            self.selling.holds.put(id, hold);
-        }
     }
 
     /// Makes room for one more hold, if there is an ended one to forget.

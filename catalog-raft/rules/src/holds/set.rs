@@ -14,6 +14,7 @@ use super::tally::Tally;
 use crate::{
     currencies::currency_of,
     rows::StoredHold,
+    stock::Permit,
     units::{Units, kits_in},
     warehouse::locations::or_main,
 };
@@ -124,7 +125,7 @@ impl Holds {
     }
 
     /// Adds a hold whose id is not in it.
-    pub fn put(&mut self, id: OrderId, hold: StoredHold) {
+    pub fn put(&mut self, id: OrderId, hold: StoredHold, _: Permit) {
         if hold.has_ended {
             self.ended.insert((hold.grace_ends_ms(), id));
             self.ended_by_id.insert(id, Box::new(hold));
@@ -143,7 +144,7 @@ impl Holds {
         }
     }
 
-    pub fn remove(&mut self, id: OrderId) -> Option<StoredHold> {
+    pub fn remove(&mut self, id: OrderId, _: Permit) -> Option<StoredHold> {
         let Some(hold) = self.live_by_id.remove(&id) else {
             let hold = self.ended_by_id.remove(&id)?;
             self.ended.remove(&(hold.grace_ends_ms(), id));

@@ -8,16 +8,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog_model::{
     ItemNumber, MAX_NUMBER,
     v2::{
-        CountRow, EntryKind, LocationCode, MAX_COUNT_ROWS, Outcome, RowFault, StockCount, WarehouseCount,
-        WarehouseFault,
+        CountRow, EntryKind, LocationCode, LocationStock, MAX_COUNT_ROWS, Outcome, RowFault, StockCount,
+        WarehouseCount, WarehouseFault,
     },
 };
 
-use super::stock::{Cause, stock_of};
+use super::stock::stock_of;
 use crate::{
     context::{Context, Stop},
-    journal::add_change,
+    journal::name_location,
     level::Feature,
+    stock::{
+        Account::{Free, Outside},
+        Cause, Movement,
+    },
     warehouse::{deliveries::Delivery, locations, refusal_of_units},
 };
 
@@ -25,13 +29,40 @@ use crate::{
 struct Counted<'a> {
     item_number: ItemNumber,
     location: &'a LocationCode,
+    /// The free and the held units afterwards.
     on_hand: u64,
+    /// How many more units it found than the store has.
+    surplus: i64,
+    /// The change of `on_hand`. The rest of the surplus changes what is owed.
     change: i64,
-    owed_change: i64,
     /// Committed units of which the row does not say whether they were counted.
     unclear: u64,
     /// For a count of the shelf: the units that it found, and those that the store had there.
     shelf: Option<(u64, u64)>,
+}
+
+impl Counted<'_> {
+    fn has_changed(&self) -> bool {
+        self.surplus != 0 || self.change != 0
+    }
+
+    /// Brings the surplus onto the shelf, or takes the missing units off it.
+    fn apply(&self, context: &mut Context<'_>) {
+        context.ensure_opening(self.item_number);
+        let mut line = context.journal_line(self.item_number);
+        name_location(&mut line, self.location);
+        let cause = if self.shelf.is_some() { Cause::ShelfCount } else { Cause::Count };
+        context.move_units(&mut line, self.location, cause, Movement::signed(self.surplus, Outside, Free));
+        line.quantity = context.on_hand(self.item_number);
+        if let Some((found, expected)) = self.shelf
+            && context.has(Feature::ShelfInCounts)
+        {
+            line.on_shelf = Some(found);
+            line.previous_on_shelf = Some(expected);
+        }
+        context.journal(EntryKind::Count, None, vec![line]);
+        context.record_debts(None);
+    }
 }
 
 /// Applies all rows of a count, or none.
@@ -39,7 +70,9 @@ pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Out
     if !(1..=MAX_COUNT_ROWS).contains(&count.rows.len()) {
         return Err(Outcome::Invalid.into());
     }
-    let (mut rows, mut adjustments, mut totals) = (Vec::new(), Vec::new(), BTreeMap::new());
+    let mut rows = Vec::new();
+    let mut adjustments = Vec::new();
+    let mut totals = BTreeMap::new();
     let mut positions: BTreeMap<ItemNumber, Vec<(u32, &CountRow)>> = BTreeMap::new();
     for (index, row) in (0..).zip(&count.rows) {
         let item_number = row.sku.as_ref().map_or(Ok(row.item_number), |sku| context.resolve(sku))?;
@@ -51,7 +84,8 @@ pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Out
         of_item.push((index, row));
         let change = if let Some(change) = row.add_quantity {
             let item = context.view.item(item_number).ok_or(Outcome::NoSuchItem { item_number })?;
-            let (promised, arrived, accept_shortage) = (row.promised, row.arrived, count.accept_shortage);
+            let CountRow { promised, arrived, .. } = *row;
+            let accept_shortage = count.accept_shortage;
             let delivery = Delivery { change, location: row.location.as_ref(), promised, arrived, accept_shortage };
             adjustments.push(delivery.check(context, item)?);
             change
@@ -69,32 +103,18 @@ pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Out
         return Err(Outcome::TooLarge.into());
     }
 
-    let (ended_holds, mut changed) = (end_holds(context, &rows)?, 0);
+    let ended_holds = end_holds(context, &rows)?;
     for row in &rows {
         let drift = context.take_drift(row.item_number, row.location);
-        context.note_count(row.item_number, row.location, row.change - row.owed_change - drift)?;
+        context.note_count(row.item_number, row.location, row.surplus - drift)?;
         context.note_withdrawn_twin(row.item_number);
         context.changes.note_committed(row.item_number, row.unclear);
     }
     // Somebody has confirmed a single row. The unchanged rows of a batch, such as an hourly sync, would flood the journal.
-    for &Counted { item_number, location, change, owed_change, shelf, .. } in
-        rows.iter().filter(|row| row.change != 0 || row.owed_change != 0 || count.rows.len() == 1)
-    {
-        context.ensure_opening(item_number);
-        if change != 0 {
-            context.move_stock_at(item_number, location, change, Cause::Count);
-        }
-        changed += u64::from(change != 0 || owed_change != 0);
-        let mut line = context.journal_line(item_number);
-        add_change(&mut line, location, change);
-        (line.on_shelf, line.previous_on_shelf) = shelf.filter(|_| context.has(Feature::ShelfInCounts)).unzip();
-        context.journal(EntryKind::Count, None, vec![line]);
-        if context.view.is_tracked(item_number) {
-            context.add_owed(item_number, location, owed_change, None);
-        } else {
-            context.add_drift(item_number, location, -owed_change);
-        }
+    for row in rows.iter().filter(|row| row.has_changed() || count.rows.len() == 1) {
+        row.apply(context);
     }
+    let mut changed = rows.iter().filter(|row| row.has_changed()).count() as u64;
     changed += adjustments.iter().filter(|adjustment| adjustment.apply(context)).count() as u64;
     context.pay_owed();
     let counted = count.rows.len() as u64;
@@ -142,7 +162,8 @@ fn check<'a>(
     locations::find(&selling.shop, location)?;
     let refusal = |fault, units, on_hand, on_shelf| {
         let mut refusal = refusal_of_units(fault, item_number, row.location.as_ref(), units);
-        (refusal.on_hand, refusal.on_shelf) = (on_hand, on_shelf);
+        refusal.on_hand = on_hand;
+        refusal.on_shelf = on_shelf;
         Outcome::WarehouseRefused(refusal)
     };
     let mut others = selling.stock_everywhere(context.view, item_number).filter(|stock| stock.location != *location);
@@ -150,7 +171,8 @@ fn check<'a>(
         return Err(refusal(WarehouseFault::LocationNeeded, 0, 0, 0));
     }
     let stock = selling.stock_at(context.view, item_number, location);
-    let (before, held, committed) = (stock.available + stock.held, stock.held, stock.committed);
+    let LocationStock { held, committed, .. } = stock;
+    let before = stock.available + held;
     if row.if_on_hand.is_some_and(|seen| seen != before) || row.if_on_shelf.is_some_and(|seen| seen != stock.on_shelf())
     {
         return Err(if is_of_warehouse(row) {
@@ -167,8 +189,10 @@ fn check<'a>(
         return Err(refusal(WarehouseFault::CountUnclear, unclear, 0, 0));
     }
     let is_shelf = row.is_shelf && selling.shop.shipments;
-    let (supply, sold) = if is_shelf { (row.on_hand + stock.promised, committed) } else { (row.on_hand, 0) };
-    let (unsold, kept) = (supply.saturating_sub(sold), if end_holds { 0 } else { held });
+    let supply = if is_shelf { row.on_hand + stock.promised } else { row.on_hand };
+    let sold = if is_shelf { committed } else { 0 };
+    let unsold = supply.saturating_sub(sold);
+    let kept = if end_holds { 0 } else { held };
     let missing = (sold + kept).saturating_sub(supply);
     // Only a count of the shelf can tell the missing units from those that are owed already.
     let is_accepted = missing == 0
@@ -182,14 +206,15 @@ fn check<'a>(
             Outcome::BelowHeld { item_number, on_hand: unsold, held }
         });
     }
-    let (on_hand, owed_change) =
-        (unsold.max(kept), missing.cast_signed() - if is_shelf { stock.owed.cast_signed() } else { 0 });
+    let expected =
+        if is_shelf { (before + committed).cast_signed() - stock.owed.cast_signed() } else { before.cast_signed() };
+    let on_hand = unsold.max(kept);
     Ok(Counted {
         item_number,
         location,
         on_hand,
+        surplus: supply.cast_signed() - expected,
         change: on_hand.cast_signed() - before.cast_signed(),
-        owed_change,
         unclear,
         shelf: is_shelf.then(|| (row.on_hand, stock.on_shelf())),
     })

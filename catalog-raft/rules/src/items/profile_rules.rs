@@ -13,7 +13,7 @@ use catalog_model::{
     },
 };
 
-use super::{profiles::Identifier, stock::Cause};
+use super::profiles::Identifier;
 use crate::{
     context::Context,
     level::Feature,
@@ -125,22 +125,10 @@ impl Context<'_> {
             // Only an opening has a seed for the draw, so removing the time asks the leader for one now.
             profile.opens_at_ms.get_or_insert(self.changes.time_ms);
         }
-        let starts_tracking = is_live && !profile.untracked && !self.view.is_tracked(item_number);
-        if profile.untracked && self.view.is_tracked(item_number) {
-            self.suspend_debts(item_number);
-        }
-        if starts_tracking {
-            self.ensure_opening(item_number);
-        } else if profile.untracked == self.view.is_tracked(item_number) {
-            // Holds take nothing from an untracked item. The units on hand stay the same across the switch.
-            for Location { code, .. } in locations_of(&self.selling.shop).to_vec() {
-                let held = self.selling.holds.held_at(item_number, &code).cast_signed();
-                self.move_stock_at(item_number, &code, if profile.untracked { held } else { -held }, Cause::Tracking);
-            }
-        }
-        self.store_profile(item_number, profile);
-        if starts_tracking {
-            self.start_tracking(item_number);
+        if is_live && profile.untracked == self.view.is_tracked(item_number) {
+            self.switch_tracking(item_number, profile);
+        } else {
+            self.store_profile(item_number, profile);
         }
     }
 

@@ -6,15 +6,20 @@ use std::{collections::BTreeSet, io};
 
 use catalog_model::{
     Item, ItemNumber, MAX_NUMBER, MAX_TITLE, MAX_TOPIC, Version,
-    v2::{BasketFault, EntryKind, ItemPatch, ItemValues, MAIN, NewItem, Outcome, Profile, WarehouseFault, Withdrawal},
+    v2::{BasketFault, EntryKind, ItemPatch, ItemValues, NewItem, Outcome, Profile, WarehouseFault, Withdrawal},
 };
 
-use super::{profile_rules::ProfileChange, stock::Cause, view::View};
+use super::{profile_rules::ProfileChange, view::View};
 use crate::{
     context::{Context, Stop},
+    journal::name_location,
     kits::parts::{NewSkus, kit_refusal},
     level::{Feature, Level},
     rows::Row,
+    stock::{
+        Account::{Free, Outside},
+        Cause, Movement,
+    },
     warehouse::{deliveries::Delivery, locations, refusal_of_units},
 };
 
@@ -155,18 +160,10 @@ pub(super) fn replace(context: &mut Context<'_>, item: Item) {
 pub(crate) fn withdraw(context: &mut Context<'_>, withdrawal: &Withdrawal) -> Result<Outcome, Stop> {
     let Withdrawal { item_number, if_match, end_holds, .. } = *withdrawal;
     let item = matching(context.view, item_number, if_match)?.clone();
-    context.ensure_opening(item_number);
-    context.clear_balances(item_number);
-    let stocks =
-        context.selling.stock_everywhere(context.view, item_number).filter(|stock| stock.available + stock.held > 0);
-    let changes: Vec<_> = stocks.map(|stock| (stock.location, -(stock.available + stock.held).cast_signed())).collect();
-    context.journal_stock_at(EntryKind::Withdrawn, item_number, &changes);
-    context.journal_last_name(&item);
-    context.changes.withdraws(&item);
     let knows_when = context.has(Feature::WithdrawalDetails);
     let row = if knows_when { Row::WithdrawnAt(context.changes.version.revision) } else { Row::Withdrawn };
-    context.view.withdraw(item_number, row);
-    context.clear_shelves(item_number);
+    context.withdraw_with_stock(&item, row);
+    context.journal_last_name(&item);
     context.changes.note_committed(item_number, context.view.shelves.committed(item_number));
     context.set_profile(item_number, Profile::default());
     let holds = if context.has(Feature::HoldsInOutcomes) {
@@ -181,10 +178,8 @@ pub(crate) fn withdraw(context: &mut Context<'_>, withdrawal: &Withdrawal) -> Re
     Ok(Outcome::Withdrawn { live_holds: 0, ended_holds: holds.len() as u64 })
 }
 
-fn item_of(context: &Context<'_>, item_number: ItemNumber, row: &NewItem) -> Item {
-    let quantity = if context.view.shelves.is_in_quantity(item_number, MAIN) { row.quantity } else { 0 };
-    let (cost, version) = (row.cost, context.changes.version);
-    Item { item_number, title: row.title.clone(), topic: row.topic.clone(), cost, quantity, version }
+fn item_of(item_number: ItemNumber, row: &NewItem, version: Version) -> Item {
+    Item { item_number, title: row.title.clone(), topic: row.topic.clone(), cost: row.cost, quantity: 0, version }
 }
 
 /// The profile of a new item, if it has one.
@@ -216,19 +211,18 @@ pub(super) fn insert(
 ) -> io::Result<()> {
     rows.sort_unstable_by_key(|(number, _)| *number);
     rows.iter().for_each(|(number, _)| context.changes.added(*number));
-    let items = rows.iter().map(|(number, row)| item_of(context, *number, row)).collect();
-    context.view.add(items);
+    let version = context.changes.version;
+    context.add_empty_items(rows.iter().map(|(number, row)| item_of(*number, row, version)));
     profiles.into_iter().for_each(|change| context.set_profile(change.item_number, change.profile));
     for &(item_number, row) in &rows {
-        if !context.view.shelves.is_in_quantity(item_number, MAIN) {
-            context.change_shelf(item_number, locations::main(), row.quantity.cast_signed(), 0);
+        let mut line = context.journal_line(item_number);
+        name_location(&mut line, locations::main());
+        let elsewhere = row.elsewhere.iter().map(|(code, units)| (code, *units));
+        for (code, units) in [(locations::main(), row.quantity)].into_iter().chain(elsewhere) {
+            context.move_units(&mut line, code, Cause::Delivery, Movement::new(units, Outside, Free));
         }
-        let mut changes = vec![(locations::main().clone(), row.quantity.cast_signed())];
-        for (code, units) in row.elsewhere.iter().filter(|(_, units)| *units > 0) {
-            changes
-                .push((code.clone(), context.move_stock_at(item_number, code, units.cast_signed(), Cause::Adjustment)));
-        }
-        context.journal_stock_at(EntryKind::Added, item_number, &changes);
+        line.quantity = context.on_hand(item_number);
+        context.journal(EntryKind::Added, None, vec![line]);
         context.note_withdrawn_twin(item_number);
     }
     context.set_limits(rows.iter().filter_map(|(number, row)| Some((*number, row.per_customer?))))

@@ -4,7 +4,7 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use catalog_model::{Item, ItemNumber, MAX_NUMBER, Revision, v2::Profile};
+use catalog_model::{Item, ItemNumber, MAX_NUMBER, Revision, Version, v2::Profile};
 
 use crate::{
     items::index_state::IndexState,
@@ -13,7 +13,7 @@ use crate::{
     items::profiles::{Identifier, Profiles},
     rows::{self, Row, Table},
     search::{Described, Lookup, set_of},
-    warehouse::shelf_set::Shelves,
+    stock::{Permit, Shelves},
 };
 
 /// The items at one revision. A clone takes constant time, never changes, and is read without a lock.
@@ -36,7 +36,7 @@ pub struct View {
 /// A row in memory, with its state on disk.
 #[derive(Debug, Clone)]
 pub(crate) struct ItemSlot {
-    pub row: Row,
+    row: Row,
     /// The row's part of the state hash, or 0 if it has none yet. It is subtracted when the row changes. As a `u128`, its
     /// alignment would make each page take a seventh more memory.
     hash: [u8; 16],
@@ -45,6 +45,22 @@ pub(crate) struct ItemSlot {
 }
 
 impl ItemSlot {
+    pub fn row(&self) -> &Row {
+        &self.row
+    }
+
+    /// The item, to change its quantity or version, unless it is withdrawn.
+    pub fn item_mut(&mut self, _: Permit) -> Option<&mut Item> {
+        self.live_mut()
+    }
+
+    fn live_mut(&mut self) -> Option<&mut Item> {
+        match &mut self.row {
+            Row::Live(item) => Some(item),
+            Row::Withdrawn | Row::WithdrawnAt(_) => None,
+        }
+    }
+
     /// Sets the row's part of the state hash, and returns the former one.
     pub fn replace_hash(&mut self, hash: u128) -> u128 {
         u128::from_ne_bytes(std::mem::replace(&mut self.hash, hash.to_ne_bytes()))
@@ -208,7 +224,7 @@ impl View {
     }
 
     /// Adds items, in ascending order of their numbers, which were never taken.
-    pub(crate) fn add(&mut self, mut items: Vec<Item>) {
+    pub(crate) fn add(&mut self, mut items: Vec<Item>, _: Permit) {
         self.index.add(&mut items, &self.profiles);
         // The rows are not in the state hash yet.
         let row = |item: Item| NewRow { item_number: item.item_number, row: Row::Live(item), hash: 0 };
@@ -233,20 +249,25 @@ impl View {
         self.count_last_taken();
     }
 
-    /// A live item, to change its cost, quantity or version. Topic and title are indexed: see [`View::replace`].
-    pub(crate) fn item_mut(&mut self, item_number: ItemNumber) -> Option<&mut Item> {
-        match &mut self.rows.get_mut(item_number)?.row {
-            Row::Live(item) => Some(item),
-            Row::Withdrawn | Row::WithdrawnAt(_) => None,
-        }
+    /// See [`ItemSlot::item_mut`].
+    pub(crate) fn item_mut(&mut self, item_number: ItemNumber, permit: Permit) -> Option<&mut Item> {
+        self.rows.get_mut(item_number)?.item_mut(permit)
     }
 
-    pub(crate) fn replace(&mut self, item: Item) {
-        let number = item.item_number;
-        let Some(place) = self.item_mut(number) else {
+    /// Returns the item if it is live.
+    pub(crate) fn set_version(&mut self, item_number: ItemNumber, version: Version) -> Option<&Item> {
+        let item = self.rows.get_mut(item_number)?.live_mut()?;
+        item.version = version;
+        Some(item)
+    }
+
+    /// Replaces all of a live item but its quantity.
+    pub(crate) fn replace(&mut self, mut item: Item) {
+        let Some(place) = self.rows.get_mut(item.item_number).and_then(ItemSlot::live_mut) else {
             debug_assert!(false, "only live items are replaced");
             return;
         };
+        item.quantity = place.quantity;
         let before = std::mem::replace(place, item.clone());
         self.index.change(Described::of(&before, &self.profiles), Described::of(&item, &self.profiles));
     }
@@ -261,7 +282,7 @@ impl View {
     }
 
     /// Withdraws a live item; `row` takes its place.
-    pub(crate) fn withdraw(&mut self, item_number: ItemNumber, row: Row) {
+    pub(crate) fn withdraw(&mut self, item_number: ItemNumber, row: Row, _: Permit) {
         let Some(kept) = self.rows.get_mut(item_number) else {
             debug_assert!(false, "only live items are withdrawn");
             return;

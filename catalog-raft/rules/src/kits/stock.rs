@@ -96,12 +96,4 @@ impl Context<'_> {
         }
         self.show_kits(kit, allowed.unwrap_or(0));
     }
-
-    /// Sets the quantity of a kit, or of an item that has just ceased to be one. No units move.
-    pub fn show_kits(&mut self, kit: ItemNumber, quantity: u64) {
-        if self.view.item(kit).is_some_and(|item| item.quantity != quantity) {
-            self.renew_version(kit);
-            self.view.item_mut(kit).expect("it is live").quantity = quantity;
-        }
-    }
 }

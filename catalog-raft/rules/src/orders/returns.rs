@@ -5,34 +5,25 @@ use std::sync::Arc;
 use catalog_model::{
     Line, MAX_LINES, MAX_NUMBER, Order,
     v2::{
-        BasketFault, Cancellation, EntryKind, JournalLine, LocationCode, MAX_LINE_ID, Outcome, Return, WarehouseFault,
-        WarehouseRefusal, is_channel_order_id,
+        BasketFault, Cancellation, EntryKind, MAX_LINE_ID, Outcome, Return, WarehouseFault, WarehouseRefusal,
+        is_channel_order_id,
     },
 };
 
-use super::lookup::{check_own, find, item_of, journal_line_of, named_items};
+use super::{
+    lookup::{check_own, find, item_of, journal_line_of, named_items},
+    restocking::{Restocking, Terms},
+};
 use crate::{
     baskets::{account::Account, refusal, selection::Selection},
     context::{Context, Stop},
-    items::stock::Cause,
-    journal::{add_change, share_changes},
+    journal::share_changes,
     level::Feature,
     orders::rules as orders,
     rows::{OrderExtras, Source},
     units::{Units, kits_in},
     warehouse::{locations, shipments::left_to_ship, sources::with_customer},
 };
-
-/// How a return or a cancellation takes units back.
-struct Terms<'a> {
-    cause: Cause,
-    restock_shipped: bool,
-    restock_committed: bool,
-    only_committed: bool,
-    /// Where shipped units go.
-    location: Option<&'a LocationCode>,
-    presumed_back: u64,
-}
 
 /// Takes back units of an order; without lines, all that are left. `lines` are those by number.
 pub(crate) fn take_back(context: &mut Context<'_>, units: &Return, lines: &[Line]) -> Result<Outcome, Stop> {
@@ -51,7 +42,7 @@ pub(crate) fn take_back(context: &mut Context<'_>, units: &Return, lines: &[Line
         return Err(refusal(BasketFault::ReturnUnclear, |refusal| refusal.item_number = Some(line.item_number)).into());
     }
     let terms = Terms {
-        cause: Cause::Return,
+        kind: EntryKind::Return,
         restock_shipped: units.restock,
         restock_committed: units.restock,
         only_committed: units.unshipped,
@@ -128,7 +119,7 @@ pub(crate) fn cancel(context: &mut Context<'_>, cancellation: &Cancellation) -> 
         let mut selection = Selection::new(&account);
         left_of(&order, &extras).into_iter().try_for_each(|line| selection.add_item(line))?;
         let terms = Terms {
-            cause: Cause::Cancellation,
+            kind: EntryKind::Cancel,
             restock_shipped: cancellation.restock_shipped.unwrap_or(true),
             restock_committed: true,
             only_committed: false,
@@ -143,7 +134,7 @@ pub(crate) fn cancel(context: &mut Context<'_>, cancellation: &Cancellation) -> 
     // A void id stays void, and has one row in the ledger.
     if context.order(id)?.is_none() {
         if context.selling.holds.get(id).is_some() {
-            context.give_back(id)?;
+            context.stop_counting_hold(id)?;
             context.put_hold(id, None);
         }
         context.leave(id);
@@ -181,34 +172,6 @@ fn left_of(order: &Order, extras: &OrderExtras) -> Vec<Line> {
     Units::of_rows(&order.lines).iter().map(left).filter(|line| line.quantity > 0).collect()
 }
 
-/// Marks units of an item as taken back: first shipped ones, unless `only_committed`, and then committed ones, whose commitment ends.
-/// Returns where they came from, and whether they had left.
-fn take_from(
-    context: &mut Context<'_>,
-    sources: &mut [Source],
-    line: &Line,
-    only_committed: bool,
-) -> Vec<(LocationCode, u64, bool)> {
-    let (mut left, mut origins) = (line.quantity, Vec::new());
-    for is_shipped in [true, false].into_iter().skip(only_committed.into()) {
-        for source in sources.iter_mut().filter(|source| source.item_number == line.item_number) {
-            let units = left.min(if is_shipped { source.shipped - source.returned } else { source.committed });
-            if units == 0 {
-                continue;
-            }
-            if is_shipped {
-                source.returned += units;
-            } else {
-                (source.committed, source.cancelled) = (source.committed - units, source.cancelled + units);
-                context.change_shelf(line.item_number, &source.location, 0, -units.cast_signed());
-            }
-            origins.push((source.location.clone(), units, is_shipped));
-            left -= units;
-        }
-    }
-    origins
-}
-
 fn give_back(
     context: &mut Context<'_>,
     order: Arc<Order>,
@@ -216,54 +179,27 @@ fn give_back(
     selection: &Selection<'_>,
     terms: &Terms<'_>,
 ) -> Result<Outcome, Stop> {
-    let cause = terms.cause;
     let level = context.changes.level;
     let lines = selection.by_item();
-    let restocks = |context: &Context<'_>, item_number, is_shipped| match is_shipped {
-        true => terms.restock_shipped && context.counts_shipped(extras, item_number),
-        false => terms.restock_committed && context.counts_committed(extras, item_number),
-    };
     // The holds of a withdrawn item count too: what an earlier release has refused must stay refused.
     let skips_unstocked = level.has(Feature::UntrackedSales) && !level.has(Feature::Undeducted);
     let may_grow = |item_number| {
         context.view.is_tracked(item_number) && !(skips_unstocked && extras.unstocked.contains(&item_number))
     };
     for line in lines.iter().filter(|line| terms.restock_committed && may_grow(line.item_number)) {
-        // Held units come back some day, and a stock must not exceed what a number can be.
+        // Held units may become free, so the stock plus the held units must not exceed `MAX_NUMBER`.
         if context.most_on_hand(line.item_number) + line.quantity > MAX_NUMBER {
             return Err(Outcome::TooLarge.into());
         }
     }
     let mut account = Account::of(&order, extras);
     let mut journal = account.book_return(&selection.units);
-    let mut sources = extras.sources_of(&order);
-    let mut missing = Vec::new();
-    let mut restocked = Units::default();
+    let mut restocking = Restocking::new(&order, extras, terms);
     let rows_by_item = journal.chunk_by_mut(|one, other| one.item_number == other.item_number);
-    for (line @ &Line { item_number, .. }, rows) in lines.iter().zip(rows_by_item) {
-        context.ensure_opening(item_number);
-        let mut entry = JournalLine::new(item_number, line.quantity, 0, 0);
-        for (origin, units, is_shipped) in take_from(context, &mut sources, line, terms.only_committed) {
-            let named = terms.location.filter(|_| is_shipped || !level.has(Feature::ReturnsInPlace));
-            let code = named.unwrap_or(locations::or_main_if_gone(&context.selling.shop, &origin));
-            let change = if restocks(context, item_number, is_shipped) {
-                context.move_stock_at(item_number, code, units.cast_signed(), cause)
-            } else {
-                0
-            };
-            add_change(&mut entry, code, change);
-            if !is_shipped {
-                context.add_committed_change(&mut entry, -units.cast_signed());
-                missing.extend((!terms.restock_committed).then(|| (item_number, code.clone(), units)));
-            } else if terms.restock_shipped {
-                context.move_untracked(item_number, code, units.cast_signed());
-                if change > 0 || context.has_drift(item_number) {
-                    restocked.add(Line { item_number, quantity: units });
-                }
-            }
-        }
-        share_changes(&entry, rows);
+    for (units, rows) in lines.iter().zip(rows_by_item) {
+        share_changes(&restocking.take_back(context, *units), rows);
     }
+    let Restocking { sources, restocked, .. } = restocking;
     if lines.is_empty() && level.has(Feature::CancellationDetails) {
         // Nothing is left to take back, but readers look for the entry under the order's items.
         let units = Units::of_rows(&order.lines);
@@ -274,7 +210,7 @@ fn give_back(
     let limited: Units = lines.iter().copied().chain(kits).collect();
     context.remove_bought_units(extras.buyer.customer.as_deref(), order.version, &limited)?;
     let returned = Units::from_iter(extras.returned.iter().chain(lines.iter()).copied()).to_vec();
-    let cancelled = extras.cancelled || (cause == Cause::Cancellation && context.has(Feature::CancelledMark));
+    let cancelled = extras.cancelled || (terms.kind == EntryKind::Cancel && context.has(Feature::CancelledMark));
     let mut now = OrderExtras { returned, cancelled, credits: account.into_credits(), ..extras.clone() };
     if !extras.sources.is_empty() {
         now.sources = sources;
@@ -284,8 +220,7 @@ fn give_back(
         now.presumed_back = presumed_back;
     }
     if now != *extras {
-        let kind = if cause == Cause::Cancellation { EntryKind::Cancel } else { EntryKind::Return };
-        context.journal(kind, Some(order.id), journal);
+        context.journal(terms.kind, Some(order.id), journal);
         let mut warnings = Vec::new();
         for &units in restocked.iter() {
             warnings.extend(context.counted_since(units, order.version, extras.first_shipped_ms(units.item_number))?);
@@ -296,6 +231,5 @@ fn give_back(
         }
         context.put_extras(order.version, extras, &now);
     }
-    missing.iter().for_each(|(item_number, code, units)| context.write_off(*item_number, code, *units, order.id));
     Ok(Outcome::Returned(OrderExtras { presumed_back, ..now }.into_details(order, &context.selling.shop)))
 }

@@ -13,7 +13,8 @@ use crate::{
     idempotency::body::Body,
     level::Feature,
     rows::{OrderExtras, OrderSource},
-    sale::{Sale, Taker},
+    sale::Sale,
+    stock::Account::Free,
 };
 
 pub(crate) fn buy(context: &mut Context<'_>, id: OrderId, purchase: &Purchase, body: &Body) -> Result<Outcome, Stop> {
@@ -23,13 +24,13 @@ pub(crate) fn buy(context: &mut Context<'_>, id: OrderId, purchase: &Purchase, b
     if !purchase.shipped {
         context.check_commitment(&sale.units)?;
     }
-    sale.take(context, purchase.buyer.customer.as_deref(), Taker::order(supply))?;
+    sale.count_for_limits(context, purchase.buyer.customer.as_deref(), supply)?;
     let extras = OrderExtras {
         buyer: purchase.buyer.clone(),
         skus: context.skus_of(&sale.units),
         options: context.options_of(&sale.units),
         fingerprint: body.fingerprint_to_store(),
-        sources: context.commit(&sale.units, &sale.from, purchase.shipped),
+        sources: sale.take(context, Free, purchase.shipped),
         terms: sale.terms,
         ..OrderExtras::default()
     };

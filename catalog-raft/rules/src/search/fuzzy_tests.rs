@@ -8,7 +8,7 @@ use catalog_model::{
 };
 use proptest::{collection::vec, option, prelude::*};
 
-use crate::{IndexBuilder, Row, View, items::index_state::IndexState};
+use crate::{IndexBuilder, Row, View, items::index_state::IndexState, stock::Permit};
 
 pub(super) fn item(item_number: ItemNumber, title: &str, topic: &str) -> Item {
     Item {
@@ -59,7 +59,7 @@ fn shop() -> View {
         ("New broad beans", "Garden", "", "", ""),
     ];
     for (number, (title, topic, sku, vendor, barcode)) in (1..).zip(rows) {
-        view.add(vec![item(number, title, topic)]);
+        view.add(vec![item(number, title, topic)], Permit::OF_TESTS);
         view.set_profile(number, profile(sku, vendor, barcode));
     }
     view
@@ -156,13 +156,15 @@ fn take(view: &mut View, step: &Step) {
             if view.item(*number).is_some() {
                 view.replace(item);
             } else if !view.was_taken(*number) {
-                view.add(vec![item]);
+                view.add(vec![item], Permit::OF_TESTS);
             }
         }
         Step::Describe(number, texts) => {
             view.set_profile(*number, texts.as_ref().and_then(|(sku, vendor)| profile(sku, vendor, "")))
         }
-        Step::Withdraw(number) if view.item(*number).is_some() => view.withdraw(*number, Row::Withdrawn),
+        Step::Withdraw(number) if view.item(*number).is_some() => {
+            view.withdraw(*number, Row::Withdrawn, Permit::OF_TESTS)
+        }
         Step::Withdraw(_) => {}
     }
 }
@@ -206,7 +208,7 @@ proptest! {
                 prop_assert!(numbers(&view, &search(text)).contains(&item.item_number), "{}", text);
             }
             if &*item.topic != "x" {
-                only_x.withdraw(item.item_number, Row::Withdrawn);
+                only_x.withdraw(item.item_number, Row::Withdrawn, Permit::OF_TESTS);
             }
         }
         let mut query = search(&q);

@@ -9,7 +9,7 @@ use catalog_model::{
 use proptest::{collection::vec, option, prelude::*};
 
 use super::fuzzy_tests::{item, numbers, search, steps, view_after};
-use crate::{Row, View};
+use crate::{Row, View, stock::Permit};
 
 fn ranked(mut query: ItemQuery) -> ItemQuery {
     query.by_relevance = true;
@@ -23,7 +23,7 @@ fn check(rows: &[[&str; 4]], cases: &[(&str, &[ItemNumber])]) {
         let mut profile = Profile::default();
         (profile.sku, profile.attributes) = (Some(sku.into()), vec![("Tags".into(), tags.into())]);
         profile.barcode = Some(format!("9900{number}").into());
-        view.add(vec![item(number, title, topic)]);
+        view.add(vec![item(number, title, topic)], Permit::OF_TESTS);
         view.set_profile(number, Some(Arc::new(profile)));
     }
     for (q, expected) in cases {
@@ -100,7 +100,7 @@ proptest! {
     ) {
         let view = view_after(&steps);
         let mut only_x = view.clone();
-        view.live().filter(|item| &*item.topic != "x").for_each(|item| only_x.withdraw(item.item_number, Row::Withdrawn));
+        view.live().filter(|item| &*item.topic != "x").for_each(|item| only_x.withdraw(item.item_number, Row::Withdrawn, Permit::OF_TESTS));
         for q in &queries {
             let mut query = search(q);
             (query.topic, query.in_stock, query.numbers) = (Some("x".into()), in_stock, named.clone());

@@ -1,5 +1,6 @@
 //! Compares the index with a scan of every title.
 
+use crate::stock::Permit;
 use std::collections::BTreeMap;
 
 use catalog_model::{Item, ItemNumber, words};
@@ -124,7 +125,7 @@ fn take(step: &Step, view: &mut View, model: &mut Model) {
         }
         Step::Withdraw(pick) => {
             let Some(item) = picked(pick, model) else { return };
-            view.withdraw(item.item_number, Row::Withdrawn);
+            view.withdraw(item.item_number, Row::Withdrawn, Permit::OF_TESTS);
             model.remove(&item.item_number);
         }
     }
@@ -132,7 +133,7 @@ fn take(step: &Step, view: &mut View, model: &mut Model) {
 
 /// Adds items as a command does. Their numbers were never taken.
 fn insert(view: &mut View, items: &Model) {
-    view.add(items.values().cloned().collect());
+    view.add(items.values().cloned().collect(), Permit::OF_TESTS);
 }
 
 /// The view after a restart: it has all rows and no index.
@@ -175,8 +176,8 @@ fn the_last_item_of_nested_prefixes_leaves_all_of_their_sets() {
         take(&step, &mut view, &mut model);
     }
     assert!(["b", "ba"].iter().all(|prefix| index(&view).titles.prefixes.get(prefix.as_bytes()).is_some()));
-    view.withdraw(1, Row::Withdrawn);
-    view.withdraw(2, Row::Withdrawn);
+    view.withdraw(1, Row::Withdrawn, Permit::OF_TESTS);
+    view.withdraw(2, Row::Withdrawn, Permit::OF_TESTS);
     view.replace(item(3, "another", "x"));
     assert!(index(&view).titles.prefixes.is_empty());
     assert_eq!(view.items(None, Some("ba"), None, 10), Some((Vec::new(), false)));

@@ -299,7 +299,7 @@ fn a_hold_takes_little_memory() {
             let buyer = Buyer { customer, note: None };
             let (lines, ends_ms) = (vec![line], 600_000 + n);
             let hold = StoredHold::new(version, n, lines, buyer, ends_ms, false, n);
-            holds.put(CommandId(n.into()), hold);
+            holds.put(CommandId(n.into()), hold, crate::stock::Permit::OF_TESTS);
         }
         holds
     };

@@ -11,7 +11,7 @@ use crate::{
     level::Feature,
     orders::supply::Supply,
     rows::{Claim, Draw, StoredHold, StoredList, StoredPlace, Table, Turn, item_key},
-    sale::{Sale, Taker},
+    sale::Sale,
 };
 
 /// Takes one step in a list, and returns whether there was one to take.
@@ -43,8 +43,7 @@ pub(crate) fn advance(context: &mut Context<'_>, steps: usize) -> io::Result<()>
         let before = Some(&before).filter(|before| **before != StoredList::default());
         context.changes.selling.change(Table::WaitingLists, &item_key(item_number), before, Some(&list.stored));
         // Front ends learn of the list's change as one of its item.
-        context.ensure_opening(item_number);
-        context.renew_version(item_number);
+        context.touch(item_number);
     }
     Ok(())
 }
@@ -125,7 +124,7 @@ fn promote(context: &mut Context<'_>, id: OrderId, ticket: u64) -> io::Result<()
     context.changes.version.n += 1;
     context.forget_hold_if_full();
     sale.allocate(context, None, Supply::List, false).expect("an order that may be split is never refused");
-    sale.take(context, place.buyer.customer.as_deref(), Taker::Hold)?;
+    sale.count_for_limits(context, place.buyer.customer.as_deref(), Supply::List)?;
     let hold = StoredHold {
         version: context.changes.version,
         time_ms: context.changes.time_ms,

@@ -11,7 +11,8 @@ use crate::{
     holds::rules as holds,
     orders::{rules as orders, supply::Supply},
     rows::{OrderExtras, OrderSource},
-    sale::{Sale, Taker},
+    sale::Sale,
+    stock::Account::Free,
 };
 
 /// Makes an order of a hold, or of a place that its customer has not left, at the price of joining.
@@ -29,7 +30,7 @@ pub(crate) fn buy_hold_or_place(context: &mut Context<'_>, id: OrderId, is_shipp
         sale.check_limits(context, customer, Supply::Ahead)?;
     }
     context.put_place(id, None);
-    sale.take(context, customer, Taker::OrderAhead)?;
+    sale.count_for_limits(context, customer, Supply::Ahead)?;
     if place.state == HoldState::Waiting {
         context.change_list(item_number).stored.served += 1;
         context.changes.waiting.served += 1;
@@ -37,7 +38,7 @@ pub(crate) fn buy_hold_or_place(context: &mut Context<'_>, id: OrderId, is_shipp
     let extras = OrderExtras {
         source: OrderSource::EndedHold,
         erased: customer.is_none(),
-        sources: context.commit(&sale.units, &sale.from, is_shipped),
+        sources: sale.take(context, Free, is_shipped),
         buyer: place.buyer,
         terms: sale.terms,
         skus: place.sku.map(|sku| (item_number, sku)).into_iter().collect(),

@@ -9,7 +9,7 @@ use super::{
     locations::{self, is_pooled, locations_of},
     refusal_at, refusal_of_units,
 };
-use crate::{context::Context, items::stock::Cause, level::Feature, orders::supply::Supply, units::Units};
+use crate::{context::Context, level::Feature, orders::supply::Supply, units::Units};
 
 /// Takes all lines from the first candidate that has them. Otherwise, with `split`, each line from the first that has it, or from each
 /// in turn. The candidates together must have every line.
@@ -124,15 +124,5 @@ impl Context<'_> {
         let free = |_, code: &LocationCode| removable(code);
         let from = allocate(&[Line { item_number, quantity }], &self.candidates(None), true, free);
         from.into_iter().flatten().map(|units| (units.location, -units.quantity.cast_signed())).collect()
-    }
-
-    /// Adds the units of lines, times `sign`, to the stock where they are allocated.
-    pub fn move_lines(&mut self, lines: &Units, from: &[Allocation], sign: i64, cause: Cause) {
-        for line in lines.iter().filter(|_| from.is_empty()) {
-            self.move_stock_at(line.item_number, locations::main(), sign * line.quantity.cast_signed(), cause);
-        }
-        for units in from {
-            self.move_stock_at(units.item_number, &units.location, sign * units.quantity.cast_signed(), cause);
-        }
     }
 }

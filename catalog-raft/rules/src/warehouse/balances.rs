@@ -1,108 +1,17 @@
-//! Owed and promised units: those that are counted as free, held or committed, and are not on the shelf.
+//! Keeps owed and promised units from those who need real ones.
 //!
-//! A request can be refused, but a fact cannot. So a channel's order, a count, a failed promise and the start of tracking record
-//! what is missing as owed. Promised units are ordinary ones to holds, lists and limits; only what takes a unit off the shelf has
-//! to know that they have not arrived.
-//!
-//! # Invariants
-//!
-//! - After each command, a location that owes units has no free ones. So no order or place gets a unit that is owed.
-//! - Only those four facts raise what is owed.
-//! - Only live, tracked items have owed or promised units.
-//! - Each change of either is an entry in the journal.
+//! Promised units are ordinary ones to holds, lists and limits. Only what takes a unit off the shelf has to know that
+//! they have not arrived.
 
 use catalog_model::{
-    ItemNumber, OrderId,
-    v2::{Allocation, EntryKind, LocationCode, Outcome, Sourcing, WarehouseFault},
+    ItemNumber,
+    v2::{Allocation, LocationCode, Outcome, Sourcing, WarehouseFault},
 };
 
 use super::{locations::or_main, refusal_of_units};
-use crate::{
-    context::Context,
-    items::{stock::Cause, view::View},
-    journal::add_change,
-    orders::supply::Supply,
-    rows::{Balance, StoredHold, StoredShelves},
-    units::Units,
-};
+use crate::{context::Context, items::view::View, orders::supply::Supply, rows::StoredHold, units::Units};
 
 impl Context<'_> {
-    pub(super) fn change_balance(
-        &mut self,
-        item_number: ItemNumber,
-        code: &LocationCode,
-        change: impl FnOnce(&mut Balance),
-    ) {
-        self.replace_shelves(item_number, |row| {
-            let mut balances = row.balances.to_vec();
-            let at = balances.binary_search_by(|one| one.location.cmp(code)).unwrap_or_else(|at| {
-                balances.insert(at, Balance { location: code.clone(), ..Balance::default() });
-                at
-            });
-            change(&mut balances[at]);
-            balances.retain(|one| (one.owed, one.promised, one.drift) != (0, 0, 0));
-            StoredShelves { balances: balances.into(), ..row.clone() }
-        });
-    }
-
-    /// Adds to what a location owes of a live item, because of `order` if there is one.
-    pub fn add_owed(&mut self, item_number: ItemNumber, code: &LocationCode, change: i64, order: Option<OrderId>) {
-        self.move_absent(EntryKind::Owed, item_number, code, (change, 0), order);
-    }
-
-    /// Adds to the promised and to the free units of a live item.
-    pub(super) fn add_promised(&mut self, item_number: ItemNumber, code: &LocationCode, change: i64, free: i64) {
-        self.move_absent(EntryKind::Promised, item_number, code, (change, free), None);
-    }
-
-    fn move_absent(
-        &mut self,
-        kind: EntryKind,
-        item_number: ItemNumber,
-        code: &LocationCode,
-        (change, free): (i64, i64),
-        order: Option<OrderId>,
-    ) {
-        if change == 0 {
-            return;
-        }
-        self.ensure_opening(item_number);
-        self.renew_version(item_number);
-        let mut line = self.journal_line(item_number);
-        line.quantity = change.unsigned_abs();
-        *if kind == EntryKind::Owed { &mut line.owed_change } else { &mut line.promised_change } = change;
-        self.change_balance(item_number, code, |balance| {
-            let units = if kind == EntryKind::Owed { &mut balance.owed } else { &mut balance.promised };
-            *units = units.checked_add_signed(change).expect("the rule has checked the stock");
-        });
-        add_change(&mut line, code, self.move_stock_at(item_number, code, free, Cause::Adjustment));
-        self.journal(kind, order, vec![line]);
-    }
-
-    /// Gives the units that have become free to the debts of their locations.
-    pub fn pay_owed(&mut self) {
-        while let Some((item_number, code)) = self.changes.unsettled.pop() {
-            let owed = self.view.shelves.owed_at(item_number, &code);
-            let paid = owed.min(self.view.available_at(item_number, &code)).cast_signed();
-            self.move_absent(EntryKind::Owed, item_number, &code, (-paid, -paid), None);
-        }
-    }
-
-    /// Accounts for committed units that an order has given up as missing or damaged. Those that were owed never existed.
-    pub fn write_off(&mut self, item_number: ItemNumber, code: &LocationCode, units: u64, order: OrderId) {
-        let owed = self.view.shelves.owed_at(item_number, code);
-        self.add_owed(item_number, code, -owed.min(units).cast_signed(), Some(order));
-        self.move_untracked(item_number, code, -units.cast_signed());
-    }
-
-    /// Ends the debts and promises of an item that is about to be withdrawn.
-    pub fn clear_balances(&mut self, item_number: ItemNumber) {
-        for Balance { location, owed, promised, .. } in self.view.shelves.balances(item_number).to_vec() {
-            self.add_owed(item_number, &location, -owed.cast_signed(), None);
-            self.add_promised(item_number, &location, -promised.cast_signed(), 0);
-        }
-    }
-
     /// Those of `free` units at a location that have arrived. Orders take real units first, so the promised ones are the last free.
     pub fn real_of(&self, item_number: ItemNumber, code: &LocationCode, free: u64) -> u64 {
         match self.view.shelves.promised_at(item_number, code) {
@@ -181,10 +90,10 @@ impl View {
                 + replaced.map_or(0, |hold| hold.units_at(item_number, |at| at == code))
         };
         let spare = |code: &str| free(code).saturating_sub(shelves.owed_at(item_number, code));
-        if shelves.owed_in_pool(item_number) == 0 || !shelves.pooled.contains(code) {
+        if shelves.owed_in_pool(item_number) == 0 || !shelves.pooled().contains(code) {
             return spare(code);
         }
-        let pooled = shelves.pooled.iter();
+        let pooled = shelves.pooled().iter();
         let debt: u64 = pooled.clone().map(|code| shelves.owed_at(item_number, code).saturating_sub(free(code))).sum();
         let spare_later: u64 = pooled.rev().take_while(|other| *other != code).map(|other| spare(other)).sum();
         spare(code).saturating_sub(debt.saturating_sub(spare_later))

@@ -2,7 +2,10 @@
 
 use catalog_model::{
     Line, MAX_NUMBER,
-    v2::{Allocation, EntryKind, Outcome, Reallocation, Sells, ShipmentChange, WarehouseFault, WarehouseRefusal},
+    v2::{
+        Allocation, EntryKind, JournalLine, Outcome, Reallocation, Sells, ShipmentChange, WarehouseFault,
+        WarehouseRefusal,
+    },
 };
 
 use super::{
@@ -14,10 +17,14 @@ use crate::{
     channels,
     context::{Context, Stop},
     idempotency::body::merged,
-    items::stock::Cause,
-    journal::add_change,
+    journal::name_location,
     orders::lookup::{find, journal_line_of, lines_of},
     rows::{OrderExtras, Source},
+    stock::{
+        Account::{Committed, Free, Outside},
+        Cause::{Fulfilment, Loss},
+        Movement,
+    },
 };
 
 /// A change that has been made already succeeds, and does nothing.
@@ -39,15 +46,15 @@ pub(crate) fn change_shipment(context: &mut Context<'_>, change: &ShipmentChange
     if record != before {
         let line = |units: &Allocation| Line { item_number: units.item_number, quantity: units.quantity };
         let lines = merged(record.lines.iter().map(line).collect());
+        let mut journal: Vec<_> = lines.iter().map(|line| journal_line_of(&order, &extras, line)).collect();
         if change.cancel {
             check_cancellation(context, &now.sources, &lines)?;
-            record.lines.iter().for_each(|units| commit_again(context, &mut now.sources, units));
+            for units in &record.lines {
+                let line = journal.iter_mut().find(|line| line.item_number == units.item_number);
+                commit_again(context, &mut now.sources, units, line.expect("each item of the record has a line"));
+            }
         }
         let kind = if change.cancel { EntryKind::ShipmentCancel } else { EntryKind::ShipmentChange };
-        let mut journal: Vec<_> = lines.iter().map(|line| journal_line_of(&order, &extras, line)).collect();
-        for line in journal.iter_mut().filter(|_| change.cancel) {
-            context.add_committed_change(line, line.quantity.cast_signed());
-        }
         context.journal_shipment(kind, order.id, &record, journal);
         now.keep_shipments(records);
         now.correct_references(&before, &record);
@@ -80,7 +87,7 @@ fn check_cancellation(context: &Context<'_>, sources: &[Source], lines: &[Line])
     Ok(())
 }
 
-fn commit_again(context: &mut Context<'_>, sources: &mut Vec<Source>, units: &Allocation) {
+fn commit_again(context: &mut Context<'_>, sources: &mut Vec<Source>, units: &Allocation, line: &mut JournalLine) {
     let &Allocation { item_number, ref location, quantity } = units;
     let source = source_at(sources, item_number, location);
     source.shipped -= quantity;
@@ -89,12 +96,12 @@ fn commit_again(context: &mut Context<'_>, sources: &mut Vec<Source>, units: &Al
     source.returned -= misplaced;
     for other in sources.iter_mut().filter(|source| source.item_number == item_number) {
         let moved = misplaced.min(other.shipped - other.returned);
-        (other.returned, misplaced) = (other.returned + moved, misplaced - moved);
+        other.returned += moved;
+        misplaced -= moved;
     }
     let code = locations::or_main_if_gone(&context.selling.shop, location);
     source_at(sources, item_number, code).committed += quantity;
-    context.change_shelf(item_number, code, 0, quantity.cast_signed());
-    context.move_untracked(item_number, code, quantity.cast_signed());
+    context.move_units(line, code, Fulfilment, Movement::new(quantity, Outside, Committed));
 }
 
 /// Moves all lines or none.
@@ -116,24 +123,27 @@ pub(crate) fn reallocate(context: &mut Context<'_>, reallocation: &Reallocation)
         check_free_units(context, &movable, line, to)?;
     }
 
-    let (mut journal, mut missing) = (Vec::with_capacity(lines.len()), Vec::new());
-    for line @ &Line { item_number, quantity } in &lines {
-        let (mut entry, is_stocked) = (journal_line_of(&order, &extras, line), context.view.is_stocked(item_number));
-        entry.quantities.push((to.clone(), quantity));
-        let origins = take_committed(&mut movable, item_number, quantity, None).into_iter();
-        let origins = origins.map(|(code, units)| (code, -units.cast_signed(), *restock));
-        for (code, committed, moves_stock) in origins.chain([(to.clone(), quantity.cast_signed(), true)]) {
-            let source = source_at(&mut now.sources, item_number, &code);
-            source.committed = source.committed.saturating_add_signed(committed);
-            context.change_shelf(item_number, &code, 0, committed);
-            let free = if is_stocked && moves_stock { -committed } else { 0 };
-            add_change(&mut entry, &code, context.move_stock_at(item_number, &code, free, Cause::Adjustment));
-            missing.extend((!moves_stock).then_some((item_number, code, committed.unsigned_abs())));
+    let mut journal = Vec::with_capacity(lines.len());
+    for units @ &Line { item_number, quantity } in &lines {
+        context.touch(item_number);
+        let mut line = journal_line_of(&order, &extras, units);
+        line.quantities.push((to.clone(), quantity));
+        for (origin, units) in take_committed(&mut movable, item_number, quantity, None) {
+            source_at(&mut now.sources, item_number, &origin).committed -= units;
+            name_location(&mut line, &origin);
+            if *restock {
+                context.move_units(&mut line, &origin, Fulfilment, Movement::new(units, Committed, Free));
+            } else {
+                let loss = Loss { order: order.id };
+                context.move_units(&mut line, &origin, loss, Movement::new(units, Committed, Outside));
+            }
         }
-        journal.push(entry);
+        source_at(&mut now.sources, item_number, to).committed += quantity;
+        name_location(&mut line, to);
+        context.move_units(&mut line, to, Fulfilment, Movement::new(quantity, Free, Committed));
+        journal.push(line);
     }
     context.journal(EntryKind::Reallocation, Some(order.id), journal);
-    missing.iter().for_each(|(item_number, code, units)| context.write_off(*item_number, code, *units, order.id));
     context.put_extras(order.version, &extras, &now);
     Ok(Outcome::Shipped(now.into_details(order, &context.selling.shop)))
 }

@@ -6,7 +6,13 @@ use catalog_model::{
 };
 
 use super::{locations, refusal_of_units};
-use crate::{context::Context, items::stock::Cause};
+use crate::{
+    context::Context,
+    stock::{
+        Account::{Free, Outside, Promised},
+        Cause, Movement,
+    },
+};
 
 /// The fields of a request.
 #[derive(Clone, Copy)]
@@ -23,18 +29,22 @@ pub(crate) struct Adjustment {
     item_number: ItemNumber,
     /// The real units that come or go.
     pub moves: Vec<(LocationCode, i64)>,
-    /// Where the other fields apply.
+    /// The location of the promise.
     location: LocationCode,
-    promised: i64,
-    /// The change of the free units by that of the promise.
-    offered: i64,
-    owed: i64,
-    is_presumed: bool,
+    promise: Option<PromiseChange>,
+}
+
+#[derive(Clone, Copy)]
+enum PromiseChange {
+    Made { units: u64 },
+    Broken { units: u64, unsold: u64 },
+    Arrived { units: u64, is_presumed: bool },
 }
 
 impl Delivery<'_> {
     pub fn check(self, context: &Context<'_>, item: &Item) -> Result<Adjustment, Outcome> {
-        let (Self { change, location, .. }, item_number) = (self, item.item_number);
+        let Self { change, location, .. } = self;
+        let item_number = item.item_number;
         location.map(|code| locations::find(&context.selling.shop, code)).transpose()?;
         if self.arrived.is_some() && (self.promised || change < 0) {
             return Err(Outcome::Invalid);
@@ -44,7 +54,8 @@ impl Delivery<'_> {
             return Err(Outcome::TooLarge);
         }
         let code = location.unwrap_or(locations::main());
-        let (shelves, mut plan) = (&context.view.shelves, Adjustment::none(item_number, code));
+        let shelves = &context.view.shelves;
+        let mut plan = Adjustment { item_number, moves: Vec::new(), location: code.clone(), promise: None };
         let refuse =
             |fault, units| Err(Outcome::WarehouseRefused(refusal_of_units(fault, item_number, location, units)));
         let promised = shelves.promised_at(item_number, code);
@@ -63,7 +74,7 @@ impl Delivery<'_> {
                 if promised + units > MAX_NUMBER {
                     return Err(Outcome::TooLarge);
                 }
-                (plan.promised, plan.offered) = (change, change);
+                plan.promise = (units > 0).then_some(PromiseChange::Made { units });
             }
             (true, units) => {
                 let unsold = context.view.available_at(item_number, code).min(promised);
@@ -73,18 +84,17 @@ impl Delivery<'_> {
                 if units > unsold && !self.accept_shortage {
                     return refuse(WarehouseFault::PromiseSold, unsold);
                 }
-                (plan.promised, plan.offered) = (change, -units.min(unsold).cast_signed());
-                plan.owed = plan.offered - change;
+                plan.promise = Some(PromiseChange::Broken { units, unsold });
             }
             (false, units) if change < 0 => plan.moves = removal(context, item, units, location)?,
             (false, units) => {
                 // To presume an ordinary delivery would put the promised units on sale twice.
                 let arrived = if self.arrived == Some(false) { 0 } else { units.min(promised) };
-                plan.is_presumed = arrived > 0 && self.arrived.is_none();
-                if plan.is_presumed && context.selling.shop.strict_stock {
+                let is_presumed = arrived > 0 && self.arrived.is_none();
+                if is_presumed && context.selling.shop.strict_stock {
                     return refuse(WarehouseFault::DeliveryUnclear, promised);
                 }
-                plan.promised = -arrived.cast_signed();
+                plan.promise = (arrived > 0).then_some(PromiseChange::Arrived { units: arrived, is_presumed });
                 plan.moves.extend((units > arrived).then(|| (code.clone(), (units - arrived).cast_signed())));
             }
         }
@@ -115,32 +125,37 @@ fn removal(
 }
 
 impl Adjustment {
-    fn none(item_number: ItemNumber, code: &LocationCode) -> Self {
-        Self {
-            item_number,
-            moves: Vec::new(),
-            location: code.clone(),
-            promised: 0,
-            offered: 0,
-            owed: 0,
-            is_presumed: false,
-        }
-    }
-
     /// Returns whether it has changed anything.
     pub fn apply(&self, context: &mut Context<'_>) -> bool {
-        let &Self { item_number, ref moves, ref location, promised, .. } = self;
-        context.add_promised(item_number, location, promised, self.offered);
-        context.add_owed(item_number, location, self.owed, None);
-        if self.is_presumed {
-            context.changes.noted.presumed_arrived.push(Line { item_number, quantity: promised.unsigned_abs() });
+        if let Some(promise) = self.promise {
+            self.change_promise(context, promise);
         }
-        for (code, change) in moves {
-            context.move_stock_at(item_number, code, *change, Cause::Adjustment);
+        if !self.moves.is_empty() {
+            let mut line = context.journal_line(self.item_number);
+            for (code, change) in &self.moves {
+                context.move_units(&mut line, code, Cause::Delivery, Movement::signed(*change, Outside, Free));
+            }
+            line.quantity = line.on_hand_change.unsigned_abs();
+            context.journal(EntryKind::Adjustment, None, vec![line]);
         }
-        if !moves.is_empty() {
-            context.journal_stock_at(EntryKind::Adjustment, item_number, moves);
+        self.promise.is_some() || !self.moves.is_empty()
+    }
+
+    fn change_promise(&self, context: &mut Context<'_>, promise: PromiseChange) {
+        let (cause, movement) = match promise {
+            PromiseChange::Made { units } => (Cause::Delivery, Movement::new(units, Promised, Free)),
+            PromiseChange::Broken { units, unsold } => {
+                (Cause::BrokenPromise { unsold }, Movement::new(units, Free, Promised))
+            }
+            PromiseChange::Arrived { units, .. } => (Cause::Delivery, Movement::new(units, Outside, Promised)),
+        };
+        let mut line = context.journal_line(self.item_number);
+        context.move_units(&mut line, &self.location, cause, movement);
+        line.quantity = line.promised_change.unsigned_abs();
+        context.journal(EntryKind::Promised, None, vec![line]);
+        context.record_debts(None);
+        if let PromiseChange::Arrived { units, is_presumed: true } = promise {
+            context.changes.noted.presumed_arrived.push(Line { item_number: self.item_number, quantity: units });
         }
-        promised != 0 || !moves.is_empty()
     }
 }

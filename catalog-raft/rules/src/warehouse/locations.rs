@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use catalog_model::{
-    Line,
+    ItemNumber,
     v2::{Allocation, Location, LocationCode, MAIN, Outcome, Sells, Shop, WarehouseFault, is_location_code},
 };
 
@@ -22,6 +22,10 @@ pub(crate) fn locations_of(shop: &Shop) -> &[Location] {
     if shop.locations.is_empty() { &*DEFAULT } else { &shop.locations }
 }
 
+pub(crate) fn codes_of(shop: &Shop) -> Vec<LocationCode> {
+    locations_of(shop).iter().map(|location| location.code.clone()).collect()
+}
+
 /// The location with a code, or the refusal.
 pub(crate) fn find<'a>(shop: &'a Shop, code: &LocationCode) -> Result<&'a Location, Outcome> {
     match locations_of(shop).iter().find(|location| location.code == *code) {
@@ -36,11 +40,20 @@ pub(crate) fn is_pooled(shop: &Shop, code: &str) -> bool {
     shop.location(code).map_or(code == MAIN, |location| location.sells == Sells::Always)
 }
 
-/// The allocations of lines, given what is stored of them: nothing if all are at main.
+/// The item, the location and the units of each allocation of `lines`. `from` is empty if all are at main.
+pub(crate) fn allocated<'a>(
+    from: &'a [Allocation],
+    lines: &'a Units,
+) -> impl Iterator<Item = (ItemNumber, &'a LocationCode, u64)> {
+    let at_main = if from.is_empty() { &lines[..] } else { &[] };
+    let at_main = at_main.iter().map(|line| (line.item_number, main(), line.quantity));
+    at_main.chain(from.iter().map(|units| (units.item_number, &units.location, units.quantity)))
+}
+
+/// The same as a list.
 pub(crate) fn or_main(from: &[Allocation], lines: &Units) -> Vec<Allocation> {
-    let at_main =
-        |line: &Line| Allocation { item_number: line.item_number, location: main().clone(), quantity: line.quantity };
-    if from.is_empty() { lines.iter().map(at_main).collect() } else { from.to_vec() }
+    let all = allocated(from, lines);
+    all.map(|(item_number, code, quantity)| Allocation { item_number, location: code.clone(), quantity }).collect()
 }
 
 /// Where units go back to that came from a location: there, or to main if it was removed.

@@ -5,10 +5,10 @@
 
 use catalog_model::{
     ItemNumber,
-    v2::{EntryKind, Location, LocationCode, MAIN, QuantityUpdate, Sells},
+    v2::{EntryKind, Location, LocationCode, QuantityUpdate, Sells},
 };
 
-use crate::{context::Context, items::stock::Cause, journal::add_change};
+use crate::{context::Context, journal::name_location};
 
 /// Takes the first step with the command itself, which is all that a small shop needs.
 pub(crate) fn begin(context: &mut Context<'_>, code: &LocationCode) {
@@ -48,11 +48,8 @@ fn update(context: &mut Context<'_>, item_number: ItemNumber, Location { code, s
     }
     let mut line = context.journal_line(item_number);
     line.quantity = stock.available + stock.held;
-    add_change(&mut line, code, 0);
-    let (kind, sign) = if *sells == Sells::Always { (EntryKind::PutOnSale, 1) } else { (EntryKind::SetAside, -1) };
-    let change = context.move_stock(item_number, sign * stock.available.cast_signed(), Cause::Adjustment);
-    if **code == *MAIN {
-        context.change_shelf(item_number, code, -change, 0);
-    }
+    name_location(&mut line, code);
+    context.pool_location(item_number, code, *sells == Sells::Always);
+    let kind = if *sells == Sells::Always { EntryKind::PutOnSale } else { EntryKind::SetAside };
     context.journal(kind, None, vec![line]);
 }

@@ -14,11 +14,15 @@ use super::{locations, refusal_of_units, sources::source_at};
 use crate::{
     context::{Context, Stop},
     idempotency::body::merged,
-    items::stock::Cause,
-    journal::add_change,
+    journal::name_location,
     level::Feature,
     orders::lookup::{find, journal_line_of, lines_of},
     rows::{OrderExtras, Source},
+    stock::{
+        Account::{Committed, Free, Outside},
+        Cause::Fulfilment,
+        Movement,
+    },
 };
 
 /// Ships units of an order; without lines, all that are left. `lines` are those by number.
@@ -54,34 +58,30 @@ pub(crate) fn ship(context: &mut Context<'_>, shipment: &Shipment, lines: &[Line
         places.iter().try_for_each(|(code, units)| context.check_on_shelf(item_number, code, *units, u64::MAX))?;
     }
 
-    let (mut journal, mut records) = (Vec::with_capacity(lines.len()), extras.shipment_records());
+    let mut records = extras.shipment_records();
     let mut record = ShipmentRecord::new(records.last().map_or(1, |last| last.id + 1), Vec::new());
-    (record.time_ms, record.reference) = (Some(context.changes.time_ms), shipment.reference.clone());
-    for line @ &Line { item_number, quantity } in &lines {
+    record.time_ms = Some(context.changes.time_ms);
+    record.reference = shipment.reference.clone();
+    let mut journal = Vec::with_capacity(lines.len());
+    for units @ &Line { item_number, quantity } in &lines {
         context.ensure_opening(item_number);
-        let (mut entry, is_counted) =
-            (journal_line_of(&order, &extras, line), context.counts_committed(&extras, item_number));
+        let mut line = journal_line_of(&order, &extras, units);
         for (origin, units) in take_committed(&mut now.sources, item_number, quantity, origin.or(target)) {
-            context.change_shelf(item_number, &origin, 0, -units.cast_signed());
             let place = target.unwrap_or(&origin);
-            context.move_untracked(item_number, place, -units.cast_signed());
+            name_location(&mut line, place);
+            if *place == origin || !context.can_free_committed(&extras, item_number) {
+                context.move_units(&mut line, &origin, Fulfilment, Movement::new(units, Committed, Outside));
+            } else {
+                context.move_units(&mut line, &origin, Fulfilment, Movement::new(units, Committed, Free));
+                context.move_units(&mut line, place, Fulfilment, Movement::new(units, Free, Outside));
+            }
             source_at(&mut now.sources, item_number, place).shipped += units;
-            match record.lines.last_mut().filter(|last| last.item_number == item_number && last.location == *place) {
-                Some(last) => last.quantity += units,
-                None => record.lines.push(Allocation { item_number, location: place.clone(), quantity: units }),
-            }
-            add_change(&mut entry, place, 0);
-            if *place != origin && is_counted {
-                for (code, change) in [(place, -units.cast_signed()), (&origin, units.cast_signed())] {
-                    add_change(&mut entry, code, context.move_stock_at(item_number, code, change, Cause::Adjustment));
-                }
-            }
+            add_to_record(&mut record, item_number, place, units);
         }
-        if is_counted && !context.counts_shipped(&now, item_number) {
+        if context.counts_committed(&extras, item_number) && !context.counts_shipped(&now, item_number) {
             now.tracked_later.push(item_number);
         }
-        context.add_committed_change(&mut entry, -quantity.cast_signed());
-        journal.push(entry);
+        journal.push(line);
     }
     context.journal_shipment(EntryKind::Shipment, order.id, &record, journal);
     shipment.reference.iter().for_each(|reference| now.add_reference(reference));
@@ -96,6 +96,13 @@ pub(crate) fn ship(context: &mut Context<'_>, shipment: &Shipment, lines: &[Line
     }
     context.put_extras(order.version, &extras, &now);
     Ok(Outcome::Shipped(now.into_details(order, &context.selling.shop)))
+}
+
+fn add_to_record(record: &mut ShipmentRecord, item_number: ItemNumber, code: &LocationCode, quantity: u64) {
+    match record.lines.last_mut().filter(|last| last.item_number == item_number && last.location == *code) {
+        Some(last) => last.quantity += quantity,
+        None => record.lines.push(Allocation { item_number, location: code.clone(), quantity }),
+    }
 }
 
 pub(super) fn check_reference(reference: Option<&Arc<str>>) -> Result<(), Outcome> {

@@ -5,7 +5,7 @@ use catalog_model::{
     v2::{Allocation, LocationCode, Outcome, Shipping, Shop},
 };
 
-use super::locations::{main, or_main};
+use super::locations::main;
 use crate::{
     context::Context,
     idempotency::body::merged,
@@ -15,6 +15,12 @@ use crate::{
 };
 
 impl Source {
+    /// The units of a new order, which either wait for a shipment or have left.
+    pub(crate) fn new(item_number: ItemNumber, location: LocationCode, ordered: u64, waits: bool) -> Self {
+        let committed = if waits { ordered } else { 0 };
+        Self { ordered, committed, shipped: ordered - committed, ..Self::empty(item_number, location) }
+    }
+
     pub(crate) fn empty(item_number: ItemNumber, location: LocationCode) -> Self {
         Self { item_number, location, ordered: 0, committed: 0, shipped: 0, returned: 0, cancelled: 0 }
     }
@@ -97,7 +103,12 @@ impl Context<'_> {
         self.counts_shipped(extras, item_number) || (self.has(Feature::Undeducted) && self.view.is_stocked(item_number))
     }
 
-    /// Whether its shipped ones were. Those that left while the item was untracked bring none back, unless tracking it
+    /// Only at level 7 can they not: the free units of an item that was tracked after the sale still include them.
+    pub fn can_free_committed(&self, extras: &OrderExtras, item_number: ItemNumber) -> bool {
+        !self.view.is_stocked(item_number) || self.counts_committed(extras, item_number)
+    }
+
+    /// Whether its shipped units were part of the stock. Those that left while the item was untracked bring none back, unless tracking it
     /// has deducted them.
     pub fn counts_shipped(&self, extras: &OrderExtras, item_number: ItemNumber) -> bool {
         let were_deducted = extras.tracked_later.contains(&item_number)
@@ -110,27 +121,5 @@ impl Context<'_> {
     pub fn check_commitment(&self, lines: &Units) -> Result<(), Outcome> {
         let is_too_many = |line: &Line| self.view.shelves.committed(line.item_number) + line.quantity > MAX_NUMBER;
         if self.selling.shop.shipments && lines.iter().any(is_too_many) { Err(Outcome::TooLarge) } else { Ok(()) }
-    }
-
-    /// Commits the units of a new order if the shop has shipments, and returns the sources to store.
-    pub fn commit(&mut self, lines: &Units, from: &[Allocation], is_shipped: bool) -> Vec<Source> {
-        if is_shipped && lines.iter().any(|line| !self.view.is_tracked(line.item_number)) {
-            for units in or_main(from, lines) {
-                self.move_untracked(units.item_number, &units.location, -units.quantity.cast_signed());
-            }
-        }
-        let commits = self.selling.shop.shipments && !is_shipped;
-        if !commits && from.is_empty() {
-            return Vec::new();
-        }
-        let source = |Allocation { item_number, location, quantity }| {
-            let commits = commits && self.view.requires_shipping(item_number);
-            let (committed, shipped) = if commits { (quantity, 0) } else { (0, quantity) };
-            if commits {
-                self.change_shelf(item_number, &location, 0, quantity.cast_signed());
-            }
-            Source { ordered: quantity, committed, shipped, ..Source::empty(item_number, location) }
-        };
-        or_main(from, lines).into_iter().map(source).collect()
     }
 }

@@ -9,8 +9,11 @@ use super::{locations, refusal_of_units};
 use crate::{
     context::{Context, Stop},
     idempotency::body::merged,
-    items::stock::Cause,
-    journal::add_change,
+    stock::{
+        Account::{Free, Outside},
+        Cause::Delivery,
+        Movement,
+    },
 };
 
 /// Moves all lines or none.
@@ -36,12 +39,11 @@ pub(crate) fn transfer(context: &mut Context<'_>, transfer: &Transfer) -> Result
     }
     let mut journal = Vec::with_capacity(lines.len());
     for &Line { item_number, quantity } in &lines {
-        let mut entry = context.journal_line(item_number);
-        entry.quantity = quantity;
-        for (code, change) in [(from, -quantity.cast_signed()), (to, quantity.cast_signed())] {
-            add_change(&mut entry, code, context.move_stock_at(item_number, code, change, Cause::Adjustment));
-        }
-        journal.push(entry);
+        let mut line = context.journal_line(item_number);
+        line.quantity = quantity;
+        context.move_units(&mut line, from, Delivery, Movement::new(quantity, Free, Outside));
+        context.move_units(&mut line, to, Delivery, Movement::new(quantity, Outside, Free));
+        journal.push(line);
     }
     context.journal(EntryKind::Transfer, None, journal);
     Ok(Outcome::Transferred(Transferred::new(lines)))

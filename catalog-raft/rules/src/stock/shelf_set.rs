@@ -8,7 +8,6 @@ use catalog_model::{
 };
 use imbl::{OrdMap, OrdSet};
 
-use super::locations;
 use crate::rows::{Balance, Shelf, StoredShelves};
 
 /// The rows of [`Table::Shelves`](crate::rows::Table::Shelves). That of a withdrawn item stays until its committed units are gone.
@@ -24,7 +23,7 @@ pub(crate) struct Shelves {
     /// The shop's locations whose units are missing from the quantities of some or all items.
     apart: Arc<[Location]>,
     /// The shop's locations that sell always, in the order in which an order asks them.
-    pub(super) pooled: Arc<[LocationCode]>,
+    pooled: Arc<[LocationCode]>,
     /// The items with committed units as well as owed or promised ones.
     maybe_short: OrdSet<ItemNumber>,
 }
@@ -34,22 +33,16 @@ impl Shelves {
         self.rows.get(&item_number).map_or(&[], |row| &row.shelves)
     }
 
+    pub fn pooled(&self) -> &[LocationCode] {
+        &self.pooled
+    }
+
     /// Call this whenever the shop's settings change.
     pub fn set_locations(&mut self, shop: &Shop) {
         self.apart =
             shop.locations.iter().filter(|one| one.sells != Sells::Always || one.updating.is_some()).cloned().collect();
         let pooled = shop.locations.iter().filter(|one| one.sells == Sells::Always);
         self.pooled = pooled.map(|one| one.code.clone()).collect();
-    }
-
-    /// Adds a stored row. Its codes share their memory with those of `shop`.
-    pub fn load(&mut self, item_number: ItemNumber, mut row: StoredShelves, shop: &Shop) {
-        for shelf in &mut row.shelves {
-            if let Ok(location) = locations::find(shop, &shelf.location) {
-                shelf.location = location.code.clone();
-            }
-        }
-        self.insert(item_number, row);
     }
 
     /// The item must have no row.
@@ -141,7 +134,7 @@ impl Shelves {
     }
 
     /// The locations whose last change has not reached an item's quantity.
-    pub(super) fn lagging(&self, item_number: ItemNumber) -> impl Iterator<Item = &Location> {
+    pub fn lagging(&self, item_number: ItemNumber) -> impl Iterator<Item = &Location> {
         self.apart.iter().filter(move |location| lags(location, item_number))
     }
 
@@ -167,6 +160,11 @@ impl Shelves {
 
     pub fn committed(&self, item_number: ItemNumber) -> u64 {
         self.of(item_number).iter().map(|shelf| shelf.committed).sum()
+    }
+
+    /// What tracking an untracked item would add to its free units at a location, before holds take theirs.
+    pub fn untracked_change(&self, item_number: ItemNumber, code: &LocationCode) -> i64 {
+        self.drift_at(item_number, code) - self.undeducted(item_number, code).cast_signed()
     }
 
     /// See [`StoredShelves::undeducted`].

@@ -1,0 +1,106 @@
+//! Where the units go that a return or a cancellation takes back.
+
+use catalog_model::{
+    Line, Order, OrderId,
+    v2::{EntryKind, JournalLine, LocationCode},
+};
+
+use crate::{
+    context::Context,
+    journal::name_location,
+    level::Feature,
+    rows::{OrderExtras, Source},
+    stock::{
+        Account::{Committed, Free, Outside},
+        Cause::{Fulfilment, Loss},
+        Movement,
+    },
+    units::Units,
+    warehouse::locations::or_main_if_gone,
+};
+
+/// How a return or a cancellation takes units back.
+pub(super) struct Terms<'a> {
+    pub kind: EntryKind,
+    pub restock_shipped: bool,
+    pub restock_committed: bool,
+    pub only_committed: bool,
+    /// Where shipped units go.
+    pub location: Option<&'a LocationCode>,
+    pub presumed_back: u64,
+}
+
+pub(super) struct Restocking<'a> {
+    order: OrderId,
+    extras: &'a OrderExtras,
+    terms: &'a Terms<'a>,
+    /// The order's sources, with the units that were taken back so far.
+    pub sources: Vec<Source>,
+    /// The shipped units that have come onto a shelf.
+    pub restocked: Units,
+}
+
+impl<'a> Restocking<'a> {
+    pub fn new(order: &Order, extras: &'a OrderExtras, terms: &'a Terms<'a>) -> Self {
+        Self { order: order.id, extras, terms, sources: extras.sources_of(order), restocked: Units::default() }
+    }
+
+    /// Takes back shipped units first, and then committed ones. Returns the journal's line for all of them.
+    pub fn take_back(&mut self, context: &mut Context<'_>, Line { item_number, quantity }: Line) -> JournalLine {
+        context.ensure_opening(item_number);
+        let mut line = JournalLine::new(item_number, quantity, 0, 0);
+        let positions =
+            Vec::from_iter((0..self.sources.len()).filter(|at| self.sources[*at].item_number == item_number));
+        let mut left = quantity;
+        for &at in &positions {
+            let source = &mut self.sources[at];
+            let units = if self.terms.only_committed { 0 } else { left.min(source.shipped - source.returned) };
+            source.returned += units;
+            left -= units;
+            if units > 0 {
+                let origin = or_main_if_gone(&context.selling.shop, &source.location).clone();
+                self.receive(context, &mut line, self.terms.location.unwrap_or(&origin), units);
+            }
+        }
+        for &at in &positions {
+            let source = &mut self.sources[at];
+            let units = left.min(source.committed);
+            source.committed -= units;
+            source.cancelled += units;
+            left -= units;
+            if units > 0 {
+                self.uncommit(context, &mut line, &self.sources[at].location, units);
+            }
+        }
+        line
+    }
+
+    fn receive(&mut self, context: &mut Context<'_>, line: &mut JournalLine, code: &LocationCode, units: u64) {
+        let item_number = line.item_number;
+        name_location(line, code);
+        let is_stocked = context.view.is_stocked(item_number);
+        if !self.terms.restock_shipped || (is_stocked && !context.counts_shipped(self.extras, item_number)) {
+            return;
+        }
+        context.move_units(line, code, Fulfilment, Movement::new(units, Outside, Free));
+        if is_stocked || context.has_drift(item_number) {
+            self.restocked.add(Line { item_number, quantity: units });
+        }
+    }
+
+    fn uncommit(&self, context: &mut Context<'_>, line: &mut JournalLine, origin: &LocationCode, units: u64) {
+        let named = if context.has(Feature::ReturnsInPlace) { None } else { self.terms.location };
+        let destination = named.unwrap_or(origin);
+        name_location(line, destination);
+        if !self.terms.restock_committed {
+            context.move_units(line, origin, Loss { order: self.order }, Movement::new(units, Committed, Outside));
+        } else if !context.can_free_committed(self.extras, line.item_number) {
+            context.move_units(line, origin, Fulfilment, Movement::new(units, Committed, Outside));
+        } else if destination == origin {
+            context.move_units(line, origin, Fulfilment, Movement::new(units, Committed, Free));
+        } else {
+            context.move_units(line, origin, Fulfilment, Movement::new(units, Committed, Outside));
+            context.move_units(line, destination, Fulfilment, Movement::new(units, Outside, Free));
+        }
+    }
+}

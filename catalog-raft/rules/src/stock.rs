@@ -1,0 +1,71 @@
+//! The one module that changes stock. A rule says which units have moved, and the stored figures follow from that.
+//!
+//! An item has four accounts at each location:
+//!
+//! | account | units that |
+//! |---|---|
+//! | shelf | are physically there |
+//! | promised | will come |
+//! | committed | are sold and have not left |
+//! | held | are reserved |
+//!
+//! With `net = shelf + promised − committed − held`, the free units are `max(net, 0)` and the owed ones `max(−net, 0)`.
+//! The rows store free and owed units in place of the shelf, so that a sale changes a single number.
+//!
+//! # Exceptions
+//!
+//! - An untracked item's free units ignore holds, sales and returns, and it owes nothing: see [`untracked`].
+//! - A withdrawn item has no free, owed or promised units, but keeps committed and held ones: see [`withdrawal`].
+//! - A kit has no units of its own, and an item's `quantity` leaves out some locations: see [`quantities`].
+//! - Without shipments nothing is committed, because units leave when they are sold.
+//!
+//! # Invariants
+//!
+//! - After each command, a location that owes units has no free ones. So no order or place gets a unit that is owed.
+//! - Only a fact raises what is owed: a channel's order, a count, a broken promise, or the start of tracking.
+//! - Each change of owed or promised units is an entry in the journal.
+
+mod debts;
+mod figures;
+mod holds;
+mod loading;
+mod movement;
+mod quantities;
+mod shelf_set;
+mod tracking;
+mod untracked;
+mod withdrawal;
+
+use catalog_model::{ItemNumber, v2::LocationCode};
+
+pub(crate) use self::{
+    movement::{Account, Cause, Movement},
+    shelf_set::Shelves,
+};
+use crate::context::Context;
+
+/// The methods of other modules that can change a figure of stock ask for this, and only this module can make one.
+pub(crate) struct Permit(());
+
+#[cfg(test)]
+impl Permit {
+    pub const OF_TESTS: Self = Self(());
+}
+
+/// What the movements of the present command have left to do.
+#[derive(Default)]
+pub(crate) struct Unsettled {
+    /// Where units have become free while some are owed.
+    payable: Vec<(ItemNumber, LocationCode)>,
+    debts: Vec<debts::Debt>,
+    losses: Vec<debts::Loss>,
+}
+
+impl Context<'_> {
+    /// Completes the movements of a command, or of the work that an entry does without one.
+    pub fn settle_stock(&mut self) {
+        self.record_debts(None);
+        self.write_off_losses();
+        self.pay_owed();
+    }
+}
