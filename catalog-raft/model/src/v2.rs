@@ -47,7 +47,7 @@ pub use self::{
     },
     corrections::{Reallocation, ShipmentChange},
     hold_release::{HoldRelease, Holder, HoldsReleased},
-    journal::{Cursor, EntryKind, InvalidCursor, JournalEntry, JournalLine, JournalPage, JournalQuery},
+    journal::{Cursor, EntryKind, InvalidCursor, JournalEntry, JournalLine, JournalPage, JournalQuery, ShelfChange},
     kits::{KitPart, MAX_KITS_OF_PART, MAX_PARTS, NewPart},
     locations::{
         Location, LocationChange, LocationCode, MAIN, MAX_LOCATION_CODE, MAX_LOCATION_CODES, MAX_LOCATIONS,

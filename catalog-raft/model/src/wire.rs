@@ -23,7 +23,7 @@ use crate::{
 };
 
 /// The level that this program announces: it knows all variants up to that.
-pub const NEWEST_LEVEL: u8 = 10;
+pub const NEWEST_LEVEL: u8 = 11;
 /// The first level whose readers get lengths.
 pub const SIZED_LEVEL: u8 = 7;
 /// The kind of a frame with answers or journal entries that carry their lengths.

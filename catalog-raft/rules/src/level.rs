@@ -46,12 +46,15 @@ pub enum Level {
     /// and has corrections and warnings. Tracking an item accounts for all its shelves. Erasure by age. Holds and
     /// places keep the name of their token.
     Ten = 10,
+    /// The journal has each location's shelf. Orders stay right when the tracking, the shipping or the parts of their
+    /// items change, and when an item is withdrawn. A return moves the share of an earlier refund.
+    Eleven = 11,
 }
 
 const _: () = assert!(Level::NEWEST as u8 == catalog_model::wire::NEWEST_LEVEL);
 
 impl Level {
-    pub const NEWEST: Self = Self::Ten;
+    pub const NEWEST: Self = Self::Eleven;
     /// The lowest level of new entries. All programs that can share a group know it.
     pub const LOWEST_WRITTEN: Self = Self::Four;
 
@@ -68,6 +71,7 @@ impl Level {
             Self::Eight,
             Self::Nine,
             Self::Ten,
+            Self::Eleven,
         ]
         .into_iter()
         .find(|level| *level as u8 == number)
@@ -83,6 +87,7 @@ impl Level {
             Self::Eight => 9,
             Self::Nine => 10,
             Self::Ten => 11,
+            Self::Eleven => 12,
         }
     }
 
@@ -99,7 +104,7 @@ impl Level {
             Self::Two | Self::Three | Self::Four | Self::Five | Self::Six => {
                 (time_ms.wrapping_mul(SPREAD) >> 33) as u32
             }
-            Self::Seven | Self::Eight | Self::Nine | Self::Ten => (group >> 97) as u32,
+            Self::Seven | Self::Eight | Self::Nine | Self::Ten | Self::Eleven => (group >> 97) as u32,
         }
     }
 }

@@ -20,7 +20,7 @@ pub use self::{
 
 /// The newest version of snapshot files. They are written in that of the group's level:
 /// [`Level::format`](catalog_rules::Level::format).
-pub const FORMAT: u32 = 11;
+pub const FORMAT: u32 = 12;
 /// The oldest version that can be read. In version 2 all rows of items are up to date, and the trailer has no hash. Up to version 3
 /// the state is a [`MetaBefore`](catalog_rules::rows::MetaBefore), in version 4 a [`Meta4`](catalog_rules::rows::Meta4), in
 /// version 5 a [`Meta5`](catalog_rules::rows::Meta5). Since version 7, rows and the state may end in optional fields.

@@ -5,7 +5,7 @@ use catalog_rules::rows::Table;
 
 /// The newest version of what is on disk, checked at open. A disk is of the version that belongs to the group's level: see
 /// [`Level::format`](catalog_rules::Level::format).
-pub const FORMAT: u32 = 11;
+pub const FORMAT: u32 = 12;
 /// The version of a new disk, and of an older one once it is opened: that of [`Level::LOWEST_WRITTEN`](catalog_rules::Level).
 pub const FIRST_FORMAT: u32 = 5;
 /// The oldest version that can be opened. In version 2 all rows of items are up to date, and up to version 3 nothing is remembered for a

@@ -44,5 +44,7 @@ record! {
         from: Option<LocationCode> = (tag 2, level 8),
         /// Why, for the journal: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
         reason: Option<Arc<str>> = (tag 3, level 8),
+        /// See [`Return::missing`](super::Return::missing).
+        missing: Option<bool> = (tag 4, level 11),
     }
 }

@@ -93,7 +93,8 @@ pub enum EntryKind {
     ChannelOrder,
     /// Money was paid back without goods. The lines have no units, and share the amount.
     Refund,
-    /// A channel has changed what units of its order cost. The lines have no units.
+    /// A channel has changed what units of its order cost, or a refund's share has moved to other items of its order.
+    /// The lines have no units.
     Correction,
     /// The store had to assume something about units of an order. The lines change no stock.
     Warning,
@@ -250,7 +251,25 @@ record! {
         on_shelf: Option<u64> = (tag 16, level 10),
         /// With `on_shelf`: the units that the store had on that shelf before.
         previous_on_shelf: Option<u64> = (tag 17, level 10),
+        /// How the whole command has changed this item's shelves and committed units. If the command has several lines
+        /// for the item, the first has these changes.
+        shelves: Vec<ShelfChange> = (tag 18, level 11),
     }
+}
+
+record! {
+    /// How the units of an item have changed at one location.
+    #[non_exhaustive]
+    pub struct ShelfChange: Response {
+        /// The location.
+        location: LocationCode,
+        /// The change of the units that are physically there. Their sum is negative while more units have left than
+        /// the store knew of.
+        shelf_change: i64,
+        /// The change of the units that are sold and not shipped.
+        committed_change: i64,
+    }
+    optional {}
 }
 
 record! {

@@ -39,6 +39,15 @@ record! {
         kit: Option<ItemNumber> = (tag 12, level 10),
         /// Units of a shipment whose shelf has too few for the orders that are left to ship.
         short_shelves: Vec<Allocation> = (tag 13, level 10),
+        /// Units that were written off as missing, although they may have been broken ones on the shelf.
+        presumed_missing: Vec<Line> = (tag 14, level 11),
+        /// Items that are tracked again, each with its free units, although the store may not have followed all units
+        /// that came and went while it was untracked.
+        unfollowed: Vec<Line> = (tag 15, level 11),
+        /// The kits that a withdrawn item is part of. They cannot be sold until they get other parts.
+        broken_kits: Vec<ItemNumber> = (tag 16, level 11),
+        /// The sold or held units of a withdrawn item that are on no shelf. Their orders keep waiting.
+        absent: Vec<Line> = (tag 17, level 11),
     }
 }
 

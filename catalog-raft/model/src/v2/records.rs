@@ -210,6 +210,9 @@ record! {
         if_returned: Option<u64> = (tag 5, level 9),
         /// More lines, by their ids in the order's basket.
         basket_lines: Vec<LineReturn> = (tag 6, level 10),
+        /// For unshipped units that are not restocked while their location owes some: whether they are the missing
+        /// ones. If not, they were on the shelf, and leave it. `None` presumes that they are missing.
+        missing: Option<bool> = (tag 7, level 11),
     }
 }
 

@@ -92,6 +92,10 @@ record! {
         presumed_back: u64 = (tag 3, level 8),
         /// Those of `to_ship` that are not on their shelf, once older orders have theirs. Only a read fills this in.
         waiting_for: Vec<Allocation> = (tag 4, level 10),
+        /// Those of `shipped` that needed no shipping, such as postage. Sorted by item.
+        without_shipping: Vec<Line> = (tag 5, level 11),
+        /// With `without_shipping`: whether the order also has, or had, units that need shipping.
+        has_other_units: bool = (tag 6, level 11),
     }
 }
 
@@ -107,9 +111,11 @@ pub enum Fulfilment {
 }
 
 impl Shipping {
-    /// How much was shipped.
+    /// How much was shipped. Units that need no shipping count only if the order has no others.
     pub fn fulfilment(&self) -> Fulfilment {
-        match (self.shipped.is_empty(), self.to_ship.is_empty()) {
+        let nothing_has_left =
+            self.shipped.is_empty() || (self.has_other_units && self.shipped == self.without_shipping);
+        match (nothing_has_left, self.to_ship.is_empty()) {
             (true, _) => Fulfilment::Unshipped,
             (false, false) => Fulfilment::PartlyShipped,
             (false, true) => Fulfilment::Shipped,
@@ -161,6 +167,9 @@ record! {
         owed: u64 = (tag 4, level 9),
         /// Those of the free, held and committed units that have not arrived yet.
         promised: u64 = (tag 5, level 9),
+        /// For an untracked item whose sales or returns the store has followed: the units on each shelf that are not
+        /// sold. Empty if these are its free units. Only a read fills this in.
+        unsold: Vec<Allocation> = (tag 6, level 11),
     }
 }
 

@@ -28,6 +28,8 @@ pub enum WarningKind {
     ParcelUnclear,
     /// The order has so many more or fewer units of an item that has since become a kit. No part was moved for them.
     BecameKit,
+    /// The units were restocked as today's parts of a kit that a till took back. It may have been sold with other parts.
+    PartsChanged,
 }
 
 impl WarningKind {
@@ -41,6 +43,7 @@ impl WarningKind {
             Self::LocationChanged => "location-changed",
             Self::ParcelUnclear => "parcel-unclear",
             Self::BecameKit => "became-kit",
+            Self::PartsChanged => "parts-changed",
         }
     }
 }
