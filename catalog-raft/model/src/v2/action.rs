@@ -214,11 +214,44 @@ impl Action {
     }
 
     /// Whether it goes ahead of waiting lists, which needs more than the right to buy.
+    #[deny(clippy::wildcard_enum_match_arm)]
     pub fn goes_ahead(&self) -> bool {
-        matches!(self, Self::Buy(Purchase { ahead: true, .. }) | Self::BuyHoldAhead(_))
+        match self {
+            Self::Buy(purchase) => purchase.ahead,
+            Self::BuyHoldAhead(_) => true,
+            Self::Hold(_)
+            | Self::Refund(_)
+            | Self::AddItem(_)
+            | Self::ChangeItem(_)
+            | Self::WithdrawItem(_)
+            | Self::LoadItems { .. }
+            | Self::ImportItems { .. }
+            | Self::BuyHold { .. }
+            | Self::ExtendHold { .. }
+            | Self::ReleaseHold { .. }
+            | Self::Return(_)
+            | Self::Cancel(_)
+            | Self::CountStock(_)
+            | Self::ChangeShop(_)
+            | Self::Erase(_)
+            | Self::Open(_)
+            | Self::Ship(_)
+            | Self::Transfer(_)
+            | Self::ChangeLocation(_)
+            | Self::ChangeWebhook(_)
+            | Self::ReportWebhook(_)
+            | Self::BuyHoldWith(_)
+            | Self::ChangeShipment(_)
+            | Self::Reallocate(_)
+            | Self::ReportOrder(_)
+            | Self::ReleaseHolds(_)
+            | Self::EraseAged(_)
+            | Self::RemoveTokens(_) => false,
+        }
     }
 
     /// Whether it names an amount of money, which needs more than the right to buy.
+    #[deny(clippy::wildcard_enum_match_arm)]
     pub fn sets_prices(&self) -> bool {
         match self {
             Self::Buy(purchase) | Self::Hold(NewHold { purchase, .. }) => {
@@ -227,7 +260,33 @@ impl Action {
                     || purchase.line_terms.iter().any(|terms| terms.total.is_some())
             }
             Self::Refund(_) => true,
-            _ => false,
+            Self::BuyHoldAhead(_)
+            | Self::AddItem(_)
+            | Self::ChangeItem(_)
+            | Self::WithdrawItem(_)
+            | Self::LoadItems { .. }
+            | Self::ImportItems { .. }
+            | Self::BuyHold { .. }
+            | Self::ExtendHold { .. }
+            | Self::ReleaseHold { .. }
+            | Self::Return(_)
+            | Self::Cancel(_)
+            | Self::CountStock(_)
+            | Self::ChangeShop(_)
+            | Self::Erase(_)
+            | Self::Open(_)
+            | Self::Ship(_)
+            | Self::Transfer(_)
+            | Self::ChangeLocation(_)
+            | Self::ChangeWebhook(_)
+            | Self::ReportWebhook(_)
+            | Self::BuyHoldWith(_)
+            | Self::ChangeShipment(_)
+            | Self::Reallocate(_)
+            | Self::ReportOrder(_)
+            | Self::ReleaseHolds(_)
+            | Self::EraseAged(_)
+            | Self::RemoveTokens(_) => false,
         }
     }
 
