@@ -34,6 +34,7 @@ mod notes;
 mod orders;
 mod progress;
 mod reads;
+pub mod reconcile;
 pub mod reports;
 mod restore;
 mod retention;

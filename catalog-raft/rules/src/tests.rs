@@ -31,6 +31,7 @@ mod pauses;
 mod physical;
 mod profiles;
 mod random;
+mod reconcile;
 mod released_hashes;
 mod released_sales;
 mod reports;

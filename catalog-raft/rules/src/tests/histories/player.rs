@@ -8,7 +8,10 @@ use catalog_model::{
 };
 
 use super::history::{Entry, History, Step};
-use crate::{Applied, Catalogue, Level, Limits, tests::Store};
+use crate::{
+    Applied, Catalogue, Level, Limits,
+    tests::{Store, reconcile::assert_reconciles},
+};
 
 struct Player {
     limits: Limits,
@@ -22,7 +25,8 @@ struct Player {
 /// Tells `took_effect` of each command that did.
 ///
 /// # Panics
-/// If the rules panic or return an error, if their rows do not restore, or if a restart changes a result.
+/// If the rules panic or return an error, if their rows do not restore, if a restart changes a result,
+/// or if the books do not reconcile.
 pub(super) fn play(history: &History, mut took_effect: impl FnMut(&Command)) {
     let limits = history.start.limits();
     let catalogue = Catalogue { group: history.start.has_fixed_group.into(), ..Catalogue::with_limits(limits) };
@@ -38,6 +42,7 @@ pub(super) fn play(history: &History, mut took_effect: impl FnMut(&Command)) {
     if player.store.applied > 0 {
         let restored = player.store.restore_verified(limits).expect("a snapshot can be installed");
         assert_eq!(restored.meta(), player.catalogue.meta(), "the state in a snapshot");
+        assert_reconciles(&player.store);
     }
 }
 

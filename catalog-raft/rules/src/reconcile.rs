@@ -1,0 +1,161 @@
+//! Recomputes the books from stored rows. Equal hashes show that replicas agree; this shows whether their figures fit together.
+//!
+//! - For each tracked item and location, the journal's changes add up to the units on hand. For withdrawn items and kits they
+//!   add up to 0.
+//! - The committed units of each item and location are the open units of the orders.
+//! - No order has had more returned and refunded than was paid.
+//!
+//! Nothing here may call the rules, or a bug in them would confirm itself. Only the types and readers of [`rows`] and the model
+//! are shared.
+//!
+//! Memory grows with the items and their locations. What must be kept for each order goes to a [`Spill`].
+
+mod accounts;
+mod order_facts;
+mod report;
+mod spill;
+
+use std::io;
+
+use catalog_model::{
+    Order, Revision,
+    v2::{JournalLine, MAIN, Shop},
+};
+
+use self::{accounts::Accounts, order_facts::OrderFacts, spill::Queue};
+pub use self::{
+    report::{Difference, MAX_DIFFERENCES, NotChecked, Reconciliation},
+    spill::Spill,
+};
+use crate::rows::{self, JournalRow, JournalStart, Meta, OrderExtras, Table};
+
+/// Reads the rows of one state, in the order of a snapshot.
+pub struct Reconciler {
+    journal: JournalStart,
+    horizon: Revision,
+    shop: Shop,
+    accounts: Accounts,
+    /// A snapshot has the extras of all orders before the first order.
+    facts: Queue,
+    report: Reconciliation,
+}
+
+impl Reconciler {
+    /// `spill` must be empty. It gets no personal data.
+    pub fn new(meta: &Meta, spill: Box<dyn Spill>) -> Self {
+        let mut report = Reconciliation::default();
+        if meta.journal.since == 0 {
+            report.not_checked.everything = Some("the data is from below level 6, which has no journal".to_owned());
+        }
+        Self {
+            journal: meta.journal,
+            horizon: meta.horizon,
+            shop: Shop::default(),
+            accounts: Accounts::default(),
+            facts: Queue::new(spill),
+            report,
+        }
+    }
+
+    /// An error ends the reconciliation, and is part of its result: it must never keep a backup from being used.
+    pub fn row(&mut self, table: Table, key: &[u8], value: &[u8]) {
+        if self.report.not_checked.everything.is_some() {
+            return;
+        }
+        if let Err(error) = self.read(table, key, value) {
+            self.report = Reconciliation::default();
+            self.report.not_checked.everything = Some(error.to_string());
+        }
+    }
+
+    pub fn finish(mut self) -> Reconciliation {
+        if self.report.not_checked.everything.is_none() {
+            self.accounts.compare(self.journal, &mut self.report);
+        }
+        self.report
+    }
+
+    fn read(&mut self, table: Table, key: &[u8], value: &[u8]) -> io::Result<()> {
+        match table {
+            Table::Items => self.accounts.add_item(rows::read_item_key(key)?, &rows::read_item(value)?)?,
+            Table::Profiles => self.accounts.add_profile(rows::read_item_key(key)?, &rows::read_value(value)?),
+            Table::Shop => self.shop = rows::read_value(value)?,
+            Table::OrderExtras => self.read_extras(key, &rows::read_value(value)?)?,
+            Table::Orders => {
+                for order in rows::read_orders(value)? {
+                    self.read_order(&order)?;
+                }
+            }
+            Table::Holds => self.accounts.add_hold(&rows::read_value(value)?),
+            Table::Journal => {
+                let row: JournalRow = rows::read_value(value)?;
+                for line in row.entries.iter().flat_map(|entry| &entry.lines) {
+                    self.read_journal_line(line);
+                }
+            }
+            Table::Shelves => {
+                self.accounts.add_shelves(rows::read_item_key(key)?, &rows::read_value(value)?, &self.shop);
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    fn read_extras(&mut self, key: &[u8], extras: &OrderExtras) -> io::Result<()> {
+        for source in &extras.sources {
+            self.accounts.add_open(source.item_number, &source.location, source.committed);
+        }
+        let version = rows::read_version_key(key)?;
+        let mut facts = OrderFacts::of(extras);
+        // These two would put most orders of some shops into the spill, and change no result.
+        facts.unstocked.retain(|item_number| !self.accounts.is_untracked(*item_number));
+        facts.is_from_hold &= version.revision >= self.horizon;
+        if facts == OrderFacts::default() { Ok(()) } else { self.facts.push(version, &facts) }
+    }
+
+    fn read_order(&mut self, order: &Order) -> io::Result<()> {
+        let facts = self.facts.take(order.version)?;
+        if order.version.revision >= self.horizon && !facts.is_from_hold {
+            self.accounts.replay_sale(order);
+        }
+        if order.version.revision >= self.journal.since {
+            self.add_entry_of(order, &facts);
+        } else if !order.lines.is_empty() {
+            self.report.not_checked.orders_before_journal += 1;
+        }
+        let paid = facts.paid(order);
+        let paid_back = facts.paid_back(order);
+        if paid_back > paid {
+            self.report.add(Difference::PaidBack { order: order.id.to_string(), paid, paid_back });
+        }
+        Ok(())
+    }
+
+    /// An order is its own entry in the journal. A channel's order has no lines here, and stored entries instead.
+    fn add_entry_of(&mut self, order: &Order, facts: &OrderFacts) {
+        for rows in order.lines.chunk_by(|one, next| one.item_number == next.item_number) {
+            let item_number = rows[0].item_number;
+            if facts.unstocked.contains(&item_number) {
+                continue;
+            }
+            let mut origins = facts.origins.iter().filter(|units| units.item_number == item_number).peekable();
+            if origins.peek().is_none() {
+                for row in rows {
+                    self.accounts.add_change(item_number, MAIN, row.quantity.cast_signed().wrapping_neg());
+                }
+            }
+            for units in origins {
+                self.accounts.add_change(item_number, &units.location, units.quantity.cast_signed().wrapping_neg());
+            }
+        }
+    }
+
+    fn read_journal_line(&mut self, line: &JournalLine) {
+        if line.locations.is_empty() {
+            self.accounts.add_change(line.item_number, MAIN, line.on_hand_change);
+        }
+        for (location, change) in &line.locations {
+            self.accounts.add_change(line.item_number, location, *change);
+        }
+    }
+}

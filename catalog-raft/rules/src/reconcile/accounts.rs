@@ -1,0 +1,225 @@
+//! The sums for each item and location, and their comparison.
+
+use std::{collections::BTreeMap, io, num::Wrapping};
+
+use catalog_model::{
+    ItemNumber, Order, Version,
+    v2::{MAIN, Profile, Sells, Shop},
+};
+
+use super::report::{Difference, Reconciliation};
+use crate::rows::{JournalStart, Row, StoredHold, StoredShelves};
+
+/// Tables are added up one after the other, so a sum can leave the range of a number before it comes back.
+type Sum = Wrapping<i64>;
+
+fn sum(units: u64) -> Sum {
+    Wrapping(units.cast_signed())
+}
+
+#[derive(Debug, Clone, Copy, Default)]
+struct Sums {
+    journal: Sum,
+    /// Free and held units.
+    on_hand: Sum,
+    committed: Sum,
+    /// The units that orders have left to ship.
+    open: Sum,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Kind {
+    Tracked,
+    Untracked,
+    /// Withdrawn, or a kit.
+    WithoutStock,
+}
+
+#[derive(Debug)]
+struct Account {
+    item_number: ItemNumber,
+    kind: Kind,
+    /// That of its last change or sale. `None` if it is withdrawn.
+    version: Option<Version>,
+    main: Sums,
+}
+
+impl Account {
+    fn lacks_opening(&self, journal: JournalStart) -> bool {
+        let is_ahead_of_sweep = journal.opened_to.is_some_and(|last| self.item_number > last);
+        is_ahead_of_sweep && self.version.is_some_and(|version| version.revision < journal.since)
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Accounts {
+    /// Sorted by number.
+    items: Vec<Account>,
+    /// The sums outside main, and those of numbers that have no item.
+    others: BTreeMap<ItemNumber, Vec<(Box<str>, Sums)>>,
+}
+
+impl Accounts {
+    pub fn add_item(&mut self, item_number: ItemNumber, row: &Row) -> io::Result<()> {
+        if self.items.last().is_some_and(|last| last.item_number >= item_number) {
+            return Err(io::Error::new(io::ErrorKind::InvalidData, format!("item {item_number} is out of order")));
+        }
+        let mut account = Account { item_number, kind: Kind::WithoutStock, version: None, main: Sums::default() };
+        if let Row::Live(item) = row {
+            account.kind = Kind::Tracked;
+            account.version = Some(item.version);
+            account.main.on_hand = sum(item.quantity);
+        }
+        self.items.push(account);
+        Ok(())
+    }
+
+    pub fn add_profile(&mut self, item_number: ItemNumber, profile: &Profile) {
+        let Some(at) = self.position(item_number) else { return };
+        let account = &mut self.items[at];
+        if !profile.parts.is_empty() {
+            account.kind = Kind::WithoutStock;
+            // A kit's quantity only says how many its parts would make.
+            account.main.on_hand = sum(0);
+        } else if profile.untracked {
+            account.kind = Kind::Untracked;
+        }
+    }
+
+    pub fn is_untracked(&self, item_number: ItemNumber) -> bool {
+        self.kind(item_number) == Kind::Untracked
+    }
+
+    /// A sale does not write its items' rows, so a row lacks the orders after its version.
+    pub fn replay_sale(&mut self, order: &Order) {
+        for rows in order.lines.chunk_by(|one, next| one.item_number == next.item_number) {
+            let Some(at) = self.position(rows[0].item_number) else { continue };
+            let account = &mut self.items[at];
+            if account.kind == Kind::Tracked && account.version < Some(order.version) {
+                account.main.on_hand -= rows.iter().map(|row| sum(row.quantity)).sum::<Sum>();
+                account.version = Some(order.version);
+            }
+        }
+    }
+
+    pub fn add_hold(&mut self, hold: &StoredHold) {
+        if hold.has_ended {
+            return;
+        }
+        if hold.from.is_empty() {
+            for line in &hold.lines {
+                self.add_held(line.item_number, MAIN, line.quantity);
+            }
+        }
+        for units in &hold.from {
+            self.add_held(units.item_number, &units.location, units.quantity);
+        }
+    }
+
+    /// A hold can outlast its item's stock.
+    fn add_held(&mut self, item_number: ItemNumber, location: &str, units: u64) {
+        if self.kind(item_number) == Kind::Tracked {
+            self.sums(item_number, location).on_hand += sum(units);
+        }
+    }
+
+    pub fn add_shelves(&mut self, item_number: ItemNumber, row: &StoredShelves, shop: &Shop) {
+        for shelf in &row.shelves {
+            let sums = self.sums(item_number, &shelf.location);
+            sums.on_hand += sum(shelf.available);
+            sums.committed += sum(shelf.committed);
+            // Main has what the shelves leave of the item's quantity.
+            if self.kind(item_number) == Kind::Tracked && is_in_quantity(shop, item_number, &shelf.location) {
+                self.sums(item_number, MAIN).on_hand -= sum(shelf.available);
+            }
+        }
+    }
+
+    pub fn add_open(&mut self, item_number: ItemNumber, location: &str, units: u64) {
+        if units > 0 {
+            self.sums(item_number, location).open += sum(units);
+        }
+    }
+
+    /// Adds a change that the journal records.
+    pub fn add_change(&mut self, item_number: ItemNumber, location: &str, change: i64) {
+        if change != 0 {
+            self.sums(item_number, location).journal += change;
+        }
+    }
+
+    pub fn compare(mut self, journal: JournalStart, report: &mut Reconciliation) {
+        for account in &self.items {
+            let mut has_journal = false;
+            if account.kind == Kind::Untracked {
+                report.not_checked.untracked_items += 1;
+            } else if account.lacks_opening(journal) {
+                report.not_checked.items_without_opening += 1;
+            } else {
+                report.items += 1;
+                has_journal = true;
+            }
+            account.main.compare(account.item_number, MAIN, has_journal, report);
+            for (location, sums) in self.others.remove(&account.item_number).unwrap_or_default() {
+                sums.compare(account.item_number, &location, has_journal, report);
+            }
+        }
+        for (item_number, locations) in self.others {
+            for (location, sums) in locations {
+                sums.compare(item_number, &location, true, report);
+            }
+        }
+    }
+
+    fn position(&self, item_number: ItemNumber) -> Option<usize> {
+        self.items.binary_search_by_key(&item_number, |account| account.item_number).ok()
+    }
+
+    fn kind(&self, item_number: ItemNumber) -> Kind {
+        self.position(item_number).map_or(Kind::WithoutStock, |at| self.items[at].kind)
+    }
+
+    fn sums(&mut self, item_number: ItemNumber, location: &str) -> &mut Sums {
+        if location == MAIN
+            && let Some(at) = self.position(item_number)
+        {
+            return &mut self.items[at].main;
+        }
+        let locations = self.others.entry(item_number).or_default();
+        let at = locations.binary_search_by(|(code, _)| (**code).cmp(location)).unwrap_or_else(|at| {
+            locations.reserve_exact(1);
+            locations.insert(at, (location.into(), Sums::default()));
+            at
+        });
+        &mut locations[at].1
+    }
+}
+
+impl Sums {
+    fn compare(&self, item_number: ItemNumber, location: &str, has_journal: bool, report: &mut Reconciliation) {
+        if has_journal && self.journal != self.on_hand {
+            report.add(Difference::OnHand {
+                item_number,
+                location: location.to_owned(),
+                on_hand: self.on_hand.0,
+                journal: self.journal.0,
+            });
+        }
+        if self.committed != self.open {
+            report.add(Difference::Committed {
+                item_number,
+                location: location.to_owned(),
+                committed: self.committed.0,
+                open_in_orders: self.open.0,
+            });
+        }
+    }
+}
+
+/// Whether an item's quantity includes its free units at a location. Quantities follow a change of `sells` in steps, by number.
+fn is_in_quantity(shop: &Shop, item_number: ItemNumber, code: &str) -> bool {
+    let Some(location) = shop.locations.iter().find(|location| *location.code == *code) else { return true };
+    let sells_always = location.sells == Sells::Always;
+    let has_followed = location.updating.as_ref().is_none_or(|update| item_number <= update.done_to);
+    if has_followed { sells_always } else { !sells_always }
+}
