@@ -110,7 +110,7 @@ async fn an_export_with_main_closed_imports_as_its_goods_alone() {
         .expect(0);
     assert_eq!([figures(cluster, "1").await, figures(cluster, "2").await], before);
     let served = Shop::new(cluster).get("/v1/items:export").await.text();
-    assert!(served.contains(",promised,owed\n") && served.ends_with(",0,2\n"), "{served}");
+    assert!(served.contains(",promised,owed,unsold:") && served.ends_with(",0,2,,\n"), "{served}");
     let preview = Request::new(Method::POST, copy.front() + "/v1/items:preview").body(served);
     let preview: Value = Client::new().send(preview).await.expect(200).json();
     assert_eq!(preview["requests"][1]["path"], "/v1/locations/main", "{preview}");
@@ -151,4 +151,36 @@ async fn an_upload_leaves_out_what_is_kept_for_a_debt(cluster: &TestCluster, cop
         Shop::new(copy).post(request["path"].as_str().expect("a path"), request["body"].clone()).await.expect(200);
     }
     assert_eq!(stock(copy, "POT").await, json!({"berlin": 3}));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_export_offers_neither_what_an_untracked_item_has_sold_nor_a_kit_with_a_withdrawn_part() {
+    let (cluster, copy) = &tokio::join!(mug_shop("ctl-export-unsold"), empty_store("ctl-export-unsold-copy"));
+    for line in [
+        "add --title Lid --topic Home --cost 1 --quantity 9 --sku LID",
+        "add --title Set --topic Home --cost 1 --sku SET --parts MUG;LID",
+        "withdraw 2",
+        "add-stock 1 5 --location berlin",
+        "change 1 --tracked no",
+        "channel report till 1 sku:MUG x4 --shipped --location main --order-version 1",
+        "channel report till 2 sku:MUG x3 --shipped --location berlin --order-version 1",
+    ] {
+        run(cluster, line).await.expect(0);
+    }
+    let export = run(cluster, "export").await.expect(0).out;
+    let served = Shop::new(cluster).get("/v1/items:export").await.text();
+    for text in [&export, &served] {
+        assert!(text.contains(",96 of 100") && text.contains(",2 of 5"), "{text}");
+    }
+    let import = format!("import {} --existing update --stock set", file(cluster, "all.csv", &export));
+    run(cluster, &import).await.expect(0).says("kits with a withdrawn part");
+    assert_eq!(run(cluster, "export").await.expect(0).out, export);
+
+    let import = format!("import {}", file(copy, "all.csv", &served));
+    run(copy, &import).await.expect(0).says("98 instead of 105").says("imported without parts and not on sale");
+    run(copy, "buy sku:SET").await.expect(1);
+    for store in [cluster, copy] {
+        run(store, "change 1 --tracked yes").await.expect(0);
+        assert_eq!(stock(store, "MUG").await, json!({"main": 96, "berlin": 2}));
+    }
 }

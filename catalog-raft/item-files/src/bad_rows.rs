@@ -102,6 +102,10 @@ impl BadRows {
         self.are_skipped
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.rows.is_empty()
+    }
+
     pub(crate) fn has(&self, line: u64) -> bool {
         self.rows.contains_key(&line)
     }

@@ -13,6 +13,9 @@ pub(crate) const BALANCE_COLUMNS: [&str; 2] = ["promised", "owed"];
 /// See [`Field::KeptForOwed`](crate::field::Field::KeptForOwed).
 pub(crate) const KEPT_COLUMN: &str = "kept_for_owed";
 
+/// See [`Field::Unsold`](crate::field::Field::Unsold). With several locations, each has its own, such as `unsold:north`.
+pub(crate) const UNSOLD_COLUMN: &str = "unsold";
+
 /// A column of an export that is made to be edited: see [`StoredItem::state`](crate::StoredItem::state).
 pub(crate) const STATE_COLUMN: &str = "exported_state";
 

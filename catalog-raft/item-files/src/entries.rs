@@ -15,6 +15,7 @@ mod reader;
 mod shapes;
 mod switches;
 mod texts;
+mod unsold;
 mod variants;
 
 use std::collections::{HashMap, HashSet};

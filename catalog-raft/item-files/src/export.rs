@@ -12,7 +12,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::{
     Access, COLUMNS, For, ItemField,
-    columns::{BALANCE_COLUMNS, KEPT_COLUMN, PROFILE_COLUMNS, STATE_COLUMN},
+    columns::{BALANCE_COLUMNS, KEPT_COLUMN, PROFILE_COLUMNS, STATE_COLUMN, UNSOLD_COLUMN},
     parts::{by_sku, write_parts},
     plain_fields, values,
     write::{use_semicolons, write_cells, write_names, write_spreadsheet_text, write_text},
@@ -43,6 +43,8 @@ pub struct StoredItem {
     pub promised: u64,
     /// The SKUs of its parts, by item number.
     pub part_skus: BTreeMap<u64, Arc<str>>,
+    /// By location: what tracking would put on sale. Empty unless it is untracked, and that differs from its quantity.
+    pub unsold: BTreeMap<String, u64>,
 }
 
 impl StoredItem {
@@ -63,6 +65,15 @@ impl StoredItem {
     pub fn units(&self, location: Option<&str>, is_shelf: bool) -> u64 {
         let goods = |there: &LocationStock| (there.available + there.held).saturating_sub(there.promised + there.owed);
         self.stock(location).iter().map(|there| if is_shelf { there.on_shelf() } else { goods(there) }).sum()
+    }
+
+    /// Its units on hand once it is tracked, at one location or at all.
+    pub(crate) fn unsold_units(&self, location: Option<&str>) -> u64 {
+        match location {
+            _ if self.unsold.is_empty() => self.units(location, false),
+            Some(code) => self.unsold.get(code).copied().unwrap_or(0),
+            None => self.unsold.values().sum(),
+        }
     }
 
     /// A hash of all that an import can overwrite, except the stock. It tells an import that the item has changed since the export.
@@ -105,6 +116,7 @@ pub struct ExportColumns {
     /// Whether an item may have both a debt and goods.
     debts: bool,
     parts: bool,
+    unsold: bool,
     currency: Option<Currency>,
     locations: Vec<Location>,
     prices: Option<Decimal>,
@@ -125,6 +137,7 @@ impl ExportColumns {
             balances: false,
             debts: false,
             parts: false,
+            unsold: true,
             currency,
             locations: Vec::new(),
             prices: None,
@@ -159,6 +172,7 @@ impl ExportColumns {
                 balances: self.balances,
                 debts: self.debts,
                 parts: self.parts,
+                unsold: self.unsold,
                 locations: self.locations,
                 ..Self::all(self.currency)
             }
@@ -184,6 +198,7 @@ impl ExportColumns {
         self.debts |= *owed > 0 && item.units(None, false) > 0;
         self.balances |= *owed > 0 || *promised > 0;
         self.parts |= !profile.parts.is_empty();
+        self.unsold |= !item.unsold.is_empty();
         self.stock |= *held > 0 || per_customer.is_some();
         self.plain.extend(plain_fields().filter(|field| field.describe(profile).is_some()).map(|field| field.name));
         let needed = [
@@ -214,6 +229,10 @@ impl ExportColumns {
         locations.extend(self.parts.then(|| "parts".to_owned()));
         locations.extend(self.has_state(reader).then(|| STATE_COLUMN.to_owned()));
         locations.extend(self.has_kept_units().then(|| KEPT_COLUMN.to_owned()));
+        locations.extend(self.unsold_places().map(|place| match place {
+            Some(code) => format!("{UNSOLD_COLUMN}:{code}"),
+            None => UNSOLD_COLUMN.to_owned(),
+        }));
         locations.extend(self.plain_in_use(true).map(|field| field.name.to_owned()));
         let first = COLUMNS.map(|name| if name == "cost" && self.prices.is_some() { "price" } else { name });
         let names = first.into_iter().chain(stock).chain(self.in_use(PROFILE_COLUMNS)).chain(currency);
@@ -270,6 +289,12 @@ impl ExportColumns {
         if self.has_kept_units() {
             rest.extend(format!(",{}", self.kept_units(item)).bytes());
         }
+        for place in self.unsold_places() {
+            rest.push(b',');
+            if !item.unsold.is_empty() {
+                rest.extend(format!("{} of {}", item.unsold_units(place), item.units(place, false)).bytes());
+            }
+        }
         self.plain_in_use(true).for_each(|field| write_plain(&mut rest, reader, field, &item.profile));
         write_cells(to, reader, item.item_number, [&item.title, &item.topic], &String::from_utf8_lossy(&rest));
         self.separate(to, start);
@@ -296,6 +321,16 @@ impl ExportColumns {
     fn plain_in_use(&self, are_later: bool) -> impl Iterator<Item = &'static ItemField> {
         let wanted = plain_fields().enumerate().filter(move |(at, _)| (*at > 0) == are_later);
         wanted.map(|(_, field)| field).filter(|field| self.plain.contains(field.name))
+    }
+
+    /// The location of each column of unsold units, or `None` for the one column of a file without locations.
+    fn unsold_places(&self) -> impl Iterator<Item = Option<&str>> {
+        let mut places = Vec::new();
+        if self.unsold {
+            places.extend(self.locations.iter().map(|one| Some(&*one.code)));
+            places.extend(self.locations.is_empty().then_some(None));
+        }
+        places.into_iter()
     }
 
     fn has_kept_units(&self) -> bool {

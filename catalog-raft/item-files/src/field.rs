@@ -97,6 +97,9 @@ pub enum Field {
     Owed,
     /// Units in the columns of the locations that are not for sale, because another location owes them.
     KeptForOwed,
+    /// `6 of 10`: what the sales of an untracked item have left of its exported quantity. The second number shows an
+    /// import whether that quantity was edited.
+    Unsold,
     /// See [`StoredItem::state`](crate::StoredItem::state).
     ExportedState,
 }

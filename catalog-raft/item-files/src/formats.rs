@@ -8,7 +8,7 @@ pub mod woocommerce;
 use self::declaration::BASE;
 pub use self::declaration::{Concern, Format, Locations, Rule, Variants};
 use crate::{
-    columns::{KEPT_COLUMN, STATE_COLUMN},
+    columns::{KEPT_COLUMN, STATE_COLUMN, UNSOLD_COLUMN},
     field::Field::{self, *},
 };
 
@@ -80,6 +80,7 @@ const OWN_FIELDS: &[(Field, &str)] = &[
     (Promised, "promised"),
     (Owed, "owed"),
     (KeptForOwed, KEPT_COLUMN),
+    (Unsold, UNSOLD_COLUMN),
     (ExportedState, STATE_COLUMN),
     (Currency, "currency"),
     (Price, "price"),

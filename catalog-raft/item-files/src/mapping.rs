@@ -359,9 +359,9 @@ impl Mapping {
         let fallbacks = self.fallbacks.iter().filter(|(field, _)| self.has(**field)).flat_map(|(_, columns)| columns);
         let mut used: Vec<_> =
             self.fields.values().chain(self.attributes.values().flatten()).chain(fallbacks).copied().collect();
-        used.extend(
-            self.location_columns.iter().flat_map(|location| location.columns.iter().chain(&location.priority)),
-        );
+        for location in &self.location_columns {
+            used.extend(location.columns.iter().chain(&location.priority).chain(&location.unsold));
+        }
         for (name, value) in &self.options {
             used.extend([*value, if let OptionName::Column(column) = name { *column } else { *value }]);
         }

@@ -1,5 +1,6 @@
 //! Compares the entries of a file with a store's items, and decides what to add, change and count.
 
+mod broken_kits;
 mod counts;
 mod debts;
 mod delivery;
@@ -88,6 +89,10 @@ impl<'a> Plan<'a> {
             let unknown = rows.extract_if(.., |(_, item)| item.is_none());
             plan.unknown = unknown.map(|(entry, _)| (entry.line, entry.key().unwrap_or_default().1)).collect();
             rows.iter_mut().for_each(|(entry, _)| entry.profile = ProfilePatch::default());
+        }
+        // A part that seems withdrawn could be in a row that was skipped.
+        if file.is_own_format && plan.bad_rows.is_empty() {
+            broken_kits::settle(&mut rows, store, &mut notes);
         }
         rows.iter_mut().for_each(|row| kits::skip_stock(row, &mut notes));
         let left_out = rows.extract_if(.., |(entry, item)| {

@@ -6,7 +6,7 @@ use catalog_model::{MAX_NUMBER, MAX_TITLE, MAX_TOPIC};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    columns::{BALANCE_COLUMNS, Column, PROFILE_COLUMNS, STATE_COLUMN},
+    columns::{BALANCE_COLUMNS, Column, PROFILE_COLUMNS, STATE_COLUMN, UNSOLD_COLUMN},
     faults::Unreadable,
     header::{self, Header},
     plain_fields,
@@ -97,6 +97,7 @@ impl<R: Read> Rows<R> {
                 || matches!(&*header::plain(name), "location" | "parts")
                 || plain_fields().any(|field| header::plain(field.name) == header::plain(name))
                 || name == STATE_COLUMN
+                || name == UNSOLD_COLUMN
                 || BALANCE_COLUMNS.contains(&&**name)
                 || name.starts_with("on_hand:")
                 || name.starts_with("on_shelf")

@@ -1,6 +1,6 @@
 //! The items of a store that a file is compared with.
 
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 
 use catalog_model::v2;
 use http_api::json::{Item, LocationStock};
@@ -11,6 +11,7 @@ pub fn stored(item: Item) -> StoredItem {
     let (profile, held) = (item.profile(), item.held.unwrap_or(0));
     let part_skus =
         item.parts.iter().filter_map(|part| Some((part.item_number, part.sku.as_deref()?.into()))).collect();
+    let unsold = unsold(&item);
     let Item { item_number, title, topic, cost, quantity, per_customer, committed, locations, owed, promised, .. } =
         item;
     let stock = |there: LocationStock| {
@@ -35,6 +36,15 @@ pub fn stored(item: Item) -> StoredItem {
         owed,
         promised,
         part_skus,
+        unsold,
+    }
+}
+
+fn unsold(item: &Item) -> BTreeMap<String, u64> {
+    match item.unsold {
+        None => BTreeMap::new(),
+        Some(units) if item.locations.is_empty() => [(v2::MAIN.to_owned(), units)].into(),
+        Some(_) => item.locations.iter().map(|there| (there.location.clone(), there.unsold.unwrap_or(0))).collect(),
     }
 }
 

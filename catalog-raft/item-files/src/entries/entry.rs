@@ -31,6 +31,8 @@ pub struct Entry {
     /// The parts of `on_hand` at each location, by its name, and by its code after [`Entries::place`](super::Entries::place).
     pub(crate) locations: Vec<(Arc<str>, Option<u64>)>,
     pub(crate) debt: Option<Debt>,
+    /// Whether its stock is from the [unsold units](crate::field::Field::Unsold) of an export.
+    pub(crate) is_stock_unsold: bool,
     /// See [`Field::Expected`](crate::field::Field::Expected).
     pub(crate) expected: Option<u64>,
     pub(crate) in_stock: Option<bool>,

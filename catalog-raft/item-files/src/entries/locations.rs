@@ -61,7 +61,7 @@ impl Reader<'_> {
     }
 }
 
-fn total(entry: &Entry) -> Result<Option<u64>, String> {
+pub(super) fn total(entry: &Entry) -> Result<Option<u64>, String> {
     let total = entry.locations.iter().filter_map(|(_, units)| *units).reduce(u64::saturating_add);
     if total > Some(MAX_NUMBER) {
         Err("the locations have more than 2^53 units together".to_owned())

@@ -88,6 +88,9 @@ impl<'a> Reader<'a> {
             entry.expected = self.units_in(line, mapping.cell(line, Field::Expected))?;
             if mapping.all_locations.is_some() {
                 self.read_locations(line, &mut entry)?;
+            }
+            self.read_unsold(line, &mut entry)?;
+            if mapping.all_locations.is_some() {
                 entry.debt = self.debt(line, &entry)?;
             }
         } else if mapping.has_units(line) {

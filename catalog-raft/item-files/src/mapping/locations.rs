@@ -8,6 +8,7 @@ use super::Mapping;
 use super::looks::amount;
 use crate::{
     AllLocations, Options, Remedy,
+    columns::UNSOLD_COLUMN,
     field::Field,
     flags::has_quantity,
     formats::{Concern, Locations},
@@ -30,6 +31,8 @@ pub struct LocationColumns {
     pub columns: Vec<usize>,
     /// The column with its priority.
     pub priority: Option<usize>,
+    /// The column with its [unsold units](Field::Unsold).
+    pub unsold: Option<usize>,
 }
 
 impl Mapping {
@@ -70,9 +73,13 @@ impl Mapping {
                 ));
             };
             self.is_shelf = figure == "on_shelf";
-            let priority =
-                self.names.iter().position(|other| other.to_lowercase() == format!("priority:{name}").to_lowercase());
-            found.push(LocationColumns { name: name.to_owned(), sells, columns: vec![column], priority });
+            let column_of = |figure: &str| {
+                let wanted = format!("{figure}:{name}").to_lowercase();
+                self.names.iter().position(|other| other.to_lowercase() == wanted)
+            };
+            let priority = column_of("priority");
+            let unsold = if self.is_delivery { None } else { column_of(UNSOLD_COLUMN) };
+            found.push(LocationColumns { name: name.to_owned(), sells, columns: vec![column], priority, unsold });
         }
         Ok(found)
     }
@@ -127,6 +134,7 @@ impl Mapping {
                         sells: Sells::Always,
                         columns: vec![column],
                         priority: None,
+                        unsold: None,
                     }),
                 }
             }

@@ -67,12 +67,20 @@ impl Counter {
         }
         let whole = entry.locations.is_empty().then_some((None, entry.on_hand));
         let parts = entry.locations.iter().map(|(code, units)| (Some(code.clone()), *units)).chain(whole);
+        // Like is compared with like, so that an export changes nothing in its own store.
+        let stored = |location: Option<&str>| {
+            if entry.is_stock_unsold && !self.is_shelf {
+                before.unsold_units(location)
+            } else {
+                before.units(location, self.is_shelf)
+            }
+        };
         let counts = parts.filter_map(|(location, on_hand)| {
             Some(Count {
                 line,
                 before,
                 on_hand: on_hand?,
-                stored: before.units(location.as_deref(), self.is_shelf),
+                stored: stored(location.as_deref()),
                 location,
                 if_on_shelf: entry.expected.filter(|_| self.is_shelf),
             })

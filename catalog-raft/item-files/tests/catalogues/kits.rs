@@ -139,7 +139,7 @@ fn a_wrong_kit_stops_the_file_before_any_change() {
     let mut shop = Shop::with(BREWERY.replace("#3", "CAP"));
     for (rows, why) in [
         ("5,K,t,1,,,1 x CAM", "no item has the SKU of the part CAM"),
-        ("5,K,t,1,,,1 x #9", "#9 is no item's number"),
+        ("1,Six,t,1799,,SIX,1 x #9", "#9 is no item's number"),
         ("5,K,t,1,,,2 x SIX", "SIX is a kit"),
         ("5,K,t,1,,K,1 x K", "K is a kit"),
         ("3,Box,t,0,0,,1 x CAN", "item 3 has stock"),
@@ -179,6 +179,40 @@ fn an_edited_export_changes_parts() {
     let revision = shop.revision();
     shop.import(export(&shop.items(), For::Programs, None)).unwrap();
     assert_eq!(shop.revision(), revision);
+}
+
+#[test]
+fn a_kit_with_a_withdrawn_part_is_imported_but_never_sold() {
+    let mut source = Shop::with(BREWERY);
+    source.apply(Action::WithdrawItem(Withdrawal::new(3, None)));
+    for (reader, prices) in [(For::Programs, None), (For::Spreadsheets, Some(Decimal::Comma))] {
+        let file = export(&source.items(), reader, prices);
+        let rows = ["Six|t|SIX|1799|0|off", "Can|t|CAN|349|20", "Cap|t|CAP|0|0"];
+        gives(&file, "then put them on sale): 1\n  line 2: \"Six\": no item #3 for 6 x CAN; 1 x #3", &rows);
+        let mut copy = Shop::with(&file);
+        assert_eq!(parts(&copy), ["", "", ""]);
+        let notes = copy.import(&file).unwrap();
+        assert!(!notes.contains("since the export"), "{notes}");
+
+        copy.import("item_number,title,topic,cost,quantity,on_sale,parts\n1,Six,t,1799,0,true,6 x CAN\n").unwrap();
+        assert_eq!(copy.rows()[0], "Six|t|SIX|1799|3");
+        says(&copy.import(&file).unwrap_err(), "#3 is no item's number, or was withdrawn");
+
+        let revision = source.revision();
+        says(&source.import(&file).unwrap(), "kits with a withdrawn part, which cannot be sold");
+        assert_eq!(source.revision(), revision);
+    }
+}
+
+#[test]
+fn a_part_counts_as_withdrawn_only_where_it_can_be() {
+    let skip = Options { skips_bad_rows: true, ..Options::default() };
+    let mut shop = Shop::default();
+    shop.import_with(BREWERY.replace("Box,t,0", "Box,t,?"), &skip).unwrap();
+    assert_eq!(shop.rows(), ["Can|t|CAN|349|20", "Cap|t|CAP|0|0"], "the kit waits for its skipped part");
+    says(&shop.import(format!("{HEADER}4,Cap,t,0,0,CAP,1 x #9")).unwrap_err(), "#9 is no item's number");
+    let table = "sku,name,price,stock,parts\nK,Kit,1,,2 x CAN; 1 x #9\nCAN,Can,1,20,\n";
+    says(&shop.import(table).unwrap_err(), "#9 is no item's number");
 }
 
 #[test]

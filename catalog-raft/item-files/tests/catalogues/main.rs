@@ -11,6 +11,7 @@ mod properties;
 mod systems;
 mod tables;
 mod tills;
+mod unsold;
 mod updates;
 mod workbooks;
 
@@ -93,6 +94,7 @@ impl Shop {
             promised: 0,
             part_skus: details.parts.iter().filter_map(|part| Some((part.item_number, part.sku.clone()?))).collect(),
             locations: Vec::new(),
+            unsold: Default::default(),
             per_customer: catalogue.stock(details.item.item_number).unwrap().per_customer,
             profile: details.profile.as_deref().cloned().unwrap_or_default(),
         })
