@@ -53,4 +53,5 @@ def _log_warnings(order: types.Order) -> None:
         log.warning("order %r, item %s: %s: %s", order.reference, warning.item_number, warning.code, warning.detail)
     for line in order["reported"].lines:
         if line.unmatched:
-            log.warning("order %r: line %r takes no stock: no item has the SKU %r", order.reference, line.id, line.sku)
+            message = "order %r: line %r takes no stock, and its amount is in no total: no item has the SKU %r"
+            log.warning(message, order.reference, line.id, line.sku)

@@ -8,6 +8,8 @@ from market import Rejected
 
 from catalog_store import params
 
+# The item for postage, tips and other fees. The store leaves an amount without an item out of all totals.
+FEE_SKU = "FEES"
 MAX_NUMBER = 2**53
 MAX_TEXT_BYTES = 255
 MAX_TITLE_CHARACTERS = 250
@@ -41,6 +43,7 @@ def report_of(order: object) -> Report:
             lines.append(_line_of(line))
         except Rejected as error:
             raise Rejected(f"line {position}: {error}") from None
+    lines += _fee_lines(order.get("fees") or [])
     if len({line["id"] for line in lines}) < len(lines):
         raise Rejected("two lines have the same id")
     return Report(_text(order, "number"), lines, options)
@@ -66,6 +69,20 @@ def _line_of(line: object) -> params.ReportLine:
     if line.get("title"):
         reported["title"] = str(line["title"])[:MAX_TITLE_CHARACTERS].encode(errors="replace").decode()
     return reported
+
+
+def _fee_lines(fees: object) -> list[params.ReportLine]:
+    if not isinstance(fees, list) or not all(isinstance(fee, dict) for fee in fees):
+        raise Rejected("fees must be a list of objects")
+    lines: list[params.ReportLine] = []
+    for position, fee in enumerate(fees, 1):
+        try:
+            # A marketplace may number its fees and its lines separately.
+            line_id = "fee-" + _text(fee, "id")
+            lines.append({"id": line_id, "sku": FEE_SKU, "quantity": 1, "total": _integer(fee, "total")})
+        except Rejected as error:
+            raise Rejected(f"fee {position}: {error}") from None
+    return lines
 
 
 def fingerprint(order: object) -> str:

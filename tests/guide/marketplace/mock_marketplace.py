@@ -1,7 +1,7 @@
 """A marketplace's API. It sells by its own figures, and shows each product's present SKU in all its orders."""
 
 from collections import Counter
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from market import Json, Rejected
 
@@ -27,6 +27,7 @@ class Order:
     discount: int = 0
     cancelled: bool = False
     updated: int = 0
+    fees: list[Json] = field(default_factory=list)
 
     def place_of(self, line: Line) -> tuple[str, str]:
         return line.product, line.location or self.location

@@ -6,6 +6,7 @@ from unittest.mock import patch
 import connector
 from connector_case import ConnectorCase
 from recording import CHANNEL
+from translation import FEE_SKU
 
 
 class OddOrders(ConnectorCase):
@@ -102,6 +103,23 @@ class OddOrders(ConnectorCase):
         order.lines.append(shipped)
         order.cancelled = True
         self.assert_syncs_to({mug: 299, cap: 9, pen: 10})
+
+    def test_fees_are_in_the_total_once_their_item_exists(self) -> None:
+        mug = self.item()
+        order = self.market.sell(mug)
+        order.fees = [{"id": order.lines[0].id, "total": 495}, {"id": "tip", "total": 100}]
+        with self.assertLogs("connector") as logged:
+            self.assert_syncs_to({mug: 9})
+        self.assertIn("its amount is in no total", "".join(logged.output))
+        self.assertEqual(self.store.channels.get(CHANNEL, order.number, read="linearizable").total, 900)
+
+        self.item(0, sku=FEE_SKU, tracked=False, requires_shipping=False)
+        self.assert_syncs_to({mug: 9})
+        self.assertEqual(self.store.channels.get(CHANNEL, order.number, read="linearizable").total, 1495)
+        order.fees[0]["total"] = 0
+        self.market.touch(order)
+        self.assert_syncs_to({mug: 9})
+        self.assertEqual(self.store.channels.get(CHANNEL, order.number, read="linearizable").total, 1000)
 
     def test_an_order_with_too_many_rows_is_split_too(self) -> None:
         parts = [self.item(100) for _ in range(8)]
