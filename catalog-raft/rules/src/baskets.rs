@@ -5,9 +5,11 @@
 //! - The rows of a line add up to its total, and the lines to what the customer paid.
 //! - The price of each unit follows from its line alone, so no later refund or edit of a kit changes it.
 //! - Returns and refunds never exceed what was paid, and reach exactly that once all units are back.
+//! - The sales of each item in an order net to an amount between 0 and the price of the units that the customer keeps.
 
 pub(crate) mod account;
 pub(crate) mod amounts;
+mod refund_shares;
 pub(crate) mod rows;
 pub(crate) mod selection;
 

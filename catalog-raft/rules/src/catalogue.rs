@@ -147,7 +147,7 @@ impl Catalogue {
         let is_first = index == 0 && self.applied() == 0 && commands.is_empty();
         assert!(is_first || index > self.applied(), "entry {index} after entry {} was applied", self.applied());
         self.prefetch(commands);
-        // A new leader may not know yet that the level has risen. All replicas apply what it proposes by the risen one.
+        // A new leader may not know yet that the level has risen. An entry never lowers the level: use the higher of the two.
         let level = level.max(self.level);
         self.level = level;
         if level.has(Feature::GroupId) && self.group == 0 {
@@ -155,6 +155,9 @@ impl Catalogue {
         }
         if level.has(Feature::Journal) && self.selling.journal.since == 0 {
             self.selling.journal = JournalStart { since: index, opened_to: Some(0) };
+        }
+        if level.has(Feature::ShelvesInJournal) && self.selling.shelves_since == 0 {
+            self.selling.shelves_since = index;
         }
         let mut changes = EntryChanges::new(index, time_ms, level);
         if self.selling.must_pause_sales && time_ms > 0 {
@@ -266,6 +269,8 @@ impl Catalogue {
             journal: *journal,
             erased_at: *erased_at,
             retention: self.selling.retention,
+            shelves_since: self.selling.shelves_since,
+            shipments_since: self.selling.shipments_since,
             must_pause_sales: *must_pause_sales,
             parent_group,
             ..Meta::new(horizon, orders, hashes, remembered, idempotency_keys, clock, level, group)
@@ -304,6 +309,7 @@ impl Catalogue {
         context.sweep_openings(self.limits.steps);
         quantity_update::advance(&mut context);
         advance(&mut context, self.limits.steps)?;
+        context.settle_stock();
         context.update_kits();
         Ok(())
     }

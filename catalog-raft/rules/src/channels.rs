@@ -19,6 +19,7 @@ pub(crate) mod lines;
 mod matching;
 mod money;
 mod placement;
+mod shipping;
 mod stock;
 mod warnings;
 
@@ -77,14 +78,19 @@ pub(crate) fn report(context: &mut Context<'_>, report: &ChannelReport) -> Resul
     let plan = stock::plan(context, &before, &mut now);
     plan.check(context)?;
     let is_level_nine = !context.has(Feature::KeptUnits);
-    let entries = if is_level_nine { level_nine::entries(&before, &now) } else { entries::entries(&before, &now)? };
+    let is_first_sale = !before.stored_report().has_sales && context.has(Feature::GrossFirstVersion);
+    let entries = if is_level_nine {
+        level_nine::entries(&before, &now)
+    } else {
+        entries::entries(&before, &now, is_first_sale)?
+    };
 
     if shop != context.selling.shop {
         context.put_shop(shop);
     }
     let version = order.as_ref().map_or(context.changes.version, |order| order.version);
     count_for_limits(context, version, &before, &now)?;
-    plan.apply(context, id, &now, entries, true);
+    plan.apply(context, id, &mut now, entries, true);
     if !is_level_nine {
         let warnings = warnings::of_version(context, version, &before, &mut now)?;
         context.warn(id, &mut now, warnings);
@@ -102,7 +108,7 @@ pub(crate) fn reconcile(context: &mut Context<'_>, id: OrderId, extras: &mut Ord
     let mut now = extras.clone();
     let plan = stock::plan(context, extras, &mut now);
     if plan.check(context).is_ok() {
-        plan.apply(context, id, &now, Vec::new(), false);
+        plan.apply(context, id, &mut now, Vec::new(), false);
         *extras = now;
     }
 }
@@ -171,8 +177,11 @@ fn next_version(
         (Some(code), None) => era_for(shop, code).ok_or(Outcome::TooLarge)?,
         (None, None) => present_era(shop),
     };
+    // A cancellation takes back what earlier versions have sold, so its own amounts need not make sense.
+    let is_cancellation = report.cancelled && context.has(Feature::UnpricedCancellations);
+    let lacks_prices = report.lines.iter().any(|line| !has_price(line)) && !(is_cancellation && stored.has_sales);
     // The items' own prices are in the shop's currency.
-    if code_of(shop, era) != shop.currency && report.lines.iter().any(|line| !has_price(line)) {
+    if lacks_prices && code_of(shop, era) != shop.currency {
         return Err(other_currency);
     }
     let mut order = ChannelOrder::new(report.version, matched(context.view, &report.lines, &stored.order));
@@ -187,6 +196,9 @@ fn next_version(
         kept::keep_missing_units(&stored.order, &mut order)?;
     }
     lines::check_sums(&order)?;
+    if !is_cancellation {
+        money::check_discount(&order)?;
+    }
     let items: Units = order.all_lines().flat_map(|line| units_of(line, 0)).collect();
     (stored.order, stored.commits) = (order, stored.commits && shop.shipments);
     stored.has_sales |= !items.is_empty();

@@ -35,6 +35,12 @@ pub(crate) fn name_location(line: &mut JournalLine, code: &LocationCode) {
     add_change(line, code, 0);
 }
 
+/// Whether the lines of such an entry can stand for movements.
+pub(crate) fn changes_stock(kind: EntryKind) -> bool {
+    use EntryKind::{Correction, ItemShipping, Opening, Price, Refund, Warning};
+    !matches!(kind, Opening | Price | ItemShipping | Refund | Correction | Warning)
+}
+
 /// Divides the changes of an item's stock among its rows, none of which gets more than its units.
 pub(crate) fn share_changes(whole: &JournalLine, rows: &mut [JournalLine]) {
     let take = |left: &mut i64, most: i64| {

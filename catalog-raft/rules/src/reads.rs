@@ -33,7 +33,8 @@ impl Catalogue {
     /// An item of this revision, with its stock.
     pub fn with_stock(&self, mut details: ItemDetails) -> ItemDetails {
         details.stock = self.stock(details.item.item_number);
-        let warehouse = self.selling.warehouse_stock(&self.view, details.item.item_number);
+        let mut warehouse = self.selling.warehouse_stock(&self.view, details.item.item_number);
+        warehouse.unsold = self.unsold_units(details.item.item_number);
         details.warehouse = (warehouse != WarehouseStock::default()).then(|| Box::new(warehouse));
         self.view.with_offer(details)
     }

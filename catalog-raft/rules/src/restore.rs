@@ -261,6 +261,8 @@ impl Restore {
         catalogue.view.awaited = waiting.lists.keys().copied().filter(|item| waiting.count(*item) > 0).collect();
         catalogue.selling.clock = meta.clock;
         catalogue.selling.retention = meta.retention;
+        catalogue.selling.shelves_since = meta.shelves_since;
+        catalogue.selling.shipments_since = meta.shipments_since;
         (catalogue.selling.journal, catalogue.selling.erased_at) = (meta.journal, meta.erased_at);
         (catalogue.level, catalogue.group, catalogue.parent_group) = (meta.level, meta.group, meta.parent_group);
         catalogue.selling.must_pause_sales = meta.must_pause_sales;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use catalog_model::{
-    CommandId, ItemNumber, OrderId, Revision,
+    CommandId, ItemNumber, OrderId, Revision, Version,
     v2::{Absence, HoldDetails, Shop, TokenHash},
 };
 
@@ -34,6 +34,8 @@ pub(super) struct Selling {
     pub max_steps: usize,
     pub waiting: Waiting,
     pub journal: JournalStart,
+    pub shelves_since: Revision,
+    pub shipments_since: Option<Version>,
     pub erased_at: Revision,
     pub retention: Option<Retention>,
     pub must_pause_sales: bool,

@@ -24,7 +24,9 @@
 //! - After each command, a location that owes units has no free ones. So no order or place gets a unit that is owed.
 //! - Only a fact raises what is owed: a channel's order, a count, a broken promise, or the start of tracking.
 //! - Each change of owed or promised units is an entry in the journal.
+//! - The stored figures, the movements and the journal of a command agree, or the replica halts: see [`books`].
 
+mod books;
 mod debts;
 mod figures;
 mod holds;
@@ -59,6 +61,7 @@ pub(crate) struct Unsettled {
     payable: Vec<(ItemNumber, LocationCode)>,
     debts: Vec<debts::Debt>,
     losses: Vec<debts::Loss>,
+    books: books::Books,
 }
 
 impl Context<'_> {
@@ -67,5 +70,6 @@ impl Context<'_> {
         self.record_debts(None);
         self.write_off_losses();
         self.pay_owed();
+        self.close_books();
     }
 }

@@ -50,6 +50,15 @@ impl Units {
     }
 }
 
+/// Removes up to `most` units of an item from `lines`, and returns how many.
+pub(crate) fn take_units(lines: &mut Vec<Line>, item_number: ItemNumber, most: u64) -> u64 {
+    let Some(line) = lines.iter_mut().find(|line| line.item_number == item_number) else { return 0 };
+    let units = line.quantity.min(most);
+    line.quantity -= units;
+    lines.retain(|line| line.quantity > 0);
+    units
+}
+
 /// The lines of kits in an order or a hold.
 pub(crate) fn kits_in(terms: Option<&Terms>) -> impl Iterator<Item = &BasketLine> {
     let lines = terms.and_then(|terms| terms.basket.as_deref()).map_or(&[][..], |basket| &basket.lines);

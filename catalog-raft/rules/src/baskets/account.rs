@@ -17,6 +17,8 @@ use crate::rows::OrderExtras;
 /// An order without a basket has a line for each row here, so that all orders share the rules.
 pub(crate) struct Account<'a> {
     extras: &'a OrderExtras,
+    /// See [`OrderExtras::net_amounts`].
+    pub(super) net_amounts: Vec<Vec<i64>>,
     pub(super) lines: Cow<'a, [BasketLine]>,
     credits: Credits,
 }
@@ -39,12 +41,27 @@ impl<'a> Account<'a> {
         };
         let stored = extras.credits.as_deref().cloned();
         let credits = stored.unwrap_or_else(|| Credits::new(lines.iter().map(derived_credit).collect(), 0));
-        Self { extras, lines, credits }
+        Self { extras, net_amounts: extras.net_amounts.clone(), lines, credits }
     }
 
-    /// The credits to store, unless the order's returned units tell them.
-    pub fn into_credits(self) -> Option<Box<Credits>> {
-        (self.extras.basket().is_some() || self.credits.refunded > 0).then(|| Box::new(self.credits))
+    /// Stores the credits only if the order's returned units do not tell them.
+    pub fn store(self, extras: &mut OrderExtras) {
+        extras.credits = (self.extras.basket().is_some() || self.credits.refunded > 0).then(|| Box::new(self.credits));
+        extras.net_amounts = self.net_amounts;
+    }
+
+    /// Call this before a refund. After a refund of an earlier level, it is not known what each item bears.
+    pub fn follow_refund_shares(&mut self) {
+        let has_several_parts = self.lines.len() > 1 || self.lines.iter().any(|line| line.parts.len() > 1);
+        if self.credits.refunded == 0 && has_several_parts {
+            let signed = |at| self.worths_left(at).into_iter().map(u64::cast_signed).collect();
+            self.net_amounts = (0..self.lines.len()).map(signed).collect();
+        }
+    }
+
+    /// For each part of a line, the price of the units that have not been taken back.
+    pub(super) fn worths_left(&self, at: usize) -> Vec<u64> {
+        self.next_prices(at, &self.units_left(at)).iter().map(|units| worth(units)).collect()
     }
 
     /// The position of the line with an id.
@@ -74,12 +91,12 @@ impl<'a> Account<'a> {
         self.credits.lines[at].refunded > 0
     }
 
-    fn left_of_line(&self, at: usize) -> u64 {
+    pub(super) fn left_of_line(&self, at: usize) -> u64 {
         let credit = &self.credits.lines[at];
         self.lines[at].total - credit.returned_total - credit.refunded
     }
 
-    fn left_of_order(&self) -> u64 {
+    pub(super) fn left_of_order(&self) -> u64 {
         let paid: u64 = self.lines.iter().map(|line| line.total).sum();
         let returned: u64 = self.credits.lines.iter().map(|credit| credit.returned_total).sum();
         paid - returned - self.credits.refunded
@@ -114,6 +131,7 @@ impl<'a> Account<'a> {
             let shares = spread(amount, &worths).into_iter().zip(units);
             prices = shares.map(|(share, units)| whole_prices(share, *units).collect()).collect();
         }
+        lower(self.net_amounts.get_mut(at), prices.iter().map(|units| worth(units)));
         let mut rows = Vec::new();
         for (part, prices) in parts_of(line).iter().zip(prices) {
             rows.extend(prices.into_iter().map(|units| self.journal_row(line, part.item_number, units)));
@@ -143,8 +161,9 @@ impl<'a> Account<'a> {
         let mut rows = Vec::new();
         for (at, share) in spread(amount, &refundable).into_iter().enumerate() {
             let line = &self.lines[at];
-            let worths: Vec<_> = self.next_prices(at, &self.units_left(at)).iter().map(|units| worth(units)).collect();
-            for (part, share) in parts_of(line).iter().zip(spread(share, &worths)).filter(|(_, share)| *share > 0) {
+            let shares = spread(share, &self.worths_left(at));
+            lower(self.net_amounts.get_mut(at), shares.iter().copied());
+            for (part, share) in parts_of(line).iter().zip(shares).filter(|(_, share)| *share > 0) {
                 let mut row = self.journal_row(line, part.item_number, AtPrice { quantity: 0, unit_cost: 0 });
                 row.refunded = share;
                 rows.push(row);
@@ -158,10 +177,16 @@ impl<'a> Account<'a> {
         Ok(rows)
     }
 
-    fn journal_row(&self, line: &BasketLine, item_number: ItemNumber, units: AtPrice) -> JournalLine {
+    pub(super) fn journal_row(&self, line: &BasketLine, item_number: ItemNumber, units: AtPrice) -> JournalLine {
         let mut row = self.extras.journal_line(item_number, units.quantity, units.unit_cost);
         row.line = self.extras.basket().map(|_| line.id.clone());
         row.kit = line.is_kit().then_some(line.item_number);
         row
+    }
+}
+
+fn lower(net_amounts: Option<&mut Vec<i64>>, amounts: impl Iterator<Item = u64>) {
+    for (net, amount) in net_amounts.into_iter().flatten().zip(amounts) {
+        *net -= amount.cast_signed();
     }
 }

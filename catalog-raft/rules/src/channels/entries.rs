@@ -54,9 +54,15 @@ impl<'a> Lot<'a> {
     }
 }
 
-pub(super) fn entries(before: &OrderExtras, now: &OrderExtras) -> Result<Entries, Outcome> {
+/// The first sale of an order books all its units, and then those that are already returned or cancelled.
+pub(super) fn entries(before: &OrderExtras, now: &OrderExtras, is_first_sale: bool) -> Result<Entries, Outcome> {
     let mut difference = Difference::default();
-    difference.add(sold(before)?, sold(now)?);
+    if is_first_sale {
+        difference.add(Vec::new(), ordered(now)?);
+        difference.add(ordered(now)?, sold(now)?);
+    } else {
+        difference.add(sold(before)?, sold(now)?);
+    }
     difference.add(taken_back(now), taken_back(before));
     let mut entries = vec![
         (EntryKind::Order, difference.more),
@@ -66,6 +72,10 @@ pub(super) fn entries(before: &OrderExtras, now: &OrderExtras) -> Result<Entries
     entries.retain(|(_, rows)| !rows.is_empty());
     entries.iter_mut().for_each(|(_, rows)| rows.sort_by_key(|row| row.item_number));
     Ok(entries)
+}
+
+fn ordered(extras: &OrderExtras) -> Result<Vec<Lot<'_>>, Outcome> {
+    Ok(sales(&extras.stored_report().order)?.flat_map(|(_, line)| Lot::all_of(extras, line, 0)).collect())
 }
 
 /// The units that were neither returned nor cancelled.

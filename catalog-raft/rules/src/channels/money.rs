@@ -34,17 +34,26 @@ pub(super) fn basket_line(id: Arc<str>, matched: &MatchedLine, quantity: u64) ->
     line
 }
 
+fn lines_before_discount(order: &ChannelOrder) -> Vec<BasketLine> {
+    let reported = order.lines.iter().enumerate();
+    reported.map(|(at, line)| basket_line(id_of(at, &line.reported), line, line.reported.quantity)).collect()
+}
+
+/// Refuses a discount above the sum of the lines, unless the rest may belong to a line whose price is not known yet.
+pub(super) fn check_discount(order: &ChannelOrder) -> Result<(), Outcome> {
+    let lacks_price = order.lines.iter().any(|line| line.is_unmatched() && !has_price(&line.reported));
+    match order.discount {
+        Some(discount) if !lacks_price => take_off(discount, &mut lines_before_discount(order)),
+        _ => Ok(()),
+    }
+}
+
 /// What each of `all_lines` sells. An unmatched line takes its share of the discount, or the others would bear it.
 pub(super) fn priced_lines(order: &ChannelOrder) -> Result<Vec<BasketLine>, Outcome> {
-    let reported = order.lines.iter().enumerate();
-    let mut lines: Vec<_> =
-        reported.map(|(at, line)| basket_line(id_of(at, &line.reported), line, line.reported.quantity)).collect();
-    if let Some(mut discount) = order.discount {
-        if order.lines.iter().any(|line| line.is_unmatched() && !has_price(&line.reported)) {
-            // The rest may belong to the line whose price is not known yet.
-            discount = discount.min(checked_sum(lines.iter().map(|line| line.total))?);
-        }
-        take_off(discount, &mut lines)?;
+    let mut lines = lines_before_discount(order);
+    if let Some(discount) = order.discount {
+        let sum = checked_sum(lines.iter().map(|line| line.total))?;
+        take_off(discount.min(sum), &mut lines)?;
     }
     for (number, line) in (1..).zip(&order.kept) {
         lines.push(basket_line(format!("kept-{number}").into(), line, line.reported.quantity));

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog_model::{
-    ItemNumber, MAX_NUMBER, OrderId,
+    ItemNumber, Line, MAX_NUMBER, OrderId,
     v2::{JournalLine, LocationCode, Outcome},
 };
 
-use super::{booking::Booking, entries::Entries, level_nine, lines::items_of, money, placement};
+use super::{booking::Booking, entries::Entries, level_nine, lines::items_of, money, placement, shipping};
 use crate::{
     context::Context,
     level::Feature,
@@ -16,6 +16,7 @@ use crate::{
         Account::{Committed, Free, Outside},
         Cause, Movement,
     },
+    units::{Units, take_units},
     warehouse::locations::or_main_if_gone,
 };
 
@@ -44,7 +45,15 @@ pub(super) fn plan(context: &Context<'_>, before: &OrderExtras, now: &mut OrderE
     let is_level_nine = !context.has(Feature::KeptUnits);
     let items = items_of(now);
     let has_shipments = now.stored_report().commits && shop.shipments;
-    let commits = |item_number| has_shipments && context.view.requires_shipping(item_number);
+    let keeps_settings = context.has(Feature::ShippingSettings);
+    if keeps_settings {
+        shipping::keep_settings(context, before, now, &items);
+    }
+    let no_shipping = now.no_shipping.clone();
+    let commits = |item_number| match keeps_settings {
+        true => has_shipments && !no_shipping.contains(&item_number),
+        false => has_shipments && context.view.requires_shipping(item_number),
+    };
     for &item_number in &items {
         if is_level_nine {
             level_nine::follow_version(context, now, item_number, commits(item_number));
@@ -74,7 +83,9 @@ pub(super) fn plan(context: &Context<'_>, before: &OrderExtras, now: &mut OrderE
         let change = moves.entry((item_number, or_main_if_gone(shop, code).clone())).or_default();
         change.committed += committed;
         change.gone += gone;
-        change.is_unstocked = now.unstocked.contains(&item_number) && !commits(item_number);
+        // For items without shipping, the order knows exactly how many units it has not deducted.
+        change.is_unstocked =
+            now.unstocked.contains(&item_number) && !commits(item_number) && !no_shipping.contains(&item_number);
     };
     for (sign, extras) in [(-1, before), (1, &*now)] {
         for source in &extras.sources {
@@ -113,7 +124,7 @@ impl Plan {
         self,
         context: &mut Context<'_>,
         id: OrderId,
-        extras: &OrderExtras,
+        extras: &mut OrderExtras,
         entries: Entries,
         has_changed: bool,
     ) {
@@ -123,16 +134,45 @@ impl Plan {
             moves.sort_by_key(|((item_number, _), change)| (*item_number, change.gone > 0));
         }
         let mut booking = Booking::new(extras, entries);
+        let mut undeducted = extras.undeducted.clone();
         for ((item_number, code), change) in moves {
             context.ensure_opening(item_number);
-            let gone =
-                if context.view.is_stocked(item_number) { change.taken() - change.committed } else { change.gone };
-            let movement = Movement::signed(change.committed, Free, Committed) + Movement::signed(gone, Free, Outside);
             let mut line = JournalLine::new(item_number, 0, 0, 0);
-            context.move_units(&mut line, &code, Cause::Channel, movement);
+            if extras.no_shipping.contains(&item_number) {
+                move_without_shipping(context, &mut line, &code, change.gone, &mut undeducted);
+            } else {
+                let is_stocked = context.view.is_stocked(item_number);
+                let gone = if is_stocked { change.taken() - change.committed } else { change.gone };
+                let movement =
+                    Movement::signed(change.committed, Free, Committed) + Movement::signed(gone, Free, Outside);
+                context.move_units(&mut line, &code, Cause::Channel, movement);
+            }
             booking.add(context, &code, line);
         }
         booking.write(context, id, has_changed);
         context.record_debts(Some(id));
+        extras.undeducted = undeducted;
+    }
+}
+
+/// Moves units that leave as soon as they are sold. Those that no shelf had are the first to come back, to no shelf.
+fn move_without_shipping(
+    context: &mut Context<'_>,
+    line: &mut JournalLine,
+    code: &LocationCode,
+    gone: i64,
+    undeducted: &mut Vec<Line>,
+) {
+    let item_number = line.item_number;
+    if gone < 0 {
+        let units = gone.unsigned_abs() - take_units(undeducted, item_number, gone.unsigned_abs());
+        return context.move_units(line, code, Cause::Channel, Movement::new(units, Outside, Free));
+    }
+    let before = context.all_shelves(item_number);
+    context.move_units(line, code, Cause::Channel, Movement::signed(gone, Free, Outside));
+    let lacking = gone - (before - context.all_shelves(item_number));
+    if lacking > 0 && !context.view.is_tracked(item_number) {
+        let more = Line { item_number, quantity: lacking.unsigned_abs() };
+        *undeducted = Units::from_iter(undeducted.iter().copied().chain([more])).to_vec();
     }
 }

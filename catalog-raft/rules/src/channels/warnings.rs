@@ -114,6 +114,14 @@ fn of_change(
     )?);
 
     let taken_back = new.taken_back.saturating_sub(old.taken_back);
+    let mut of_changed_kits = 0;
+    for line in &report.order.lines {
+        let row = line.item.as_ref().and_then(|item| context.view.shelves.row(item.item_number));
+        if row.is_some_and(|row| row.had_other_parts) {
+            of_changed_kits += Units::from_iter(units_of(line, line.reported.taken_back)).of_item(item_number);
+        }
+    }
+    warnings.push(context.warning(WarningKind::PartsChanged, units(taken_back.min(of_changed_kits))));
     let sold_at_ms = report.order.sold_at_ms.unwrap_or(context.changes.time_ms.saturating_sub(REPORT_DELAY_MS));
     warnings.extend(context.counted_since(units(taken_back), Version { revision: 0, n: 0 }, sold_at_ms)?);
     warnings.retain(|warning| warning.quantity > 0);

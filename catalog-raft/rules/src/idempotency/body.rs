@@ -61,6 +61,7 @@ impl Body {
                     .with("unshipped", units.unshipped.then_some(()))
                     .with("if_returned", units.if_returned)
                     .with("basket_lines", Some(&units.basket_lines).filter(|lines| !lines.is_empty()))
+                    .with("missing", units.missing)
             }
             Action::Ship(shipment) => {
                 let lines = merged(shipment.lines.clone());

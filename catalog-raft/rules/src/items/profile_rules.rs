@@ -114,6 +114,9 @@ impl Context<'_> {
     /// Stores a checked profile. The caller rewrites the item's own row, which tells caches and watchers.
     pub fn set_profile(&mut self, item_number: ItemNumber, mut profile: Profile) {
         if self.view.is_kit(item_number) {
+            if *profile.parts != *self.view.parts(item_number) {
+                self.note_other_parts(item_number);
+            }
             if profile.parts.is_empty() {
                 self.show_kits(item_number, 0);
             }
@@ -226,6 +229,9 @@ pub(crate) fn change_shop(context: &mut Context<'_>, patch: &ShopPatch) -> Outco
     }
     if patch.erase_after_days.is_some() {
         context.reset_retention();
+    }
+    if shop.shipments && !context.selling.shop.shipments && context.has(Feature::AllUntrackedFollowed) {
+        context.selling.shipments_since = Some(context.changes.version);
     }
     context.put_shop(shop.clone());
     Outcome::ShopChanged(shop)

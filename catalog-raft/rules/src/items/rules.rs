@@ -5,7 +5,7 @@
 use std::{collections::BTreeSet, io};
 
 use catalog_model::{
-    Item, ItemNumber, MAX_NUMBER, MAX_TITLE, MAX_TOPIC, Version,
+    Item, ItemNumber, Line, MAX_NUMBER, MAX_TITLE, MAX_TOPIC, Version,
     v2::{BasketFault, EntryKind, ItemPatch, ItemValues, NewItem, Outcome, Profile, WarehouseFault, Withdrawal},
 };
 
@@ -171,11 +171,14 @@ pub(crate) fn withdraw(context: &mut Context<'_>, withdrawal: &Withdrawal) -> Re
     } else {
         Vec::new()
     };
-    if !end_holds {
-        return Ok(Outcome::Withdrawn { live_holds: holds.len() as u64, ended_holds: 0 });
+    let ended = if end_holds { &holds[..] } else { &[] };
+    ended.iter().try_for_each(|id| context.release_hold(*id))?;
+    if context.has(Feature::WithdrawnShelves) {
+        let quantity = context.absent_units(item_number);
+        context.changes.noted.absent.extend((quantity > 0).then_some(Line { item_number, quantity }));
+        context.changes.noted.broken_kits.extend(context.view.profiles.kits_with(item_number));
     }
-    holds.iter().try_for_each(|id| context.release_hold(*id))?;
-    Ok(Outcome::Withdrawn { live_holds: 0, ended_holds: holds.len() as u64 })
+    Ok(Outcome::Withdrawn { live_holds: (holds.len() - ended.len()) as u64, ended_holds: ended.len() as u64 })
 }
 
 fn item_of(item_number: ItemNumber, row: &NewItem, version: Version) -> Item {

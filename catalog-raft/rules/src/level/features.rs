@@ -111,4 +111,22 @@ features! {
     HolderNames: Ten,
     /// The store records removed tokens.
     RemovedTokens: Ten,
+    /// The journal has the changes of each shelf, and each command checks that its movements balance.
+    ShelvesInJournal: Eleven,
+    /// The store also follows untracked items that need no shipping, and warns where it has not followed an item.
+    AllUntrackedFollowed: Eleven,
+    /// An order keeps which of its items needed no shipping.
+    ShippingSettings: Eleven,
+    /// Orders keep waiting for the absent units of a withdrawn item, and the withdrawal names those and its kits.
+    WithdrawnShelves: Eleven,
+    /// A write-off says when it has presumed that the units were missing.
+    PresumedMissing: Eleven,
+    /// The share of a refund moves to the items that the customer keeps.
+    RefundShares: Eleven,
+    /// The first version of a channel's order books its returned and cancelled units as sold, and then as taken back.
+    GrossFirstVersion: Eleven,
+    /// Taking back a kit of another sale warns if its parts have changed.
+    ChangedParts: Eleven,
+    /// A channel's cancellation is recorded although its discount is too large, or it lacks prices.
+    UnpricedCancellations: Eleven,
 }

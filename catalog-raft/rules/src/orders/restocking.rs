@@ -1,7 +1,7 @@
 //! Where the units go that a return or a cancellation takes back.
 
 use catalog_model::{
-    Line, Order, OrderId,
+    ItemNumber, Line, Order, OrderId,
     v2::{EntryKind, JournalLine, LocationCode},
 };
 
@@ -15,7 +15,7 @@ use crate::{
         Cause::{Fulfilment, Loss},
         Movement,
     },
-    units::Units,
+    units::{Units, take_units},
     warehouse::locations::or_main_if_gone,
 };
 
@@ -28,6 +28,8 @@ pub(super) struct Terms<'a> {
     /// Where shipped units go.
     pub location: Option<&'a LocationCode>,
     pub presumed_back: u64,
+    /// See [`Return::missing`](catalog_model::v2::Return::missing).
+    pub missing: Option<bool>,
 }
 
 pub(super) struct Restocking<'a> {
@@ -38,11 +40,21 @@ pub(super) struct Restocking<'a> {
     pub sources: Vec<Source>,
     /// The shipped units that have come onto a shelf.
     pub restocked: Units,
+    /// See [`OrderExtras::undeducted`].
+    pub undeducted: Vec<Line>,
 }
 
 impl<'a> Restocking<'a> {
     pub fn new(order: &Order, extras: &'a OrderExtras, terms: &'a Terms<'a>) -> Self {
-        Self { order: order.id, extras, terms, sources: extras.sources_of(order), restocked: Units::default() }
+        let sources = extras.sources_of(order);
+        Self {
+            order: order.id,
+            extras,
+            terms,
+            sources,
+            restocked: Units::default(),
+            undeducted: extras.undeducted.clone(),
+        }
     }
 
     /// Takes back shipped units first, and then committed ones. Returns the journal's line for all of them.
@@ -78,14 +90,22 @@ impl<'a> Restocking<'a> {
     fn receive(&mut self, context: &mut Context<'_>, line: &mut JournalLine, code: &LocationCode, units: u64) {
         let item_number = line.item_number;
         name_location(line, code);
-        let is_stocked = context.view.is_stocked(item_number);
-        if !self.terms.restock_shipped || (is_stocked && !context.counts_shipped(self.extras, item_number)) {
+        if !self.terms.restock_shipped || !self.may_restock(context, item_number) {
             return;
         }
+        let units = units - take_units(&mut self.undeducted, item_number, units);
         context.move_units(line, code, Fulfilment, Movement::new(units, Outside, Free));
-        if is_stocked || context.has_drift(item_number) {
+        if context.view.is_stocked(item_number) || context.has_drift(item_number) {
             self.restocked.add(Line { item_number, quantity: units });
         }
+    }
+
+    /// Goods that come back are on the shelf of an untracked item in any case. A ticket is only if it was deducted.
+    fn may_restock(&self, context: &Context<'_>, item_number: ItemNumber) -> bool {
+        if context.view.is_stocked(item_number) {
+            return context.counts_shipped(self.extras, item_number);
+        }
+        context.view.requires_shipping(item_number) || context.were_deducted(self.extras, item_number)
     }
 
     fn uncommit(&self, context: &mut Context<'_>, line: &mut JournalLine, origin: &LocationCode, units: u64) {
@@ -93,7 +113,8 @@ impl<'a> Restocking<'a> {
         let destination = named.unwrap_or(origin);
         name_location(line, destination);
         if !self.terms.restock_committed {
-            context.move_units(line, origin, Loss { order: self.order }, Movement::new(units, Committed, Outside));
+            let loss = Loss { order: self.order, missing: self.terms.missing };
+            context.move_units(line, origin, loss, Movement::new(units, Committed, Outside));
         } else if !context.can_free_committed(self.extras, line.item_number) {
             context.move_units(line, origin, Fulfilment, Movement::new(units, Committed, Outside));
         } else if destination == origin {

@@ -48,6 +48,7 @@ pub(crate) fn take_back(context: &mut Context<'_>, units: &Return, lines: &[Line
         only_committed: units.unshipped,
         location: units.location.as_ref(),
         presumed_back: 0,
+        missing: units.missing,
     };
     let is_unclear = !units.unshipped && context.has(Feature::StockNotes);
     let presumed = if is_unclear { presumed_shipped(&extras.sources, &lines) } else { Vec::new() };
@@ -125,6 +126,7 @@ pub(crate) fn cancel(context: &mut Context<'_>, cancellation: &Cancellation) -> 
             only_committed: false,
             location: None,
             presumed_back: presumed_back(context, cancellation, &order, &extras)?,
+            missing: None,
         };
         return give_back(context, order, &extras, &selection, &terms);
     }
@@ -158,7 +160,7 @@ fn presumed_back(
     let sources = extras.sources_of(order);
     let units = Units::of_rows(&order.lines);
     let counted = units.iter().filter(|line| {
-        context.counts_shipped(extras, line.item_number) && context.view.requires_shipping(line.item_number)
+        context.counts_shipped(extras, line.item_number) && context.needed_shipping(extras, line.item_number)
     });
     let mut refusal = WarehouseRefusal::new(WarehouseFault::CancellationUnclear);
     refusal.units = counted.map(|line| with_customer(&sources, line.item_number)).sum();
@@ -199,7 +201,7 @@ fn give_back(
     for (units, rows) in lines.iter().zip(rows_by_item) {
         share_changes(&restocking.take_back(context, *units), rows);
     }
-    let Restocking { sources, restocked, .. } = restocking;
+    let Restocking { sources, restocked, undeducted, .. } = restocking;
     if lines.is_empty() && level.has(Feature::CancellationDetails) {
         // Nothing is left to take back, but readers look for the entry under the order's items.
         let units = Units::of_rows(&order.lines);
@@ -211,7 +213,9 @@ fn give_back(
     context.remove_bought_units(extras.buyer.customer.as_deref(), order.version, &limited)?;
     let returned = Units::from_iter(extras.returned.iter().chain(lines.iter()).copied()).to_vec();
     let cancelled = extras.cancelled || (terms.kind == EntryKind::Cancel && context.has(Feature::CancelledMark));
-    let mut now = OrderExtras { returned, cancelled, credits: account.into_credits(), ..extras.clone() };
+    let corrections = account.move_refund_shares();
+    let mut now = OrderExtras { returned, cancelled, undeducted, ..extras.clone() };
+    account.store(&mut now);
     if !extras.sources.is_empty() {
         now.sources = sources;
     }
@@ -221,6 +225,7 @@ fn give_back(
     }
     if now != *extras {
         context.journal(terms.kind, Some(order.id), journal);
+        context.journal_corrections(order.id, corrections);
         let mut warnings = Vec::new();
         for &units in restocked.iter() {
             warnings.extend(context.counted_since(units, order.version, extras.first_shipped_ms(units.item_number))?);

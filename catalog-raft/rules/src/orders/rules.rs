@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use catalog_model::{
-    Order, OrderId, OrderLine,
+    Line, Order, OrderId, OrderLine,
     v2::{OrderDetails, Outcome, Purchase},
 };
 
@@ -15,6 +15,7 @@ use crate::{
     rows::{OrderExtras, OrderSource},
     sale::Sale,
     stock::Account::Free,
+    units::Units,
 };
 
 pub(crate) fn buy(context: &mut Context<'_>, id: OrderId, purchase: &Purchase, body: &Body) -> Result<Outcome, Stop> {
@@ -58,8 +59,8 @@ pub(crate) fn record(
         extras.committed_items.extend(extras.sources.iter().filter(|one| one.committed > 0).map(|one| one.item_number));
         extras.committed_items.dedup();
     }
-    if changes.level.has(Feature::DriftOfAllShelves) && extras.committed_items.is_empty() && !lines.is_empty() {
-        extras.tracked_later.extend(extras.unstocked.iter().filter(|number| context.has_drift(**number)));
+    if !lines.is_empty() {
+        note_units_that_left(context, &lines, &mut extras);
     }
     if extras != OrderExtras::default() {
         context.put_extras(context.changes.version, &OrderExtras::default(), &extras);
@@ -68,6 +69,32 @@ pub(crate) fn record(
     let order = Arc::new(Order { id, version: changes.version, time_ms: changes.time_ms, lines });
     changes.placed.push(order.clone());
     extras.into_details(order, &selling.shop)
+}
+
+/// Notes which items needed no shipping, and what the order has taken from the shelves of untracked ones.
+fn note_units_that_left(context: &mut Context<'_>, lines: &[OrderLine], extras: &mut OrderExtras) {
+    if context.selling.shop.shipments && context.has(Feature::ShippingSettings) {
+        let items = lines.iter().map(|line| line.item_number);
+        extras.no_shipping.extend(items.filter(|number| !context.view.requires_shipping(*number)));
+        extras.no_shipping.dedup();
+    }
+    if extras.unstocked.is_empty() || !context.has(Feature::DriftOfAllShelves) {
+        return;
+    }
+    extras.shelf_changes = context.take_unstocked_changes();
+    let sold = Units::of_rows(lines);
+    for &item_number in &extras.unstocked {
+        if !context.has_drift(item_number) || extras.committed_items.contains(&item_number) {
+            continue;
+        }
+        extras.tracked_later.push(item_number);
+        let changes = extras.shelf_changes.iter().filter(|(number, _)| *number == item_number);
+        let deducted: u64 = changes.map(|(_, change)| change.shelf_change.unsigned_abs()).sum();
+        let quantity = sold.of_item(item_number) - deducted;
+        if quantity > 0 && extras.no_shipping.contains(&item_number) {
+            extras.undeducted.push(Line { item_number, quantity });
+        }
+    }
 }
 
 /// Makes an id void: no order can be placed under it from now on.

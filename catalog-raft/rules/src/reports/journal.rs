@@ -1,10 +1,12 @@
 //! Pages of the journal: the stored entries, merged with the orders of the ledger.
 
+use std::collections::BTreeMap;
+
 use catalog_model::{
     Order, OrderLine, Revision, Version,
     protocol::CHUNK,
     v2::{
-        Cursor, Data, EntryKind, JournalEntry, JournalLine, JournalPage, JournalQuery, LocationCode, MAIN,
+        Cursor, Data, EntryKind, JournalEntry, JournalLine, JournalPage, JournalQuery, LocationCode, MAIN, ShelfChange,
         is_channel_order_id,
     },
 };
@@ -125,6 +127,9 @@ impl Reports<'_> {
         if entry.kind == EntryKind::Order && !entry.order.is_some_and(is_channel_order_id) {
             let extras = self.extras(entry.cursor.version);
             complete_rows(&extras, &mut entry.lines);
+            if (1..=entry.cursor.version.revision).contains(&self.meta.shelves_since) {
+                add_shelves(&extras, &mut entry.lines);
+            }
             entry.channel = channel_of(&extras).cloned();
             (entry.by, mark) = (extras.by, extras.currency_era);
             entry.reference = extras.terms.and_then(|terms| terms.reference.clone());
@@ -176,6 +181,27 @@ fn complete_rows(extras: &OrderExtras, rows: &mut [JournalLine]) {
     }
     if let Some(basket) = extras.basket() {
         label_rows(basket, rows);
+    }
+}
+
+/// Gives the first row of each item the changes of its shelves.
+fn add_shelves(extras: &OrderExtras, rows: &mut [JournalLine]) {
+    for rows in rows.chunk_by_mut(|one, other| one.item_number == other.item_number) {
+        let item_number = rows[0].item_number;
+        if extras.unstocked.contains(&item_number) {
+            let stored = extras.shelf_changes.iter().filter(|(number, _)| *number == item_number);
+            rows[0].shelves = stored.map(|(_, change)| change.clone()).collect();
+            continue;
+        }
+        let mut taken = BTreeMap::<LocationCode, i64>::new();
+        for (code, change) in rows.iter().flat_map(|row| &row.locations) {
+            *taken.entry(code.clone()).or_default() -= change;
+        }
+        let change = |(code, units): (LocationCode, i64)| match extras.committed_items.contains(&item_number) {
+            true => ShelfChange::new(code, 0, units),
+            false => ShelfChange::new(code, -units, 0),
+        };
+        rows[0].shelves = taken.into_iter().map(change).collect();
     }
 }
 

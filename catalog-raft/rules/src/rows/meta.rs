@@ -2,7 +2,7 @@
 
 use std::io;
 
-use catalog_model::{Revision, record};
+use catalog_model::{Revision, Version, record};
 use serde::{Deserialize, Serialize};
 
 use crate::level::{Feature, Level};
@@ -47,6 +47,10 @@ record! {
         parent_group: u128 = (tag 4, level 7),
         /// Once the shop has set an age at which orders are erased.
         retention: Option<Retention> = (tag 5, level 10),
+        /// The first revision from which the journal has the changes of shelves, or 0 before it.
+        shelves_since: Revision = (tag 6, level 11),
+        /// The last change that switched shipments on, from level 11 on.
+        shipments_since: Option<Version> = (tag 7, level 11),
     }
 }
 

@@ -191,6 +191,14 @@ record! {
         credits: Option<Box<v2::Credits>> = (tag 18, level 10),
         /// See [`v2::OrderDetails::warnings`].
         warnings: Vec<v2::OrderWarning> = (tag 19, level 10),
+        /// The items that needed no shipping when they came into the order. Sorted.
+        no_shipping: Vec<ItemNumber> = (tag 20, level 11),
+        /// Their units that were sold untracked and taken from no shelf, so that a return does not restock them.
+        undeducted: Vec<Line> = (tag 21, level 11),
+        /// How placing it has changed the shelves of `unstocked`. The changes of other items follow from its sources.
+        shelf_changes: Vec<(ItemNumber, v2::ShelfChange)> = (tag 22, level 11),
+        /// From its first refund on, by line and part: what the journal's sales, returns and refunds add up to.
+        net_amounts: Vec<Vec<i64>> = (tag 23, level 11),
     }
 }
 

@@ -23,6 +23,24 @@ record! {
         balances: Box<[Balance]> = (tag 2, level 9),
         /// The SKU that a withdrawn item had.
         former_sku: Option<Arc<str>> = (tag 3, level 9),
+        /// For an untracked item: since when the store has followed all units that came and went, provided that the
+        /// shop has had shipments all that time.
+        followed_since: Option<Version> = (tag 4, level 11),
+        /// For an item that was withdrawn with owed or promised units in orders or holds: the units on each shelf.
+        remaining: Option<Box<[(LocationCode, u64)]>> = (tag 5, level 11),
+        /// Whether the item has been a kit with other parts.
+        had_other_parts: bool = (tag 6, level 11),
+    }
+}
+
+impl StoredShelves {
+    /// Whether the row can be deleted. The other fields only describe committed units.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.shelves.is_empty()
+            && self.balances.is_empty()
+            && self.followed_since.is_none()
+            && self.remaining.is_none()
+            && !self.had_other_parts
     }
 }
 
@@ -82,6 +100,8 @@ record! {
         taken_back: Vec<Allocation> = (tag 1, level 10),
         /// When the channel reported the order's first parcel; 0 if that is not known.
         first_shipped_ms: u64 = (tag 2, level 10),
+        /// Whether the order's `no_shipping` is filled in, which it is not before its first version at level 11.
+        has_shipping_settings: bool = (tag 3, level 11),
     }
 }
 

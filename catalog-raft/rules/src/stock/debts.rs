@@ -4,12 +4,16 @@
 //! entry of its own in the journal, behind the entry that has caused it.
 
 use catalog_model::{
-    ItemNumber, OrderId,
+    ItemNumber, Line, OrderId,
     v2::{EntryKind, LocationCode},
 };
 
-use super::figures::{RowUpdate, changed};
-use crate::{context::Context, journal::add_change};
+use super::{
+    Account::{Free, Outside},
+    Movement,
+    figures::{RowUpdate, changed},
+};
+use crate::{context::Context, journal::add_change, level::Feature};
 
 /// A change of the owed units that is not recorded yet.
 pub(super) struct Debt {
@@ -24,6 +28,7 @@ pub(super) struct Loss {
     pub code: LocationCode,
     pub units: u64,
     pub order: OrderId,
+    pub missing: Option<bool>,
 }
 
 impl Context<'_> {
@@ -47,13 +52,37 @@ impl Context<'_> {
         }
     }
 
-    /// Lost units that were owed have never been on the shelf, so they end the debt instead of leaving the shelf.
+    /// Missing units were never on the shelf, so they end a debt. Damaged ones leave the shelf.
     pub(super) fn write_off_losses(&mut self) {
-        for Loss { item_number, code, units, order } in std::mem::take(&mut self.changes.unsettled.losses) {
-            let absent = units.min(self.view.shelves.owed_at(item_number, &code));
+        for loss in std::mem::take(&mut self.changes.unsettled.losses) {
+            let absent = self.absent_units_of(&loss);
+            let Loss { item_number, code, units, order, .. } = loss;
+            if self.view.item(item_number).is_none() {
+                self.move_remaining(item_number, &code, -(units - absent).cast_signed());
+                continue;
+            }
+            self.book(item_number, &code, Movement::new(absent, Outside, Free), false);
             self.change_owed(item_number, &code, -absent.cast_signed(), 0, Some(order));
             self.move_untracked(item_number, &code, -units.cast_signed());
         }
+    }
+
+    /// How many of the lost units count as never having been on the shelf.
+    fn absent_units_of(&mut self, &Loss { item_number, ref code, units, missing, .. }: &Loss) -> u64 {
+        // The lost units are no longer committed, but both figures must be those from before the loss.
+        let (owed, on_shelf) = match self.view.shelves.remaining(item_number, code) {
+            Some(remaining) => ((self.claimed_units(item_number, code) + units).saturating_sub(remaining), remaining),
+            None => {
+                let on_shelf = self.shelf_balance(item_number, code) + units.cast_signed();
+                (self.view.shelves.owed_at(item_number, code), on_shelf.max(0).unsigned_abs())
+            }
+        };
+        let most = units.min(owed);
+        let least = (units - units.min(on_shelf)).min(most);
+        if missing.is_none() && least < most && self.has(Feature::PresumedMissing) {
+            self.changes.noted.presumed_missing.push(Line { item_number, quantity: most - least });
+        }
+        if missing == Some(false) { least } else { most }
     }
 
     pub(super) fn change_owed(

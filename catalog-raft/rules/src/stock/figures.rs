@@ -123,7 +123,7 @@ impl Context<'_> {
         let before = self.view.shelves.remove(item_number);
         let mut row = before.clone().unwrap_or_default();
         change(&mut row);
-        let now = (!row.shelves.is_empty() || !row.balances.is_empty()).then_some(row);
+        let now = (!row.is_empty()).then_some(row);
         self.changes.selling.change(Table::Shelves, &item_key(item_number), before.as_ref(), now.as_ref());
         if let Some(row) = now {
             self.view.shelves.insert(item_number, row);

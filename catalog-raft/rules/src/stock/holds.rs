@@ -10,7 +10,7 @@ use crate::{
     context::Context,
     rows::{StoredHold, Table, id_key},
     units::Units,
-    warehouse::locations::allocated,
+    warehouse::locations::{allocated, or_main},
 };
 
 impl Context<'_> {
@@ -27,6 +27,11 @@ impl Context<'_> {
 
     /// Removes a hold without freeing its units. The caller moves them from [`Held`] to its order.
     pub fn remove_bought_hold(&mut self, id: OrderId) {
+        if let Some(hold) = self.selling.holds.get(id).filter(|hold| !hold.has_ended) {
+            for units in or_main(&hold.from, &Units::of_rows(&hold.lines)) {
+                self.observe(units.item_number, &units.location);
+            }
+        }
         self.store_hold(id, None);
     }
 

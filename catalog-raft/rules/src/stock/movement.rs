@@ -1,6 +1,6 @@
 //! Movements, and how they change the figures of an item at one location.
 
-use std::ops::Add;
+use std::ops::{Add, Sub};
 
 use catalog_model::{
     ItemNumber, OrderId,
@@ -27,7 +27,7 @@ pub(crate) enum Account {
 }
 
 /// The changes of the four accounts. A sum of movements is applied at once, so only its net result can be owed.
-#[derive(Clone, Copy, Default)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Movement {
     pub(super) shelf: i64,
     pub(super) promised: i64,
@@ -72,6 +72,14 @@ impl Add for Movement {
     }
 }
 
+impl Sub for Movement {
+    type Output = Self;
+
+    fn sub(self, other: Self) -> Self {
+        self + Self { shelf: -other.shelf, promised: -other.promised, committed: -other.committed, held: -other.held }
+    }
+}
+
 /// Why units move. A rule must have checked that enough units are free, unless its cause is a fact that can leave a debt.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Cause {
@@ -79,8 +87,8 @@ pub(crate) enum Cause {
     Sale,
     /// A later step of an order or a hold, such as a shipment or a return.
     Fulfilment,
-    /// An order gives up committed units as missing or damaged.
-    Loss { order: OrderId },
+    /// An order gives up committed units as `missing` or as damaged, or does not say which.
+    Loss { order: OrderId, missing: Option<bool> },
     /// The shop adds, removes, promises or transfers units.
     Delivery,
     /// A fact: a channel has reported a version of its order.
@@ -126,22 +134,34 @@ impl Context<'_> {
         cause: Cause,
         movement: Movement,
     ) -> Option<i64> {
+        let is_sale = cause == Cause::Sale;
+        let is_tracked = self.view.is_tracked(item_number);
+        let is_live = self.view.item(item_number).is_some();
+        // Ordinary sales are most of the store's work, and have no line in the journal that could be wrong.
+        if !(is_sale && is_tracked && is_live) {
+            self.observe(item_number, code);
+        }
+        self.book(item_number, code, movement, is_sale);
         if movement.committed != 0 {
             self.change_committed(item_number, code, movement.committed);
         }
         if movement.promised != 0 {
             self.change_promised(item_number, code, movement.promised);
         }
-        if let Cause::Loss { order } = cause {
+        if let Cause::Loss { order, missing } = cause {
             let units = movement.shelf.unsigned_abs();
-            self.changes.unsettled.losses.push(Loss { item_number, code: code.clone(), units, order });
+            self.changes.unsettled.losses.push(Loss { item_number, code: code.clone(), units, order, missing });
             return None;
         }
-        if cause.is_trade() && !self.view.is_tracked(item_number) {
+        if cause.is_trade() && !is_tracked {
             self.move_untracked(item_number, code, movement.shelf);
             return None;
         }
-        if self.view.item(item_number).is_none() || self.view.is_kit(item_number) {
+        if !is_live {
+            self.move_remaining(item_number, code, movement.shelf);
+            return None;
+        }
+        if self.view.is_kit(item_number) {
             return None;
         }
         let free = self.share_of_free(item_number, code, cause, movement.net());
@@ -151,7 +171,7 @@ impl Context<'_> {
         if free == 0 && movement.promised == 0 {
             return None;
         }
-        let update = if cause == Cause::Sale { RowUpdate::Later } else { RowUpdate::Now };
+        let update = if is_sale { RowUpdate::Later } else { RowUpdate::Now };
         self.change_free(item_number, code, free, update);
         Some(free)
     }

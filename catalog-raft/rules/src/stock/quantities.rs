@@ -6,7 +6,7 @@ use catalog_model::{
 };
 
 use super::{Permit, figures::RowUpdate};
-use crate::context::Context;
+use crate::{context::Context, level::Feature};
 
 impl Context<'_> {
     /// Adds items without units, in ascending order of their numbers, which were never taken.
@@ -22,6 +22,13 @@ impl Context<'_> {
         self.change_quantity(item_number, change, RowUpdate::Now);
         if **code == *MAIN {
             self.change_shelf(item_number, code, -change, 0);
+        }
+    }
+
+    /// Remembers that a live kit is about to get other parts, so that its earlier sales differ from its later ones.
+    pub fn note_other_parts(&mut self, kit: ItemNumber) {
+        if self.view.item(kit).is_some() && self.has(Feature::ChangedParts) {
+            self.change_shelves(kit, |row| row.had_other_parts = true);
         }
     }
 

@@ -24,13 +24,23 @@ pub(crate) struct Shelves {
     apart: Arc<[Location]>,
     /// The shop's locations that sell always, in the order in which an order asks them.
     pooled: Arc<[LocationCode]>,
-    /// The items with committed units as well as owed or promised ones.
+    /// The items with committed units as well as absent ones.
     maybe_short: OrdSet<ItemNumber>,
 }
 
 impl Shelves {
     pub fn of(&self, item_number: ItemNumber) -> &[Shelf] {
         self.rows.get(&item_number).map_or(&[], |row| &row.shelves)
+    }
+
+    pub fn row(&self, item_number: ItemNumber) -> Option<&StoredShelves> {
+        self.rows.get(&item_number)
+    }
+
+    /// The units on a shelf of a withdrawn item, if it had too few for its orders and holds.
+    pub fn remaining(&self, item_number: ItemNumber, code: &LocationCode) -> Option<u64> {
+        let shelves = self.row(item_number)?.remaining.as_ref()?;
+        Some(shelves.iter().find(|(other, _)| other == code).map_or(0, |(_, units)| *units))
     }
 
     pub fn pooled(&self) -> &[LocationCode] {
@@ -51,9 +61,11 @@ impl Shelves {
             self.owed += u128::from(balance.owed);
             self.promised += u128::from(balance.promised);
         }
-        self.withdrawn.extend(row.former_sku.clone().map(|sku| (sku, item_number)));
-        if row.balances.iter().any(|one| one.owed + one.promised > 0) && row.shelves.iter().any(|one| one.committed > 0)
-        {
+        if !row.shelves.is_empty() {
+            self.withdrawn.extend(row.former_sku.clone().map(|sku| (sku, item_number)));
+        }
+        let has_absent_units = row.remaining.is_some() || row.balances.iter().any(|one| one.owed + one.promised > 0);
+        if has_absent_units && row.shelves.iter().any(|one| one.committed > 0) {
             self.maybe_short.insert(item_number);
         }
         self.rows.insert(item_number, row);
@@ -68,7 +80,7 @@ impl Shelves {
         if let Some(sku) = &row.former_sku {
             self.withdrawn.remove(&(sku.clone(), item_number));
         }
-        if !row.balances.is_empty() {
+        if row.remaining.is_some() || !row.balances.is_empty() {
             self.maybe_short.remove(&item_number);
         }
         Some(row)
@@ -76,7 +88,7 @@ impl Shelves {
 
     /// Includes all shelves that have fewer units than are committed.
     pub fn maybe_short(&self) -> impl Iterator<Item = (ItemNumber, &LocationCode)> {
-        self.maybe_short.iter().flat_map(|item| self.balances(*item).iter().map(|one| (*item, &one.location)))
+        self.maybe_short.iter().flat_map(|item| self.of(*item).iter().map(|one| (*item, &one.location)))
     }
 
     /// The owed and the promised units of all items.

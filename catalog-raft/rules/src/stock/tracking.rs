@@ -2,7 +2,7 @@
 //! begin or cease to follow them.
 
 use catalog_model::{
-    ItemNumber, MAX_NUMBER,
+    ItemNumber, Line, MAX_NUMBER,
     v2::{EntryKind, LocationCode, Profile},
 };
 
@@ -19,12 +19,18 @@ impl Context<'_> {
     /// Stores a profile that switches the tracking of a live item which is not a kit.
     pub fn switch_tracking(&mut self, item_number: ItemNumber, profile: Profile) {
         self.touch(item_number);
+        self.observe_everywhere(item_number);
         if profile.untracked {
             self.stop_tracking(item_number);
             self.store_profile(item_number, profile);
+            self.begin_following(item_number);
         } else {
             self.store_profile(item_number, profile);
             self.start_tracking(item_number);
+            if !self.end_following(item_number) && self.has(Feature::AllUntrackedFollowed) {
+                let quantity = self.view.item(item_number).map_or(0, |item| item.quantity);
+                self.changes.noted.unfollowed.push(Line { item_number, quantity });
+            }
         }
     }
 

@@ -1,19 +1,50 @@
 //! Follows the shelf of an untracked item, whose free units ignore sales and returns.
 //!
 //! Such a shelf has `free + committed − undeducted + drift` units. Without shipments nothing is recorded, because each
-//! sale would have to write a row.
+//! sale would have to write a row. Nor does a shelf fall below 0, because an item such as postage must never be owed. In
+//! both cases the store loses track of the units, and says so when the item is tracked again.
 
-use catalog_model::{ItemNumber, MAX_NUMBER, v2::LocationCode};
+use catalog_model::{
+    ItemNumber, MAX_NUMBER,
+    v2::{Allocation, LocationCode},
+};
 
 use super::figures::set_units;
-use crate::{context::Context, level::Feature};
+use crate::{
+    catalogue::Catalogue,
+    context::Context,
+    level::Feature,
+    warehouse::locations::{locations_of, main, or_main_if_gone},
+};
 
 const MAX_DRIFT: i64 = MAX_NUMBER.cast_signed();
 
 impl Context<'_> {
     /// Whether an item is untracked, and the store follows its shelf all the same.
     pub fn has_drift(&self, item_number: ItemNumber) -> bool {
-        !self.view.is_tracked(item_number) && self.selling.shop.shipments && self.view.requires_shipping(item_number)
+        !self.view.is_tracked(item_number)
+            && self.selling.shop.shipments
+            && (self.has(Feature::AllUntrackedFollowed) || self.view.requires_shipping(item_number))
+    }
+
+    /// Notes that the shelves of an item are right at the moment at which it becomes untracked.
+    pub(super) fn begin_following(&mut self, item_number: ItemNumber) {
+        if self.selling.shop.shipments && self.has(Feature::AllUntrackedFollowed) {
+            let version = self.changes.version;
+            self.change_shelves(item_number, |row| row.followed_since = Some(version));
+        }
+    }
+
+    /// Returns whether the store has followed all units of the item until now.
+    pub(super) fn end_following(&mut self, item_number: ItemNumber) -> bool {
+        let Some(since) = self.view.shelves.row(item_number).and_then(|row| row.followed_since) else { return false };
+        self.change_shelves(item_number, |row| row.followed_since = None);
+        self.selling.shop.shipments && self.selling.shipments_since.is_none_or(|switched_on| switched_on < since)
+    }
+
+    /// The units on all shelves of an item.
+    pub fn all_shelves(&self, item_number: ItemNumber) -> i64 {
+        locations_of(&self.selling.shop).iter().map(|location| self.shelf_balance(item_number, &location.code)).sum()
     }
 
     /// The units on a shelf, tracked or not. It is negative if more have left than the store knew of.
@@ -46,11 +77,15 @@ impl Context<'_> {
             self.add_drift(item_number, code, moved);
             change -= moved;
         }
+        if change < 0 {
+            self.end_following(item_number);
+        }
     }
 
     pub(super) fn add_drift(&mut self, item_number: ItemNumber, code: &LocationCode, change: i64) {
         let has_shelf = self.view.item(item_number).is_some() && !self.view.is_kit(item_number);
         if change != 0 && has_shelf && self.has(Feature::Drift) {
+            self.observe(item_number, code);
             self.change_balance(item_number, code, |one| one.drift = (one.drift + change).clamp(-MAX_DRIFT, MAX_DRIFT));
         }
     }
@@ -58,11 +93,35 @@ impl Context<'_> {
     /// Forgets what has happened at a location while the item was untracked, because a count or the start of tracking
     /// accounts for it. Returns by how much the free units have fallen behind the shelf.
     pub fn take_drift(&mut self, item_number: ItemNumber, code: &LocationCode) -> i64 {
+        self.observe(item_number, code);
         let change = self.view.shelves.untracked_change(item_number, code);
         self.add_drift(item_number, code, -self.view.shelves.drift_at(item_number, code));
         if self.view.shelves.undeducted(item_number, code) > 0 {
             self.change_shelves(item_number, |row| set_units(&mut row.undeducted, code, 0));
         }
         change
+    }
+}
+
+impl Catalogue {
+    /// See [`WarehouseStock::unsold`](catalog_model::v2::WarehouseStock::unsold).
+    pub(crate) fn unsold_units(&self, item_number: ItemNumber) -> Vec<Allocation> {
+        let Self { view, selling, .. } = self;
+        let Some(row) = view.shelves.row(item_number) else { return Vec::new() };
+        if view.is_tracked(item_number) || view.is_kit(item_number) {
+            return Vec::new();
+        }
+        let removed = row.balances.iter().filter(|one| *or_main_if_gone(&selling.shop, &one.location) != one.location);
+        let inherited: i64 = removed.map(|balance| balance.drift.min(0)).sum();
+        let mut differs = false;
+        let mut unsold = Vec::new();
+        for code in locations_of(&selling.shop).iter().map(|location| &location.code) {
+            let change = view.shelves.untracked_change(item_number, code) + if code == main() { inherited } else { 0 };
+            let free = view.available_at(item_number, code);
+            let quantity = free.saturating_add_signed(change).min(MAX_NUMBER);
+            differs |= quantity != free;
+            unsold.push(Allocation { item_number, location: code.clone(), quantity });
+        }
+        if differs { unsold } else { Vec::new() }
     }
 }

@@ -1,13 +1,20 @@
 //! Closes the accounts of an item that is withdrawn. Its orders and holds keep their units.
+//!
+//! A withdrawn item owes nothing, and no promised unit will come. If its orders and holds need such units, it keeps the
+//! count of each shelf instead, so that those orders go on waiting.
 
-use catalog_model::{Item, ItemNumber, v2::EntryKind};
+use catalog_model::{
+    Item, ItemNumber, MAX_NUMBER,
+    v2::{EntryKind, LocationCode},
+};
 
-use super::Permit;
+use super::{Permit, figures::set_units};
 use crate::{
     context::Context,
     journal::add_change,
     level::Feature,
     rows::{Balance, Row},
+    warehouse::locations::codes_of,
 };
 
 impl Context<'_> {
@@ -15,6 +22,8 @@ impl Context<'_> {
     pub fn withdraw_with_stock(&mut self, item: &Item, row: Row) {
         let item_number = item.item_number;
         self.ensure_opening(item_number);
+        self.observe_everywhere(item_number);
+        let remaining = self.shelves_if_short(item_number);
         self.end_debts_and_promises(item_number);
         let mut line = self.journal_line(item_number);
         for stock in self.selling.stock_everywhere(self.view, item_number) {
@@ -34,7 +43,42 @@ impl Context<'_> {
             self.change_shelves(item_number, |row| {
                 row.former_sku = former_sku;
                 row.balances = Box::default();
+                row.remaining = remaining;
+                row.followed_since = None;
+                row.had_other_parts = false;
             });
+        }
+    }
+
+    fn shelves_if_short(&self, item_number: ItemNumber) -> Option<Box<[(LocationCode, u64)]>> {
+        let stocks = Vec::from_iter(self.selling.stock_everywhere(self.view, item_number));
+        let is_short = stocks.iter().any(|stock| stock.on_shelf() < stock.committed + stock.held);
+        if !is_short || !self.has(Feature::WithdrawnShelves) {
+            return None;
+        }
+        let stocked = stocks.iter().filter(|stock| stock.on_shelf() > 0);
+        Some(stocked.map(|stock| (stock.location.clone(), stock.on_shelf())).collect())
+    }
+
+    /// The committed and held units of a withdrawn item that are on no shelf.
+    pub fn absent_units(&self, item_number: ItemNumber) -> u64 {
+        let absent_at = |code: &LocationCode| {
+            let remaining = self.view.shelves.remaining(item_number, code)?;
+            self.claimed_units(item_number, code).checked_sub(remaining)
+        };
+        codes_of(&self.selling.shop).iter().filter_map(absent_at).sum()
+    }
+
+    pub(super) fn claimed_units(&self, item_number: ItemNumber, code: &LocationCode) -> u64 {
+        let stock = self.selling.stock_at(self.view, item_number, code);
+        stock.committed + stock.held
+    }
+
+    /// A channel can ship more than the shelf had, so it stops at 0.
+    pub(super) fn move_remaining(&mut self, item_number: ItemNumber, code: &LocationCode, change: i64) {
+        if let Some(units) = self.view.shelves.remaining(item_number, code) {
+            let units = units.saturating_add_signed(change).min(MAX_NUMBER);
+            self.change_shelves(item_number, |row| set_units(row.remaining.get_or_insert_default(), code, units));
         }
     }
 

@@ -45,10 +45,10 @@ impl Context<'_> {
         for Allocation { item_number, location, quantity } in or_main(&hold.from, &Units::of_rows(&hold.lines)) {
             if self.selling.shop.shipments && self.view.requires_shipping(item_number) {
                 let stock = self.selling.stock_at(self.view, item_number, &location);
-                let unsold = if stock.promised > 0 {
-                    (stock.available + stock.held).saturating_sub(stock.promised)
-                } else {
-                    u64::MAX
+                let unsold = match self.view.shelves.remaining(item_number, &location) {
+                    Some(remaining) => remaining.saturating_sub(stock.committed),
+                    None if stock.promised > 0 => (stock.available + stock.held).saturating_sub(stock.promised),
+                    None => u64::MAX,
                 };
                 self.check_on_shelf(item_number, &location, quantity, unsold)?;
             }
@@ -64,10 +64,12 @@ impl Context<'_> {
         units: u64,
         most: u64,
     ) -> Result<(), Outcome> {
-        if self.view.shelves.owed_at(item_number, code) + self.view.shelves.promised_at(item_number, code) == 0 {
-            return Ok(());
-        }
-        let left = self.selling.stock_at(self.view, item_number, code).on_shelf().min(most);
+        let stock = self.selling.stock_at(self.view, item_number, code);
+        let left = match self.view.shelves.remaining(item_number, code) {
+            Some(remaining) => remaining.min(most),
+            None if stock.owed + stock.promised > 0 => stock.on_shelf().min(most),
+            None => return Ok(()),
+        };
         if units <= left {
             return Ok(());
         }

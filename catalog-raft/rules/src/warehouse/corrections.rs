@@ -134,7 +134,7 @@ pub(crate) fn reallocate(context: &mut Context<'_>, reallocation: &Reallocation)
             if *restock {
                 context.move_units(&mut line, &origin, Fulfilment, Movement::new(units, Committed, Free));
             } else {
-                let loss = Loss { order: order.id };
+                let loss = Loss { order: order.id, missing: reallocation.missing };
                 context.move_units(&mut line, &origin, loss, Movement::new(units, Committed, Outside));
             }
         }

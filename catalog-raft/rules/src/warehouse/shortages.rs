@@ -25,7 +25,8 @@ impl Shortages {
 impl Selling {
     pub fn shortage_at(&self, view: &View, item_number: ItemNumber, code: &LocationCode) -> u64 {
         let stock = self.stock_at(view, item_number, code);
-        stock.committed.saturating_sub(stock.on_shelf())
+        let on_shelf = view.shelves.remaining(item_number, code).unwrap_or(stock.on_shelf());
+        stock.committed.saturating_sub(on_shelf)
     }
 }
 

@@ -91,6 +91,11 @@ impl OrderExtras {
             let mut shipping = Shipping::new(merged(shipped.collect()), allocations(&sources, |one| one.committed));
             shipping.references.clone_from(&self.references);
             (shipping.shipments, shipping.presumed_back) = (self.shipment_records(), self.presumed_back);
+            let needed_none = |item_number| self.no_shipping.contains(&item_number);
+            shipping.without_shipping =
+                shipping.shipped.iter().filter(|line| needed_none(line.item_number)).copied().collect();
+            shipping.has_other_units =
+                !shipping.without_shipping.is_empty() && sources.iter().any(|source| !needed_none(source.item_number));
             Box::new(shipping)
         });
         (from, shipping)
@@ -111,10 +116,23 @@ impl Context<'_> {
     /// Whether its shipped units were part of the stock. Those that left while the item was untracked bring none back, unless tracking it
     /// has deducted them.
     pub fn counts_shipped(&self, extras: &OrderExtras, item_number: ItemNumber) -> bool {
-        let were_deducted = extras.tracked_later.contains(&item_number)
-            || (self.has(Feature::DriftOfAllShelves) && extras.committed_items.contains(&item_number));
-        let took_none = extras.unstocked.contains(&item_number) && !were_deducted;
-        self.view.is_stocked(item_number) && (!self.has(Feature::UntrackedSales) || !took_none)
+        self.view.is_stocked(item_number) && self.were_deducted(extras, item_number)
+    }
+
+    /// Whether shipping an order's units of an item has lowered its free units or its drift.
+    pub fn were_deducted(&self, extras: &OrderExtras, item_number: ItemNumber) -> bool {
+        !self.has(Feature::UntrackedSales)
+            || !extras.unstocked.contains(&item_number)
+            || extras.tracked_later.contains(&item_number)
+            || (self.has(Feature::DriftOfAllShelves) && extras.committed_items.contains(&item_number))
+    }
+
+    /// Whether an order's units of an item needed shipping. If the order does not tell, today's setting does.
+    pub fn needed_shipping(&self, extras: &OrderExtras, item_number: ItemNumber) -> bool {
+        if self.has(Feature::ShippingSettings) && extras.committed_items.contains(&item_number) {
+            return true;
+        }
+        !extras.no_shipping.contains(&item_number) && self.view.requires_shipping(item_number)
     }
 
     /// Refuses lines whose committed units would be more than a number can be. No stock bounds those of an untracked item.
