@@ -4,6 +4,7 @@
 //! ambiguous, its stock and sales are exactly those of the newest versions, in whatever order the versions came.
 
 mod checks;
+mod item_changes;
 mod market;
 mod trade;
 

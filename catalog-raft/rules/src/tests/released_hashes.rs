@@ -1,6 +1,6 @@
 //! Logs of released levels replay to the hashes that their releases gave.
 
-mod actions;
+pub(super) mod actions;
 mod digests;
 
 use catalog_model::{

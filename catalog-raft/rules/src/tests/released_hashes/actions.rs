@@ -15,7 +15,7 @@ use crate::tests::draws::Draws;
 const CODES: [&str; 3] = ["main", "east", "west"];
 const ITEMS: u64 = 4;
 
-pub(super) struct Actions {
+pub(in crate::tests) struct Actions {
     pub draws: Draws,
     pub orders: Vec<OrderId>,
     pub holds: Vec<OrderId>,
