@@ -18,7 +18,7 @@ use crate::{
     protocol::{self, Envelope, Refusal},
     v2::{
         self, Answer, Data, EntryKind, FIRST_LEVEL, JournalEntry, JournalPage, OrderDetails, Outcome, Response,
-        Submitted, UnrecognizedOutcome, WarehouseFault, WarehouseRefusal, legacy::ResponseForm,
+        Submitted, UnrecognizedOutcome, WarehouseFault, WarehouseRefusal, WarningKind, legacy::ResponseForm,
     },
 };
 
@@ -33,9 +33,7 @@ const ROOM: usize = 128;
 
 /// The nearest outcome that a reader of `level` knows; `None` if each would be untrue.
 pub fn outcome_for_level(mut outcome: Outcome, level: u8) -> Option<Outcome> {
-    if let Outcome::Reported(order) | Outcome::Shipped(order) = &mut outcome {
-        fit_reported_lines(order, level);
-    }
+    fit_order_in(&mut outcome, level);
     match outcome {
         Outcome::Annotated(annotated) if level < 7 => outcome_for_level(annotated.outcome, level),
         Outcome::Unrecognized(outcome) if level < 7 => (!outcome.took_effect).then_some(Outcome::Invalid),
@@ -84,6 +82,38 @@ pub fn outcome_for_level(mut outcome: Outcome, level: u8) -> Option<Outcome> {
     }
 }
 
+fn fit_order_in(outcome: &mut Outcome, level: u8) {
+    match outcome {
+        Outcome::Placed(order)
+        | Outcome::Returned(order)
+        | Outcome::Shipped(order)
+        | Outcome::Reported(order)
+        | Outcome::Refunded(order) => fit_order(order, level),
+        Outcome::Annotated(annotated) => fit_order_in(&mut annotated.outcome, level),
+        _ => {}
+    }
+}
+
+/// One warning of an unknown kind would cost its reader the whole order. No earlier kind says the same, so it is left out.
+fn fit_order(order: &mut OrderDetails, level: u8) {
+    fit_reported_lines(order, level);
+    if order.warnings.iter().any(|warning| !knows_warning(warning.kind, level)) {
+        order.warnings = order.warnings.iter().filter(|warning| knows_warning(warning.kind, level)).cloned().collect();
+    }
+}
+
+/// Readers below level 10 skip the fields that hold warnings.
+fn knows_warning(kind: WarningKind, level: u8) -> bool {
+    kind < WarningKind::PartsChanged || level >= 11
+}
+
+fn fit_entry(entry: &mut JournalEntry, level: u8) {
+    entry.kind = kind_for_level(entry.kind, level);
+    for line in &mut entry.lines {
+        line.warning.take_if(|kind| !knows_warning(*kind, level));
+    }
+}
+
 /// A channel's order repeats the lines of its request, and a reader refuses a request with fields that it lacks.
 fn fit_reported_lines(order: &mut OrderDetails, level: u8) {
     let Some(reported) = order.reported.as_mut().filter(|_| level < 10) else { return };
@@ -116,11 +146,11 @@ fn response_for_level(mut response: Response, level: u8) -> Response {
             }
         }
         Response::Read { data: Data::Journal(page), .. } => {
-            page.entries.iter_mut().for_each(|entry| entry.kind = kind_for_level(entry.kind, level));
+            page.entries.iter_mut().for_each(|entry| fit_entry(entry, level));
         }
-        Response::Read { data: Data::Order(Ok(order)), .. } => fit_reported_lines(order, level),
+        Response::Read { data: Data::Order(Ok(order)), .. } => fit_order(order, level),
         Response::Read { data: Data::Orders { orders, .. }, .. } => {
-            orders.iter_mut().for_each(|order| fit_reported_lines(order, level));
+            orders.iter_mut().for_each(|order| fit_order(order, level));
         }
         _ => {}
     }

@@ -339,7 +339,8 @@ fn the_journal_and_waiting_lists_keep_their_bytes() {
     kinds[9..].rotate_right(1);
     variants_keep(&kinds.into_iter().zip(tags).collect::<Vec<_>>());
     use WarningKind::*;
-    let warnings = [CountedSince, UnitsKept, OverShipped, ShippedLowered, LocationChanged, ParcelUnclear, BecameKit];
+    let warnings =
+        [CountedSince, UnitsKept, OverShipped, ShippedLowered, LocationChanged, ParcelUnclear, BecameKit, PartsChanged];
     variants_keep(&warnings.into_iter().zip(tags).collect::<Vec<_>>());
     use HoldState::*;
     variants_keep(&[Held, Ended, Waiting, SoldOut, TimedOut, Withdrawn].into_iter().zip(tags).collect::<Vec<_>>());

@@ -4,7 +4,7 @@ use super::*;
 use crate::{
     CommandId, Order,
     golden::hex,
-    v2::{ChannelLine, ChannelOrder, Cursor, JournalLine, MatchedLine},
+    v2::{ChannelLine, ChannelOrder, Cursor, JournalLine, MatchedLine, Notes, OrderWarning},
 };
 
 const VERSION: Version = Version { revision: 3, n: 4 };
@@ -108,4 +108,44 @@ fn level_9_gets_reported_lines_that_it_can_decode() {
         assert_eq!(received(10, sent.clone()), sent);
         assert_eq!(received(9, sent), known);
     }
+}
+
+#[test]
+fn level_10_gets_orders_without_the_warnings_that_it_cannot_decode() {
+    let responses = |kinds: &[WarningKind]| {
+        let placed = Order { id: CommandId(9), version: VERSION, time_ms: 5, lines: Vec::new() };
+        let mut order = OrderDetails::from(std::sync::Arc::new(placed));
+        order.warnings = kinds.iter().map(|kind| OrderWarning::new(*kind, 7, 2, 5)).collect();
+        let variants = [Outcome::Placed, Outcome::Returned, Outcome::Shipped, Outcome::Reported, Outcome::Refunded];
+        let outcomes = variants.map(|variant| variant(order.clone()));
+        let replayed = |mut outcome: Outcome| {
+            outcome.annotate(Notes { replayed: true, ..Notes::default() });
+            outcome
+        };
+        let read = |data| Response::Read { revision: 3, data, last: true };
+        [
+            submitted(outcomes.clone()),
+            submitted(outcomes.map(replayed)),
+            read(Data::Order(Ok(order.clone()))),
+            read(Data::Orders { orders: vec![order], more: false, resume: None }),
+        ]
+    };
+    let all = responses(&[WarningKind::PartsChanged, WarningKind::BecameKit]);
+    for (sent, known) in all.into_iter().zip(responses(&[WarningKind::BecameKit])) {
+        assert_eq!(received(11, sent.clone()), sent);
+        assert_eq!(received(10, sent), known);
+    }
+}
+
+#[test]
+fn level_10_gets_journal_lines_without_the_warnings_that_it_cannot_decode() {
+    let response = |warnings: [Option<WarningKind>; 2]| {
+        let lines = warnings.map(|warning| JournalLine { warning, ..JournalLine::new(7, 2, 0, 50) });
+        let entry = JournalEntry::new(Cursor::START, 5, EntryKind::Warning, lines.into());
+        let page = JournalPage::new(vec![entry], Cursor::START, true);
+        Response::Read { revision: 3, data: Data::Journal(page), last: true }
+    };
+    let sent = response([Some(WarningKind::PartsChanged), Some(WarningKind::BecameKit)]);
+    assert_eq!(received(11, sent.clone()), sent);
+    assert_eq!(received(10, sent), response([None, Some(WarningKind::BecameKit)]));
 }
