@@ -106,8 +106,8 @@ fn batches_keep_their_bytes() {
 /// A replica with an earlier program ends with this, rather than apply an entry by other rules.
 #[test]
 fn a_batch_of_an_unknown_level_says_what_to_install() {
-    let error = Batch(vec![11, 0, 0].into()).decode().unwrap_err().to_string();
-    assert!(error.starts_with("is of level 11, and this program knows levels up to 10: install"), "{error}");
+    let error = Batch(vec![12, 0, 0].into()).decode().unwrap_err().to_string();
+    assert!(error.starts_with("is of level 12, and this program knows levels up to 11: install"), "{error}");
 }
 
 #[test]

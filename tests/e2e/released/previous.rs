@@ -285,8 +285,16 @@ async fn restore_backup(release: Release, backup: &str) {
 fn released_members(now: &Value, recorded: &Value) -> Value {
     match now {
         Value::Object(members) => {
-            let added =
-                ["currency", "shipments", "revision", "order_reference", "returned_total", "refunded", "waiting_for"];
+            let added = [
+                "currency",
+                "shipments",
+                "revision",
+                "order_reference",
+                "returned_total",
+                "refunded",
+                "waiting_for",
+                "unsold",
+            ];
             let is_new = |name: &str| recorded.get(name).is_none() && added.contains(&name);
             let known = members.iter().filter(|(name, _)| !is_new(name));
             known.map(|(name, value)| (name.clone(), released_members(value, &recorded[name]))).collect()
