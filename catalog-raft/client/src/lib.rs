@@ -96,10 +96,11 @@ pub mod v2 {
         MAX_SHIPMENTS, MAX_SUMMARY_TOPICS, MAX_WAIT_SECONDS, MAX_WARNINGS, MatchedLine, NamedTexts, NewHold, NewItem,
         NewPart, Opening, OrderDetails, OrderQuery, OrderState, OrderWarning, Outcome, Profile, ProfilePatch, Purchase,
         QuantityUpdate, REQUEST, RESPONSE, ReadAnswer, ReadScope, Reallocation, Refund, Request, Response,
-        RetentionStatus, Return, RowFault, SALES_STEP_MS, SaleFilter, SaleState, Sales, SalesQuery, Sells, Shipment,
-        ShipmentChange, ShipmentRecord, Shipping, Shop, ShopPatch, SkuLine, Sort, SortField, Sourcing, StockCount,
-        Submitted, Sum, Terms, Totals, Transfer, Transferred, UnrecognizedOutcome, Wait, WaitingList, WarehouseCount,
-        WarehouseFault, WarehouseRefusal, WarehouseStock, WarningKind, Withdrawal, channel_order_id, is_location_code,
+        RetentionStatus, Return, RowFault, SALES_STEP_MS, SaleFilter, SaleState, Sales, SalesQuery, Sells, ShelfChange,
+        Shipment, ShipmentChange, ShipmentRecord, Shipping, Shop, ShopPatch, SkuLine, Sort, SortField, Sourcing,
+        StockCount, Submitted, Sum, Terms, Totals, Transfer, Transferred, UnrecognizedOutcome, Wait, WaitingList,
+        WarehouseCount, WarehouseFault, WarehouseRefusal, WarehouseStock, WarningKind, Withdrawal, channel_order_id,
+        is_location_code,
     };
 
     /// Conversions from and to the types in the crate's root.

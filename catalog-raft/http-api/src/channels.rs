@@ -56,7 +56,9 @@ fn report(channel: Arc<str>, number: Arc<str>, document: json::OrderReport) -> R
             lines.len()
         ));
     }
-    if currency.is_some() && lines.iter().any(|line| line.unit_cost.is_none() && line.total.is_none()) {
+    // A cancellation must free its units whatever it says about money.
+    let needs_prices = currency.is_some() && cancelled != Some(true);
+    if needs_prices && lines.iter().any(|line| line.unit_cost.is_none() && line.total.is_none()) {
         return Err("with currency, each line needs unit_cost or total".to_owned());
     }
     line_ids::check_unique(&lines, |line| line.id.as_deref())?;

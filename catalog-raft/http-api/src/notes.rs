@@ -1,5 +1,6 @@
 //! Words what a replica has noted about an outcome: in the problem of a refusal, or as warnings.
 
+use axum::http::HeaderMap;
 use catalog_model::{
     Line,
     v2::{Allocation, Notes, Outcome},
@@ -52,7 +53,7 @@ pub(crate) fn notes_of(decided: &Decided) -> Option<&Notes> {
 }
 
 /// See [`Notes::committed`].
-pub(crate) fn committed(decided: &Decided) -> &[Line] {
+fn committed(decided: &Decided) -> &[Line] {
     notes_of(decided).map_or(&[], |notes| &notes.committed)
 }
 
@@ -96,7 +97,49 @@ pub(crate) fn warnings(decided: &Decided) -> Vec<json::StockWarning> {
         );
         warning("price-unclear", detail)
     });
-    arrived.chain(shipped).chain(withdrawn).chain(priced).collect()
+    let missing = notes.presumed_missing.iter().map(loss_unclear);
+    let unfollowed = notes.unfollowed.iter().map(count_needed);
+    arrived.chain(shipped).chain(withdrawn).chain(priced).chain(missing).chain(unfollowed).collect()
+}
+
+fn loss_unclear(units @ Line { item_number, quantity }: &Line) -> json::StockWarning {
+    let detail = format!(
+        "item {item_number}: {quantity} count as not found, so fewer are owed and the shelf keeps its units; if they \
+         were damaged ones from the shelf, count it again, and send missing next time"
+    );
+    warning_about(units, "loss-unclear", detail)
+}
+
+fn count_needed(units @ Line { item_number, quantity }: &Line) -> json::StockWarning {
+    let detail = format!(
+        "item {item_number} is tracked again with {quantity} available, but the store may not have followed all units \
+         that came and went while it was untracked; count it"
+    );
+    warning_about(units, "count-needed", detail)
+}
+
+fn warning_about(units: &Line, code: &str, detail: String) -> json::StockWarning {
+    json::StockWarning {
+        item_number: Some(units.item_number),
+        quantity: Some(units.quantity),
+        ..json::StockWarning::new(code, detail)
+    }
+}
+
+/// What a withdrawal leaves behind. Its response has no body, so these are headers.
+pub(crate) fn withdrawal_headers(decided: &Decided) -> HeaderMap {
+    let mut headers = HeaderMap::new();
+    let Some(notes) = notes_of(decided) else { return headers };
+    for (name, lines) in [("committed-units", &notes.committed), ("absent-units", &notes.absent)] {
+        if let Some(line) = lines.first() {
+            headers.insert(name, line.quantity.into());
+        }
+    }
+    if !notes.broken_kits.is_empty() {
+        let numbers = Vec::from_iter(notes.broken_kits.iter().map(u64::to_string));
+        headers.insert("broken-kits", numbers.join(", ").parse().expect("digits and commas fit a header"));
+    }
+    headers
 }
 
 pub(crate) fn counted_since(Allocation { item_number, location, quantity }: &Allocation) -> json::StockWarning {

@@ -75,6 +75,10 @@ fn cause_and_remedy(kind: WarningKind, quantity: u64) -> String {
             "the order has changed by {units}, but the item has become a kit since it was first reported, so the \
              stock of its parts has not followed; adjust that by hand"
         ),
+        WarningKind::PartsChanged => format!(
+            "{units} went into stock as a part of a kit that was taken back, but the kit's parts have been changed, so \
+             it may have been sold with others; check what came back, and adjust the stock of the parts"
+        ),
         _ => format!("the stock may be wrong by {units}; count the shelf"),
     }
 }

@@ -14,7 +14,7 @@ use crate::{
     json,
     locations::{optional_code, parse_code},
     problem::{Problem, invalid},
-    selling::{parse_optional, unpriced_lines},
+    selling::{check_missing, parse_optional, unpriced_lines},
 };
 
 pub fn parse_shipment(order: OrderId, content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {
@@ -47,7 +47,8 @@ pub fn parse_cancellation(
 }
 
 pub fn parse_reallocation(order: OrderId, body: &[u8]) -> Result<Action, Problem> {
-    let json::NewReallocation { to, from, lines, restock, reason } = body::parse("a reallocation", MAX_BODY, body)?;
+    let json::NewReallocation { to, from, lines, restock, reason, missing } =
+        body::parse("a reallocation", MAX_BODY, body)?;
     if from.as_ref() == Some(&to) {
         return Err(invalid("from and to must be different locations"));
     }
@@ -56,6 +57,7 @@ pub fn parse_reallocation(order: OrderId, body: &[u8]) -> Result<Action, Problem
     let mut reallocation = Reallocation::new(order, parse_code(&to).map_err(invalid)?, lines, restock.unwrap_or(true));
     (reallocation.from, reallocation.reason) = (optional_code(from.as_deref())?, text("reason", reason)?);
     reallocation.sku_lines = sku_lines;
+    reallocation.missing = check_missing(missing, reallocation.restock)?;
     Ok(Action::Reallocate(reallocation))
 }
 

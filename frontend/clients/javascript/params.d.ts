@@ -190,6 +190,7 @@ export interface NewReallocation {
   lines?: Array<ReturnLine>;
   restock?: boolean | null;
   reason?: string | null;
+  missing?: boolean | null;
 }
 
 export interface NewRefund {
@@ -205,6 +206,7 @@ export interface NewReturn {
   location?: string;
   unshipped?: boolean | null;
   if_returned?: number | null;
+  missing?: boolean | null;
 }
 
 export interface NewShipment {

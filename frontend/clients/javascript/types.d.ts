@@ -144,6 +144,7 @@ export interface Item {
   sellable?: number | null;
   warnings?: Array<StockWarning>;
   parts?: Array<KitPart>;
+  unsold?: number;
   in_stock: boolean;
 }
 
@@ -225,6 +226,7 @@ export interface JournalLine {
   warning?: StockWarning;
   on_shelf?: number;
   previous_on_shelf?: number;
+  shelves?: Array<ShelfChange>;
 }
 
 export interface KitPart {
@@ -251,6 +253,7 @@ export interface LocationStock {
   on_shelf?: number;
   owed?: number;
   promised?: number;
+  unsold?: number;
 }
 
 export interface Order {
@@ -279,6 +282,7 @@ export interface Order {
   returned_total?: number;
   refunded?: number;
   waiting_for?: Array<UnitsToShip>;
+  without_shipping?: Array<UnitsOfItem>;
 }
 
 export interface OrderEntry {
@@ -469,6 +473,12 @@ export interface SalesTotals {
   corrected?: SalesCorrections;
 }
 
+export interface ShelfChange {
+  location: string;
+  shelf_change: number;
+  committed_change: number;
+}
+
 export interface Shipment {
   id: number;
   lines: Array<UnitsToShip>;
@@ -511,6 +521,7 @@ export interface Stock {
   owed?: number;
   promised?: number;
   sellable?: number | null;
+  unsold?: number;
 }
 
 export interface StockWarning {

@@ -8,9 +8,10 @@ use serde_json::Value;
 use crate::{cli::Units, output::local_time, problem::Problem};
 
 /// The store's advice names fields of requests.
-const OPTIONS: [(&str, &str); 6] = [
+const OPTIONS: [(&str, &str); 7] = [
     ("send arrived", "give --arrived"),
     ("send unshipped", "give --shipped or --unshipped"),
+    ("send missing", "give --missing yes or no"),
     ("send accept_shortage", "give --accept-shortage"),
     ("check returned_total, and send line", "check the returned total, and give line:ID"),
     ("with add_quantity", "with catalogctl add-stock"),

@@ -65,10 +65,11 @@ fn the_audit_log_has_every_field_of_a_change() {
 
 #[test]
 fn the_json_of_an_item_has_every_field() {
-    // These go into the `ETag` and into cursors. `parts` repeats those of the profile, with their names.
+    // These go into the `ETag` and into cursors. `parts` repeats those of the profile, with their names, and `unsold`
+    // the item's number.
     assert_uses_all_fields(
         |item: &ItemDetails| json::to_vec(&json::Item::from(item)),
-        &["version.n", "rank", "profile.parts"],
+        &["version.n", "rank", "profile.parts", "unsold.item_number"],
     );
 }
 
@@ -139,10 +140,19 @@ fn an_export_has_every_field_of_an_item() {
         row
     };
     // Another store has other versions and orders, and the locations' columns include what is set aside. The rest gives `sellable`.
-    // `parts` repeats those of the profile, and each part has its title in its own row.
+    // `parts` repeats those of the profile, and each part has its title in its own row. `unsold` repeats the item's number.
     assert_uses_all_fields(
         export,
-        &["version", "rank", "committed", "set_aside", "sellable", "profile.parts", "parts.title"],
+        &[
+            "version",
+            "rank",
+            "committed",
+            "set_aside",
+            "sellable",
+            "profile.parts",
+            "parts.title",
+            "unsold.item_number",
+        ],
     );
 }
 

@@ -63,6 +63,22 @@ async fn baskets_refunds_and_kits_wait_for_the_upgrade_and_the_rest_does_not() {
 }
 
 #[tokio::test]
+async fn missing_waits_for_the_upgrade_and_its_key_stays_free() {
+    let shop = Described::open("").await;
+    shop.frontend.catalog.with(|state| state.reset(Level::Ten, vec![book(3, "x", 5)]));
+    shop.play(
+        r#"
+        PATCH /v1/shop {"shipments": true} => 200
+        POST /v1/orders o {"lines": [{"item_number": 3, "quantity": 2}]} => 201
+        POST /v1/orders/o/returns r {"restock": false, "missing": true} => 409 {"type": "/problems/upgrade-required"}
+        POST /v1/orders/o/returns r {"restock": false} => 200 {"state": "returned"}
+        GET /v1/journal?kind=return => 200 {"entries": [{"lines": [{"shelves": null}]}]}
+        "#,
+    )
+    .await;
+}
+
+#[tokio::test]
 async fn the_compatible_surface_sells_a_kit_and_says_why_it_has_no_stock() {
     let shop = play(r#"PATCH /v1/items/1 {"parts": [{"sku": "B", "quantity": 3}]} => 200"#).await.frontend;
     assert_eq!(shop.get("/buy/1").await.body, r#""Record successfully bought""#);

@@ -162,6 +162,24 @@ async fn a_withdrawal_reports_or_ends_holds() {
 }
 
 #[tokio::test]
+async fn a_withdrawal_reports_absent_units_and_its_kits() {
+    let shop = crate::script::play(
+        r#"
+        POST /v1/items {"item_number": 8, "title": "Two", "topic": "x", "cost": 1, "parts": [{"sku": "A", "quantity": 2}]} => 201
+        POST /v1/items {"item_number": 9, "title": "Six", "topic": "x", "cost": 1, "parts": [{"sku": "A", "quantity": 6}]} => 201
+        PATCH /v1/items/1 {"add_quantity": 1} => 200
+        PATCH /v1/items/1 {"add_quantity": 5, "promised": true} => 200
+        POST /v1/orders {"lines": [{"sku": "A", "quantity": 3}, {"sku": "B", "quantity": 1}]} => 201
+        "#,
+    )
+    .await;
+    for (item, headers) in [(1, ["3", "2", "8, 9"]), (3, ["1", "", ""])] {
+        let reply = shop.expect(&format!("DELETE /v1/items/{item}"), NONE, 204, NONE).await;
+        assert_eq!(["committed-units", "absent-units", "broken-kits"].map(|name| reply.header(name)), headers);
+    }
+}
+
+#[tokio::test]
 async fn ending_a_hold_invalidates_its_other_items_even_if_changes_do_not_arrive() {
     for (request, body, status) in [
         ("PUT /v1/items/3/stock", json!({"on_hand": 0, "end_holds": true}), 200),

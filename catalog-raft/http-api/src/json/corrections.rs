@@ -53,4 +53,8 @@ pub struct NewReallocation {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Reason>)]
     pub reason: Option<String>,
+    /// With `"restock": false`, if their location owes units: true if these were not found, false if
+    /// they are damaged and leave the shelf. Without it they are presumed to be missing.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub missing: Option<bool>,
 }

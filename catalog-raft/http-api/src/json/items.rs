@@ -123,6 +123,11 @@ pub struct Item {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(max_items = 30)]
     pub parts: Vec<KitPart>,
+    /// With `stock=true`, for an untracked item whose sales or returns the store has followed: the units on its shelves
+    /// that are not sold.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub unsold: Option<u64>,
 }
 
 /// A page of items.
@@ -280,6 +285,7 @@ impl Item {
             owed,
             promised,
             sellable,
+            unsold,
             ..
         } = stock;
         let (held, on_hand) = (Some(held), on_hand.or(Some(available + held)));
@@ -295,6 +301,7 @@ impl Item {
             owed,
             promised,
             sellable,
+            unsold,
             ..self
         }
     }

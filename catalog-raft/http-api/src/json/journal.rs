@@ -4,7 +4,7 @@ use catalog_model::v2;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{ChangeAt, StockWarning, schema};
+use super::{ChangeAt, ShelfChange, StockWarning, schema};
 use crate::{order_warnings, time::rfc3339};
 
 /// A page of the journal.
@@ -157,6 +157,10 @@ pub struct JournalLine {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub previous_on_shelf: Option<u64>,
+    /// How the whole request has changed this item at each location. If it wrote several lines or entries for the item,
+    /// only the first line has this. Absent in entries from below level 11.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub shelves: Vec<ShelfChange>,
 }
 
 /// How far a stream of the journal has come.
@@ -200,6 +204,7 @@ impl From<&v2::JournalEntry> for JournalEntry {
             warning: order_warnings::of_journal_line(line),
             on_shelf: line.on_shelf,
             previous_on_shelf: line.previous_on_shelf,
+            shelves: line.shelves.iter().map(Into::into).collect(),
         };
         let is_shipment = entry.kind == v2::EntryKind::Shipment || entry.shipment.is_some();
         let order_reference = if is_shipment { &entry.order_reference } else { &entry.reference };

@@ -180,6 +180,10 @@ pub struct Order {
     /// Those of `to_ship` that are not on their shelf, once older orders have theirs. Never in the response to a write.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub waiting_for: Vec<UnitsToShip>,
+    /// Those of `shipped` that needed no shipping, such as postage. They count towards `fulfilment` only if the order
+    /// has no other units. Absent in orders from below level 11.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub without_shipping: Vec<UnitsOfItem>,
 }
 
 /// A line of an order or hold.
@@ -271,6 +275,10 @@ pub struct NewReturn {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub if_returned: Option<Integer>,
+    /// With `"restock": false`, for unshipped units at a location that owes units: true if they were not found, false if
+    /// they are damaged and leave the shelf. Without it they are presumed to be missing.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub missing: Option<bool>,
 }
 
 /// A line of a return, a shipment or a transfer.

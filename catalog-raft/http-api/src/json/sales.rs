@@ -81,7 +81,8 @@ pub struct SalesRow {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub refunded: Option<SalesRefunds>,
-    /// What channels have changed about their amounts afterwards. Present if the period has any correction.
+    /// What channels have changed about their amounts afterwards, and the shares of refunds that returns have moved
+    /// between items. Present if the period has any such amount.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub corrected: Option<SalesCorrections>,
@@ -100,7 +101,8 @@ pub struct SalesTotals {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub refunded: Option<SalesRefunds>,
-    /// What channels have changed about their amounts afterwards. Present if the period has any correction.
+    /// What channels have changed about their amounts afterwards, and the shares of refunds that returns have moved
+    /// between items. Present if the period has any such amount.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub corrected: Option<SalesCorrections>,

@@ -61,6 +61,10 @@ pub struct Stock {
     #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub sellable: Option<Option<u64>>,
+    /// For an untracked item whose sales or returns the store has followed: the units on its shelves that are not sold.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub unsold: Option<u64>,
 }
 
 impl Stock {
@@ -77,6 +81,7 @@ impl Stock {
             owed: (warehouse.owed > 0).then_some(warehouse.owed),
             promised: (warehouse.promised > 0).then_some(warehouse.promised),
             sellable: None,
+            unsold: warehouse.unsold.iter().map(|units| units.quantity).reduce(u64::saturating_add),
             available,
             held,
             on_hand: Some(on_hand),

@@ -105,6 +105,10 @@ pub struct LocationStock {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub promised: Option<u64>,
+    /// If the item has `unsold`: this location's part.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub unsold: Option<u64>,
 }
 
 /// The part of a change that concerns one location.
@@ -119,6 +123,18 @@ pub struct ChangeAt {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub quantity: Option<u64>,
+}
+
+/// How the units of an item have changed at one location.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ShelfChange {
+    /// The location.
+    #[schema(value_type = schema::LocationCode)]
+    pub location: String,
+    /// The change of the units that are physically there.
+    pub shelf_change: i64,
+    /// The change of the units that are sold and not shipped.
+    pub committed_change: i64,
 }
 
 /// Units of an order at one location.
@@ -191,6 +207,16 @@ impl From<&Location> for v2::Location {
     }
 }
 
+impl From<&v2::ShelfChange> for ShelfChange {
+    fn from(change: &v2::ShelfChange) -> Self {
+        Self {
+            location: change.location.to_string(),
+            shelf_change: change.shelf_change,
+            committed_change: change.committed_change,
+        }
+    }
+}
+
 impl LocationStock {
     /// The documents of all locations.
     pub(super) fn all(stock: &v2::WarehouseStock) -> Vec<Self> {
@@ -198,7 +224,9 @@ impl LocationStock {
             let (on_hand, committed) = (available + held, stock.committed.map(|_| committed));
             let on_shelf = committed.map(|_| there.on_shelf());
             let [owed, promised] = [there.owed, there.promised].map(|units| (units > 0).then_some(units));
-            Self { location: location.to_string(), available, held, on_hand, committed, on_shelf, owed, promised }
+            let unsold = stock.unsold.iter().find(|units| units.location == *location).map(|units| units.quantity);
+            let location = location.to_string();
+            Self { location, available, held, on_hand, committed, on_shelf, owed, promised, unsold }
         };
         stock.locations.iter().map(document).collect()
     }

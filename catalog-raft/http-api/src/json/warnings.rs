@@ -9,16 +9,17 @@ use super::schema;
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct StockWarning {
     /// `count-unclear`, `cancellation-unclear`, `delivery-unclear` or `price-unclear`, which `strict_stock` refuses.
-    /// Or `return-unclear`, `counted-since`, `withdrawn-committed` or `shipped-ahead`. For a channel's order also
-    /// `units-kept`, `over-shipped`, `shipped-lowered`, `location-changed`, `parcel-unclear` or `became-kit`.
+    /// Or `return-unclear`, `loss-unclear`, `counted-since`, `count-needed`, `withdrawn-committed` or `shipped-ahead`.
+    /// For a channel's order also `units-kept`, `over-shipped`, `shipped-lowered`, `location-changed`, `parcel-unclear`,
+    /// `became-kit` or `parts-changed`.
     pub code: String,
     /// What was presumed, and how to correct it.
     pub detail: String,
-    /// The item, in `shipped-ahead` and in warnings with a `time`.
+    /// The item, in `shipped-ahead`, `loss-unclear`, `count-needed` and warnings with a `time`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: Option<u64>,
-    /// With `time`: how many units it is about.
+    /// With `time`, and in `loss-unclear` and `count-needed`: how many units it is about.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub quantity: Option<u64>,

@@ -234,6 +234,10 @@ async fn change(mut call: Call) -> Handled {
             ("Live-Holds" = u64, description = "Holds with the item that can still be bought, if there are any."),
             ("Ended-Holds" = u64, description = "Holds that `end_holds` ended, if there were any."),
             ("Committed-Units" = u64, description = "Sold units of the item that are still left to ship, if there are any."),
+            ("Absent-Units" = u64, description = "Sold or held units of the item that are on no shelf, if there are any. \
+                Their orders keep waiting: `ready=false` lists them."),
+            ("Broken-Kits" = String, description = "The numbers of the kits that the item is part of, separated \
+                by commas. They cannot be sold until they get other parts."),
         )),
         (status = 404, description = NO_SUCH_ITEM),
         (status = 409, description = UPGRADE_REQUIRED),

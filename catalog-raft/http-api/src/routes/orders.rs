@@ -159,7 +159,7 @@ async fn place_many(mut call: Call) -> Handled {
     params(OrderId, IdempotencyKey),
     request_body(content = Option<NewReturn>, example = json!({
         "lines": [{"item_number": 1, "quantity": 1}], "restock": true, "reason": "Too small",
-        "location": "main", "unshipped": false, "if_returned": 0,
+        "location": "main", "unshipped": false, "if_returned": 0, "missing": null,
     })),
     responses(
         (status = 200, description = "The order as it is now.", body = Order),
@@ -168,7 +168,7 @@ async fn place_many(mut call: Call) -> Handled {
         (status = 409, description = "`not-bought`: only so many units of `item_number` are `left` of the order. \
             `returns-changed`: the order has `returned` another number than `if_returned`. `order-of-channel`: report it instead. \
             `price-unclear`: with `strict_stock`, name the `line` of an item that was sold at different prices. \
-            `upgrade-required`: `line`, `sku` and `reason` need `catalogctl upgrade finish` first."),
+            `upgrade-required`: `line`, `sku`, `reason` and `missing` need `catalogctl upgrade finish` first."),
     ),
 )]
 async fn return_units(mut call: Call) -> Handled {

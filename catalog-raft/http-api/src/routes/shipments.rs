@@ -163,6 +163,7 @@ async fn counted_since(call: &Call, record: &v2::ShipmentRecord, min_revision: u
     params(OrderId, IdempotencyKey),
     request_body(content = NewReallocation, example = json!({
         "to": "berlin", "from": "main", "lines": [{"item_number": 1, "quantity": 1}], "restock": false, "reason": "Missing",
+        "missing": null,
     })),
     responses(
         (status = 200, description = "The order as it is now.", body = Order),
@@ -173,8 +174,9 @@ async fn counted_since(call: &Call, record: &v2::ShipmentRecord, min_revision: u
 )]
 async fn reallocate(mut call: Call) -> Handled {
     let body = call.json_body(MAX_BODY).await?;
-    call.write(parse_reallocation(call.id()?, &body)?, Some(&call.key()?), |answer| {
-        order(answer).map_err(|mut problem| {
+    let action = parse_reallocation(call.id()?, &body)?;
+    call.write_with_warnings(action, Some(&call.key()?), |answer, warnings| {
+        order_with(answer, warnings).map_err(|mut problem| {
             if problem.code == "not-bought" {
                 problem.detail = problem.detail.replace("of the order to ship", "of the order to move there");
             }

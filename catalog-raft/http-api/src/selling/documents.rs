@@ -120,6 +120,7 @@ impl From<&OrderDetails> for json::Order {
             reported: details.reported.as_deref().map(|order| Box::new(order.into())),
             warnings: details.warnings.iter().map(Into::into).collect(),
             waiting_for: shipping.iter().flat_map(|shipping| &shipping.waiting_for).map(Into::into).collect(),
+            without_shipping: shipping.iter().flat_map(|shipping| &shipping.without_shipping).map(units).collect(),
             currency: details.currency.as_deref().map(Into::into),
             total: order.total(),
             revision: order.version.revision,

@@ -149,18 +149,27 @@ pub(crate) fn parse_return_and_choice(
     content_type: Option<&str>,
     body: &[u8],
 ) -> Result<(Action, bool), Problem> {
-    let json::NewReturn { lines, restock, reason, location, unshipped, if_returned } =
+    let json::NewReturn { lines, restock, reason, location, unshipped, if_returned, missing } =
         parse_optional("a return", content_type, body)?;
     let mut units = Return::new(order, Vec::new(), restock.unwrap_or(true));
     if let Some(lines) = lines {
         set_returned_lines(&mut units, lines)?;
     }
     units.unshipped = unshipped == Some(true);
+    units.missing = check_missing(missing, units.restock)?;
     units.location = optional_code(location.as_deref())?;
     units.reason = body::optional_text("reason", reason, MAX_REASON).map_err(invalid)?;
     let out_of_range = || invalid(format!("if_returned must be an integer from 0 to {MAX_NUMBER}"));
     units.if_returned = if_returned.map(|units| units.at_least(0).ok_or_else(out_of_range)).transpose()?;
     Ok((Action::Return(units), unshipped.is_some()))
+}
+
+/// Refuses `missing` for units that go back on sale, because the sender cannot have meant both.
+pub(crate) fn check_missing(missing: Option<bool>, restock: bool) -> Result<Option<bool>, Problem> {
+    if missing.is_some() && restock {
+        return Err(invalid("missing is for units that are not restocked: set restock to false, or leave missing out"));
+    }
+    Ok(missing)
 }
 
 pub fn parse_refund(order: OrderId, content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {

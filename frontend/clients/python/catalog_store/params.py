@@ -200,6 +200,7 @@ class NewReallocation(TypedDict, total=False):
     lines: Sequence[ReturnLine]
     restock: bool | None
     reason: str | None
+    missing: bool | None
 
 
 class NewRefund(TypedDict, total=False):
@@ -215,6 +216,7 @@ class NewReturn(TypedDict, total=False):
     location: str
     unshipped: bool | None
     if_returned: int | None
+    missing: bool | None
 
 
 class NewShipment(TypedDict, total=False):

@@ -147,6 +147,7 @@ class Item(Document):
     sellable: int | None
     warnings: list[StockWarning] | None
     parts: list[KitPart] | None
+    unsold: int | None
     in_stock: bool
 
 
@@ -228,6 +229,7 @@ class JournalLine(Document):
     warning: StockWarning | None
     on_shelf: int | None
     previous_on_shelf: int | None
+    shelves: list[ShelfChange] | None
 
 
 class KitPart(Document):
@@ -254,6 +256,7 @@ class LocationStock(Document):
     on_shelf: int | None
     owed: int | None
     promised: int | None
+    unsold: int | None
 
 
 class Order(Document):
@@ -282,6 +285,7 @@ class Order(Document):
     returned_total: int | None
     refunded: int | None
     waiting_for: list[UnitsToShip] | None
+    without_shipping: list[UnitsOfItem] | None
 
 
 class OrderEntry(Document):
@@ -472,6 +476,12 @@ class SalesTotals(Document):
     corrected: SalesCorrections | None
 
 
+class ShelfChange(Document):
+    location: str
+    shelf_change: int
+    committed_change: int
+
+
 class Shipment(Document):
     id: int
     lines: list[UnitsToShip]
@@ -514,6 +524,7 @@ class Stock(Document):
     owed: int | None
     promised: int | None
     sellable: int | None
+    unsold: int | None
 
 
 class StockWarning(Document):

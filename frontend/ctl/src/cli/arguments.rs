@@ -144,6 +144,10 @@ pub struct Return {
     /// Do not put the units back into stock
     #[arg(long)]
     pub no_restock: bool,
+    /// Where units are owed: yes if unshipped units were not found, no if they are damaged and leave the shelf
+    #[arg(long, value_name = "yes|no", requires = "no_restock")]
+    #[arg(value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
+    pub missing: Option<bool>,
     /// Take only units that were not shipped
     #[arg(long)]
     pub unshipped: bool,

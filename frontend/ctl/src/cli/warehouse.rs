@@ -179,6 +179,10 @@ pub struct Reallocate {
     /// The units that were committed until now are missing or damaged. Otherwise they can be sold again
     #[arg(long)]
     pub no_restock: bool,
+    /// Where units are owed: yes if these were not found, no if they are damaged and leave the shelf
+    #[arg(long, value_name = "yes|no", requires = "no_restock")]
+    #[arg(value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
+    pub missing: Option<bool>,
     /// The reason.
     #[command(flatten)]
     pub why: ReasonOption,

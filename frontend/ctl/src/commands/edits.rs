@@ -1,5 +1,7 @@
 //! `change` and `withdraw`, of one item or of many.
 
+use std::collections::BTreeSet;
+
 use futures::{StreamExt, stream};
 use http_api::json::{Item, ItemChange};
 use serde::Serialize;
@@ -121,10 +123,14 @@ struct Customers {
     ended_places: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     committed: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    absent: Option<u64>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    broken_kits: Vec<u64>,
 }
 
 impl Customers {
-    fn of(answers: &[Answer], places: u64) -> Self {
+    fn of(answers: &[Answer], places: u64, withdrawn: &[u64]) -> Self {
         let count = |answer: &Answer, name| answer.headers.get(name)?.to_str().ok()?.parse::<u64>().ok();
         let sum = |name: &'static str| answers.iter().filter_map(|answer| count(answer, name)).reduce(|a, b| a + b);
         Self {
@@ -132,6 +138,24 @@ impl Customers {
             ended_holds: sum("ended-holds"),
             committed: sum("committed-units"),
             ended_places: (places > 0).then_some(places),
+            absent: sum("absent-units"),
+            broken_kits: broken_kits(answers, withdrawn),
+        }
+    }
+
+    fn warn(&self) {
+        if let Some(units) = self.absent {
+            warn(format_args!(
+                "sold or held units that are on no shelf: {units}; their orders keep waiting, so find them with \
+                 catalogctl orders --waiting, and pay those customers back"
+            ));
+        }
+        if !self.broken_kits.is_empty() {
+            warn(format_args!(
+                "kits that have lost a part, and cannot be sold: {}; give them other parts with catalogctl change, or \
+                 withdraw them",
+                first_of(&self.broken_kits)
+            ));
         }
     }
 
@@ -152,6 +176,14 @@ impl Customers {
     }
 }
 
+/// Leaves out the kits that were withdrawn together with their parts.
+fn broken_kits(answers: &[Answer], withdrawn: &[u64]) -> Vec<u64> {
+    let lists = answers.iter().filter_map(|answer| answer.headers.get("broken-kits")?.to_str().ok());
+    let numbers = lists.flat_map(|list| list.split(',')).filter_map(|number| number.trim().parse().ok());
+    let kits: BTreeSet<u64> = numbers.collect();
+    kits.into_iter().filter(|kit| !withdrawn.contains(kit)).collect()
+}
+
 pub async fn withdraw(tools: &mut Tools, args: &Withdraw) -> Result<(), Failure> {
     #[derive(Serialize)]
     struct Withdrawn {
@@ -169,6 +201,7 @@ pub async fn withdraw(tools: &mut Tools, args: &Withdraw) -> Result<(), Failure>
         let query = args.end_holds.then(|| ("end_holds", "true".to_owned()));
         StoreRequest::delete(path_with(&format!("/v1/items/{number}"), query), key)
     };
+    let mut withdrawn = Vec::new();
     let (item_number, places, answers) = if let Some(item) = args.selection.single() {
         let number = tools.number_to_change(item, &key).await?;
         let places = effects::places(&tools.store, number).await;
@@ -178,14 +211,16 @@ pub async fn withdraw(tools: &mut Tools, args: &Withdraw) -> Result<(), Failure>
         if args.selection.preview {
             return selection::preview(tools, &items, "withdrawn");
         }
+        withdrawn.extend(items.iter().map(|item| item.item_number));
         (
             None,
             places_of(&tools.store, &items).await,
             selection::send_each(tools, &items, &key, "withdrawn", request).await?,
         )
     };
-    let (customers, revision) =
-        (Customers::of(&answers, places), answers.iter().filter_map(|answer| answer.revision).max());
+    let customers = Customers::of(&answers, places, &withdrawn);
+    let revision = answers.iter().filter_map(|answer| answer.revision).max();
+    customers.warn();
     if tools.out.is_json() {
         let items = item_number.is_none().then_some(answers.len());
         return tools.out.json(&Withdrawn { item_number, items, withdrawn: true, revision, customers });

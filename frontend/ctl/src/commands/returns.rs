@@ -43,6 +43,7 @@ pub async fn take_back(tools: &mut Tools, units: &Return) -> Result<(), Failure>
         reason: units.why.reason.clone(),
         location: units.location.clone(),
         unshipped,
+        missing: units.missing,
     });
     let path = key::path("/v1/orders", &units.order) + "/returns";
     let request = StoreRequest::post(path, body, &key.text).repeated(key.is_given);
@@ -79,8 +80,10 @@ pub async fn cancel(
     let is_unclear = |warning: &StockWarning| warning.code == "cancellation-unclear";
     cancelled.warnings.retain(|warning| !(is_presumed && is_unclear(warning)));
     // Servers of release 1.1.0 send neither warnings nor shipments.
-    let is_unrecorded =
-        |order: &Order| order.shipments.is_empty() && order.shipped.as_ref().is_some_and(|lines| !lines.is_empty());
+    let is_unrecorded = |order: &Order| {
+        order.shipments.is_empty()
+            && order.shipped.iter().flatten().any(|units| needs_shipping(order, units.item_number))
+    };
     if restock_shipped.is_none()
         && (cancelled.warnings.iter().any(is_unclear) || cancelled.order.as_ref().is_some_and(is_unrecorded))
     {
@@ -156,12 +159,19 @@ async fn ask_which_units(tools: &mut Tools, key: &str, lines: &[UnitsToReturn]) 
     Ok(Some(!shipped))
 }
 
+/// Units such as postage count as shipped, but cannot be back on a shelf.
+fn needs_shipping(order: &Order, item_number: u64) -> bool {
+    order.without_shipping.iter().all(|units| units.item_number != item_number)
+}
+
 /// `None` if no unit of the order is with its customer.
 async fn ask_about_shipped(tools: &Tools, key: &str) -> Result<Option<bool>, Failure> {
     let Some(order) = read_order(tools, key).await? else { return Ok(None) };
     let Some(to_ship) = &order.to_ship else { return Ok(None) };
-    let here = to_ship.iter().map(|units| units.quantity).chain(order.returned.iter().map(|units| units.quantity));
-    let out = here.fold(order.lines.iter().map(|line| line.quantity).sum(), u64::saturating_sub);
+    let sold = order.lines.iter().filter(|line| needs_shipping(&order, line.item_number));
+    let returned = order.returned.iter().filter(|units| needs_shipping(&order, units.item_number));
+    let here = to_ship.iter().map(|units| units.quantity).chain(returned.map(|units| units.quantity));
+    let out = here.fold(sold.map(|line| line.quantity).sum(), u64::saturating_sub);
     (out > 0)
         .then(|| prompt::yes_or_no(format_args!("the order has {out} shipped: are they back on the shelf?")))
         .transpose()

@@ -16,6 +16,7 @@ use crate::{
     import::{listing, plan, source::Source},
     key::{self, Key},
     output::{bar, warn},
+    warnings,
 };
 
 const CONCURRENT_REQUESTS: usize = 16;
@@ -119,7 +120,10 @@ pub async fn send_each(
     while let Some((number, result)) = results.next().await {
         progress.inc(1);
         match result {
-            Ok(answer) => answers.push(answer),
+            Ok(answer) => {
+                progress.suspend(|| warnings::print(&answer));
+                answers.push(answer);
+            }
             Err(RequestError::Refused { problem, .. }) if !matches!(problem.status, 401 | 403) => {
                 refusals.push(format!("\nitem {number}: {}", advice::of(&problem)));
             }

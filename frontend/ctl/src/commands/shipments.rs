@@ -109,7 +109,8 @@ pub async fn shipment(tools: &mut Tools, action: ShipmentAction) -> Result<(), F
 
 pub async fn reallocate(tools: &mut Tools, args: Reallocate) -> Result<(), Failure> {
     let (key, lines, restock) = (args.key.get(), unpriced_lines(&args.lines)?, Some(!args.no_restock));
-    let body = body(&NewReallocation { to: args.to, from: args.from, lines, restock, reason: args.why.reason });
+    let Reallocate { to, from, missing, .. } = args;
+    let body = body(&NewReallocation { to, from, lines, restock, reason: args.why.reason, missing });
     send(tools, StoreRequest::post(key::path("/v1/orders", &args.order) + "/reallocations", body, &key.text), &key)
         .await
 }

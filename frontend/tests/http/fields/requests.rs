@@ -24,6 +24,8 @@ const MORE_REQUESTS: &str = r#"
     POST /v1/orders/other/returns {"lines": [{"line": "a", "sku": "A", "quantity": 1}, {"line": "b", "item_number": 1, "quantity": 1}]}
     PATCH /v1/items/1 {"parts": [{"sku": "A", "quantity": 1}, {"item_number": 3, "quantity": 1}]}
     POST /v1/orders/other/returns {"lines": [{"sku": "A", "quantity": 1}]}
+    POST /v1/orders/0198c5e0-0000-7000-8000-000000000001/returns {"restock": false, "missing": true}
+    POST /v1/orders/0198c5e0-0000-7000-8000-000000000001/reallocations {"to": "north", "restock": false, "missing": true}
     POST /v1/orders/other/shipments {"lines": [{"sku": "A", "quantity": 1}]}
     POST /v1/orders/other/shipments/2/cancel
     POST /v1/orders/other/reallocations {"to": "north", "lines": [{"sku": "A", "quantity": 1}]}

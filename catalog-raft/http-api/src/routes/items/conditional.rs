@@ -56,12 +56,10 @@ pub(super) async fn write(
             key.id = CommandId::from_key(&format!("{}/{version}", key.id)).expect("digits and hyphens are a key");
             if_match = Some(version);
         } else {
-            let committed = notes::committed(&decided).first().map(|line| line.quantity);
+            let headers = notes::withdrawal_headers(&decided);
             let warnings = notes::warnings(&decided);
             let mut response = call.write_response(decided, Some(&key), |answer| draft(answer, warnings));
-            if let Some(units) = committed {
-                response.headers_mut().insert("committed-units", units.into());
-            }
+            response.headers_mut().extend(headers);
             return Ok(response);
         }
     }

@@ -101,6 +101,7 @@ pub fn describe(action: &Action) -> Option<Value> {
         Action::Return(units) => json!({
             "order": units.order.to_string(), "returned": describe_returned(units), "restock": units.restock,
             "reason": units.reason, "location": units.location, "unshipped": units.unshipped.then_some(true),
+            "missing": units.missing,
         }),
         Action::Refund(refund) => json!({
             "order": refund.order.to_string(), "refunded": refund.amount, "line": refund.line, "reason": refund.reason,
@@ -123,7 +124,7 @@ pub fn describe(action: &Action) -> Option<Value> {
         }
         Action::Reallocate(units) => json!({
             "order": units.order.to_string(), "reallocated": describe_lines(&units.lines, &units.sku_lines), "from": units.from,
-            "to": units.to, "restock": units.restock, "reason": units.reason,
+            "to": units.to, "restock": units.restock, "reason": units.reason, "missing": units.missing,
         }),
         Action::Transfer(transfer) => json!({
             "from": transfer.from, "to": transfer.to, "lines": describe_lines(&transfer.lines, &transfer.sku_lines),
