@@ -6,7 +6,7 @@ import { authorization, otherToken, wantsToken } from "./token.js";
 const PATIENCE_MS = 15_000;
 
 /**
- * Sends a request. Returns `{status, data, source, revision}`. `source` says in a few words where the answer came from.
+ * Sends a request. Returns `{status, data, headers, source, revision}`. `source` says briefly where the answer came from.
  * A request that needs a token waits until the user has given one, unless it `isOptional`.
  */
 export async function ask(path, options = {}) {
@@ -50,7 +50,7 @@ async function askOnce(path, sent, { method = "GET", body, key, signal, minRevis
   });
   const text = await response.text();
   const data = text ? JSON.parse(text) : null;
-  return { status: response.status, data, ...origin(response.headers, method) };
+  return { status: response.status, data, headers: response.headers, ...origin(response.headers, method) };
 }
 
 /** As `ask`, but throws an error for customers if the status is not 200. */

@@ -118,7 +118,7 @@ export const editSale = (item, waiting) => openEditor(item, {
 export async function withdrawItem(item) {
   const { waiting } = await get(`/v1/items/${item.item_number}/waiting-list`).catch(() => ({}));
   const toShip = item.committed ? ` You still have ${many(item.committed, "unit")} to ship.` : "";
-  const absent = item.owed || item.promised ? " Its owed and promised units are forgotten." : "";
+  const absent = item.owed || item.promised ? " Its owed and promised units are forgotten, so pay back the customers who wait for them." : "";
   const endHolds = checkField("end_holds", `Release its holds (${many(item.held, "unit")})`, false, "Otherwise they can still be bought.");
   openForm({
     title: "Withdraw this item?",

@@ -1,6 +1,6 @@
 //! The warnings of orders, in words for staff. The store's own `detail` is for whoever writes a connector.
 
-import { h, isolated, many } from "../dom.js";
+import { count, h, isolated, many } from "../dom.js";
 import { fullTitle } from "../variants.js";
 import { dateTime } from "./format.js";
 import { locationName } from "./locations.js";
@@ -26,6 +26,8 @@ const TEXTS = {
     + `stock${at}. Count the item at both locations.`,
   "parcel-unclear": (units, at) => `A shipment here and one in the channel were taken for the same parcel, so ${units} `
     + `went back into stock${at}. If two parcels left, count the item.`,
+  "parts-changed": (units, at) => `A kit was taken back, so ${units} of this part went into stock${at}. `
+    + "The kit’s parts have been changed, so check what came back, and count those items.",
 };
 
 /** @type {(warning: Warning, place?: string) => string} */
@@ -64,7 +66,15 @@ export function newWarningRemark(before, after) {
 export function warningsOfWrite(response) {
   /** @type {Warning[]} */
   const warnings = response?.warnings ?? [];
-  return warnings.filter(({ time }) => !time).map(({ code, detail, item_number = 0 }) => {
+  return warnings.filter(({ time }) => !time).map(({ code, detail, item_number = 0, quantity = 0 }) => {
+    if (code === "count-needed") {
+      const cause = `item #${item_number} is tracked again with ${count(quantity)} available, but the store may have missed sales or returns`;
+      return { code, detail: `${cause} while it was not tracked. Count it` };
+    }
+    if (code === "loss-unclear") {
+      const cause = `the store took ${many(quantity, "unit")} of “${isolated(fullTitle(lineOf(response, item_number)))}” as not found`;
+      return { code, detail: `${cause}, and left its shelf as it was. If the goods were there and damaged, count the item` };
+    }
     if (code !== "shipped-ahead") return { code, detail };
     const title = isolated(fullTitle(lineOf(response, item_number)));
     const taken = `order ${orderName(response)} took units of “${title}” from an older order, which now has to wait`;

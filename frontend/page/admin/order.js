@@ -13,7 +13,7 @@ import { orderSums, soldTable } from "./order-lines.js";
 import { orderTimeline } from "./order-timeline.js";
 import { newWarningRemark, warningsCard } from "./order-warnings.js";
 import { orderSearch } from "./orders.js";
-import { customerOf, netOf, orderName, orderStatus, returnedTotal, unitsIn } from "./purchases.js";
+import { customerOf, goodsOf, netOf, orderName, orderStatus, returnedTotal, unitsIn } from "./purchases.js";
 import { refundOrder } from "./refund.js";
 import { get, unlessMissing } from "./requests.js";
 import { returnChoosers } from "./return-lines.js";
@@ -35,11 +35,18 @@ const summary = (units, amount, { currency }) => `${many(units, "unit")} worth $
 function returnItems(order, locations) {
   const choosers = returnChoosers(order);
   const cap = order.refunded ? ` After the refunds of ${money(order.refunded, order.currency)}, a return is worth at most what is left.` : "";
-  const isMixed = order.to_ship?.length && order.shipped?.length;
+  const isMixed = order.fulfilment === "partly-shipped";
   const which = choiceField("unshipped", "These units", [["no", "Were shipped, and have come back"], ["yes", "Were not shipped"]], "Say whether these units were shipped.");
+  const restock = checkField("restock", "Put back into stock", true, "Turn this off for damaged or missing goods.");
+  const loss = selectField("missing", "The unshipped units", [["", "Not known"], ["yes", "Were not found"], ["no", "Are damaged"]]);
+  const hasUnshipped = unitsIn(order.to_ship) > 0;
+  const showLoss = () => (loss.element.hidden = !hasUnshipped || restock.read() || (isMixed && which.element.querySelector("select")?.value !== "yes"));
+  [restock, which].forEach(({ element }) => element.addEventListener("change", showLoss));
+  showLoss();
   const options = [
     ...(isMixed ? [{ ...which, read: () => which.read() === "yes" }] : []),
-    checkField("restock", "Put back into stock", true, "Turn this off for damaged or missing goods."),
+    restock,
+    { ...loss, read: () => (loss.element.hidden || !loss.read() ? null : loss.read() === "yes") },
     ...(locations.length && order.fulfilment !== "unshipped" ? [selectField("location", isMixed ? "Location of shipped units" : "Location", [["", "Where they came from"], ...locationChoices(locations)])] : []),
     reasonField("too small"),
   ];
@@ -51,9 +58,12 @@ function returnItems(order, locations) {
     write: () => {
       const lines = choosers.flatMap(({ read }) => read()).filter(({ quantity }) => quantity > 0);
       if (lines.length === 0) invalid("Enter how many units come back.");
-      const body = { lines, ...valuesOf(options) };
+      const { missing, ...values } = valuesOf(options);
+      const plain = { lines, ...values };
+      const guarded = { ...plain, if_returned: unitsIn(order.returned) };
+      const olderBodies = missing === undefined ? [plain] : [guarded, plain];
       const done = `Returned items from order ${orderName(order)}.`;
-      return { method: "POST", path: `/v1/orders/${order.id}/returns`, body: { ...body, if_returned: unitsIn(order.returned) }, olderBodies: [body], done };
+      return { method: "POST", path: `/v1/orders/${order.id}/returns`, body: { ...guarded, missing }, olderBodies, done };
     },
     // Only the store knows what a return is worth, after remainders and refunds.
     onDone: (after) => {
@@ -67,7 +77,7 @@ function returnItems(order, locations) {
 /** @param {Order} order */
 async function cancelOrder(order) {
   const reason = reasonField("ordered twice");
-  const out = order.fulfilment ? unitsKept(order) - unitsIn(order.to_ship) : 0;
+  const out = order.fulfilment ? unitsIn(goodsOf(order, order.lines)) - unitsIn(goodsOf(order, order.returned)) - unitsIn(order.to_ship) : 0;
   const shipped = choiceField("restock_shipped", `The ${many(out, "shipped unit")}`, [["no", "Not back"], ["yes", "Back on the shelf"]], "Say whether the shipped units are back.");
   // Any other shop presumes that they are back, and may be too old to be told so.
   const isStrict = out > 0 && (await get("/v1/shop").then((shop) => shop.strict_stock, () => true));

@@ -18,10 +18,17 @@ export const ORDER_STATES = {
 };
 
 /** @type {(order: import("./types.js").Order) => import("./types.js").Child} */
-function shippingStatus({ to_ship, shipped }) {
-  if (to_ship?.length) return badge(shipped?.length ? "Partly shipped" : "To ship", "info");
-  return shipped?.length ? badge("Shipped") : null;
+function shippingStatus({ to_ship, fulfilment }) {
+  if (to_ship?.length) return badge(fulfilment === "partly-shipped" ? "Partly shipped" : "To ship", "info");
+  return fulfilment === "shipped" ? badge("Shipped") : null;
 }
+
+/**
+ * Leaves out the units that count as shipped only because they need no shipping, such as postage.
+ * @type {(order: import("./types.js").Order, units?: import("./types.js").Units[]) => import("./types.js").Units[]}
+ */
+export const goodsOf = ({ without_shipping }, units = []) =>
+  units.filter(({ item_number }) => unitsIn(without_shipping, item_number) === 0);
 
 /**
  * The units that an order lacks at one location, or at all.

@@ -115,7 +115,7 @@ export function reallocate(order, locations) {
   const options = [
     ...(sources.length > 1 ? [choiceField("from", "Old location", locationChoices(sources), "Choose the old location.")] : []),
     choiceField("to", "New location", locationChoices(targets), "Choose the new location."),
-    choiceField("restock", "Units at the old location", [["yes", "Are there, and can be sold again"], ["no", "Are missing or damaged"]], "Say what became of the units at the old location."),
+    choiceField("restock", "Units at the old location", [["yes", "Are there, and can be sold again"], ["no", "Were not found"], ["damaged", "Are damaged"]], "Say what became of the units at the old location."),
     reasonField("not found on the shelf"),
   ];
   openForm({
@@ -126,7 +126,10 @@ export function reallocate(order, locations) {
     write: () => {
       const [lines, values] = [units.read(), valuesOf(options)];
       const done = `${locationName(locations, values.to)} now ships ${many(unitsIn(lines), "unit")} of order ${orderName(order)}.`;
-      return { method: "POST", path: `/v1/orders/${order.id}/reallocations`, body: { ...values, lines, restock: values.restock === "yes" }, done };
+      const path = `/v1/orders/${order.id}/reallocations`;
+      const body = { ...values, lines, restock: values.restock === "yes" };
+      if (body.restock) return { method: "POST", path, body, done };
+      return { method: "POST", path, body: { ...body, missing: values.restock === "no" }, olderBodies: [body], done };
     },
     explain: ({ code, facts }) => (code === "below-zero" ? tooFew(locations, facts) : undefined),
   });

@@ -7,8 +7,10 @@ import { MAX_UNITS, checkField, choiceField, invalid, reasonField, selectField, 
 import { signed } from "./format.js";
 import { locationChoices, locationFields, locationName, stockTable } from "./locations.js";
 import { waitingOrderNames } from "./order-numbers.js";
+import { warningsOfWrite } from "./order-warnings.js";
 import { canBePromised, promiseUnits, takePromiseBack } from "./promises.js";
 import { askingFirst, measureOf, recorded } from "./scan/units.js";
+import { forgetWarnings } from "./warnings.js";
 import { actions, button, card, stats, toast } from "./widgets.js";
 import { send } from "./writes.js";
 
@@ -63,8 +65,9 @@ function writeOff(item, locations) {
   });
 }
 
-/** @type {(item: Item) => Promise<unknown>} */
-const startTracking = ({ item_number, title }) => send({ method: "PATCH", path: `/v1/items/${item_number}`, body: { tracked: true }, done: `“${title}” is tracked now.` })
+/** @type {(item: Item, isAllCounted: boolean) => Promise<unknown>} After a count, which may have left out other locations. */
+const startTracking = ({ item_number, title }, isAllCounted) => send({ method: "PATCH", path: `/v1/items/${item_number}`, body: { tracked: true }, done: `“${title}” is tracked now.` })
+  .then((after) => isAllCounted && forgetWarnings(warningsOfWrite(after).filter(({ code }) => code === "count-needed")))
   .catch((error) => toast(`“${title}” is still not tracked: ${error.message}`));
 
 /** @type {(item: Item, locations: Location[]) => void} */
@@ -111,7 +114,7 @@ function recount(item, locations) {
       }
       return { method: "PUT", path: `${path}/stock`, body: { ...values, [member]: isDifference ? Math.max(now + difference, 0) : counted, [`if_${member}`]: now }, done };
     },
-    onDone: () => !item.tracked && track.read() && startTracking(item),
+    onDone: () => !item.tracked && track.read() && startTracking(item, locations.length === 0),
     explain: async ({ code, facts }) => {
       if (code === "below-held" || code === "below-committed") shortage.ask();
       if (code === "below-held") {

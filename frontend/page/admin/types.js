@@ -64,7 +64,7 @@
 /** @typedef {{waiting_for?: (Units & UnitsAt)[], warnings?: Warning[]}} Alerts */
 /** @typedef {{code: string, detail: string, time?: string, line?: string} & Partial<Units & UnitsAt>} Warning */
 /** @typedef {{id: string, lines: Line[], total: number, currency?: string, time: string, state: string, customer?: string, note?: string, reference?: string, channel?: string, erased?: boolean} & Basket} Purchase */
-/** @typedef {Purchase & Credits & Alerts & {returned?: Units[], fulfilment?: string, shipped?: Units[], to_ship?: (Units & UnitsAt)[], references?: string[], shipments?: Shipment[], reported?: Report}} Order */
+/** @typedef {Purchase & Credits & Alerts & {returned?: Units[], fulfilment?: string, shipped?: Units[], without_shipping?: Units[], to_ship?: (Units & UnitsAt)[], references?: string[], shipments?: Shipment[], reported?: Report}} Order */
 /**
  * @typedef {object} Report
  * @property {number} version

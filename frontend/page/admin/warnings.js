@@ -1,6 +1,6 @@
 //! The warnings in the store's answers to writes. They ask for a correction, so they stay until they are dismissed.
 
-import { byId, count, h } from "../dom.js";
+import { byId, count, h, many } from "../dom.js";
 import { patch } from "./live.js";
 import { button } from "./widgets.js";
 
@@ -30,6 +30,23 @@ function draw() {
     warnings.size > shown.length && h("div", { class: "notice" },
       h("p", {}, `${count(warnings.size - shown.length)} more will appear as you dismiss these.`), button("Dismiss all", dismissAll)),
   ]);
+}
+
+/** @type {(path: string, headers: Headers) => Warning[]} Its response has no body. */
+export function warningsOfWithdrawal(path, headers) {
+  const item = `item #${path.match(/\/items\/(\d+)/)?.[1]}`;
+  const absent = Number(headers.get("absent-units"));
+  const kits = headers.get("broken-kits")?.replace(/\d+/g, "#$&");
+  const found = [];
+  if (absent) {
+    const cause = `the withdrawn ${item} lacks ${many(absent, "sold or held unit")}, so some orders keep waiting`;
+    found.push({ code: "absent-units", detail: `${cause}. Find them under Orders with the filter “Waiting”, and pay those customers back` });
+  }
+  if (kits) {
+    const cause = `these kits cannot be sold without the withdrawn ${item}: ${kits}`;
+    found.push({ code: "broken-kits", detail: `${cause}. Give them other parts, or withdraw them` });
+  }
+  return found;
 }
 
 /** @param {Warning[]} [added] */

@@ -8,7 +8,7 @@ import { isolateQuoted } from "./format.js";
 import { patch, refreshPanels } from "./live.js";
 import { warningsOfWrite } from "./order-warnings.js";
 import { Problem, readFrom, retrying } from "./requests.js";
-import { showWarnings } from "./warnings.js";
+import { showWarnings, warningsOfWithdrawal } from "./warnings.js";
 import { button, toast } from "./widgets.js";
 
 /**
@@ -85,7 +85,7 @@ export async function attempt({ method, path, body, olderBodies = [] }, key) {
       throw problem;
     }
     readFrom(answer.revision ?? 0);
-    showWarnings(warningsOfWrite(answer.data));
+    showWarnings([...warningsOfWrite(answer.data), ...warningsOfWithdrawal(path, answer.headers)]);
     return answer.data;
   }
 }

@@ -152,3 +152,27 @@ async fn mistakes_are_corrected() {
     admin.sees(VIEW, "Needs shipping No").await;
     admin.has_no_errors().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_damaged_unit_leaves_the_shelf_and_a_withdrawal_warns_of_the_order_that_waits() {
+    let Some(admin) = Admin::start("admin-damaged", Options::single()).await else { return };
+    admin.patch("/v1/shop", json!({"shipments": true})).await;
+    let order = json!({"lines": [{"item_number": 1, "quantity": 1}]});
+    let id = admin.create("/v1/orders", order.clone()).await;
+    admin.create("/v1/orders", order).await;
+    admin.write(Method::PUT, "/v1/items/1/stock", json!({"on_shelf": 1, "accept_shortage": true})).await;
+
+    admin.visit(&format!("orders/{id}"), "To ship").await;
+    admin.choose("Return items").await;
+    admin.click("[name=restock]").await;
+    admin.select("missing", "no").await;
+    admin.save().await;
+    let stock = admin.get("/v1/items/1/stock?read=linearizable").await;
+    assert_eq!((&stock["on_shelf"], &stock["owed"]), (&json!(0), &json!(1)));
+
+    admin.visit("items/1", "Orders that wait").await;
+    admin.choose_more("Withdraw").await;
+    admin.save().await;
+    admin.sees(".warnings", "the withdrawn item #1 lacks 1 sold or held unit").await;
+    admin.has_no_errors().await;
+}

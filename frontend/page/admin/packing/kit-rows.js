@@ -6,7 +6,7 @@
 import { count, h } from "../../dom.js";
 import { keptOfPart, partsOf } from "../../sold.js";
 import { fullTitle } from "../../variants.js";
-import { unitsIn } from "../purchases.js";
+import { goodsOf, unitsIn } from "../purchases.js";
 import { byItem, dueAt, sourcesOf, without } from "./parcels.js";
 
 /** @typedef {import("../types.js").Order} Order */
@@ -17,7 +17,9 @@ import { byItem, dueAt, sourcesOf, without } from "./parcels.js";
 /** @typedef {{line: SoldLine, complete: number, parts: Units[]}} Kit `complete` is 0 if parts are missing */
 
 /** @type {(order: Order) => OpenLine[]} Without the parts that need no shipping. */
-function openLines({ basket = [], fulfilment, shipped = [], to_ship = [] }) {
+function openLines(order) {
+  const { basket = [], fulfilment, to_ship = [] } = order;
+  const shipped = goodsOf(order, order.shipped);
   const ships = (/** @type {Units} */ part) => !fulfilment || unitsIn([...shipped, ...to_ship], part.item_number) > 0;
   return basket.map((line) => ({
     line,

@@ -4,7 +4,7 @@ import { count, h, isolated, many } from "../../dom.js";
 import { shopName } from "../../settings.js";
 import { dateTime } from "../format.js";
 import { loadLocations, locationName } from "../locations.js";
-import { linesOf, orderName } from "../purchases.js";
+import { goodsOf, linesOf, orderName } from "../purchases.js";
 import { get, unlessMissing } from "../requests.js";
 import { barcode } from "../scan/code128.js";
 import { link } from "../widgets.js";
@@ -56,7 +56,7 @@ export function slip({ order, location, lines, shipment }, locations) {
     paperTable("Also ordered: in this parcel if ticked", [...UNIT_COLUMNS, ["Packed", tickBox, "box"]], unmatchedOf(order)),
     isToShip ? section("Follows later", without(dueHere, lines), [...before, lines]) : section("Follows later", dueAt(order), parcelsBefore(order)),
     isToShip && section("Comes in another parcel", without(dueAt(order), dueHere), before.length > 1 ? parcelsBefore(order) : [...before, dueHere]),
-    location && section("Sent separately", without(order.shipped ?? [], shipment?.lines ?? []), shipment && before.length === 0 ? [lines] : []),
+    location && section("Sent separately", without(goodsOf(order, order.shipped), shipment?.lines ?? []), shipment && before.length === 0 ? [lines] : []),
     order.note && h("div", { class: "note" }, h("h3", {}, "Note"), h("p", { dir: "auto" }, order.note)));
 }
 

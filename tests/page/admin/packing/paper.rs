@@ -141,3 +141,20 @@ async fn the_pick_list_and_the_slips_say_what_is_in_each_parcel() {
     assert!(admin.print("pick-list-long").await > 1);
     admin.has_no_errors().await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn postage_is_on_no_slip_and_a_cancellation_does_not_ask_about_it() {
+    let Some(admin) = Admin::start("admin-postage", Options::single()).await else { return };
+    admin.patch("/v1/shop", json!({"shipments": true, "strict_stock": true})).await;
+    admin.patch("/v1/items/1", json!({"sku": "BOOK"})).await;
+    admin.patch("/v1/items/2", json!({"sku": "POSTAGE", "tracked": false, "requires_shipping": false})).await;
+    let id = admin.order("1001", &[(1, 1), (2, 1)]).await;
+
+    admin.visit("pack/slips", "Packing slip for order 1001").await;
+    assert_eq!(admin.slips().await, json!([["In this parcel of order 1001: BOOK 1"]]));
+    admin.visit(&format!("orders/{id}"), "To ship").await;
+    admin.choose("Cancel order").await;
+    admin.save().await;
+    assert_eq!(admin.get(&format!("/v1/orders/{id}?read=linearizable")).await["state"], "cancelled");
+    admin.has_no_errors().await;
+}
