@@ -23,6 +23,8 @@
 //! * An answer that shows a kit also has the tags of the kit's parts, and is compared with them at each lookup. An
 //!   outcome names only the parts that it has changed, and not the kits that follow from them.
 //! * An answer with stock has the tags of all items that it shows, and stock events invalidate it too.
+//! * Every stock event invalidates a list that is filtered by stock, even if it shows none. When a location begins or ceases
+//!   to sell, the filter follows at once, but the items' own changes come in later revisions.
 
 mod key;
 mod stock;
@@ -119,7 +121,7 @@ impl<V: Clone> Cache<V> {
         if self.applied < self.searches_from && matches!(key, CacheKey::Search(_) | CacheKey::Page(_)) {
             return None;
         }
-        if key.shows_stock() && !self.stock.may_be_served(self.applied) {
+        if key.depends_on_stock() && !self.stock.may_be_served(self.applied) {
             return None;
         }
         if let CacheKey::Page(_) = key {
@@ -310,7 +312,8 @@ impl<V: Clone> Cache<V> {
             }
         };
         let of_stock = if key.shows_stock() { shown().max(self.stock.last(owners, &self.tombstones)) } else { 0 };
-        noted.max(of_owners.unwrap_or(0)).max(of_stock).max(self.known_from)
+        let of_selection = if key.selects_by_stock() { self.stock.last(None, &self.tombstones) } else { 0 };
+        noted.max(of_owners.unwrap_or(0)).max(of_stock).max(of_selection).max(self.known_from)
     }
 
     fn drop_below(&mut self, key: &CacheKey, revision: Revision) {

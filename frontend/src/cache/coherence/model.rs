@@ -3,12 +3,17 @@
 //!
 //! The model keeps all versions of every item. So it knows the range of revisions in which an answer was true for
 //! an item. This range must not end before any revision of the item that the front end had revealed when the read
-//! began, or that was acknowledged elsewhere longer ago than the freshness bound.
+//! began, or that was acknowledged elsewhere longer ago than the freshness bound. The same holds for
+//! the selection of a page that is filtered by stock, which can change while no item does.
 
-use std::{collections::BTreeMap, ops::RangeInclusive};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::RangeInclusive,
+};
 
 use catalog_model::{
     Action, Answer, Change, Event, Item, ItemNumber, Line, Order, OrderLine, Outcome, Revision, Version,
+    stock_events::StockEvent,
     v2::{self, ItemQuery},
 };
 use proptest::prelude::*;
@@ -24,6 +29,8 @@ const ITEMS: ItemNumber = 3;
 const SKU: &str = "A";
 /// Which item has the SKU is tracked like one more item, with this number.
 const OWNERSHIP: ItemNumber = 0;
+/// So is which items are in stock.
+const SELECTION: ItemNumber = ITEMS + 1;
 const TOPICS: u64 = 2;
 const BOUND: Micros = 10;
 
@@ -51,6 +58,8 @@ enum Step {
         here: bool,
         ack: usize,
     },
+    /// A location begins or ceases to sell, by a write elsewhere. That has a stock event, and changes no item yet.
+    SwitchLocation,
     /// A buy made here that is refused. Only the revision changes.
     Refused {
         item: ItemNumber,
@@ -106,6 +115,8 @@ struct World {
     /// The item that has the SKU from each revision on.
     owners: BTreeMap<Revision, Option<ItemNumber>>,
     events: Vec<Event>,
+    /// The revisions that have a stock event.
+    switches: BTreeSet<Revision>,
     last: Revision,
     /// The writes made elsewhere: when they were acknowledged, and their item.
     committed: BTreeMap<Revision, (Micros, ItemNumber)>,
@@ -120,22 +131,26 @@ struct World {
     revealed: Vec<Revision>,
     hits: usize,
     sku_hits: usize,
+    selection_hits: usize,
 }
 
 impl World {
     fn new(tombstones: usize) -> Self {
         let first = State { topic: 0, named: 1 };
+        let mut cache = Cache::new(Bounds { entries: 8, weight: 1000, tombstones }, 1);
+        cache.apply_stock(Some(&[]), 1);
         Self {
             now: 100,
             step: 0,
-            versions: (0..=ITEMS).map(|_| BTreeMap::from([(1, first.clone())])).collect(),
+            versions: (0..=SELECTION).map(|_| BTreeMap::from([(1, first.clone())])).collect(),
             owners: BTreeMap::from([(0, Some(1))]),
             events: Vec::new(),
+            switches: BTreeSet::new(),
             last: 1,
             committed: BTreeMap::new(),
             live: true,
             delivered: 0,
-            cache: Cache::new(Bounds { entries: 8, weight: 1000, tombstones }, 1),
+            cache,
             coherence: {
                 let coherence = Coherence::new(BOUND);
                 coherence.advance(1);
@@ -146,9 +161,10 @@ impl World {
             pending_reads: Vec::new(),
             acks: Vec::new(),
             indexes: Vec::new(),
-            revealed: vec![1; ITEMS as usize + 1],
+            revealed: vec![1; SELECTION as usize + 1],
             hits: 0,
             sku_hits: 0,
+            selection_hits: 0,
         }
     }
 
@@ -156,6 +172,7 @@ impl World {
     fn valid_range(&self, key: &CacheKey, item: ItemNumber, at: Revision) -> RangeInclusive<Revision> {
         let versions = &self.versions[item as usize];
         let portion = |state: &State, changed: Revision| match key {
+            _ if item == SELECTION => Some(changed),
             CacheKey::Search(topic) => (**topic == *topic_name(state.topic)).then_some(state.named),
             CacheKey::Page(page) => {
                 page.topic.as_ref().is_none_or(|topic| **topic == *topic_name(state.topic)).then_some(changed)
@@ -178,6 +195,7 @@ impl World {
         match step {
             Step::Write { item, topic, here, ack } => self.write(*item, *topic, *here, *ack),
             Step::MoveSku { item, here, ack } => self.move_sku(*item, *here, *ack),
+            Step::SwitchLocation => self.switch_location(),
             Step::Refused { item } => self.refuse(*item),
             Step::Deliver { events } => (0..*events).for_each(|_| self.deliver()),
             Step::Read { key, served_after, ahead, done_after, min_ahead } => {
@@ -228,6 +246,14 @@ impl World {
         self.versions[OWNERSHIP as usize].insert(self.last, State { topic: 0, named: self.last });
     }
 
+    fn switch_location(&mut self) {
+        self.last += 1;
+        self.versions[SELECTION as usize].insert(self.last, State { topic: 0, named: self.last });
+        self.events.push(Event { revision: self.last, changes: Vec::new() });
+        self.switches.insert(self.last);
+        self.committed.insert(self.last, (self.now, SELECTION));
+    }
+
     fn owner_at(&self, revision: Revision) -> Option<ItemNumber> {
         *self.owners.range(..=revision).next_back()?.1
     }
@@ -237,6 +263,7 @@ impl World {
         match key {
             CacheKey::Lookup(n) | CacheKey::Quantity(n) | CacheKey::V1Item(n) | CacheKey::WaitingList(n) => vec![*n],
             CacheKey::Stock(_) => unreachable!("the model reads no stock"),
+            CacheKey::Page(page) if page.in_stock => (1..=SELECTION).collect(),
             CacheKey::List | CacheKey::Search(_) | CacheKey::Page(_) => (1..=ITEMS).collect(),
             CacheKey::Sku(_) | CacheKey::Skus(_) => {
                 self.owner_at(at).map_or_else(|| (0..=ITEMS).collect(), |owner| vec![OWNERSHIP, owner])
@@ -254,6 +281,8 @@ impl World {
 
     fn deliver(&mut self) {
         let Some(event) = self.events.get(self.delivered).filter(|_| self.live) else { return };
+        let stock_event = self.switches.get(&event.revision).copied().map(StockEvent::of_all);
+        self.cache.apply_stock(Some(stock_event.as_slice()), event.revision);
         self.cache.apply(std::slice::from_ref(event), event.revision);
         self.coherence.advance(event.revision);
         self.delivered += 1;
@@ -267,17 +296,18 @@ impl World {
     }
 
     fn read(&mut self, key: CacheKey, served_after: usize, ahead: u64, done_after: usize, min: Revision) {
-        let required = (0..=ITEMS).map(|item| self.required(item).max(min)).collect::<Vec<_>>();
+        let required = (0..=SELECTION).map(|item| self.required(item).max(min)).collect::<Vec<_>>();
         let mut need = self.coherence.need(min);
         match self.coherence.decide(self.now, min) {
             Decision::Cache => {
                 if let Some(read_at) = self.cache.get(&key) {
                     self.hits += 1;
                     self.sku_hits += usize::from(matches!(key, CacheKey::Sku(_)));
+                    self.selection_hits += usize::from(matches!(&key, CacheKey::Page(page) if page.in_stock));
                     if let CacheKey::Page(_) | CacheKey::Sku(_) = key {
                         // A page is sent with the position as its revision, so it must be true there.
                         let position = self.coherence.position();
-                        self.answered(&key, read_at, &[position; ITEMS as usize + 1]);
+                        self.answered(&key, read_at, &[position; SELECTION as usize + 1]);
                         self.shown_items(&key, read_at).into_iter().for_each(|item| self.reveal(item, position));
                     }
                     return self.answered(&key, read_at, &required);
@@ -424,9 +454,11 @@ fn key() -> impl Strategy<Value = CacheKey> {
         2 => Just(CacheKey::List),
         4 => Just(CacheKey::Sku(SKU.into())),
         2 => (0..TOPICS).prop_map(|topic| CacheKey::Search(topic_name(topic))),
-        3 => proptest::option::of(0..TOPICS).prop_map(|topic| {
+        6 => (proptest::option::of(0..TOPICS), any::<bool>()).prop_map(|(topic, in_stock)| {
             let topic = topic.map(|topic| topic_name(topic).to_string());
-            CacheKey::Page(ItemQuery::new(topic, None, None, Some(10)).into())
+            let mut query = ItemQuery::new(topic, None, None, Some(10));
+            query.in_stock = in_stock;
+            CacheKey::Page(query.into())
         }),
     ]
 }
@@ -442,6 +474,7 @@ fn step() -> impl Strategy<Value = Step> {
             Step::Read { key, served_after, ahead, done_after, min_ahead }
         }),
         3 => (1..=ITEMS, any::<bool>(), 0..3usize).prop_map(|(item, here, ack)| Step::MoveSku { item, here, ack }),
+        1 => Just(Step::SwitchLocation),
         1 => Just(Step::Cut),
         2 => Just(Step::Live),
         1 => Just(Step::Compact),
@@ -466,9 +499,10 @@ proptest! {
 fn the_model_reaches_hits() {
     use proptest::{strategy::ValueTree, test_runner::TestRunner};
     let mut runner = TestRunner::deterministic();
-    let steps = proptest::collection::vec(step(), 5000).new_tree(&mut runner).expect("a strategy without filters");
+    let steps = proptest::collection::vec(step(), 8000).new_tree(&mut runner).expect("a strategy without filters");
     let mut world = World::new(2);
     steps.current().iter().for_each(|step| world.run(step));
     assert!(world.hits > 50, "only {} hits: the model does not test the cache", world.hits);
     assert!(world.sku_hits > 10, "only {} hits of lookups by SKU", world.sku_hits);
+    assert!(world.selection_hits > 3, "only {} hits of pages that are filtered by stock", world.selection_hits);
 }

@@ -32,6 +32,17 @@ pub enum CacheKey {
 
 impl CacheKey {
     /// Whether its response can change while its items do not.
+    pub fn depends_on_stock(&self) -> bool {
+        self.shows_stock() || self.selects_by_stock()
+    }
+
+    /// Whether a filter reads the shelves or the locations, so that a stock event of any item can add or remove one.
+    pub fn selects_by_stock(&self) -> bool {
+        let (Self::Page(query) | Self::Skus(query)) = self else { return false };
+        query.in_stock || query.owed || query.promised || query.location.is_some()
+    }
+
+    /// Whether its response has figures that only a read with stock fills in.
     pub fn shows_stock(&self) -> bool {
         match self {
             Self::Stock(_) => true,

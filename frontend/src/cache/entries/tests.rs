@@ -163,3 +163,25 @@ fn pages_do_not_displace_items() {
     (0..5000).for_each(|after| assert!(cache.fill(page(None, after), 5, 1, ())));
     assert_eq!((cache.len(), cache.get(&CacheKey::Lookup(1))), (MAX_PAGES.get() + 1, Some(())));
 }
+
+#[test]
+fn a_list_that_is_filtered_by_stock_follows_stock_events() {
+    let mut query = ItemQuery::new(Some("x".into()), None, None, Some(10));
+    query.in_stock = true;
+    let query = Arc::new(query);
+    for key in [CacheKey::Page(query.clone()), CacheKey::Skus(query)] {
+        let mut cache = Cache::new(ROOMY, 5);
+        cache.apply_stock(Some(&[]), 5);
+        assert!(cache.fill(key.clone(), 5, 1, ()));
+        assert!(cache.fill(page(Some("x"), 0), 5, 1, ()));
+        assert_eq!(cache.get(&key), Some(()));
+        cache.apply_stock(Some(&[StockEvent::of_all(6)]), 6);
+        cache.apply(&[], 6);
+        assert_eq!(cache.get(&key), None);
+        assert!(!cache.fill(key.clone(), 5, 1, ()), "read before the event");
+        assert!(cache.fill(key.clone(), 6, 1, ()));
+        cache.hide_stock(7);
+        assert_eq!(cache.get(&key), None, "an outcome is ahead of the stream");
+        assert_eq!(cache.get(&page(Some("x"), 0)), Some(()));
+    }
+}
