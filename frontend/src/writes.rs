@@ -1,12 +1,7 @@
 //! Sends writes to an order server or to the leader. Before an outcome is returned, it invalidates the cached items
 //! about which the outcome reveals something.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    convert::Infallible,
-    iter, slice,
-    sync::Arc,
-};
+use std::{collections::BTreeMap, convert::Infallible, iter, slice, sync::Arc};
 
 use catalog_model::{
     ItemNumber, NodeId, Revision,
@@ -38,6 +33,20 @@ use crate::{
 const BATCH: usize = 1024;
 /// The changes in flight, in full batches.
 const IN_FLIGHT: usize = 2;
+
+/// What the cache needs to know of a command, which is gone when its outcome arrives.
+struct Named {
+    items: Vec<ItemNumber>,
+    skus: Vec<Arc<str>>,
+    /// Whether it may change other items too.
+    is_incomplete: bool,
+}
+
+impl Named {
+    fn of(action: &Action) -> Self {
+        Self { items: items_in(action), skus: skus_in(action), is_incomplete: changes_unnamed(action) }
+    }
+}
 
 /// Sends writes. One for each process.
 #[derive(Debug)]
@@ -98,8 +107,8 @@ impl Writes {
         trace::begin_write(iter::once(key.id));
         self.admit(action.is_order(), deadline).await.inspect_err(note_not_admitted)?;
         let issued_at = self.state.coherence().need(0);
-        let (named, skus) = (items_in(&action), skus_in(&action));
-        let (is_order, has_unnamed) = (action.is_order(), changes_unnamed(&action));
+        let named = Named::of(&action);
+        let is_order = action.is_order();
         audit::note_change(&action);
         let command = by.command(key, issued_at, action);
         let mut timing = Timing::default();
@@ -118,16 +127,7 @@ impl Writes {
             return placed.after_reset();
         }
         audit::note_answer(&placed.answer);
-        let revision = placed.answer.version.revision;
-        // Which items have changed is not known here, so their changes have to arrive first.
-        if has_unnamed || hides_items(&placed.answer.outcome) {
-            self.state.settle(revision, deadline).await;
-        }
-        if hides_stock(&placed.answer.outcome) {
-            self.state.hide_stock(revision);
-        }
-        self.state.answer_skus(&revealed_skus(skus, placed.answer.outcome.plain()), revision);
-        self.state.answer(&revealed_items(named, &placed.answer.outcome), revision);
+        self.invalidate([(named, &placed)], deadline).await;
         Ok(placed)
     }
 
@@ -145,7 +145,7 @@ impl Writes {
             return orders.into_iter().map(|(key, _)| (key, Err(why.clone()))).collect();
         }
         let issued_at = self.state.coherence().need(0);
-        let named: Vec<_> = orders.iter().map(|(_, action)| (items_in(action), skus_in(action))).collect();
+        let named: Vec<_> = orders.iter().map(|(_, action)| Named::of(action)).collect();
         let command = |(key, action): (Key, Action)| {
             let command = by.clone().command(&key, issued_at, action);
             (key, command)
@@ -159,7 +159,11 @@ impl Writes {
         if decided.iter().flatten().any(Placed::is_untimely) && self.was_reset(deadline).await {
             decided = decided.into_iter().map(|decided| decided?.after_reset()).collect();
         }
-        self.invalidate_all(named, &decided);
+        let mut placed = Vec::with_capacity(decided.len());
+        for (named, decided) in named.into_iter().zip(&decided) {
+            placed.extend(decided.as_ref().ok().map(|one| (named, one)));
+        }
+        self.invalidate(placed, deadline).await;
         keys.into_iter().zip(decided).collect()
     }
 
@@ -181,16 +185,30 @@ impl Writes {
         Err(NotPlaced::Unavailable("the catalog has no quorum yet, or is still loading its first items".to_owned()))
     }
 
-    /// Invalidates once for each revision instead of once for each order. `named`: the items and SKUs in each order.
-    fn invalidate_all(&self, named: Vec<(Vec<ItemNumber>, Vec<Arc<str>>)>, decided: &[Decided]) {
-        let mut revealed: BTreeMap<Revision, BTreeSet<ItemNumber>> = BTreeMap::new();
-        for ((named, skus), decided) in named.into_iter().zip(decided) {
-            let Ok(Placed { answer, .. }) = decided else { continue };
-            self.state.answer_skus(&revealed_skus(skus, answer.outcome.plain()), answer.version.revision);
-            revealed.entry(answer.version.revision).or_default().extend(revealed_items(named, &answer.outcome));
+    /// Keeps the cache from contradicting these outcomes. A batch waits for the stream once, and invalidates once for
+    /// each revision.
+    async fn invalidate(&self, writes: impl IntoIterator<Item = (Named, &Placed)>, deadline: Instant) {
+        let mut revealed: BTreeMap<Revision, Vec<ItemNumber>> = BTreeMap::new();
+        let mut last_unnamed = None;
+        for (named, Placed { answer, .. }) in writes {
+            let revision = answer.version.revision;
+            if named.is_incomplete || hides_items(&answer.outcome) {
+                last_unnamed = last_unnamed.max(Some(revision));
+            }
+            if hides_stock(&answer.outcome) {
+                self.state.hide_stock(revision);
+            }
+            self.state.answer_skus(&revealed_skus(named.skus, answer.outcome.plain()), revision);
+            revealed.entry(revision).or_default().extend(revealed_items(named.items, &answer.outcome));
         }
-        for (revision, items) in revealed {
-            self.state.answer(&items.into_iter().collect::<Vec<_>>(), revision);
+        // Which items have changed is not known here, so their changes have to arrive first.
+        if let Some(revision) = last_unnamed {
+            self.state.settle(revision, deadline).await;
+        }
+        for (revision, mut items) in revealed {
+            items.sort_unstable();
+            items.dedup();
+            self.state.answer(&items, revision);
         }
     }
 

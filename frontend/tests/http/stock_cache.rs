@@ -136,3 +136,17 @@ async fn an_item_that_is_withdrawn_while_a_replica_reads_its_stock_is_not_cached
     assert_eq!(frontend.get(STOCK).await.status, 200);
     assert_eq!(frontend.get(STOCK).await.status, 404);
 }
+
+#[tokio::test]
+async fn a_refusal_with_several_short_lines_waits_for_the_stream_in_a_batch_too() {
+    let order = r#"{"lines": [{"sku": "A", "quantity": 1}, {"sku": "B", "quantity": 9}]}"#;
+    let single = format!("POST /v1/orders {order} => 409");
+    let batch = format!(r#"POST /v1/orders:batch {{"orders": [{order}]}} => 200"#);
+    for step in [single, batch] {
+        let shop = play("").await;
+        warm(&shop.frontend, "/v1/items/2").await;
+        shop.frontend.catalog.with(|state| state.stream = false);
+        shop.play(&step).await;
+        assert!(!shop.frontend.get("/v1/items/2").await.is_hit(), "{step}");
+    }
+}
