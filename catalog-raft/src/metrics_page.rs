@@ -244,6 +244,12 @@ impl MetricsPage {
         page.seconds("catalog_archive_last_drill_timestamp_seconds", help, drill.map(Duration::from_millis));
         let help = "Whether the last drill has failed.";
         page.flag("catalog_archive_drill_failed", help, found.as_ref().map(|found| found.has_drill_failed));
+        let help = "Differences that the last good drill has found in the books.";
+        page.gauge(
+            "catalog_archive_drill_differences",
+            help,
+            found.as_ref().map_or(0, |found| found.drill_differences),
+        );
         let help = "Whether an archiver that takes turns could not do the work.";
         let is_failing = self.archive.as_ref().map(|archive| !archive.archivers.problems().is_empty());
         page.flag("catalog_archive_standby_failing", help, is_failing);

@@ -239,6 +239,18 @@ tests:
         exp_samples:
           - {labels: '{alertname="CatalogArchiveDrillFailed", cluster="bad"}', value: 1}
 
+  - name: a drill finds differences in the books
+    interval: 1m
+    input_series:
+      - {series: 'catalog_archive_drill_differences{cluster="bad", instance="a"}', values: 0 0 3 3}
+      - {series: 'catalog_archive_drill_differences{cluster="good", instance="z"}', values: 0x3}
+    promql_expr_test:
+      - {eval_time: 2m, exp_samples: [], expr: *firing}
+      - eval_time: 3m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CatalogBooksDiffer", cluster="bad"}', value: 1}
+
   - name: an archiver cannot take over
     interval: 1m
     input_series:

@@ -189,6 +189,14 @@ groups:
           summary: "The latest drill of the archive of {{ $labels.cluster }} has failed."
           runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-drill-has-failed
 
+      - alert: CatalogBooksDiffer
+        expr: max by (cluster) (catalog_archive_drill_differences) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The latest drill has found figures of stock or money in {{ $labels.cluster }} that contradict each other."
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#the-books-differ
+
       - alert: CatalogArchiveStandbyFailing
         expr: max by (cluster) (catalog_archive_standby_failing) == 1
         for: 10m

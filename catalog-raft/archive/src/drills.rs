@@ -30,9 +30,25 @@ impl History {
         times.filter(|time_ms| !self.is_replaced(*time_ms)).max()
     }
 
+    /// How many differences the last good drill has found in the books.
+    pub fn last_drill_differences(&self) -> u64 {
+        let last_ms = self.last_drill_ms(false);
+        let count = self.notes.iter().find_map(|note| match *note {
+            Note::DrillDifferences { time_ms, count } if Some(time_ms) == last_ms => Some(count),
+            _ => None,
+        });
+        count.unwrap_or(0)
+    }
+
     /// Records a drill that began with this listing. A good one replaces all results, and a failed one the failures.
-    pub async fn record_drill(&self, store: &Store, time_ms: u64, has_failed: bool) -> anyhow::Result<()> {
-        let steps = self.drill_steps(time_ms, has_failed);
+    pub async fn record_drill(
+        &self,
+        store: &Store,
+        time_ms: u64,
+        has_failed: bool,
+        differences: u64,
+    ) -> anyhow::Result<()> {
+        let steps = self.drill_steps(time_ms, has_failed, differences);
         for note in steps.write {
             store.note(self.id, note).await?;
         }
@@ -45,14 +61,19 @@ impl History {
         Ok(())
     }
 
-    fn drill_steps(&self, mut time_ms: u64, has_failed: bool) -> Steps {
+    fn drill_steps(&self, mut time_ms: u64, has_failed: bool, differences: u64) -> Steps {
         // The time is the drill's name, so it must be new.
         while self.notes.iter().any(|note| drill_time_ms(note) == Some(time_ms)) {
             time_ms += 1;
         }
         // The recovery began with this base.
         let keys = self.bases.last().map(|base| base.name.keys).filter(|keys| !has_failed && *keys != Keys::Unknown);
-        let mut write = vec![Note::Drill { time_ms, has_failed }];
+        let mut write = Vec::new();
+        // This comes first, or an interrupted drill would count as one without differences.
+        if differences > 0 {
+            write.push(Note::DrillDifferences { time_ms, count: differences });
+        }
+        write.push(Note::Drill { time_ms, has_failed });
         write.extend(keys.map(|keys| Note::DrilledKeys { time_ms, keys }));
         let mut delete = Vec::new();
         for old in &self.notes {
@@ -80,9 +101,10 @@ impl History {
 
 fn drill_time_ms(note: &Note) -> Option<u64> {
     match *note {
-        Note::Drill { time_ms, .. } | Note::DrilledKeys { time_ms, .. } | Note::DrillReplaced { time_ms } => {
-            Some(time_ms)
-        }
+        Note::Drill { time_ms, .. }
+        | Note::DrilledKeys { time_ms, .. }
+        | Note::DrillDifferences { time_ms, .. }
+        | Note::DrillReplaced { time_ms } => Some(time_ms),
         _ => None,
     }
 }
@@ -95,7 +117,7 @@ mod tests {
     /// Tries all sequences of `depth` more drills. `good_ms` is the time of the last good one so far.
     fn explore(before: &History, good_ms: Option<u64>, depth: u32) {
         for (clock_ms, has_failed) in [(100, true), (100, false), (900, true), (900, false)] {
-            let steps = before.drill_steps(clock_ms, has_failed);
+            let steps = before.drill_steps(clock_ms, has_failed, 0);
             let time_ms = drill_time_ms(&steps.write[0]);
             let good_ms = if has_failed { good_ms } else { time_ms };
             for deletions in 0..=steps.delete.len() {
@@ -121,5 +143,18 @@ mod tests {
     #[test]
     fn the_last_drill_counts_whatever_the_clocks_say_and_wherever_deletions_stop() {
         explore(&history(&[5], &[]), None, 4);
+    }
+
+    #[test]
+    fn differences_count_until_the_next_good_drill() {
+        let mut history = history(&[5], &[]);
+        for (has_failed, found, expected) in [(false, 3, 3), (true, 0, 3), (false, 2, 2), (false, 0, 0)] {
+            let steps = history.drill_steps(100, has_failed, found);
+            history.notes.extend(steps.write);
+            assert_eq!(history.last_drill_differences(), expected, "in a bucket that refuses deletions");
+            history.notes.retain(|note| !steps.delete.contains(note));
+            assert_eq!(history.last_drill_differences(), expected);
+        }
+        assert_eq!(history.notes.len(), 2, "{:?}", history.notes);
     }
 }

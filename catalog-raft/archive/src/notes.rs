@@ -51,6 +51,11 @@ pub enum Note {
         time_ms: u64,
         keys: Keys,
     },
+    /// How many differences a good drill has found in the books, if any. 1.4.0 ignores this note.
+    DrillDifferences {
+        time_ms: u64,
+        count: u64,
+    },
     /// The drill of this time no longer counts, even if its notes cannot be deleted. 1.3.0 ignores this note.
     DrillReplaced {
         time_ms: u64,
@@ -68,6 +73,7 @@ impl Note {
             }
             Self::Drill { time_ms, has_failed } => ("drill", time_ms, part("failed", Some(has_failed))),
             Self::DrilledKeys { time_ms, keys } => ("drill", time_ms, format!("_to-{keys}")),
+            Self::DrillDifferences { time_ms, count } => ("drill", time_ms, part("differences", Some(count))),
             Self::DrillReplaced { time_ms } => ("drill", time_ms, "_replaced".to_owned()),
             Self::Heartbeat(Heartbeat { revision, time_ms }) => ("heartbeat", time_ms, format!("_revision-{revision}")),
             Self::Origin(Origin { parent, shared, erasures_after, time_ms }) => {
@@ -83,9 +89,10 @@ impl Note {
         let note = match parts[0] {
             "base" => Self::BaseChecksum { revision: revision?, uploaded_ms: time_ms, checksum: find(&parts, "sum")? },
             "drill" if parts.contains(&"replaced") => Self::DrillReplaced { time_ms },
-            "drill" => match find(&parts, "failed") {
-                Some(has_failed) => Self::Drill { time_ms, has_failed },
-                None => Self::DrilledKeys { time_ms, keys: find(&parts, "to")? },
+            "drill" => match (find(&parts, "failed"), find(&parts, "differences")) {
+                (Some(has_failed), _) => Self::Drill { time_ms, has_failed },
+                (None, Some(count)) => Self::DrillDifferences { time_ms, count },
+                (None, None) => Self::DrilledKeys { time_ms, keys: find(&parts, "to")? },
             },
             "heartbeat" => Self::Heartbeat(Heartbeat { revision: revision?, time_ms }),
             "origin" => {
@@ -110,6 +117,7 @@ mod tests {
             "drill_at-9_failed-true".to_owned(),
             "drill_at-9_to-0000abcd".to_owned(),
             "drill_at-9_replaced".to_owned(),
+            "drill_at-9_differences-3".to_owned(),
             "drill_at-9_to-none".to_owned(),
             "heartbeat_at-9_revision-7".to_owned(),
             format!("origin_at-9_of-{history}_revision-7_erasures-8"),

@@ -5,6 +5,8 @@
 //! replica that sends details knows the requests after `Entries`.
 //!
 //! Since version 1.3, an optional [`Standing`] follows the ticket, and the number of checks that were requested follows the details.
+//!
+//! After version 1.4, [`Findings::drill_differences`] follows the standing.
 
 use std::net::IpAddr;
 
@@ -110,6 +112,9 @@ pub struct Findings {
     pub has_drill_failed: bool,
     /// Whether a rollback of the store's disks was found in the last day.
     pub is_forked: bool,
+    /// How many differences the last good drill has found in the books. It is sent at the end of the message.
+    #[serde(skip)]
+    pub drill_differences: u64,
 }
 
 /// Whether an archiver could do the work, as it has last checked that itself. One that stands by has this too.

@@ -149,6 +149,7 @@ impl Checker<'_> {
         findings.is_forked = fork.is_some();
         (findings.drill_ms, findings.has_drill_failed) =
             (history.last_drill_with_ms(session.archiver.recipients.keys()), history.last_drill_ms(true).is_some());
+        findings.drill_differences = history.last_drill_differences();
         if let Some(warning) = &findings.warning {
             session.archiver.log.warn("findings", warning);
         }

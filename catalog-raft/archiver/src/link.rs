@@ -57,7 +57,9 @@ impl Link {
         standing: Option<Standing>,
     ) -> anyhow::Result<(Position, Option<Details>, u64)> {
         let (archived, findings) = report.map(|(group, revision, findings)| ((group, revision), findings)).unzip();
-        let request = encode(&(Request::Position { archived }, findings.unwrap_or_default(), ticket, standing));
+        let findings = findings.unwrap_or_default();
+        let request =
+            encode(&(Request::Position { archived }, &findings, ticket, standing, findings.drill_differences));
         match self.exchange(catalog, to, &request).await? {
             (Response::Position(position), details, checks) => Ok((position, details, checks)),
             _ => bail!("an unexpected response"),

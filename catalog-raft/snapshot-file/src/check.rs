@@ -12,6 +12,7 @@ use catalog_model::{
 };
 use catalog_rules::{
     SalesInBackup,
+    reconcile::{Reconciler, Reconciliation, Spill},
     rows::{Meta, StoredWebhook, Table, read_value},
 };
 
@@ -51,6 +52,14 @@ pub fn check(file: impl Read) -> io::Result<Contents> {
     check_for_restore(file).map(|checked| checked.contents)
 }
 
+/// As [`check`], and reconciles the books in the same pass. Nothing that the reconciliation finds is an error.
+pub fn check_and_reconcile(file: &mut dyn Read, spill: Box<dyn Spill>) -> io::Result<(Contents, Reconciliation)> {
+    let (reader, header) = open(file)?;
+    let mut reconciler = Reconciler::new(&header.state, spill);
+    let checked = check_rows(reader, header, |table, key, value| reconciler.row(table, key, value))?;
+    Ok((checked.contents, reconciler.finish()))
+}
+
 /// What an operator must know before a restore.
 #[derive(Debug)]
 pub struct Checked {
@@ -64,11 +73,27 @@ pub struct Checked {
 
 /// As [`check`], with more results.
 pub fn check_for_restore(file: impl Read) -> io::Result<Checked> {
+    let (reader, header) = open(file)?;
+    check_rows(reader, header, |_, _, _| {})
+}
+
+fn open<R: Read>(file: R) -> io::Result<(Reader<R>, Header<LogId, Members>)> {
+    let reader = Reader::new(file)?;
+    let header = Header::decode(reader.header())?;
+    Ok((reader, header))
+}
+
+fn check_rows(
+    mut reader: Reader<impl Read>,
+    header: Header<LogId, Members>,
+    mut inspect: impl FnMut(Table, &[u8], &[u8]),
+) -> io::Result<Checked> {
     let mut removed_tokens = Vec::new();
     let mut erase_after_days = None;
-    let (mut reader, mut sales, mut webhooks) = (Reader::new(file)?, SalesInBackup::default(), Vec::new());
-    let header: Header<LogId, Members> = Header::decode(reader.header())?;
+    let mut sales = SalesInBackup::default();
+    let mut webhooks = Vec::new();
     reader.verify_with(header.state.hashes, |table, key, value| {
+        inspect(table, key, value);
         if table == Table::Webhooks {
             webhooks.push(read_value::<StoredWebhook>(value)?.webhook);
         } else if table == Table::Shop {

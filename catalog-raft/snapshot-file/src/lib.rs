@@ -10,8 +10,10 @@ mod header;
 mod history;
 mod reader;
 
+pub use catalog_rules::reconcile::Reconciliation;
+
 pub use self::{
-    check::{Checked, Contents, check, check_for_restore, peek, peek_state},
+    check::{Checked, Contents, check, check_and_reconcile, check_for_restore, peek, peek_state},
     compression::{BackupWriter, Compressor, compressor, decompressor},
     header::Header,
     history::History,

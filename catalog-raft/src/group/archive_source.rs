@@ -74,11 +74,14 @@ impl ArchiveSource {
                 return Err(io::Error::new(io::ErrorKind::InvalidData, format!("an unexpected frame {}", frame.kind)));
             }
             let (request, rest) = decode_first(&frame.payload)?;
-            let ((findings, ticket), rest): ((Findings, Option<Ticket>), &[u8]) = match request {
+            let ((mut findings, ticket), rest): ((Findings, Option<Ticket>), &[u8]) = match request {
                 Request::Position { .. } if !rest.is_empty() => decode_first(rest)?,
                 _ => Default::default(),
             };
-            let standing = if rest.is_empty() { None } else { decode_first(rest)?.0 };
+            let (standing, rest) = if rest.is_empty() { (None, rest) } else { decode_first(rest)? };
+            if !rest.is_empty() {
+                findings.drill_differences = decode_first(rest)?.0;
+            }
             _place = self.queue.enter(Place { from, ticket, standing });
             if let Request::Position { archived: Some((history, revision)) } = request
                 && let Some(progress) = &self.progress

@@ -22,6 +22,7 @@ pub mod lookup;
 pub mod operate;
 pub mod order_list;
 pub mod orders;
+mod reconciliation;
 pub mod refunds;
 pub mod reported;
 mod retention;

@@ -35,7 +35,7 @@ pub struct Backup {
     /// Keep the last backup of each of the newest COUNT days (UTC) that have one
     #[arg(long, value_name = "COUNT", value_parser = value_parser!(u32).range(1..))]
     pub keep_daily: Option<u32>,
-    /// Only check this file, or - for standard input, without a cluster
+    /// Only check this file, or - for standard input, and reconcile its books. It needs no cluster
     #[arg(long, value_name = "FILE", conflicts_with_all = ["target", "from", "keep", "keep_hourly", "keep_daily"])]
     pub check: Option<PathBuf>,
 }

@@ -20,7 +20,7 @@ use catalog_net::client::{CatalogClient, ReplicaAddress};
 use futures::future::OptionFuture;
 use serde::Serialize;
 use server_kit::text::grouped;
-use snapshot_file::Contents;
+use snapshot_file::{Contents, Reconciliation};
 use tokio::time::{Instant, sleep};
 
 use self::{
@@ -28,7 +28,7 @@ use self::{
     retention::Retention,
     target::Target,
 };
-use super::{Tools, operate};
+use super::{Tools, operate, reconciliation};
 use crate::{
     cli::Backup,
     failure::{Exit, Failure},
@@ -52,12 +52,15 @@ struct Summary {
     /// The backup before this one, if the store is a new or a restored one since then.
     #[serde(skip_serializing_if = "Option::is_none")]
     other_history: Option<PathBuf>,
+    /// Only with `--check`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    reconciliation: Option<Reconciliation>,
 }
 
 impl Summary {
     fn new(file: Option<PathBuf>, bytes: u64, contents: Contents) -> Self {
         let Contents { orders, revision, last_write, replicas, .. } = contents;
-        Self { file, bytes, orders, revision, last_write, replicas, other_history: None }
+        Self { file, bytes, orders, revision, last_write, replicas, other_history: None, reconciliation: None }
     }
 }
 
@@ -73,19 +76,24 @@ pub fn check(mut out: Output, path: &Path) -> Result<(), Failure> {
     }
     let metadata = file.metadata().map_err(unreadable)?;
     let progress = if metadata.is_file() { bar(metadata.len(), "bytes") } else { spinner("bytes") };
-    let checked = snapshot_file::check(progress.wrap_read(file));
+    let checked = reconciliation::check(&mut progress.wrap_read(file), &std::env::temp_dir());
     let bytes = progress.position();
     progress.finish_and_clear();
-    let contents = checked.map_err(|error| match error.kind() {
+    let (contents, books) = checked.map_err(|error| match error.kind() {
         io::ErrorKind::InvalidData => Failure::refused(format_args!("{shown} {error}: take another backup")),
         _ => unreadable(error),
     })?;
     let origin = contents.origin();
-    say(&mut out, &Summary::new((!is_stdin).then(|| path.to_owned()), bytes, contents))?;
+    let mut summary = Summary::new((!is_stdin).then(|| path.to_owned()), bytes, contents);
+    summary.reconciliation = Some(books.clone());
+    say(&mut out, &summary)?;
     if !out.is_json() {
         out.line(origin)?;
+        reconciliation::print(&mut out, &books)?;
     }
-    out.flush()
+    out.flush()?;
+    reconciliation::warn_of_differences(&books);
+    Ok(())
 }
 
 /// `backup`.

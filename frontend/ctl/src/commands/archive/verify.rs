@@ -1,6 +1,6 @@
 //! `archive verify`: compares the objects with their checksums, and then performs the drill: a real recovery in a scratch folder.
 
-use std::{fmt, io::ErrorKind, path::Path, process::Stdio};
+use std::{fmt, fs::File, io::ErrorKind, path::Path, process::Stdio};
 
 use anyhow::{Context, anyhow, ensure};
 use archive::{Forbidden, History, Identities, Keys, Listed, Unavailable};
@@ -8,13 +8,15 @@ use archiver::{contents::Contents, own_clock_ms};
 use catalog_model::Revision;
 use serde::Serialize;
 use server_kit::text::grouped;
+use snapshot_file::Reconciliation;
 use tokio::process::Command;
 
 use super::survey::{self, Subject};
 use crate::{
     cli::Verify,
+    commands::reconciliation,
     failure::{Exit, Failure},
-    output::{Output, note, spinner, warn},
+    output::{Output, bar, note, spinner, warn},
     signals::interrupted,
 };
 
@@ -54,6 +56,7 @@ struct Recovered {
     revision: Revision,
     orders: u64,
     state_hash: String,
+    reconciliation: Reconciliation,
 }
 
 pub(super) async fn verify(mut out: Output, subject: &Subject, options: &Verify) -> Result<(), Failure> {
@@ -79,6 +82,9 @@ pub(super) async fn verify(mut out: Output, subject: &Subject, options: &Verify)
         print(&mut out, &report)?;
     }
     out.flush()?;
+    if let Some(recovered) = &report.recovered {
+        reconciliation::warn_of_differences(&recovered.reconciliation);
+    }
     report.problems.first().map_or(Ok(()), |problem| Err(Failure::refused(problem)))
 }
 
@@ -110,7 +116,9 @@ async fn run(subject: &Subject, options: &Verify, has_key: bool, scratch: &Path)
             Err(error) => report.problems.push(format!("{error:#}")),
         }
     }
-    if let Err(error) = history.record_drill(&subject.store, own_clock_ms(), !report.problems.is_empty()).await {
+    let has_failed = !report.problems.is_empty();
+    let differences = report.recovered.as_ref().map_or(0, |recovered| recovered.reconciliation.difference_count);
+    if let Err(error) = history.record_drill(&subject.store, own_clock_ms(), has_failed, differences).await {
         warn(format_args!("the replicas will not hear of this drill: {error:#}"));
     }
     Ok(report)
@@ -185,19 +193,43 @@ async fn recover(subject: &Subject, history: &History, options: &Verify, scratch
     };
     ensure!(status.code() != Some(UNREAD), anyhow!("the bucket could not be read").context(NotChecked));
     ensure!(status.success(), "the recovery has failed: {PROGRAM} has said why");
-    let (revision, state) = snapshot_file::peek_state(std::fs::File::open(backup)?)?;
-    Ok(Recovered { revision, orders: state.orders, state_hash: state.hashes.state_hash() })
+    let (revision, state) = snapshot_file::peek_state(File::open(&backup)?)?;
+    let reconciliation = reconcile(File::open(&backup)?, scratch).await;
+    Ok(Recovered { revision, orders: state.orders, state_hash: state.hashes.state_hash(), reconciliation })
+}
+
+/// The recovery has checked the backup already, so an error here is no failed drill.
+async fn reconcile(backup: File, scratch: &Path) -> Reconciliation {
+    note("reconciling the books");
+    let scratch = scratch.to_owned();
+    let (done, result) = tokio::sync::oneshot::channel();
+    // The runtime would wait for a blocking task of its own after a signal.
+    std::thread::spawn(move || {
+        let progress = bar(backup.metadata().map_or(0, |metadata| metadata.len()), "bytes");
+        let checked = reconciliation::check(&mut progress.wrap_read(backup), &scratch);
+        progress.finish_and_clear();
+        let _ = done.send(checked);
+    });
+    let why = match result.await {
+        Ok(Ok((_, books))) => return books,
+        Ok(Err(error)) => format!("the recovered backup cannot be read: {error}"),
+        Err(_) => "the reconciliation has ended early".to_owned(),
+    };
+    let mut books = Reconciliation::default();
+    books.not_checked.everything = Some(why);
+    books
 }
 
 fn print(out: &mut Output, report: &Report) -> Result<(), Failure> {
     if let Some(id) = &report.history {
         out.line(format_args!("history {id}: {} objects were compared with their checksums", report.objects))?;
     }
-    if let Some(Recovered { revision, orders, state_hash }) = &report.recovered {
+    if let Some(Recovered { revision, orders, state_hash, reconciliation: books }) = &report.recovered {
         out.line(format_args!(
             "recovered revision {revision} with {} orders, state hash {state_hash}",
             grouped(*orders)
         ))?;
+        reconciliation::print(out, books)?;
     }
     report.not_checked.iter().try_for_each(|what| out.line(format_args!("not checked: {what}")))?;
     report.problems.iter().try_for_each(|problem| out.line(format_args!("problem: {problem}")))
