@@ -6,7 +6,10 @@ use local_cluster::launch::ARCHIVER;
 use serde_json::Value;
 use tests::{Options, archive::TestArchive, shop::Shop};
 
-use crate::support::{self, assert_ctl, buy_archived, files, flip_bit};
+use crate::{
+    backup_file::BackupFile,
+    support::{self, assert_ctl, buy_archived, files, flip_bit},
+};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_drill_recovers_the_stores_state_and_fails_on_any_problem() {
@@ -31,6 +34,8 @@ async fn a_drill_recovers_the_stores_state_and_fails_on_any_problem() {
         "{report} {said}"
     );
     assert!(said.contains(&format!("the state hash was the replicas' at revision {}", state.0)), "{said}");
+    let books = &report["recovered"]["reconciliation"];
+    assert!(books["items"].as_u64() > Some(0) && books["difference_count"] == 0, "{books}");
     assert_eq!(scratch.path().read_dir().unwrap().count(), 0);
     wait_failed(0.0).await;
     let time = shop.metric("catalog-1", "catalog_archive_last_drill_timestamp_seconds").await;
@@ -69,4 +74,26 @@ async fn a_drill_passes_once_the_segment_around_its_base_is_mended() {
     cluster.wait_archive_checked().await.unwrap();
     assert_ctl(&archive, &cluster, &["verify"], 0, "has a sound copy").await;
     assert_ctl(&archive, &cluster, &["verify", "--all"], 1, "is damaged").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_bug_of_all_replicas_passes_the_drill_with_a_warning_and_a_metric() {
+    let archive = TestArchive::unencrypted();
+    let cluster = support::start("archive-books", &archive, Options::single()).await;
+    buy_archived(&cluster, 3).await;
+    let (path, _) = archive.recover(&[]).await.unwrap();
+    let mut backup = BackupFile::read(&path);
+    let item = backup.plant_bug();
+    backup.write(&path);
+    cluster.stop(ARCHIVER).await;
+    support::restore(&cluster, &path).await;
+    archive.start(&cluster).unwrap();
+    buy_archived(&cluster, 1).await;
+
+    let (status, printed, said) = archive.ctl(&cluster, &["verify"]).await.unwrap();
+    assert_eq!(status, 0, "{printed}{said}");
+    assert!(printed.contains(&format!("difference: item {item} at main: ")), "{printed}");
+    assert!(said.contains("warning: the books have 1 difference"), "{said}");
+    support::wait_for_metric(&cluster, "catalog_archive_drill_differences", 1.0).await;
+    assert_eq!(Shop::new(&cluster).metric("catalog-1", "catalog_archive_drill_failed").await, 0.0);
 }

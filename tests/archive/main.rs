@@ -1,5 +1,7 @@
 //! Continuous backup and recovery, with a folder and with a real S3 server on loopback.
 
+#[path = "../../frontend/ctl/tests/fake/backup_file.rs"]
+mod backup_file;
 mod damage;
 mod disasters;
 mod drills;

@@ -1,11 +1,11 @@
 //! Data of released versions can be opened, and replicas that continue from it agree.
 
-use std::{path::Path, process::Command as Program};
+use std::{fs::File, io::Cursor, path::Path, process::Command as Program};
 
 use catalog_model::{Action, Command, CommandId, KeyOrigin, Line, MAX_NUMBER};
 use catalog_rules::Level;
 use futures::stream;
-use openraft::{EntryPayload, entry::RaftEntry, storage::RaftStateMachine};
+use openraft::{EntryPayload, RaftSnapshotBuilder, entry::RaftEntry, storage::RaftStateMachine};
 use rocksdb::{Direction, IteratorMode};
 
 use super::StateMachine;
@@ -88,6 +88,22 @@ async fn data_of_releases_without_an_archive_has_its_recorded_hash() {
         unpack_file(&format!("../tests/e2e/released/{commit}/run.tar.xz"), dir.path());
         let (applied, state_hash, ..) = started(&dir.path().join("catalog-1")).await.state().summary();
         assert_eq!((applied, &*state_hash), (revision, hash), "{commit}");
+    }
+}
+
+#[tokio::test]
+async fn the_folders_of_releases_reconcile_at_the_newest_level() {
+    for commit in ["8f07379", "819eff5", "4d57d33", "04c470f", "9a52a89", "531399e"] {
+        let dir = tempfile::tempdir().unwrap();
+        unpack_file(&format!("../tests/e2e/released/{commit}/run.tar.xz"), dir.path());
+        let mut machine = started(&dir.path().join("catalog-1")).await;
+        let batch = Batch::encode(Level::NEWEST, &Commands::new(1_800_000_000_000, Vec::new()));
+        let next = LogId::new_term_index(99, machine.state().applied() + 1);
+        apply(&mut machine, Entry::new(next, EntryPayload::Normal(batch))).await;
+        let snapshot = machine.get_snapshot_builder().await.build_snapshot().await.unwrap().snapshot;
+        let mut file = File::open(snapshot.path()).unwrap();
+        let (_, books) = snapshot_file::check_and_reconcile(&mut file, Box::new(Cursor::new(Vec::new()))).unwrap();
+        assert!(books.items > 0 && books.difference_count == 0, "{commit}: {books:?}");
     }
 }
 

@@ -1,5 +1,7 @@
 //! Runs `catalogctl` against a fake store that behaves as the test says: it loses answers, forgets keys, or is unavailable.
 
+mod absent_units;
+mod backup_file;
 mod baskets;
 mod catalogues;
 mod channels;
@@ -16,6 +18,7 @@ mod order_states;
 mod prices;
 mod questions;
 mod ready_orders;
+mod reconciliation;
 mod reports;
 mod requests;
 mod retention;
