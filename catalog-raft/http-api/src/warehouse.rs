@@ -86,7 +86,7 @@ pub(crate) fn problem_of(refusal: &WarehouseRefusal) -> Problem {
             (
                 format!(
                     "{code} has free, held, committed, owed or promised units{example}, and nothing was done: move or \
-                 ship them first"
+                 ship them first, or count them if their item is untracked"
                 ),
                 &[],
             )

@@ -63,7 +63,10 @@ impl Context<'_> {
     }
 
     pub(super) fn observe_everywhere(&mut self, item_number: ItemNumber) {
-        for code in codes_of(&self.selling.shop) {
+        // A removed location can still have a drift.
+        let with_balance =
+            Vec::from_iter(self.view.shelves.balances(item_number).iter().map(|one| one.location.clone()));
+        for code in codes_of(&self.selling.shop).into_iter().chain(with_balance) {
             self.observe(item_number, &code);
         }
     }

@@ -165,6 +165,12 @@ impl Shelves {
         found.map(|(item_number, _)| *item_number)
     }
 
+    /// The first untracked item whose returned units lie at a location, although it has no free ones there.
+    pub fn first_regained_at(&self, code: &str) -> Option<ItemNumber> {
+        let has_units = |row: &StoredShelves| row.balances.iter().any(|one| *one.location == *code && one.drift > 0);
+        self.rows.iter().find(|(_, row)| has_units(row)).map(|(item_number, _)| *item_number)
+    }
+
     /// The committed units of all items.
     pub fn all_committed(&self) -> u64 {
         self.rows.values().flat_map(|row| &row.shelves).map(|shelf| shelf.committed).fold(0, u64::saturating_add)

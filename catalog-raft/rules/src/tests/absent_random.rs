@@ -94,6 +94,10 @@ fn check_waiting_orders(replica: &Replica) {
         orders.into_iter().map(move |order| (order.order.version, (ready, order.shipping.unwrap())))
     };
     let mut shelves = stock(replica, LocationStock::on_shelf);
+    for ((item, code), units) in &mut shelves {
+        let remaining = replica.catalogue.view.shelves.remaining(*item, &code.as_str().into());
+        *units = remaining.map_or(*units, u64::cast_signed);
+    }
     for (ready, shipping) in BTreeMap::from_iter(list(true, false).chain(list(false, true))).into_values() {
         let mut missing = shipping.to_ship.clone();
         for units in &mut missing {

@@ -112,6 +112,20 @@ fn tracking_warns_after_any_time_without_shipments_or_at_an_earlier_level() {
 }
 
 #[test]
+fn a_location_with_returned_units_of_an_untracked_item_stays_until_it_is_counted() {
+    let mut shop = tickets(10);
+    shop.ok(location("north", Some(Sells::Always), 2));
+    let order = shop.ok(buy(&[(1, 4)]));
+    shop.ok(track(false));
+    let mut units = Return::new(order, Vec::new(), true);
+    units.location = Some("north".into());
+    shop.ok(Action::Return(units));
+    assert_eq!(fault(shop.act(location("north", None, 2))), WarehouseFault::LocationInUse);
+    shop.ok(count_short(1, Some("north"), 0));
+    shop.ok(location("north", None, 2));
+}
+
+#[test]
 fn a_withdrawal_names_the_kits_of_its_item() {
     let mut shop = with_shipments(&[6, 0]);
     shop.ok(edit_profile(2, |profile| profile.parts = Some(vec![NewPart::new(1, 3)])));

@@ -7,7 +7,7 @@ use catalog_model::v2::{
 
 use super::{
     locations::{find, locations_of},
-    quantity_update, refusal_at,
+    quantity_update, refusal_at, refusal_of_units,
 };
 use crate::{
     context::{Context, Stop},
@@ -24,6 +24,12 @@ pub(crate) fn change(context: &mut Context<'_>, change: &LocationChange) -> Resu
     if change.remove {
         before?;
         check_unused(context, code)?;
+        if context.has(Feature::AllUntrackedFollowed)
+            && let Some(item_number) = context.view.shelves.first_regained_at(code)
+        {
+            let refusal = refusal_of_units(WarehouseFault::LocationInUse, item_number, Some(code), 0);
+            return Err(Outcome::WarehouseRefused(refusal).into());
+        }
         shop.former_locations.push(code.clone());
     } else {
         if shop.former_locations.contains(code) {
