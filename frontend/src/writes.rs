@@ -1,10 +1,10 @@
 //! Sends writes to an order server or to the leader. Before an outcome is returned, it invalidates the cached items
 //! about which the outcome reveals something.
 
-use std::{collections::BTreeMap, convert::Infallible, iter, slice, sync::Arc};
+use std::{convert::Infallible, iter, mem::take, slice, sync::Arc};
 
 use catalog_model::{
-    ItemNumber, NodeId, Revision,
+    ItemNumber, NodeId,
     protocol::Refusal,
     v2::{Action, Command},
 };
@@ -127,7 +127,7 @@ impl Writes {
             return placed.after_reset();
         }
         audit::note_answer(&placed.answer);
-        self.invalidate([(named, &placed)], deadline).await;
+        self.invalidate(&mut [(named, &placed)], deadline).await;
         Ok(placed)
     }
 
@@ -163,7 +163,7 @@ impl Writes {
         for (named, decided) in named.into_iter().zip(&decided) {
             placed.extend(decided.as_ref().ok().map(|one| (named, one)));
         }
-        self.invalidate(placed, deadline).await;
+        self.invalidate(&mut placed, deadline).await;
         keys.into_iter().zip(decided).collect()
     }
 
@@ -187,28 +187,31 @@ impl Writes {
 
     /// Keeps the cache from contradicting these outcomes. A batch waits for the stream once, and invalidates once for
     /// each revision.
-    async fn invalidate(&self, writes: impl IntoIterator<Item = (Named, &Placed)>, deadline: Instant) {
-        let mut revealed: BTreeMap<Revision, Vec<ItemNumber>> = BTreeMap::new();
+    async fn invalidate(&self, writes: &mut [(Named, &Placed)], deadline: Instant) {
+        let revision_of = |(_, placed): &(Named, &Placed)| placed.answer.version.revision;
+        writes.sort_unstable_by_key(revision_of);
         let mut last_unnamed = None;
-        for (named, Placed { answer, .. }) in writes {
+        for (named, Placed { answer, .. }) in &mut *writes {
             let revision = answer.version.revision;
             if named.is_incomplete || hides_items(&answer.outcome) {
-                last_unnamed = last_unnamed.max(Some(revision));
+                last_unnamed = Some(revision);
             }
             if hides_stock(&answer.outcome) {
                 self.state.hide_stock(revision);
             }
-            self.state.answer_skus(&revealed_skus(named.skus, answer.outcome.plain()), revision);
-            revealed.entry(revision).or_default().extend(revealed_items(named.items, &answer.outcome));
+            self.state.answer_skus(&revealed_skus(take(&mut named.skus), answer.outcome.plain()), revision);
+            named.items = revealed_items(take(&mut named.items), &answer.outcome);
         }
         // Which items have changed is not known here, so their changes have to arrive first.
         if let Some(revision) = last_unnamed {
             self.state.settle(revision, deadline).await;
         }
-        for (revision, mut items) in revealed {
+        for writes in writes.chunk_by_mut(|one, other| revision_of(one) == revision_of(other)) {
+            let mut items = take(&mut writes[0].0.items);
+            items.extend(writes.iter().flat_map(|(named, _)| &named.items));
             items.sort_unstable();
             items.dedup();
-            self.state.answer(&items, revision);
+            self.state.answer(&items, revision_of(&writes[0]));
         }
     }
 

@@ -146,7 +146,9 @@ impl Catalogue {
         // The first entry of a group is at index 0 and has no commands. The revision is 0 before and after it.
         let is_first = index == 0 && self.applied() == 0 && commands.is_empty();
         assert!(is_first || index > self.applied(), "entry {index} after entry {} was applied", self.applied());
-        self.prefetch(commands);
+        if commands.len() > 1 {
+            self.prefetch(commands);
+        }
         // A new leader may not know yet that the level has risen. An entry never lowers the level: use the higher of the two.
         let level = level.max(self.level);
         self.level = level;
