@@ -26,43 +26,28 @@
 //! - Each change of owed or promised units is an entry in the journal.
 //! - The stored figures, the movements and the journal of a command agree, or the replica halts: see [`books`].
 
+mod accounts;
 mod books;
 mod debts;
 mod figures;
 mod holds;
 mod loading;
 mod movement;
+mod permit;
 mod quantities;
 mod shelf_set;
 mod tracking;
+mod unsettled;
 mod untracked;
 mod withdrawal;
 
-use catalog_model::{ItemNumber, v2::LocationCode};
-
 pub(crate) use self::{
-    movement::{Account, Cause, Movement},
+    accounts::{Account, Cause, Movement},
+    permit::Permit,
     shelf_set::Shelves,
+    unsettled::Unsettled,
 };
 use crate::context::Context;
-
-/// The methods of other modules that can change a figure of stock ask for this, and only this module can make one.
-pub(crate) struct Permit(());
-
-#[cfg(test)]
-impl Permit {
-    pub const OF_TESTS: Self = Self(());
-}
-
-/// What the movements of the present command have left to do.
-#[derive(Default)]
-pub(crate) struct Unsettled {
-    /// Where units have become free while some are owed.
-    payable: Vec<(ItemNumber, LocationCode)>,
-    debts: Vec<debts::Debt>,
-    losses: Vec<debts::Loss>,
-    books: books::Books,
-}
 
 impl Context<'_> {
     /// Completes the movements of a command, or of the work that an entry does without one.

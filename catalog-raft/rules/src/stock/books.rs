@@ -6,11 +6,14 @@
 use std::collections::BTreeMap;
 
 use catalog_model::{
-    ItemNumber, Version,
+    ItemNumber,
     v2::{EntryKind, JournalLine, LocationCode, ShelfChange},
 };
 
-use super::Movement;
+use super::{
+    Movement,
+    unsettled::{Figures, Observed},
+};
 use crate::{
     context::Context,
     journal::{changes_stock, name_location},
@@ -18,28 +21,6 @@ use crate::{
     rows::StoredEntry,
     warehouse::locations::{codes_of, main},
 };
-
-#[derive(Default)]
-pub(super) struct Books {
-    observed: BTreeMap<(ItemNumber, LocationCode), Observed>,
-    /// A row of the journal, and how many of its entries are checked. The end of holds can share a row with a command.
-    checked: Option<(Version, usize)>,
-}
-
-struct Observed {
-    before: Figures,
-    moved: Movement,
-    /// The part of `moved` that a new order explains, which is its own entry in the journal.
-    sold: Movement,
-}
-
-#[derive(Clone, Copy, Default)]
-struct Figures {
-    is_stocked: bool,
-    /// The four accounts, as the movement that would fill them.
-    accounts: Movement,
-    on_hand: i64,
-}
 
 /// What the journal's lines of a command lack. Everything must be 0 in the end.
 #[derive(Default)]
@@ -55,10 +36,10 @@ impl Context<'_> {
             return;
         }
         let key = (item_number, code.clone());
-        if !self.changes.unsettled.books.observed.contains_key(&key) {
+        if !self.changes.unsettled.observed.contains_key(&key) {
             let before = self.figures(item_number, code);
             let observed = Observed { before, moved: Movement::default(), sold: Movement::default() };
-            self.changes.unsettled.books.observed.insert(key, observed);
+            self.changes.unsettled.observed.insert(key, observed);
         }
     }
 
@@ -72,7 +53,7 @@ impl Context<'_> {
     }
 
     pub(super) fn book(&mut self, item_number: ItemNumber, code: &LocationCode, movement: Movement, is_sale: bool) {
-        let observed = &mut self.changes.unsettled.books.observed;
+        let observed = &mut self.changes.unsettled.observed;
         if observed.is_empty() {
             return;
         }
@@ -86,7 +67,7 @@ impl Context<'_> {
 
     /// How a new order has changed the shelves of untracked and withdrawn items. The order must store that.
     pub fn take_unstocked_changes(&mut self) -> Vec<(ItemNumber, ShelfChange)> {
-        let observed = &mut self.changes.unsettled.books.observed;
+        let observed = &mut self.changes.unsettled.observed;
         if observed.is_empty() {
             return Vec::new();
         }
@@ -104,14 +85,14 @@ impl Context<'_> {
     /// # Panics
     /// If the books do not balance, which is a bug in a rule. Halting is better than a wrong stock on all replicas.
     pub(super) fn close_books(&mut self) {
-        let is_idle = self.changes.unsettled.books.observed.is_empty() && self.changes.journal.is_empty();
+        let is_idle = self.changes.unsettled.observed.is_empty() && self.changes.journal.is_empty();
         if is_idle || !self.has(Feature::ShelvesInJournal) {
             return;
         }
         let mut unexplained = Unexplained::default();
         let mut shelves = BTreeMap::<ItemNumber, Vec<ShelfChange>>::new();
         for ((item_number, code), Observed { before, moved, sold }) in
-            std::mem::take(&mut self.changes.unsettled.books.observed)
+            std::mem::take(&mut self.changes.unsettled.observed)
         {
             let after = self.figures(item_number, &code);
             let change = after.accounts - before.accounts;
@@ -140,13 +121,12 @@ impl Context<'_> {
             self.journal(EntryKind::Count, None, vec![line]);
         }
         let version = self.changes.version;
-        self.changes.unsettled.books.checked =
-            self.changes.journal.get(&version).map(|row| (version, row.entries.len()));
+        self.changes.unsettled.checked = self.changes.journal.get(&version).map(|row| (version, row.entries.len()));
     }
 
     fn new_entries(&mut self) -> impl Iterator<Item = &mut StoredEntry> {
         let version = self.changes.version;
-        let checked = self.changes.unsettled.books.checked.filter(|(of, _)| *of == version);
+        let checked = self.changes.unsettled.checked.filter(|(of, _)| *of == version);
         let entries = self.changes.journal.get_mut(&version).into_iter().flat_map(|row| &mut row.entries);
         entries.skip(checked.map_or(0, |(_, count)| count))
     }

@@ -12,24 +12,9 @@ use super::{
     Account::{Free, Outside},
     Movement,
     figures::{RowUpdate, changed},
+    unsettled::{Debt, Loss},
 };
 use crate::{context::Context, journal::add_change, level::Feature};
-
-/// A change of the owed units that is not recorded yet.
-pub(super) struct Debt {
-    pub item_number: ItemNumber,
-    pub code: LocationCode,
-    pub change: i64,
-}
-
-/// Units that an order has given up, and that are not written off yet.
-pub(super) struct Loss {
-    pub item_number: ItemNumber,
-    pub code: LocationCode,
-    pub units: u64,
-    pub order: OrderId,
-    pub missing: Option<bool>,
-}
 
 impl Context<'_> {
     /// Records the debts of the movements so far. The end of the command does that too, but without an order.

@@ -6,7 +6,7 @@ use catalog_model::{
     v2::{EntryKind, LocationCode, Profile},
 };
 
-use super::{debts::Debt, figures::RowUpdate};
+use super::{figures::RowUpdate, unsettled::Debt};
 use crate::{
     context::Context,
     journal::add_change,
