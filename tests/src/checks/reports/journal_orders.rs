@@ -2,7 +2,8 @@
 //! the acknowledged orders of the other clients.
 //!
 //! A channel's order shows its newest version, whose lines may be split or repriced. So it is compared by item, with its
-//! corrections. The merchant never changes how many units were ordered.
+//! corrections. The merchant never changes how many units were ordered. A correction of any other order only moves the
+//! share of a refund.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -21,9 +22,15 @@ pub(super) fn check(history: &OfficeHistory, reports: &Reports) -> anyhow::Resul
     }
     let reported = reports.orders.iter().filter(|details| details.reported.is_some());
     let mut corrections: HashMap<_, _> = reported.map(|details| (Some(details.order.id), Vec::new())).collect();
+    let refunds = reports.journal.iter().filter(|entry| entry.kind == EntryKind::Refund);
+    let refunded: HashSet<_> = refunds.map(|entry| entry.order).collect();
     for entry in reports.journal.iter().filter(|entry| entry.kind == EntryKind::Correction) {
-        let rows =
-            corrections.get_mut(&entry.order).with_context(|| format!("no channel has the order of {entry:?}"))?;
+        let Some(rows) = corrections.get_mut(&entry.order) else {
+            let sum: i64 = entry.lines.iter().map(|line| line.corrected).sum();
+            ensure!(sum == 0, "no channel has the order whose amount changes in {entry:?}");
+            ensure!(refunded.contains(&entry.order), "no refund has a share to move in {entry:?}");
+            continue;
+        };
         rows.extend(entry.lines.iter().map(|line| (line.item_number, line.quantity, i128::from(line.corrected))));
     }
     let mut journal = Vec::new();
@@ -73,5 +80,11 @@ mod tests {
         rejects("journal_orders", |_, reports| reports.journal[1].lines[0].unit_cost += 1);
         rejects("journal_orders", |_, reports| reports.journal[4].lines[0].corrected += 1);
         rejects("journal_orders", |_, reports| reports.orders[2].reported = None);
+        rejects("journal_orders", |_, reports| {
+            let mut without_refund = reports.journal[4].clone();
+            without_refund.order = reports.journal[1].order;
+            without_refund.lines[0].corrected = 0;
+            reports.journal.push(without_refund);
+        });
     }
 }

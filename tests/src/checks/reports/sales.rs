@@ -81,7 +81,7 @@ fn check_corrections(reports: &Reports) -> anyhow::Result<()> {
             *items.entry(line.item_number).or_insert(0) += i128::from(line.corrected);
         }
     }
-    if periods.iter().all(|amount| *amount == 0) {
+    if periods.iter().chain(items.values()).all(|amount| *amount == 0) {
         periods.clear();
     }
     same(&reports.sales.corrected, &periods).context("corrections by period")?;
