@@ -78,7 +78,7 @@ record! {
         options: NamedTexts = (tag 3, level 7),
         /// Its share of the refunds.
         refunded: u128 = (tag 4, level 10),
-        /// What channels have added to its amounts afterwards.
+        /// Later changes of its amounts: corrections by channels, and shares of refunds that have moved between items.
         corrected: i128 = (tag 5, level 10),
     }
 }
