@@ -2,7 +2,7 @@
 
 use crate::{
     For, StoredItem,
-    export::identifier,
+    profile_cells::identifier,
     write::{end, write_names, write_spreadsheet_text},
 };
 

@@ -1,16 +1,16 @@
 //! Writes items with the columns that are in use, so that they are read back as the same items.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::collections::BTreeSet;
 
-use catalog_model::v2::{Location, NamedTexts, Profile, Sells};
-use jiff::Timestamp;
+use catalog_model::v2::{Location, Profile, Sells};
 use money::{Currency, Decimal};
 
 use crate::{
     Access, COLUMNS, For, ItemField, StoredItem,
     columns::{BALANCE_COLUMNS, KEPT_COLUMN, PROFILE_COLUMNS, STATE_COLUMN, UNSOLD_COLUMN},
     parts::write_parts,
-    plain_fields, values,
+    plain_fields,
+    profile_cells::{cells, identifier},
     write::{use_semicolons, write_cells, write_names, write_spreadsheet_text, write_text},
 };
 
@@ -270,44 +270,10 @@ impl ExportColumns {
     }
 }
 
-pub(crate) fn cells(profile: &Profile, reader: For) -> [String; PROFILE_COLUMNS.len()] {
-    let id = |text: &Option<Arc<str>>| text.as_deref().map(|text| identifier(text, reader)).unwrap_or_default();
-    [
-        id(&profile.sku),
-        id(&profile.barcode),
-        id(&profile.product),
-        object(&profile.options),
-        id(&profile.source_id),
-        object(&profile.attributes),
-        // A kit's tracking follows its parts, and must not look like an edit of the kit.
-        if profile.parts.is_empty() { (!profile.untracked).to_string() } else { String::new() },
-        (!profile.off_sale).to_string(),
-        profile.opens_at_ms.and_then(time).unwrap_or_default(),
-    ]
-}
-
 fn write_plain(to: &mut Vec<u8>, reader: For, field: &ItemField, profile: &Profile) {
     to.push(b',');
     match field.access {
         Access::Text { get, .. } => get(profile).iter().for_each(|text| write_text(to, &identifier(text, reader), "")),
         Access::Switch { get, .. } => to.extend(get(profile).to_string().bytes()),
     }
-}
-
-fn time(time_ms: u64) -> Option<String> {
-    Some(Timestamp::from_millisecond(time_ms.try_into().ok()?).ok()?.to_string())
-}
-
-/// An apostrophe protects what our reader would alter, and what a spreadsheet may take for a formula, number or date.
-pub(crate) fn identifier(text: &str, reader: For) -> String {
-    let is_altered =
-        text.starts_with('\'') || text.starts_with("=\"") || values::is_destroyed(text) || values::looks_damaged(text);
-    let is_converted = !text.starts_with(char::is_alphabetic) || text.ends_with(|c: char| c.is_ascii_digit());
-    if is_altered || reader == For::Spreadsheets && is_converted { format!("'{text}") } else { text.to_owned() }
-}
-
-fn object(texts: &NamedTexts) -> String {
-    let json = |text: &str| serde_json::Value::from(text);
-    let members: Vec<_> = texts.iter().map(|(name, value)| format!("{}:{}", json(name), json(value))).collect();
-    if members.is_empty() { String::new() } else { format!("{{{}}}", members.join(",")) }
 }

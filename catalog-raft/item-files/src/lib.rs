@@ -33,6 +33,7 @@ mod options;
 mod outline;
 mod parts;
 mod plan;
+mod profile_cells;
 mod record;
 mod remarks;
 mod rows;

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use catalog_model::v2::{LocationStock, MAIN, NewPart, Profile};
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::{For, export::cells, parts::by_sku, plain_fields};
+use crate::{For, parts::by_sku, plain_fields, profile_cells::cells};
 
 /// An item as a store has it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
