@@ -28,11 +28,11 @@ pub struct StoredItem {
     pub locations: Vec<LocationStock>,
     /// Units that are sold and not there.
     pub owed: u64,
-    /// Those of the free, held and committed units that have not arrived.
+    /// Units that have not arrived yet. They are included in the free, held and committed units.
     pub promised: u64,
     /// The SKUs of its parts, by item number.
     pub part_skus: BTreeMap<u64, Arc<str>>,
-    /// By location: what tracking would put on sale. Empty unless it is untracked, and that differs from its quantity.
+    /// For an untracked item, the units that tracking would put on sale at each location. Empty if they match its quantity.
     pub unsold: BTreeMap<String, u64>,
 }
 
@@ -70,8 +70,8 @@ impl StoredItem {
     pub fn state(&self) -> String {
         // Items without a later field must keep the hashes that are in earlier exports.
         let mut plain = plain_fields().map(|field| (field.name, field.describe(&self.profile)));
-        let (profile, has_first) =
-            (cells(&self.profile, For::Programs), plain.next().is_some_and(|one| one.1.is_some()));
+        let has_first = plain.next().is_some_and(|(_, value)| value.is_some());
+        let profile = cells(&self.profile, For::Programs);
         let fields = serde_json::json!([self.title, self.topic, self.cost, self.per_customer, profile, has_first]);
         let mut text = fields.to_string();
         text.extend(plain.filter_map(|(name, value)| Some(format!(";{name}={:?}", value?))));
@@ -87,7 +87,8 @@ impl StoredItem {
         let mut all = self.locations.clone();
         if all.is_empty() {
             let mut main = LocationStock::new(MAIN.into(), self.quantity, self.held, self.committed);
-            (main.owed, main.promised) = (self.owed, self.promised);
+            main.owed = self.owed;
+            main.promised = self.promised;
             all.push(main);
         }
         all.retain(|there| location.is_none_or(|code| *there.location == *code));

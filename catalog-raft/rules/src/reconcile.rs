@@ -107,7 +107,7 @@ impl Reconciler {
         }
         let version = rows::read_version_key(key)?;
         let mut facts = OrderFacts::of(extras);
-        // These two would put most orders of some shops into the spill, and change no result.
+        // Drop the facts that cannot change the result. In some shops they would put most orders into the spill.
         facts.unstocked.retain(|item_number| !self.accounts.is_untracked(*item_number));
         facts.is_from_hold &= version.revision >= self.horizon;
         if facts == OrderFacts::default() { Ok(()) } else { self.facts.push(version, &facts) }

@@ -39,7 +39,7 @@ enum Kind {
 struct Account {
     item_number: ItemNumber,
     kind: Kind,
-    /// That of its last change or sale. `None` if it is withdrawn.
+    /// The version of the item's last change or sale. `None` if the item is withdrawn.
     version: Option<Version>,
     main: Sums,
 }

@@ -1,4 +1,5 @@
-//! Keeps facts about orders outside memory until the orders come. A second reader would not do: a backup may come through a pipe.
+//! Keeps facts about orders outside memory until the orders themselves are read. A backup cannot be read twice instead,
+//! because it may come through a pipe.
 
 use std::io::{self, BufReader, Read, Seek, Write};
 

@@ -7,11 +7,11 @@ use catalog_model::OrderId;
 /// Where a movement takes units from, or puts them.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Account {
-    /// Customers, suppliers and other locations. Units from there come onto the shelf, and units to there leave it.
+    /// Customers, suppliers and other locations. A movement from here adds to the shelf, and one to here takes from it.
     Outside,
-    /// Units from here are promised from now on. Units to here end a promise: they have arrived, or will not come.
+    /// A movement from here promises units. One to here ends a promise: the units have arrived, or will not come.
     Promised,
-    /// What holds and orders leave of the shelf and the promises. Units that it lacks are owed.
+    /// Units on the shelf or promised that are neither held nor committed. Taking more than there are leaves a debt.
     Free,
     Held,
     Committed,
@@ -93,7 +93,7 @@ pub(crate) enum Cause {
 }
 
 impl Cause {
-    /// Whether it leaves the free units of an untracked item alone.
+    /// Whether the cause is a step of an order or a hold. Such steps do not change an untracked item's free units.
     #[inline]
     pub(super) fn is_trade(self) -> bool {
         matches!(self, Self::Sale | Self::Fulfilment | Self::Channel)

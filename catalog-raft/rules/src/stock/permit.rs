@@ -1,6 +1,6 @@
 //! Keeps other modules from changing stock.
 
-/// The methods of other modules that can change a figure of stock ask for this, and only `stock` can make one.
+/// An argument of each method outside `stock` that can change a figure of stock. Only `stock` can create a permit.
 pub(crate) struct Permit(pub(super) ());
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! What the movements of the present command have left to do.
+//! The work that movements leave for the end of their command: debts, losses, and the check of the books.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,8 @@ pub(crate) struct Unsettled {
     pub(super) debts: Vec<Debt>,
     pub(super) losses: Vec<Loss>,
     pub(super) observed: BTreeMap<(ItemNumber, LocationCode), Observed>,
-    /// A row of the journal, and how many of its entries are checked. The end of holds can share a row with a command.
+    /// The journal row that was checked last, and its number of entries then. Expiring holds and a command can write
+    /// to the same row, and no entry may be counted twice.
     pub(super) checked: Option<(Version, usize)>,
 }
 

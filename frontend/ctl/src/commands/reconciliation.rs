@@ -13,7 +13,7 @@ use crate::{
     output::{Output, warn},
 };
 
-/// So much about orders stays in memory before it moves to a file. Containers may have no folder for one.
+/// Facts about orders stay in memory up to this size, because a container may have no folder for temporary files.
 const SPILL_BYTES: usize = 32 << 20;
 
 /// Checks a backup. A large one needs a temporary file in `scratch`, which has no name there.
