@@ -63,7 +63,8 @@ pub async fn wait_for_usable_id(config: &str, host: &str, run_dir: &Path) -> any
 
 async fn why_unusable(layout: &Layout, host: &str, run_dir: &Path) -> anyhow::Result<Option<String>> {
     let node = find(layout, host)?;
-    let (name, data) = (&node.name, run_dir.join(&node.name));
+    let name = &node.name;
+    let data = run_dir.join(&node.name);
     if has_data(&data) {
         return Ok(None);
     }
@@ -95,7 +96,8 @@ async fn why_unusable(layout: &Layout, host: &str, run_dir: &Path) -> anyhow::Re
 /// Makes `node`, which is starting in this process, a voter in place of earlier members at its address. Returns when there are none.
 /// Each step follows from the members alone, so a restart continues.
 pub async fn take_place(layout: Layout, node: CatalogNode) -> anyhow::Result<()> {
-    let (catalog, mut said) = (client(&layout, &node)?, String::new());
+    let catalog = client(&layout, &node)?;
+    let mut said = String::new();
     loop {
         // Until there is a group with a leader, the replica's own log says what is missing.
         if let Ok(members) = catalog.members(Instant::now() + MEMBERS_TIMEOUT).await {

@@ -182,7 +182,8 @@ impl MetricsPage {
     }
 
     fn webhooks(&self, page: &mut Exposition<'_>) {
-        let (webhooks, now_ms) = (self.state.webhooks().map(|(_, all)| all).unwrap_or_default(), now_ms());
+        let webhooks = self.state.webhooks().map(|(_, all)| all).unwrap_or_default();
+        let now_ms = now_ms();
         let state_of = |webhook: &Webhook| match webhook.paused_by {
             Some(PausedBy::Receiver | PausedBy::Restore) => "stopped",
             Some(PausedBy::Operator) | None => webhook.state(now_ms),
@@ -240,7 +241,8 @@ impl MetricsPage {
         let lag = self.archive.as_ref().map(|archive| archive.lag());
         page.seconds("catalog_archive_lag_seconds", help, lag);
         let found = self.archive.as_ref().map(|archive| archive.findings());
-        let (help, drill) = ("When the last good drill ended.", found.as_ref().and_then(|found| found.drill_ms));
+        let help = "When the last good drill ended.";
+        let drill = found.as_ref().and_then(|found| found.drill_ms);
         page.seconds("catalog_archive_last_drill_timestamp_seconds", help, drill.map(Duration::from_millis));
         let help = "Whether the last drill has failed.";
         page.flag("catalog_archive_drill_failed", help, found.as_ref().map(|found| found.has_drill_failed));

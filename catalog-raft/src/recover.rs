@@ -106,7 +106,8 @@ async fn run(source: &Source, file: &Path, options: &Options) -> anyhow::Result<
     let snapshot = replay.machine.get_snapshot_builder().await.build_snapshot().await?.snapshot;
     let contents = snapshot_file::check(File::open(snapshot.path())?).context("the recovered state")?;
     work.publish(snapshot.path()).with_context(|| format!("{} cannot be written", file.display()))?;
-    let (orders, revision) = (grouped(contents.orders), grouped(contents.revision));
+    let orders = grouped(contents.orders);
+    let revision = grouped(contents.revision);
     note(format_args!("{} has {orders} orders, up to revision {revision}; {}", file.display(), contents.origin()));
     let Some(left_out) = left_out else { return Ok(Recovered::AsAsked) };
     if options.allow_partial {

@@ -132,7 +132,8 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         links: Default::default(),
         transfers: Default::default(),
     });
-    let (space, metrics) = (db.space().clone(), db.metrics().clone());
+    let space = db.space().clone();
+    let metrics = db.metrics().clone();
     let state = machine.state();
     // A store without orders may still lack some of its first items. The leader finds out in `seed::load_once`.
     let is_loaded = state.orders_placed() > 0;
@@ -246,7 +247,8 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         let _ = is_shut_down.changed().await;
     }));
     tokio::spawn(exit_when_raft_ends(raft.clone(), roles.clone()));
-    let (is_named, clocks) = (layout.preferred_leaders.contains(&node.id), integrity.clocks().clone());
+    let is_named = layout.preferred_leaders.contains(&node.id);
+    let clocks = integrity.clocks().clone();
     tokio::spawn(preferred_leader::run(is_named, failover.clone(), network.clone(), reads.clone(), clocks));
     tokio::spawn(failover.run(roles));
     tokio::spawn(symptoms.run());
@@ -264,7 +266,9 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
     tokio::spawn(deliveries::run(raft.clone(), reads.clone(), proposals.clone(), Guard::of(&layout)));
     tokio::spawn(async move { upgrades.run().await });
     tokio::spawn({
-        let (raft, state, proposals) = (raft.clone(), reads.state().clone(), proposals.clone());
+        let raft = raft.clone();
+        let state = reads.state().clone();
+        let proposals = proposals.clone();
         async move {
             tokio::join!(
                 hold_clock::run(raft.clone(), &state, proposals.clone()),

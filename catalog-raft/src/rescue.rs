@@ -158,7 +158,8 @@ fn review_snapshots(db: &Db) -> anyhow::Result<()> {
     fs::create_dir_all(&folder)?;
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
-        let (path, name) = (entry.path(), entry.file_name());
+        let path = entry.path();
+        let name = entry.file_name();
         if path.extension().is_none_or(|extension| extension != "snap") {
             continue;
         }
@@ -250,7 +251,8 @@ async fn apply_log(db: &Db, machine: &mut StateMachine) -> anyhow::Result<(LogPo
 fn copy(from: &Path, to: &Path) -> io::Result<()> {
     for entry in fs::read_dir(from)? {
         let entry = entry?;
-        let (path, target) = (entry.path(), to.join(entry.file_name()));
+        let path = entry.path();
+        let target = to.join(entry.file_name());
         if entry.file_type()?.is_dir() {
             fs::create_dir_all(&target)?;
             copy(&path, &target)?;

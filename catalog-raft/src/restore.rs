@@ -100,7 +100,8 @@ pub fn lay_ready(layout: &Layout, node: &CatalogNode, run_dir: &Path, backup: &P
     draft.persist(&staged).with_context(|| format!("{} cannot be written", staged.display()))?;
     folder.sync_all()?;
     sync_dir(run_dir)?;
-    let (revision, orders) = (grouped(contents.revision), grouped(contents.orders));
+    let revision = grouped(contents.revision);
+    let orders = grouped(contents.orders);
     note(format_args!("{orders} orders, up to revision {revision}; {}", contents.origin()));
     if !layout.catalogs.iter().any(|node| contents.replicas.values().any(|address| *address == node.peer)) {
         note("none of these addresses is in the layout: make sure that this is the right cluster's backup");
@@ -173,7 +174,8 @@ fn refuse_data(node: &CatalogNode, data: &Path, backup: &Path) -> anyhow::Result
     }
     ensure!(!disk::is_in_use(data)?, "{} is in use: stop {} first", data.display(), node.name);
     let db = Db::open(data)?;
-    let (name, wanted) = (&node.name, Restored::of(backup)?);
+    let name = &node.name;
+    let wanted = Restored::of(backup)?;
     ensure!(
         Restored::on(&db)? != Some(wanted),
         "this backup is restored already: {name} continues with it; to return to the backup once more, move the folders of all \
@@ -209,7 +211,8 @@ pub async fn begin(
     transport: &Transport,
     data: &Path,
 ) -> anyhow::Result<Option<Line>> {
-    let (backup, draft) = (data.join(READY), data.join(DRAFT));
+    let backup = data.join(READY);
+    let draft = data.join(DRAFT);
     if !backup.exists() {
         // Otherwise a new store would start in place of the one that the operator expects.
         ensure!(
@@ -237,7 +240,9 @@ pub async fn begin(
             transfers: Default::default(),
         });
         let (members, level) = wait_for_others(&identity, layout).await?;
-        let (db, backup, founder) = (db.clone(), backup.clone(), node.id);
+        let db = db.clone();
+        let backup = backup.clone();
+        let founder = node.id;
         tracing::info!("founding a group with the backup {}", backup.display());
         crate::threads::run_blocking(move || bootstrap_from_backup(&db, &backup, founder, (&members).into(), level))
             .await?
@@ -249,7 +254,8 @@ pub async fn begin(
     }
     fs::remove_file(&backup)?;
     sync_dir(data)?;
-    let (who, what) = ("files".to_owned(), "restore a backup".to_owned());
+    let who = "files".to_owned();
+    let what = "restore a backup".to_owned();
     Ok(Some(Line { who, what, done: Some(true), revision: Some(wanted.revision), ..Line::default() }))
 }
 

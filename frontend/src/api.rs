@@ -66,7 +66,8 @@ pub type Answering = Pin<Box<dyn Future<Output = Reply> + Send>>;
 /// cache, without routing and without an `.await`. `None` if the request is another one, or the cache has no fresh entry:
 /// [`answer`] handles it.
 pub fn cached_reply(front: &Front, request: &Request) -> Option<Reply> {
-    let (path, headers) = (request.uri().path(), request.headers());
+    let path = request.uri().path();
+    let headers = request.headers();
     if request.method() != Method::GET || headers.contains_key(MIN_REVISION) {
         return None;
     }
@@ -108,7 +109,9 @@ fn hit(front: &Front, key: &CacheKey) -> Option<Reply> {
 /// The key of a valid query that only selects a page. Others take the general way.
 fn plain_page(query: &str) -> Option<CacheKey> {
     check_encoding(query).ok()?;
-    let (mut values, mut skus, mut attributes) = ([const { None }; ItemPage::NAMES.len()], Vec::new(), None);
+    let mut values = [const { None }; ItemPage::NAMES.len()];
+    let mut skus = Vec::new();
+    let mut attributes = None;
     let mut stock = None;
     for (name, value) in form_urlencoded::parse(query.as_bytes()) {
         let slot = match &*name {
@@ -124,7 +127,8 @@ fn plain_page(query: &str) -> Option<CacheKey> {
             return None;
         }
     }
-    let (page, skus) = (ItemPage::new(values.each_ref().map(Option::as_deref)), skus.iter().map(|sku| &**sku));
+    let page = ItemPage::new(values.each_ref().map(Option::as_deref));
+    let skus = skus.iter().map(|sku| &**sku);
     let mut query = parse_list(page, &skus.collect::<Vec<_>>(), attributes.as_deref()).ok()?;
     query.with_stock = stock.as_deref().map_or(Ok(false), str::parse).ok()?;
     page_key(query)
@@ -178,7 +182,8 @@ pub async fn answer_and_log(front: Arc<Front>, request: hyper::Request<hyper::bo
 }
 
 async fn page_file(call: Call) -> Reply {
-    let (name, known) = (call.path().strip_prefix("/page/"), call.if_none_match());
+    let name = call.path().strip_prefix("/page/");
+    let known = call.if_none_match();
     let allowed = if name.is_none_or(page::has) { call.allow(&["GET", "HEAD"]) } else { Err(Refused::not_found()) };
     match allowed {
         Err(refused) => refused.into_reply(Surface::Compatible),

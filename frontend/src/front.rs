@@ -224,7 +224,8 @@ impl Front {
 
     /// What the page shows over time, as it is now.
     fn observe(&self) -> (Look, Totals) {
-        let (orders, stream) = (self.writes.orders(), self.state().stream());
+        let orders = self.writes.orders();
+        let stream = self.state().stream();
         let replica = |node: &ReplicaAddress| {
             (node.name.clone(), self.catalog.last_status(node.id).filter(|_| self.catalog.is_live(node.id)))
         };

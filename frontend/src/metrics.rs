@@ -39,7 +39,8 @@ fn cache(front: &Front, page: &mut Exposition<'_>) {
 }
 
 fn stream(front: &Front, page: &mut Exposition<'_>) {
-    let (state, stream) = (front.state(), front.state().stream());
+    let state = front.state();
+    let stream = front.state().stream();
     let help = "The revision up to which every change has been applied to the cache.";
     page.gauge("frontend_stream_position", help, stream.position);
     page.gauge("frontend_stream_live", "Whether a replica is sending changes.", u64::from(stream.live));
@@ -52,7 +53,8 @@ fn stream(front: &Front, page: &mut Exposition<'_>) {
 }
 
 fn writes(front: &Front, page: &mut Exposition<'_>) {
-    let (orders, changes) = (front.writes.orders().deliveries(), front.catalog.deliveries());
+    let orders = front.writes.orders().deliveries();
+    let changes = front.catalog.deliveries();
     let help = "Orders that wait to be sent to an order server.";
     page.gauge("frontend_orders_queued", help, front.writes.orders().queued() as u64);
     page.histogram("frontend_batch_orders", "Orders in each batch for an order server.", &orders.sizes);

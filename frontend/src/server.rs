@@ -29,7 +29,8 @@ const LIMITS: http::Limits = http::Limits { connections: 16_384, head: Duration:
 /// a request has passed.
 pub async fn run(front: Arc<Front>, listener: TcpListener, stop: impl Future<Output = ()>) {
     front.gate.security().retired.follow(&front.catalog);
-    let (requests, connections) = (Requests { front: front.clone() }, front.connections.clone());
+    let requests = Requests { front: front.clone() };
+    let connections = front.connections.clone();
     let open = http::serve(listener, requests, LIMITS, &front.gate, connections, stop).await;
     tracing::info!(open = open.count(), "no more connections are accepted");
     let front = front.current();

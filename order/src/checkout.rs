@@ -195,7 +195,8 @@ impl Submitter {
     }
 
     async fn submit(&self, commands: Vec<Command>, deadline: Instant) -> Timed {
-        let (count, group) = (commands.len(), self.catalog.group());
+        let count = commands.len();
+        let group = self.catalog.group();
         let mut timing = Timing::default();
         let results = match self.catalog.submit_timed(commands, deadline, &mut timing).await {
             Ok(submitted) => {

@@ -11,7 +11,8 @@ use crate::checkout::Checkout;
 
 /// All metrics, as they are now. `connections` are those of clients and front ends.
 pub(crate) fn text(checkout: &Checkout, connections: &Gauge, security: Arc<Security>) -> String {
-    let (checkout, connections) = (checkout.clone(), connections.get() as u64);
+    let checkout = checkout.clone();
+    let connections = connections.get() as u64;
     metrics::text(move |page| {
         page.counters(
             "order_results_total",

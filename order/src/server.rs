@@ -40,7 +40,8 @@ pub async fn run(
     let closing = CancellationToken::new();
     let service = TowerToHyperService::new(api::router(shop.clone()));
     let open = shop.connections.clone();
-    let (gate, closed) = (http::Gate::new(layout, security, Some(BATCH_PATH)), closing.clone().cancelled_owned());
+    let gate = http::Gate::new(layout, security, Some(BATCH_PATH));
+    let closed = closing.clone().cancelled_owned();
     let serving = tokio::spawn(async move { http::serve(listener, service, LIMITS, &gate, open, closed).await });
 
     stop.await;

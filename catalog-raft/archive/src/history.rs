@@ -173,7 +173,8 @@ impl History {
             let began_ms = other.origin().map(|origin| origin.time_ms).or(other.bases.first().map(Listed::uploaded_ms));
             other.parent() == Some(self.id) && !other.follows_rollback() && began_ms < Some(self.last_write_ms())
         };
-        let (old, new) = (self.id, all.iter().find(is_replacement)?.id);
+        let old = self.id;
+        let new = all.iter().find(is_replacement)?.id;
         Some(format!(
             "history {old} went on after history {new} was restored from it, so each lacks orders of the other: keep one \
              store running, and delete the other's history once you have its orders"
@@ -182,7 +183,8 @@ impl History {
 
     /// The segments that continue revision `after` without a gap, as far as `upto` if they can.
     pub fn chain(&self, after: Revision, upto: Revision) -> Vec<SegmentName> {
-        let (mut chain, mut reached) = (Vec::<SegmentName>::new(), after);
+        let mut chain = Vec::<SegmentName>::new();
+        let mut reached = after;
         let start = self.segments.partition_point(|segment| segment.name.last <= after);
         for segment in self.segments[start..].iter().map(|segment| segment.name) {
             if reached >= upto {
@@ -233,7 +235,8 @@ impl History {
         let mut ranges: Vec<_> = self.segments.iter().map(|segment| (segment.name.first, segment.name.last)).collect();
         ranges.push((self.end() + 1, self.end()));
         ranges.sort_unstable();
-        let (mut missing, mut reached) = (Vec::new(), after);
+        let mut missing = Vec::new();
+        let mut reached = after;
         for (first, last) in ranges {
             if first > reached + 1 {
                 missing.push((reached + 1, first - 1));

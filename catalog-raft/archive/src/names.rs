@@ -105,15 +105,19 @@ pub struct BaseName {
 impl BaseName {
     /// The key of the object.
     pub fn key(&self) -> String {
-        let (at, erased) = (part("at", self.uploaded_ms), part("erased", self.erased_at));
+        let at = part("at", self.uploaded_ms);
+        let erased = part("erased", self.erased_at);
         let end = format!("{}{}{at}{erased}{}", part("of", self.parent), keys_part(self.keys), suffix(self.keys));
         format!("{}{:020}_{}{end}", self.history.bases(), self.revision, self.time_ms)
     }
 
     pub(crate) fn parse(history: HistoryId, key: &str) -> Option<Self> {
         let (parts, keys) = split(key)?;
-        let (revision, time_ms) = (parts.first()?.parse().ok()?, parts.get(1)?.parse().ok()?);
-        let (parent, uploaded_ms, erased_at) = (find(&parts, "of"), find(&parts, "at"), find(&parts, "erased"));
+        let revision = parts.first()?.parse().ok()?;
+        let time_ms = parts.get(1)?.parse().ok()?;
+        let parent = find(&parts, "of");
+        let uploaded_ms = find(&parts, "at");
+        let erased_at = find(&parts, "erased");
         Some(Self { history, revision, time_ms, parent, keys, uploaded_ms, erased_at }).filter(|name| name.key() == key)
     }
 }
@@ -143,8 +147,11 @@ impl SegmentName {
 
     pub(crate) fn parse(history: HistoryId, key: &str) -> Option<Self> {
         let (parts, keys) = split(key)?;
-        let (last, first, time_ms) = (parts.first()?.parse().ok()?, find(&parts, "from")?, parts.get(2)?.parse().ok()?);
-        let (has_erasure, checksum) = (parts.contains(&"erasure"), find(&parts, "sum"));
+        let last = parts.first()?.parse().ok()?;
+        let first = find(&parts, "from")?;
+        let time_ms = parts.get(2)?.parse().ok()?;
+        let has_erasure = parts.contains(&"erasure");
+        let checksum = find(&parts, "sum");
         let name = Self { history, first, last, time_ms, has_erasure, keys, checksum };
         ((1..=last).contains(&first) && name.key() == key).then_some(name)
     }

@@ -85,7 +85,8 @@ impl Note {
 
     pub(crate) fn parse(history: HistoryId, key: &str) -> Option<Self> {
         let parts = Vec::from_iter(key.rsplit_once('/')?.1.split('_'));
-        let (time_ms, revision) = (find(&parts, "at")?, find(&parts, "revision"));
+        let time_ms = find(&parts, "at")?;
+        let revision = find(&parts, "revision");
         let note = match parts[0] {
             "base" => Self::BaseChecksum { revision: revision?, uploaded_ms: time_ms, checksum: find(&parts, "sum")? },
             "drill" if parts.contains(&"replaced") => Self::DrillReplaced { time_ms },
@@ -96,7 +97,8 @@ impl Note {
             },
             "heartbeat" => Self::Heartbeat(Heartbeat { revision: revision?, time_ms }),
             "origin" => {
-                let (parent, erasures_after) = (find(&parts, "of")?, find(&parts, "erasures")?);
+                let parent = find(&parts, "of")?;
+                let erasures_after = find(&parts, "erasures")?;
                 Self::Origin(Origin { parent, shared: revision?, erasures_after, time_ms })
             }
             _ => return None,

@@ -17,7 +17,8 @@ pub fn base_is_due(bases: &[Listed<BaseName>], now_ms: u64) -> bool {
 /// The position of the newest whole base that is `keep_days` old. The bases before it, and the segments up to it, can go.
 pub fn oldest_needed(bases: &[Listed<BaseName>], keep_days: u32, now_ms: u64) -> Option<usize> {
     let keep_ms = u64::from(keep_days) * DAY_MS;
-    let (mut age_ms, mut later_ms) = (0, now_ms);
+    let mut age_ms = 0;
+    let mut later_ms = now_ms;
     for (position, base) in bases.iter().enumerate().rev() {
         let uploaded_ms = base.uploaded_ms();
         if later_ms.abs_diff(uploaded_ms) <= MAX_STEP_MS {

@@ -96,7 +96,8 @@ async fn check(archiver: &Archiver, standing: &mut Standing) -> anyhow::Result<(
     let group = replicas.history().context("no replica has told it of a store")?;
     let id = group.latest_in(&store.histories().await?);
     let id = id.with_context(|| format!("{store} has nothing of this store, as this machine sees it"))?;
-    let (history, now_ms) = (History::with_bases(store, id).await?, replicas.clocks_ms(group).0);
+    let history = History::with_bases(store, id).await?;
+    let now_ms = replicas.clocks_ms(group).0;
     standing.heartbeat_ms_ago = history.heartbeat().map(|heartbeat| now_ms.abs_diff(heartbeat.time_ms));
     let drill_ms = history.last_drill_with_ms(recipients.keys()).filter(|_| history.last_drill_ms(true).is_none());
     standing.drill_ms_ago = drill_ms.map(|time_ms| now_ms.abs_diff(time_ms));

@@ -37,7 +37,8 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(30);
 
 /// Uploads a base whenever the checker wants one. Never returns.
 pub(crate) async fn run(session: &Session<'_>) {
-    let (log, mut pause) = (&session.archiver.log, FIRST_PAUSE);
+    let log = &session.archiver.log;
+    let mut pause = FIRST_PAUSE;
     loop {
         session.needs_base.notified().await;
         if !session.progress.get().wants_base {

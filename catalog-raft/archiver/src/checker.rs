@@ -29,7 +29,8 @@ const FORKED_MS: u64 = 24 * 60 * 60 * 1000;
 
 /// Returns when the history's folder is gone, or another archiver has begun the next history.
 pub(crate) async fn run(session: &Session<'_>) {
-    let (log, mut pause) = (&session.archiver.log, FIRST_PAUSE);
+    let log = &session.archiver.log;
+    let mut pause = FIRST_PAUSE;
     let mut checker = Checker { session, contents: Contents::default(), is_first: true, pause: FOLDER_PAUSE };
     loop {
         let is_first = checker.is_first;
@@ -77,7 +78,8 @@ struct Checker<'a> {
 impl Checker<'_> {
     async fn check(&mut self) -> anyhow::Result<Checked> {
         let (session, Archiver { store, recipients, replicas, .. }) = (self.session, self.session.archiver);
-        let (began, before) = (Instant::now(), session.progress.get());
+        let began = Instant::now();
+        let before = session.progress.get();
         let latest = session.group.latest_in(&store.histories().await?);
         if latest.map_or(store.is_folder(), |latest| latest != session.id) {
             return Ok(Checked::Gone);
@@ -147,8 +149,8 @@ impl Checker<'_> {
         findings.warning =
             fork.map(|it| timeline::rolled_back(it.parent)).or(session.warning.borrow().clone()).or(unread);
         findings.is_forked = fork.is_some();
-        (findings.drill_ms, findings.has_drill_failed) =
-            (history.last_drill_with_ms(session.archiver.recipients.keys()), history.last_drill_ms(true).is_some());
+        findings.drill_ms = history.last_drill_with_ms(session.archiver.recipients.keys());
+        findings.has_drill_failed = history.last_drill_ms(true).is_some();
         findings.drill_differences = history.last_drill_differences();
         if let Some(warning) = &findings.warning {
             session.archiver.log.warn("findings", warning);
@@ -157,8 +159,10 @@ impl Checker<'_> {
 
     /// Reports what `sound` lacks of what was copied `before` it was listed, and has that mended.
     fn conclude(&self, listed: &History, sound: &History, before: Progress, is_due: bool) {
-        let (session, replicas) = (self.session, &self.session.archiver.replicas);
-        let (has_base, reached) = (!sound.bases.is_empty(), sound.recoverable());
+        let session = self.session;
+        let replicas = &self.session.archiver.replicas;
+        let has_base = !sound.bases.is_empty();
+        let reached = sound.recoverable();
         let is_whole = has_base && reached >= before.copied;
         let has_log = |after: Revision| replicas.of(session.group).iter().any(|(_, at)| at.purged <= after);
         let copies_again = has_base && !is_whole && has_log(reached);
@@ -181,7 +185,8 @@ impl Checker<'_> {
             if copies_again {
                 progress.copied = reached;
             }
-            (progress.is_whole, progress.recoverable) = (is_whole || copies_again, Some(reached));
+            progress.is_whole = is_whole || copies_again;
+            progress.recoverable = Some(reached);
             progress.wants_base = !progress.is_whole || is_due;
         });
         session.needs_base.notify_one();

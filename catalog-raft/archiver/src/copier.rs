@@ -25,7 +25,8 @@ const SUBJECT: &str = "log";
 
 /// Returns when the replicas have another history, or after a last segment when `stop` is set.
 pub(crate) async fn run(session: &Session<'_>, stop: &SetOnce<()>) {
-    let (replicas, log) = (&session.archiver.replicas, &session.archiver.log);
+    let replicas = &session.archiver.replicas;
+    let log = &session.archiver.log;
     let mut copier = Copier { session, link: Link::default(), stuck_since: None, upload_pause: None };
     let mut ticks = interval(INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -70,7 +71,8 @@ struct Copier<'a> {
 
 impl Copier<'_> {
     async fn step(&mut self) -> anyhow::Result<Step> {
-        let (archiver, copied) = (self.session.archiver, self.session.progress.get().copied);
+        let archiver = self.session.archiver;
+        let copied = self.session.progress.get().copied;
         let responding = archiver.replicas.of(self.session.group);
         let newest = responding.first().context("no replica responds")?.1.applied;
         let Some(source) = choose(&responding, copied, self.link.replica()) else {
@@ -107,7 +109,8 @@ impl Copier<'_> {
     }
 
     async fn fetch(&mut self, source: &ReplicaAddress, after: u64) -> anyhow::Result<Option<Segment>> {
-        let (replicas, history) = (&self.session.archiver.replicas, self.session.group);
+        let replicas = &self.session.archiver.replicas;
+        let history = self.session.group;
         let is_silent = async {
             while replicas.position(source.id).is_some() {
                 sleep(POLL).await;
@@ -144,7 +147,9 @@ impl Copier<'_> {
         log.clear("gap");
         self.stuck_since = None;
         self.session.update(|progress| {
-            (progress.copied, progress.is_whole, progress.changes) = (newest, false, progress.changes + 1);
+            progress.copied = newest;
+            progress.is_whole = false;
+            progress.changes = progress.changes + 1;
         });
         self.session.needs_check.notify_one();
         Ok(Step::Behind)

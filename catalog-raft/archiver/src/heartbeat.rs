@@ -13,7 +13,8 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// Never returns.
 pub(crate) async fn run(session: &Session<'_>) {
-    let (store, mut link) = (&session.archiver.store, Link::default());
+    let store = &session.archiver.store;
+    let mut link = Link::default();
     loop {
         // The other tasks log why replicas or the archive fail.
         let Ok(heartbeat) = next(session, &mut link).await else {
@@ -31,7 +32,8 @@ pub(crate) async fn run(session: &Session<'_>) {
 }
 
 async fn next(session: &Session<'_>, link: &mut Link) -> anyhow::Result<Heartbeat> {
-    let (replicas, began) = (&session.archiver.replicas, Instant::now());
+    let replicas = &session.archiver.replicas;
+    let began = Instant::now();
     let (replica, _) = replicas.of(session.group).into_iter().next().context("no replica responds")?;
     let (position, details) = link.position(&replicas.catalog, &replica).await?;
     ensure!(position.history == Some(session.group), "it has another history by now");

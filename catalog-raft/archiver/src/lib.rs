@@ -58,7 +58,8 @@ impl Archiver {
         catalog: CatalogClient,
         format: LogFormat,
     ) -> Self {
-        let (started, written) = ((Instant::now(), own_clock_ms()), Cell::default());
+        let started = (Instant::now(), own_clock_ms());
+        let written = Cell::default();
         Self {
             store,
             recipients,

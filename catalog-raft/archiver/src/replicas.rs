@@ -102,7 +102,8 @@ impl Replicas {
     /// The earliest and the latest of this machine's clock and theirs. No single wrong clock makes the first too late, or the
     /// second too early.
     pub fn clocks_ms(&self, history: HistoryId) -> (u64, u64) {
-        let (own, theirs) = (own_clock_ms(), self.details(history));
+        let own = own_clock_ms();
+        let theirs = self.details(history);
         theirs.iter().fold((own, own), |(min, max), (_, details)| (min.min(details.now_ms), max.max(details.now_ms)))
     }
 
@@ -131,7 +132,8 @@ impl Replicas {
 
     /// Keeps the positions up to date. Never returns.
     pub async fn poll(&self, log: &Log) {
-        let (mut polled, mut polls) = (BTreeSet::new(), FuturesUnordered::new());
+        let mut polled = BTreeSet::new();
+        let mut polls = FuturesUnordered::new();
         loop {
             let new = self.catalog.replicas().filter(|replica| polled.insert(replica.id));
             polls.extend(new.map(|replica| self.poll_one(replica.id, log)));
@@ -155,10 +157,13 @@ impl Replicas {
 
     /// Returns when the replica is no longer a member.
     async fn poll_one(&self, id: NodeId, log: &Log) -> NodeId {
-        let (mut link, began, mut connected_at) = (Link::default(), Instant::now(), None);
+        let mut link = Link::default();
+        let began = Instant::now();
+        let mut connected_at = None;
         let mut checks_before = 0;
         while let Some(replica) = self.catalog.replicas().find(|replica| replica.id == id) {
-            let (name, report) = (&replica.name, self.report_for(connected_at));
+            let name = &replica.name;
+            let report = self.report_for(connected_at);
             let standing = self.standing.borrow().clone().map(|(standing, began)| Standing {
                 checked_ms_ago: began.map(|at| at.elapsed().as_millis() as u64),
                 ..standing

@@ -29,7 +29,8 @@ impl<'a> Session<'a> {
     pub(crate) async fn open(archiver: &'a Archiver, group: HistoryId, create: bool) -> anyhow::Result<Self> {
         let Archiver { store, replicas, .. } = archiver;
         let all = History::all(store).await?;
-        let (ids, details) = (Vec::from_iter(all.iter().map(|history| history.id)), replicas.details(group));
+        let ids = Vec::from_iter(all.iter().map(|history| history.id));
+        let details = replicas.details(group);
         let id = group.latest_in(&ids).unwrap_or(group);
         if !ids.contains(&id) && store.is_folder() && !create {
             let url = store.to_string();
@@ -137,7 +138,8 @@ pub async fn is_rolled_back(
 }
 
 async fn note_rollback(archiver: &Archiver, group: HistoryId, parent: HistoryId) -> anyhow::Result<Note> {
-    let (id, details) = (parent.after_rollback(), archiver.replicas.details(group));
+    let id = parent.after_rollback();
+    let details = archiver.replicas.details(group);
     let shared = details.iter().filter_map(|(_, it)| Some(it.archived.as_ref()?.1)).min().unwrap_or(0);
     archiver.log.warn(&id.to_string(), rolled_back(parent));
     note_origin(archiver, group, id, parent, shared).await

@@ -84,7 +84,8 @@ impl<'a> Turns<'a> {
         let mut since = Instant::now();
         loop {
             if timeout(POLL, self.archiver.has_uploaded.notified()).await.is_ok() {
-                (since, self.stall_timeout) = (Instant::now(), STALL_TIMEOUT);
+                since = Instant::now();
+                self.stall_timeout = STALL_TIMEOUT;
             }
             let Some(others) = self.others() else {
                 since = Instant::now();

@@ -211,7 +211,8 @@ fn requests_keep_their_bytes() {
         (Request::TransferLeader { to: Some(2) }, "070102"),
         (Request::Upgrade(UpgradeStep::Hold), "0802"),
     ]);
-    let (topic, words) = (Some("Dist".into()), Some("rpc".into()));
+    let topic = Some("Dist".into());
+    let words = Some("rpc".into());
     variants_keep(&[
         (ReadScope::Item(7), "0007"),
         (ReadScope::Items { topic, words, after: Some(1), limit: Some(300) }, "010104446973740103727063010101fb2c01"),

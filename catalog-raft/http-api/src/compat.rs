@@ -149,7 +149,8 @@ pub fn search_body<'a>(items: impl IntoIterator<Item = &'a Item>) -> Bytes {
 }
 
 fn array<'a>(rows: Rows, items: impl IntoIterator<Item = &'a Item>) -> Bytes {
-    let (mut out, mut list) = (Writer::default(), ListWriter::of(rows));
+    let mut out = Writer::default();
+    let mut list = ListWriter::of(rows);
     list.put(&mut out, items);
     out.raw(list.tail());
     out.finish()

@@ -22,7 +22,8 @@ pub fn parse_query<'a>(parameter: impl Fn(&str) -> Option<&'a str>) -> Result<Jo
     query.location = parameter("location").map(parse_code).transpose().map_err(bad_request)?;
     query.channel = channel_filter(parameter("channel"))?;
     let Period { from, to, .. } = Period::parse(parameter("from"), parameter("to"), parameter("zone"))?;
-    (query.from_ms, query.to_ms) = (from.map(to_millis), to.map(to_millis));
+    query.from_ms = from.map(to_millis);
+    query.to_ms = to.map(to_millis);
     if let Some(list) = parameter("kind") {
         query.kinds = list.split(',').map(parse_kind).collect::<Result<_, _>>()?;
         query.kinds.sort_unstable();

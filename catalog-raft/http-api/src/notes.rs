@@ -34,7 +34,8 @@ pub(crate) fn with_notes(mut problem: Problem, outcome: &Outcome, notes: &Notes)
         }
         Outcome::NoSuchSku { ref sku } if notes.unknown_skus.is_empty() => problem.with("skus", json!([sku])),
         Outcome::NoSuchSku { .. } => {
-            let (count, named) = (notes.unknown_skus.len(), &notes.unknown_skus);
+            let count = notes.unknown_skus.len();
+            let named = &notes.unknown_skus;
             problem.detail = format!("no item has these {count} SKUs: {:?}", &named[..count.min(NAMED_SKUS)]);
             if count > NAMED_SKUS {
                 problem.detail.push_str(" and the others in skus");

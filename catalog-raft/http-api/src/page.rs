@@ -41,7 +41,8 @@ pub fn parse_order_search<'a>(parameter: impl Fn(&str) -> Option<&'a str>) -> Re
     }
     query.location = parameter("location").map(parse_code).transpose().map_err(bad_request)?;
     let Period { from, to, .. } = Period::parse(parameter("from"), parameter("to"), parameter("zone"))?;
-    (query.from_ms, query.to_ms) = (from.map(to_millis), to.map(to_millis));
+    query.from_ms = from.map(to_millis);
+    query.to_ms = to.map(to_millis);
     Ok(query)
 }
 

@@ -39,7 +39,8 @@ impl SalesRequest {
         let from = from.unwrap_or_else(|| start_of(last_day.saturating_sub((DEFAULT_DAYS - 1).days()), &zone));
         let (days, bounds_ms) = split_into_days(from, to, &zone)?;
 
-        let (limit, offset) = (parameter("limit"), parameter("offset"));
+        let limit = parameter("limit");
+        let offset = parameter("offset");
         let (by, mut query) = match parameter("by") {
             None | Some("day") if limit.or(offset).is_some() => {
                 return Err(bad_request("limit and offset need by=item: choose days with from and to"));
@@ -127,7 +128,9 @@ fn split_into_days(from: Timestamp, to: Timestamp, zone: &TimeZone) -> Result<(V
     if from < Timestamp::UNIX_EPOCH || from >= to {
         return Err(bad_request("from must be after 1969, and before to, which is today unless it is given"));
     }
-    let (mut days, mut bounds_ms, mut reached) = (Vec::new(), vec![to_millis(from)], from);
+    let mut days = Vec::new();
+    let mut bounds_ms = vec![to_millis(from)];
+    let mut reached = from;
     for day in zone.to_datetime(from).date().series(1.day()) {
         if reached == to {
             break;

@@ -23,7 +23,8 @@ pub fn parse_shipment(order: OrderId, content_type: Option<&str>, body: &[u8]) -
     let mut shipment = Shipment::new(order, Vec::new());
     (shipment.lines, shipment.sku_lines) =
         lines.map(|lines| unpriced_lines("a shipment", lines)).transpose()?.unwrap_or_default();
-    (shipment.location, shipment.reference) = (optional_code(location.as_deref())?, text("reference", reference)?);
+    shipment.location = optional_code(location.as_deref())?;
+    shipment.reference = text("reference", reference)?;
     shipment.from = optional_code(from.as_deref())?;
     let out_of_range = || invalid(format!("if_shipped must be an integer from 0 to {MAX_NUMBER}"));
     shipment.if_shipped = if_shipped.map(|units| units.at_least(0).ok_or_else(out_of_range)).transpose()?;
@@ -32,7 +33,8 @@ pub fn parse_shipment(order: OrderId, content_type: Option<&str>, body: &[u8]) -
 
 pub fn parse_change(mut change: ShipmentChange, body: &[u8]) -> Result<Action, Problem> {
     let json::ShipmentChange { reference, reason } = body::parse("a change of a shipment", MAX_BODY, body)?;
-    (change.reference, change.reason) = (Some(text("reference", reference)?), text("reason", reason)?);
+    change.reference = Some(text("reference", reference)?);
+    change.reason = text("reason", reason)?;
     Ok(Action::ChangeShipment(change))
 }
 
@@ -42,7 +44,8 @@ pub fn parse_cancellation(
     body: &[u8],
 ) -> Result<Action, Problem> {
     let json::ShipmentCancellation { reason } = parse_optional("a cancellation", content_type, body)?;
-    (change.cancel, change.reason) = (true, text("reason", reason)?);
+    change.cancel = true;
+    change.reason = text("reason", reason)?;
     Ok(Action::ChangeShipment(change))
 }
 
@@ -55,7 +58,8 @@ pub fn parse_reallocation(order: OrderId, body: &[u8]) -> Result<Action, Problem
     let (lines, sku_lines) =
         lines.map(|lines| unpriced_lines("a reallocation", lines)).transpose()?.unwrap_or_default();
     let mut reallocation = Reallocation::new(order, parse_code(&to).map_err(invalid)?, lines, restock.unwrap_or(true));
-    (reallocation.from, reallocation.reason) = (optional_code(from.as_deref())?, text("reason", reason)?);
+    reallocation.from = optional_code(from.as_deref())?;
+    reallocation.reason = text("reason", reason)?;
     reallocation.sku_lines = sku_lines;
     reallocation.missing = check_missing(missing, reallocation.restock)?;
     Ok(Action::Reallocate(reallocation))

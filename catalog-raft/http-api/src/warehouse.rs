@@ -28,7 +28,8 @@ pub fn parse_location(code: &str, body: &[u8]) -> Result<Action, Problem> {
             priority.at_least(0).filter(|priority| *priority <= MAX_PRIORITY).map(|priority| priority as u32);
         priority.ok_or_else(|| invalid(format!("priority must be an integer from 0 to {MAX_PRIORITY}")))
     };
-    (change.name, change.sells) = (name.map(Into::into), sells.map(Into::into));
+    change.name = name.map(Into::into);
+    change.sells = sells.map(Into::into);
     change.priority = priority.map(in_range).transpose()?;
     Ok(Action::ChangeLocation(change))
 }

@@ -22,7 +22,9 @@ pub(crate) fn set(change: &mut WebhookChange, settings: json::WebhookChange) -> 
     if batch.is_some_and(|batch| !(1..=MAX_WEBHOOK_BATCH).contains(&batch)) {
         return Err(invalid(format!("batch must be from 1 to {MAX_WEBHOOK_BATCH}")));
     }
-    (change.url, change.batch, change.paused) = (url.map(Into::into), batch, paused);
+    change.url = url.map(Into::into);
+    change.batch = batch;
+    change.paused = paused;
     change.types = types.map(check_types).transpose()?;
     change.headers = headers.map(check_headers).transpose()?;
     Ok(())
@@ -37,7 +39,8 @@ fn check_headers(given: BTreeMap<String, String>) -> Result<SecretHeaders, Probl
     for (name, value) in given {
         let name =
             HeaderName::try_from(name).map_err(|_| invalid("a header's name has only letters, digits and dashes"))?;
-        let (name, value) = (name.as_str(), value.trim());
+        let name = name.as_str();
+        let value = value.trim();
         if RESERVED.contains(&name) || name.starts_with("content-") || name.starts_with("webhook-") {
             return Err(invalid(format!("the header {name:.60} is reserved: leave it out")));
         }

@@ -100,7 +100,8 @@ impl Variant<'_> {
 
 impl Sheet {
     pub fn entries(self, pricing: Pricing) -> Result<Entries, Faults> {
-        let (mapping, header) = (&self.mapping, self.header.0);
+        let mapping = &self.mapping;
+        let header = self.header.0;
         let mut notes = Notes::default();
         let mut bad_rows = BadRows::new(self.options.skips_bad_rows);
         let composites = Composites::find(mapping, &self.lines, &mut notes);
@@ -125,7 +126,8 @@ impl Sheet {
             // A row whose cells have slipped may have a part of any item's stock.
             bad_rows.check(false)?;
         }
-        let (mut bad_keys, mut skipped) = (HashMap::new(), Vec::new());
+        let mut bad_keys = HashMap::new();
+        let mut skipped = Vec::new();
         for variant in variants {
             let mut add = |entry| -> Result<(), RowError> {
                 let first =
@@ -201,7 +203,8 @@ impl Sheet {
     }
 
     fn summary(&self, entries: &[Entry], pricing: Pricing) -> Vec<String> {
-        let (mut totals, mut columns) = (Totals::default(), self.mapping.essential_columns(&self.lines));
+        let mut totals = Totals::default();
+        let mut columns = self.mapping.essential_columns(&self.lines);
         entries.iter().for_each(|entry| totals.add(entry.cost, entry.on_hand, entry.barcode().is_some()));
         let is_minor = self.mapping.has(Field::Cost);
         if is_minor && !matches!(pricing, Pricing::Store(Some(_))) {
@@ -225,7 +228,8 @@ impl Sheet {
         let variants = self.variants(composites.as_ref(), &mut Notes::default(), &mut bad_rows)?;
         bad_rows.check(false)?;
         let mut reader = Reader::new(&self, Pricing::FormOnly, Separators::default(), Notes::default(), &variants);
-        let (mut entries, mut faults) = (Vec::with_capacity(variants.len()), Faults::default());
+        let mut entries = Vec::with_capacity(variants.len());
+        let mut faults = Faults::default();
         for variant in variants {
             let mut entry = Entry { line: variant.line.number, ..Entry::default() };
             match reader.identify(variant, &mut entry) {

@@ -16,7 +16,8 @@ pub fn expand(mapping: &Mapping, lines: &mut [Line]) -> Notes {
     for line in lines {
         for cell in line.cells.iter_mut().filter(|cell| columns.contains(&&cell.column)) {
             if let Some(number) = written_out(cell.text()) {
-                (cell.raw, cell.kind) = (number.into(), Kind::Number);
+                cell.raw = number.into();
+                cell.kind = Kind::Number;
                 notes.warn("numbers such as 4.999E+01, which a spreadsheet may have rounded", line.number);
             }
         }
@@ -28,7 +29,8 @@ pub fn expand(mapping: &Mapping, lines: &mut [Line]) -> Notes {
 fn written_out(text: &str) -> Option<String> {
     let (digits, exponent) = text.split_once(['e', 'E']).filter(|(_, exponent)| exponent.starts_with(['+', '-']))?;
     let (first, rest) = digits.split_once(['.', ',']).unwrap_or((digits, ""));
-    let (digits, exponent) = (format!("{first}{rest}"), exponent.parse::<i8>().ok()?);
+    let digits = format!("{first}{rest}");
+    let exponent = exponent.parse::<i8>().ok()?;
     let padded = "0".repeat(exponent.min(0).unsigned_abs().into()) + &digits;
     let (whole, fraction) = padded.split_at_checked(usize::try_from(exponent).unwrap_or(0) + 1)?;
     let number = format!("{whole}.{}", fraction.trim_end_matches('0'));

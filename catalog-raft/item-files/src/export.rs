@@ -213,7 +213,8 @@ impl ExportColumns {
         if item.is_kit() {
             return (0, 0);
         }
-        let (mut quantity, mut held) = (item.quantity, item.held);
+        let mut quantity = item.quantity;
+        let mut held = item.held;
         for there in item.stock(None) {
             let absent = there.promised + there.owed;
             let free = absent.min(there.available);

@@ -18,7 +18,8 @@ impl Entries {
     pub fn closed_main(&self, store: &[Location]) -> Option<Location> {
         let &(sells, priority) = self.settings.get(MAIN).filter(|(sells, _)| *sells != Sells::Always)?;
         let mut main = store.iter().find(|one| *one.code == *MAIN && one.sells == Sells::Always)?.clone();
-        (main.sells, main.priority) = (sells, priority.unwrap_or(main.priority));
+        main.sells = sells;
+        main.priority = priority.unwrap_or(main.priority);
         Some(main)
     }
 
@@ -90,7 +91,8 @@ pub(crate) fn find<'a>(store: &'a [Location], name: &str) -> Option<&'a Location
 
 fn new_location(name: &str, sells: Sells, priority: Option<u32>) -> Location {
     let mut location = Location::with_code(code_of(name));
-    (location.name, location.sells) = (name.chars().take(MAX_IDENTIFIER / 4).collect::<String>().into(), sells);
+    location.name = name.chars().take(MAX_IDENTIFIER / 4).collect::<String>().into();
+    location.sells = sells;
     location.priority = priority.unwrap_or(location.priority);
     location
 }

@@ -114,7 +114,8 @@ impl Mapping {
             || format.variants == Variants::NamedParent && !normalized.contains(&plain("Regular price")))
             && let Some(english) = woocommerce::translate(&names, &normalized, lines)
         {
-            (format, normalized) = (recognise(&english), english);
+            format = recognise(&english);
+            normalized = english;
         }
         if let Some((_, what)) = UNREADABLE.iter().find(|(signature, _)| Format::fits(signature, &normalized))
             && options.columns.is_empty()
@@ -186,7 +187,8 @@ impl Mapping {
         let fields = self.fields.iter().filter_map(|(field, column)| Some((field.name()?.to_owned(), *column)));
         let attributes = self.attributes.iter().map(|(name, columns)| (format!("attribute:{name}"), columns[0]));
         outline.is_translated = self.is_translated;
-        (outline.format, outline.meanings) = (Some(self.format.name), fields.chain(attributes).collect());
+        outline.format = Some(self.format.name);
+        outline.meanings = fields.chain(attributes).collect();
     }
 
     pub fn is_chosen(&self, field: Field) -> bool {

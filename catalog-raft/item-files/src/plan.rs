@@ -76,10 +76,12 @@ impl<'a> Plan<'a> {
         sets_stock: bool,
     ) -> Result<Self, Faults> {
         let index = keys::Index::of(store);
-        let (mut plan, mut notes) = (Self::default(), Notes::default());
+        let mut plan = Self::default();
+        let mut notes = Notes::default();
         let mut counter = Counter::new(&file, sets_stock);
         let mut doubts = Doubts::new(&mut file);
-        (plan.bad_rows, plan.doubts) = (file.bad_rows, file.doubts);
+        plan.bad_rows = file.bad_rows;
+        plan.doubts = file.doubts;
         let mut rows =
             index.match_all(file.entries, &file.skipped, file.is_partial, existing, &mut notes, &mut plan.bad_rows)?;
         if existing != Existing::Update {
@@ -185,7 +187,8 @@ fn addition(entry: Entry, notes: &mut Notes) -> NewItem {
     if entry.topic.is_none() {
         notes.add("new items without a topic, put under Other", entry.line);
     }
-    let (title, topic) = (entry.title.unwrap_or_default(), entry.topic.unwrap_or_else(|| DEFAULT_TOPIC.into()));
+    let title = entry.title.unwrap_or_default();
+    let topic = entry.topic.unwrap_or_else(|| DEFAULT_TOPIC.into());
     let mut row = NewItem::new(entry.item_number, title, topic, entry.cost.unwrap_or(0), entry.on_hand.unwrap_or(0));
     row.per_customer = entry.per_customer.filter(Option::is_some);
     row.elsewhere = entry
@@ -203,7 +206,9 @@ fn addition(entry: Entry, notes: &mut Notes) -> NewItem {
 fn unchanged(item: &StoredItem) -> NewItem {
     let mut row =
         NewItem::new(Some(item.item_number), item.title.as_str().into(), item.topic.as_str().into(), item.cost, 0);
-    (row.keep_title, row.keep_topic, row.keep_cost) = (true, true, true);
+    row.keep_title = true;
+    row.keep_topic = true;
+    row.keep_cost = true;
     row
 }
 
@@ -238,13 +243,16 @@ fn update(mut entry: Entry, item: &StoredItem, notes: &mut Notes) -> Option<NewI
     let same = unchanged(item);
     let mut row = same.clone();
     if let Some(title) = entry.title.filter(|title| *title != same.title) {
-        (row.title, row.keep_title) = (title, false);
+        row.title = title;
+        row.keep_title = false;
     }
     if let Some(topic) = entry.topic.filter(|topic| *topic != same.topic) {
-        (row.topic, row.keep_topic) = (topic, false);
+        row.topic = topic;
+        row.keep_topic = false;
     }
     if let Some(cost) = entry.cost.filter(|cost| *cost != same.cost) {
-        (row.cost, row.keep_cost) = (cost, false);
+        row.cost = cost;
+        row.keep_cost = false;
         if is_large_change(item.cost, cost) {
             notes.warn_of("prices that change by a factor of 5 or more", entry.line, &item.title);
         }

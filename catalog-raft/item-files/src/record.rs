@@ -48,7 +48,9 @@ impl Record {
     pub fn clear(&mut self) {
         self.bytes.clear();
         self.values.clear();
-        (self.state, self.began, self.is_quoted) = (State::Before, 0, false);
+        self.state = State::Before;
+        self.began = 0;
+        self.is_quoted = false;
     }
 
     pub fn push(&mut self, byte: u8, separator: u8) -> Step {
@@ -68,7 +70,8 @@ impl Record {
             State::Quote | State::Behind => return Step::Stray,
             State::Before if byte == b'"' => {
                 self.bytes.truncate(self.began);
-                (self.state, self.is_quoted) = (State::Quoted, true);
+                self.state = State::Quoted;
+                self.is_quoted = true;
             }
             State::Before if matches!(byte, b' ' | b'\t') => self.bytes.push(byte),
             State::Before | State::Plain => {
@@ -92,7 +95,9 @@ impl Record {
     pub fn end_value(&mut self) {
         let end = self.bytes.len();
         self.values.push(Value { end, is_quoted: self.is_quoted });
-        (self.state, self.began, self.is_quoted) = (State::Before, end, false);
+        self.state = State::Before;
+        self.began = end;
+        self.is_quoted = false;
     }
 
     pub fn len(&self) -> usize {

@@ -144,8 +144,10 @@ impl<R: Read> Rows<R> {
     }
 
     fn check_width(&self) -> Result<(), String> {
-        let (record, header) = (&self.record, &self.header);
-        let (filled, width) = (record.filled(), header.width);
+        let record = &self.record;
+        let header = &self.header;
+        let filled = record.filled();
+        let width = header.width;
         // Cells that may be empty can hide a surplus separator: `1,200,,` would be read as quantity 1 and held 200.
         let may_be_empty = header.has(Column::Held) || header.has(Column::PerCustomer);
         if filled > width || may_be_empty && record.len() > header.fields {
@@ -163,7 +165,9 @@ impl<R: Read> Rows<R> {
 
     fn row(&mut self, line: u64) -> Result<Row, String> {
         self.check_width()?;
-        let (record, remarks, header) = (&self.record, &mut self.remarks, &self.header);
+        let record = &self.record;
+        let remarks = &mut self.remarks;
+        let header = &self.header;
         let cell = |column| header.place(column).map(|place| record.get(place));
         let number = |column: Column, least| values::number(column.name(), cell(column).unwrap_or_default(), least);
         let mut text = |column: Column, most| {

@@ -74,7 +74,8 @@ impl<R: Read> Text<R> {
             return Ok(&self.decoded[self.at..]);
         }
         if self.from == self.to && !self.has_ended {
-            (self.from, self.to) = (0, 0);
+            self.from = 0;
+            self.to = 0;
             self.read_more()?;
         }
         Ok(&self.raw[self.from..self.to])
@@ -102,7 +103,8 @@ impl<R: Read> Text<R> {
                 return Err("the file is not UTF-16 throughout: save the file as UTF-8".to_owned());
             }
             if self.from == self.to && !self.has_ended {
-                (self.from, self.to) = (0, 0);
+                self.from = 0;
+                self.to = 0;
                 self.read_more()?;
             }
             let Some(decoder) = &mut self.decoder else { break };

@@ -76,7 +76,8 @@ fn write_quoted(to: &mut Vec<u8>, text: &str, before: &str) {
 
 /// Puts semicolons between the cells of the row that begins at `start`.
 pub(crate) fn use_semicolons(to: &mut Vec<u8>, start: usize) {
-    let (row, mut is_quoted) = (to.split_off(start), false);
+    let row = to.split_off(start);
+    let mut is_quoted = false;
     let ends_cell = |byte: &u8| {
         is_quoted ^= *byte == b'"';
         !is_quoted && matches!(byte, b',' | b'\r' | b'\n')

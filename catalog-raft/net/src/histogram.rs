@@ -83,7 +83,8 @@ impl TypedMetric for &Histogram {
 
 impl EncodeMetric for &Histogram {
     fn encode(&self, mut encoder: MetricEncoder<'_>) -> fmt::Result {
-        let (sum, buckets) = (self.sum(), self.buckets());
+        let sum = self.sum();
+        let buckets = self.buckets();
         // The sum of the same buckets, so that the two agree while others go on counting.
         let count = buckets.iter().map(|(_, count)| count).sum();
         encoder.encode_histogram::<NoLabelSet>(sum, count, &buckets, None)

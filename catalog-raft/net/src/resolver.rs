@@ -94,7 +94,9 @@ impl Resolver {
         });
         if is_due {
             // Not on the runtime's blocking threads: a runtime waits for those when it shuts down.
-            let (lookup, shared, owned) = (self.lookup, name.clone(), host.to_owned());
+            let lookup = self.lookup;
+            let shared = name.clone();
+            let owned = host.to_owned();
             let work = move || {
                 let found = lookup(&owned);
                 shared.send_modify(|name| name.finish(&owned, found));

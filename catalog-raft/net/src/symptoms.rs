@@ -51,7 +51,8 @@ async fn keep_asking(catalog: CatalogClient, findings: Arc<Mutex<Vec<Finding>>>)
     let mut connections = BTreeMap::new();
     loop {
         next_tick(INTERVAL).await;
-        let (mut requests, mut all) = (Vec::new(), Vec::new());
+        let mut requests = Vec::new();
+        let mut all = Vec::new();
         for replica in catalog.replicas().filter(|replica| catalog.is_live(replica.id)) {
             requests.push(timeout(INTERVAL, ask(&catalog, replica, connections.remove(&replica.id))));
         }

@@ -195,7 +195,8 @@ impl Watch {
                         Ok(_) if self.is_of_another_group() => return self.group_replaced(),
                         Ok(frame) => {
                             if let Some(nearer) = self.nearer_than(replica) {
-                                (self.turn, self.look_at) = (nearer, Instant::now() + LOOK_AGAIN_AFTER);
+                                self.turn = nearer;
+                                self.look_at = Instant::now() + LOOK_AGAIN_AFTER;
                                 self.open();
                             } else if let Some(update) = self.handle(replica, frame) {
                                 return update;

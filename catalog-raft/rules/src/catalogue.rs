@@ -101,7 +101,9 @@ impl Catalogue {
     }
 
     pub(super) fn with_limits(limits: Limits) -> Self {
-        let (view, window, idempotency_keys) = (View::default(), Window::new(limits), IdempotencyKeys::default());
+        let view = View::default();
+        let window = Window::new(limits);
+        let idempotency_keys = IdempotencyKeys::default();
         let selling = Selling {
             max_holds: limits.holds,
             max_places: limits.places,
@@ -163,7 +165,8 @@ impl Catalogue {
         }
         let mut changes = EntryChanges::new(index, time_ms, level);
         if self.selling.must_pause_sales && time_ms > 0 {
-            let (view, selling) = (&mut self.view, &mut self.selling);
+            let view = &mut self.view;
+            let selling = &mut self.selling;
             let mut context = Context { view, selling, changes: &mut changes, ledger };
             pause_sales(&mut context);
             webhooks::pause_after_restore(&mut context);
@@ -264,8 +267,13 @@ impl Catalogue {
     /// The counts and hashes to store beside the rows.
     pub fn meta(&self) -> Meta {
         let remembered = self.window.len() as u64;
-        let (horizon, idempotency_keys, clock) = (self.window.horizon(), self.idempotency_keys, self.selling.clock);
-        let (orders, hashes, level, group) = (self.orders, self.hashes, self.level, self.group);
+        let horizon = self.window.horizon();
+        let idempotency_keys = self.idempotency_keys;
+        let clock = self.selling.clock;
+        let orders = self.orders;
+        let hashes = self.hashes;
+        let level = self.level;
+        let group = self.group;
         let (Selling { journal, erased_at, must_pause_sales, .. }, parent_group) = (&self.selling, self.parent_group);
         Meta {
             journal: *journal,
@@ -301,7 +309,8 @@ impl Catalogue {
     /// Moves the store's time on and ends the holds that are due.
     fn pass_time(&mut self, changes: &mut EntryChanges, ledger: &dyn Ledger) -> io::Result<()> {
         self.selling.clock.advance(changes.time_ms);
-        let (view, selling) = (&mut self.view, &mut self.selling);
+        let view = &mut self.view;
+        let selling = &mut self.selling;
         holds::rules::end_due(&mut Context { view, selling, changes, ledger })
     }
 
@@ -374,7 +383,8 @@ impl Catalogue {
     fn finish_items(&mut self, changes: &mut EntryChanges) -> Option<EncodedEvent> {
         let index = changes.version.revision;
         let (touched, rewritten) = changes.take_touched();
-        let (mut rewritten, mut write) = (rewritten.into_iter().peekable(), RowWrite::of_items());
+        let mut rewritten = rewritten.into_iter().peekable();
+        let mut write = RowWrite::of_items();
         let mut event = EventEncoder::new(index, touched.len());
         for item_number in touched {
             let kept = self.view.changed_mut(item_number, index).expect(HAS_ROW);

@@ -116,7 +116,8 @@ pub(crate) fn reconcile(context: &mut Context<'_>, id: OrderId, extras: &mut Ord
 /// An order before its first version.
 fn unreported(context: &Context<'_>, report: &ChannelReport) -> OrderExtras {
     let mut terms = Terms::new();
-    (terms.reference, terms.channel) = (Some(report.number.clone()), Some(report.channel.clone()));
+    terms.reference = Some(report.number.clone());
+    terms.channel = Some(report.channel.clone());
     let stored = StoredReport::new(ChannelOrder::new(0, Vec::new()), Vec::new(), context.selling.shop.shipments, false);
     OrderExtras {
         source: OrderSource::Channel,
@@ -200,9 +201,11 @@ fn next_version(
         money::check_discount(&order)?;
     }
     let items: Units = order.all_lines().flat_map(|line| units_of(line, 0)).collect();
-    (stored.order, stored.commits) = (order, stored.commits && shop.shipments);
+    stored.order = order;
+    stored.commits = stored.commits && shop.shipments;
     stored.has_sales |= !items.is_empty();
-    (now.currency_era, now.cancelled) = (Some(era), report.cancelled);
+    now.currency_era = Some(era);
+    now.cancelled = report.cancelled;
     money::update_basket(context.view, &mut now)?;
     // The first name of an item stays, as in any order. Those of removed lines go, unless the store has shipped them.
     let is_kept = |item_number: ItemNumber| {

@@ -61,7 +61,8 @@ fn with_item_number(context: &Context<'_>, action: &Action) -> Result<Option<Act
     | Action::WithdrawItem(Withdrawal { item_number, sku: named, .. })
     | Action::Open(Opening { item_number, sku: named, .. }) = &mut action
     {
-        (*item_number, *named) = (context.resolve(sku)?, None);
+        *item_number = context.resolve(sku)?;
+        *named = None;
     }
     Ok(Some(action))
 }

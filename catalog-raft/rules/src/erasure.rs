@@ -18,7 +18,8 @@ pub(crate) fn erase(context: &mut Context<'_>, erasure: &Erasure) -> Result<Outc
     if erasure.ids.len() > MAX_ERASED_IDS {
         return Err(Outcome::Invalid.into());
     }
-    let (mut orders, mut holds) = (0, 0);
+    let mut orders = 0;
+    let mut holds = 0;
     for &id in &erasure.ids {
         holds += u64::from(erase_hold_or_place(context, id)?);
         orders += u64::from(erase_order(context, id)?);

@@ -82,7 +82,8 @@ impl Context<'_> {
         let row =
             changes.journal.entry(changes.version).or_insert_with(|| JournalRow::new(changes.time_ms, Vec::new()));
         if kind != EntryKind::Opening {
-            (row.by, row.reason) = (changes.by.clone(), changes.reason.clone());
+            row.by = changes.by.clone();
+            row.reason = changes.reason.clone();
         }
         row.entries.push(StoredEntry { kind, order, lines });
     }
@@ -125,7 +126,8 @@ impl Context<'_> {
         }
         self.journal(kind, Some(order), lines);
         if let Some(row) = self.changes.journal.get_mut(&self.changes.version) {
-            (row.reference, row.shipment) = (record.reference.clone(), has_records.then_some(record.id));
+            row.reference = record.reference.clone();
+            row.shipment = has_records.then_some(record.id);
         }
     }
 

@@ -50,7 +50,10 @@ impl Restore {
     pub(super) fn with_limits(limits: Limits, horizon: Revision) -> Self {
         let mut catalogue = Catalogue::with_limits(limits);
         catalogue.view.index = IndexState::building();
-        let (items, last_item, last_order, last_idempotency_keys) = (ItemRange::default(), None, None, None);
+        let items = ItemRange::default();
+        let last_item = None;
+        let last_order = None;
+        let last_idempotency_keys = None;
         let (hashes, placed, others, idempotency_keys, extras, last_keys) = Default::default();
         Self {
             catalogue,
@@ -160,7 +163,8 @@ impl Restore {
                 selling.limits.insert(rows::read_item_key(key)?, rows::read_value(value)?);
             }
             Table::OrderExtras => {
-                let (version, extras) = (rows::read_version_key(key)?, rows::read_value::<OrderExtras>(value)?);
+                let version = rows::read_version_key(key)?;
+                let extras = rows::read_value::<OrderExtras>(value)?;
                 self.catalogue.orders += u64::from(extras.source == OrderSource::Channel);
                 if version.revision >= self.horizon {
                     self.extras.insert(version, extras);
@@ -233,7 +237,8 @@ impl Restore {
     pub fn trusting(mut self, applied: Revision, meta: &Meta) -> io::Result<Catalogue> {
         self.catalogue.orders = meta.orders;
         self.catalogue.idempotency_keys = meta.idempotency_keys;
-        (self.hashes.orders, self.hashes.idempotency_keys) = (meta.hashes.orders, meta.hashes.idempotency_keys);
+        self.hashes.orders = meta.hashes.orders;
+        self.hashes.idempotency_keys = meta.hashes.idempotency_keys;
         self.hashes.selling = meta.hashes.selling;
         self.verified(applied, meta)
     }
@@ -245,13 +250,15 @@ impl Restore {
         let Self { mut catalogue, last_order, mut hashes, horizon, placed, mut others, idempotency_keys, .. } = self;
         catalogue.hash_sold_items(&mut hashes);
         if hashes != meta.hashes || catalogue.orders != meta.orders {
-            let (found, expected) = (hashes.state_hash(), meta.hashes.state_hash());
+            let found = hashes.state_hash();
+            let expected = meta.hashes.state_hash();
             return Err(rows::invalid(format!("the rows hash to {found} instead of {expected} at revision {applied}")));
         }
         if (catalogue.idempotency_keys.keys, catalogue.idempotency_keys.oldest)
             != (meta.idempotency_keys.keys, meta.idempotency_keys.oldest)
         {
-            let (found, expected) = (catalogue.idempotency_keys.keys, meta.idempotency_keys.keys);
+            let found = catalogue.idempotency_keys.keys;
+            let expected = meta.idempotency_keys.keys;
             return Err(rows::invalid(format!(
                 "the rows kept for a day have {found} keys instead of {expected}, or another oldest row"
             )));
@@ -263,8 +270,11 @@ impl Restore {
         catalogue.selling.retention = meta.retention;
         catalogue.selling.shelves_since = meta.shelves_since;
         catalogue.selling.shipments_since = meta.shipments_since;
-        (catalogue.selling.journal, catalogue.selling.erased_at) = (meta.journal, meta.erased_at);
-        (catalogue.level, catalogue.group, catalogue.parent_group) = (meta.level, meta.group, meta.parent_group);
+        catalogue.selling.journal = meta.journal;
+        catalogue.selling.erased_at = meta.erased_at;
+        catalogue.level = meta.level;
+        catalogue.group = meta.group;
+        catalogue.parent_group = meta.parent_group;
         catalogue.selling.must_pause_sales = meta.must_pause_sales;
         others.extend(idempotency_keys);
         others.sort_by_key(|(version, _)| *version);
@@ -284,7 +294,8 @@ impl Restore {
                 meta.horizon
             )));
         }
-        (catalogue.view.applied, catalogue.view.loaded_at) = (applied, applied);
+        catalogue.view.applied = applied;
+        catalogue.view.loaded_at = applied;
         catalogue.window.restore_horizon(meta.horizon);
         catalogue.hashes = hashes;
         Ok(catalogue)
@@ -318,7 +329,8 @@ fn append(records: &mut Vec<VersionedRecord>, revision: Revision, row: Vec<(u32,
 
 /// Merges two sorted lists into the window.
 fn fill(window: &mut Window, placed: Vec<VersionedRecord>, others: Vec<VersionedRecord>) -> io::Result<()> {
-    let (mut placed, mut others) = (placed.into_iter().peekable(), others.into_iter().peekable());
+    let mut placed = placed.into_iter().peekable();
+    let mut others = others.into_iter().peekable();
     loop {
         let next = match (placed.peek(), others.peek()) {
             (Some((a, _)), Some((b, _))) if a < b => placed.next(),

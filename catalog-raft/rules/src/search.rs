@@ -138,7 +138,9 @@ impl Index {
 
     /// Updates the sets of a changed item. Most changes leave its texts as they are, and cost nothing here.
     pub fn change(&mut self, before: Described<'_>, now: Described<'_>) {
-        let (old, new, number) = (before.item, now.item, now.item.item_number);
+        let old = before.item;
+        let new = now.item;
+        let number = now.item.item_number;
         if old.topic != new.topic {
             dictionary::remove(&mut self.topics, &old.topic, number);
             let entry = Entry { text: new.topic.clone(), pages: vec![page_of(number)] };

@@ -34,6 +34,8 @@ pub(crate) fn refusal_of_units(
     units: u64,
 ) -> WarehouseRefusal {
     let mut refusal = WarehouseRefusal::new(fault);
-    (refusal.item_number, refusal.location, refusal.units) = (Some(item_number), location.cloned(), units);
+    refusal.item_number = Some(item_number);
+    refusal.location = location.cloned();
+    refusal.units = units;
     refusal
 }

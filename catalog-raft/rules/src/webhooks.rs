@@ -23,7 +23,8 @@ pub(crate) fn change(
     command: CommandId,
     change: &WebhookChange,
 ) -> Result<Outcome, Outcome> {
-    let (version, time_ms) = (context.changes.version, context.changes.time_ms);
+    let version = context.changes.version;
+    let time_ms = context.changes.time_ms;
     let mut stored = match change.id {
         Some(id) => context.selling.webhooks.get(&id).cloned().ok_or(refusal(WebhookFault::NoSuchWebhook))?,
         None => add(context, command, change)?,
@@ -41,7 +42,9 @@ pub(crate) fn change(
         if std::mem::discriminant(&position) != std::mem::discriminant(&webhook.position) {
             return Err(refusal(WebhookFault::OtherSource));
         }
-        (webhook.position, webhook.epoch, webhook.health.pending_since_ms) = (position, version, None);
+        webhook.position = position;
+        webhook.epoch = version;
+        webhook.health.pending_since_ms = None;
     }
     webhook.url = change.url.clone().unwrap_or(webhook.url.clone());
     webhook.types = change.types.clone().unwrap_or(webhook.types.clone());
@@ -65,7 +68,8 @@ pub(crate) fn change(
         stored.previous = Some((stored.secret, time_ms + SECRET_OVERLAP_MS));
         stored.secret = secret;
     }
-    (changed.webhook, changed.secret) = (Some(Box::new(stored.webhook.clone())), change.secret);
+    changed.webhook = Some(Box::new(stored.webhook.clone()));
+    changed.secret = change.secret;
     put(context, stored.webhook.id, Some(stored));
     Ok(Outcome::WebhookChanged(changed))
 }
@@ -117,9 +121,12 @@ pub(crate) fn report(context: &mut Context<'_>, progress: &WebhookProgress) -> R
 pub(crate) fn pause_after_restore(context: &mut Context<'_>) {
     for (id, mut stored) in context.selling.webhooks.clone() {
         let webhook = &mut stored.webhook;
-        (webhook.paused_by, webhook.restored_at_ms) = (Some(PausedBy::Restore), Some(context.changes.time_ms));
-        (webhook.epoch, webhook.version) = (context.changes.version, context.changes.version);
-        (webhook.health, webhook.test) = (Health::default(), None);
+        webhook.paused_by = Some(PausedBy::Restore);
+        webhook.restored_at_ms = Some(context.changes.time_ms);
+        webhook.epoch = context.changes.version;
+        webhook.version = context.changes.version;
+        webhook.health = Health::default();
+        webhook.test = None;
         if let Position::Items(cursor) = &mut webhook.position {
             *cursor = None;
         }

@@ -20,7 +20,8 @@ pub fn find_disagreement<'a>(told: impl Iterator<Item = ReplicaState<'a>>) -> Op
     told.for_each(|told| at.entry(told.applied).or_default().push(told));
     let is_broken = |same: &&Vec<ReplicaState<'_>>| same.iter().any(|told| told.state_hash != same[0].state_hash);
     let same = at.values().rev().find(is_broken)?;
-    let (names, revision) = (same.iter().map(|told| told.name).collect::<Vec<_>>().join(", "), same[0].applied);
+    let names = same.iter().map(|told| told.name).collect::<Vec<_>>().join(", ");
+    let revision = same[0].applied;
     Some(format!(
         "{names} do not have the same state at revision {revision}, as they must: one whose state hash is not that of the others is to be \
          replaced ({TOOL} replace {NODE}NAME)"

@@ -85,7 +85,8 @@ impl BulkPool {
         let (jobs, queue) = mpsc::channel();
         let queue = Arc::new(Mutex::new(queue));
         for _ in 0..threads {
-            let (queue, revision) = (queue.clone(), revision.clone());
+            let queue = queue.clone();
+            let revision = revision.clone();
             let thread = thread::Builder::new().name("bulk-reads".to_owned());
             thread.spawn(move || serve(&queue, revision)).expect("a thread for expensive reads");
         }
@@ -146,7 +147,9 @@ fn serve(queue: &Mutex<mpsc::Receiver<Job>>, revision: impl Fn() -> Revision) {
     crate::priority::lower();
     let next = || queue.lock().unwrap_or_else(PoisonError::into_inner).recv();
     let cpu_time = || Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap_or_default();
-    let (mut rate, mut rested_at, mut used) = (CommitRate::new(revision()), Instant::now(), cpu_time());
+    let mut rate = CommitRate::new(revision());
+    let mut rested_at = Instant::now();
+    let mut used = cpu_time();
     while let Ok(job) = next() {
         job();
         let before = std::mem::replace(&mut used, cpu_time());

@@ -28,7 +28,8 @@ impl Group {
 
 /// `program` with the help of `groups`. It parses the same command lines as before.
 pub fn grouped(program: Command, groups: &[Group]) -> Command {
-    let (name, template) = (program.get_name().to_owned(), template(&program, groups));
+    let name = program.get_name().to_owned();
+    let template = template(&program, groups);
     program
         .help_template(template)
         .mut_args(|option| if option.is_global_set() { option.help_heading(GLOBAL_OPTIONS) } else { option })
@@ -37,13 +38,15 @@ pub fn grouped(program: Command, groups: &[Group]) -> Command {
 
 /// clap has only one heading for all commands, so the list is part of the template.
 fn template(program: &Command, groups: &[Group]) -> String {
-    let (heading, literal) = (program.get_styles().get_header(), program.get_styles().get_literal());
+    let heading = program.get_styles().get_header();
+    let literal = program.get_styles().get_literal();
     let width = visible(program).map(|command| command.get_name().len()).max().unwrap_or_default();
     let mut text = "{about-with-newline}\n{usage-heading} {usage}\n".to_owned();
     for group in groups {
         let _ = writeln!(text, "\n{heading}{}:{heading:#}", group.title);
         for command in group.commands().into_iter().filter_map(|name| program.find_subcommand(name)) {
-            let (name, about) = (command.get_name(), command.get_about().cloned().unwrap_or_default());
+            let name = command.get_name();
+            let about = command.get_about().cloned().unwrap_or_default();
             let aliases = String::from_iter(command.get_visible_aliases().map(|alias| format!(" [alias: {alias}]")));
             let _ = writeln!(text, "  {literal}{name:width$}{literal:#}  {about}{aliases}");
         }
@@ -56,7 +59,8 @@ fn template(program: &Command, groups: &[Group]) -> String {
 
 /// A command with subcommands shows the examples of them all. Its own closing text follows the examples.
 fn with_examples(command: Command, program: &str, parents: &[&str], groups: &[Group]) -> Command {
-    let (name, heading) = (command.get_name().to_owned(), *command.get_styles().get_header());
+    let name = command.get_name().to_owned();
+    let heading = *command.get_styles().get_header();
     let path = [parents, &[name.as_str()]].concat();
     let examples = examples_of(&path, groups).map(|(line, purpose)| format!("  # {purpose}\n  {program} {line}"));
     let examples = Vec::from_iter(examples).join("\n\n");
@@ -110,7 +114,8 @@ fn check_examples(command: &Command, parents: &[&str], groups: &[Group]) -> Resu
 
 /// The arguments that a shell passes on. Examples use only single quotes, and may end in a pipe or a redirection.
 fn words(line: &str) -> Vec<String> {
-    let (mut words, mut is_quoted) = (vec![String::new()], false);
+    let mut words = vec![String::new()];
+    let mut is_quoted = false;
     let end = [" | ", " > ", " < "].into_iter().filter_map(|operator| line.find(operator)).min();
     for letter in line[..end.unwrap_or(line.len())].chars() {
         match letter {

@@ -103,7 +103,8 @@ where
     let connections = GracefulShutdown::new();
     let limit = limits.connections.min(file_limit()).min(memory_limit(Usage::now()));
     let places = Arc::new(Semaphore::new(limit));
-    let (queue, mut over_limit) = (Queue::default(), OverLimit::new(limit));
+    let queue = Queue::default();
+    let mut over_limit = OverLimit::new(limit);
     let mut http = http1::Builder::new();
     http.max_buf_size(MAX_HEAD);
     // Dropped when no more connections are accepted, which ends handshakes too.
@@ -126,9 +127,13 @@ where
                     continue;
                 }
             };
-            let (gate, service, http, watcher) = (gate.clone(), service.clone(), http.clone(), connections.watcher());
-            let (fairness, counted, mut stopped) =
-                (ConnectionFairness::new(&queue), open.enter(), is_accepting.subscribe());
+            let gate = gate.clone();
+            let service = service.clone();
+            let http = http.clone();
+            let watcher = connections.watcher();
+            let fairness = ConnectionFairness::new(&queue);
+            let counted = open.enter();
+            let mut stopped = is_accepting.subscribe();
             tokio::spawn(async move {
                 let greeted = tokio::select! {
                     biased;
@@ -141,8 +146,9 @@ where
                 let activity = Activity::default();
                 let trace = Arc::new(Trace::new(gate.request_log().logs_all));
                 let service = service_fn({
-                    let (fairness, activity, service) =
-                        (fairness.clone(), activity.clone(), gate.before(service, caller));
+                    let fairness = fairness.clone();
+                    let activity = activity.clone();
+                    let service = gate.before(service, caller);
                     let gate = &gate;
                     let trace = &*trace;
                     move |request: Request<Incoming>| {

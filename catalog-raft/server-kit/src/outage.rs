@@ -21,7 +21,8 @@ pub struct Server<'a> {
 pub fn explain(servers: &[Server<'_>], is_led: bool, is_installed: bool) -> Option<String> {
     let of_kind = |kind: &str| servers.iter().filter(|server| server.name.starts_with(kind)).copied().collect();
     let (catalogs, orders): (Vec<_>, Vec<_>) = (of_kind("catalog-"), of_kind("order-"));
-    let (all, needed) = (catalogs.len(), catalogs.len() / 2 + 1);
+    let all = catalogs.len();
+    let needed = catalogs.len() / 2 + 1;
     let lost = down(&catalogs);
     let halted = catalogs.iter().filter(|server| server.has_halted).count();
     if !is_led && halted > 0 && all - halted < needed {

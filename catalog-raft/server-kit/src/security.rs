@@ -86,7 +86,8 @@ impl Security {
             reachability: Reachability::of(layout, node),
             ..Self::default()
         });
-        let (weak, node) = (Arc::downgrade(&security), node.to_owned());
+        let weak = Arc::downgrade(&security);
+        let node = node.to_owned();
         thread::Builder::new().name("reload".to_owned()).spawn(move || keep_current(&weak, &node))?;
         Ok(security)
     }

@@ -69,7 +69,8 @@ pub(super) fn expose_damage(folder: &Path) -> Result<(), OpenError> {
 }
 
 fn expose_in(path: &Path) -> io::Result<()> {
-    let (file, mut block) = (File::open(path)?, Vec::with_capacity(BLOCK));
+    let file = File::open(path)?;
+    let mut block = Vec::with_capacity(BLOCK);
     // After damage RocksDB looks for a record in the next block, so every block counts.
     for start in (0..file.metadata()?.len()).step_by(BLOCK) {
         block.clear();

@@ -65,7 +65,8 @@ fn current(folder: &Path) -> Result<Option<PathBuf>, OpenError> {
 
 fn end(bytes: &[u8]) -> End {
     // The ends of complete records, and of complete fragments.
-    let (mut end, mut at) = (0, 0);
+    let mut end = 0;
+    let mut at = 0;
     loop {
         // The rest of a block that is too short for a header is filled with zeros.
         let left = BLOCK - at % BLOCK;

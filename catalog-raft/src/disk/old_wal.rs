@@ -21,7 +21,8 @@ const CHECK: Duration = Duration::from_secs(1);
 
 /// Keeps removing the old WAL files of the database in `folder` while `database` exists.
 pub(super) fn keep_empty<T: Send + Sync + 'static>(database: &Arc<T>, folder: &Path) -> io::Result<()> {
-    let (database, old_wal) = (Arc::downgrade(database), folder.join(FOLDER));
+    let database = Arc::downgrade(database);
+    let old_wal = folder.join(FOLDER);
     // A strong reference would make this thread close the database in the end.
     let exists = move || Weak::strong_count(&database) > 0;
     let keep_empty = move || {

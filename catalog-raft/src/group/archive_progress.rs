@@ -124,7 +124,8 @@ impl ArchiveProgress {
 
     /// What an operator should know.
     pub fn warnings(&self) -> impl Iterator<Item = String> {
-        let (findings, lag) = (self.findings(), Some(self.lag()).filter(|lag| *lag >= WARNING_LAG));
+        let findings = self.findings();
+        let lag = Some(self.lag()).filter(|lag| *lag >= WARNING_LAG);
         let lag = lag.map(|lag| {
             format!(
                 "the archive lacks the writes of the last {} s: see the log of catalogctl archive run",
@@ -141,7 +142,8 @@ impl ArchiveProgress {
     pub async fn run(self: Arc<Self>, raft: Raft, state: Arc<State>, log: LogStore, kept: u64, batch: u64) {
         let mut stored: Option<((String, Revision), Instant)> = None;
         loop {
-            let (since, bytes) = (Instant::now(), log.bytes_appended());
+            let since = Instant::now();
+            let bytes = log.bytes_appended();
             sleep(CHECK).await;
             let oldest = self.add(Sample { revision: state.applied(), since, bytes });
             let archived = (self.findings().url, self.archived().min(state.applied()));

@@ -67,7 +67,8 @@ impl ArchiveSource {
         mut writer: OwnedWriteHalf,
         sends: impl FnOnce(Revision),
     ) -> io::Result<()> {
-        let (mut sends, mut reported) = (Some(sends), 0);
+        let mut sends = Some(sends);
+        let mut reported = 0;
         let mut _place;
         loop {
             if frame.kind != REQUEST {
@@ -131,7 +132,9 @@ impl ArchiveSource {
         let own = HistoryId::of(state.group());
         match request {
             Request::Position { .. } => {
-                let (applied, purged, keeps_log) = (state.applied(), self.log.purged_index(), self.progress.is_some());
+                let applied = state.applied();
+                let purged = self.log.purged_index();
+                let keeps_log = self.progress.is_some();
                 Ok(Response::Position(Position { history: own, applied, purged, keeps_log }))
             }
             Request::Entries { history, after } => {
@@ -174,7 +177,8 @@ impl ArchiveSource {
     }
 
     fn details(&self, purged: Revision) -> io::Result<Details> {
-        let (state, db) = (self.reads.state(), self.reads.state().db());
+        let state = self.reads.state();
+        let db = self.reads.state().db();
         let erased_at = Some(state.erased_at()).filter(|revision| *revision <= purged);
         Ok(Details {
             now_ms: now_ms(),
@@ -203,12 +207,15 @@ fn counts_as_erasure(action: &Action) -> bool {
 /// Ends early if a clock has gone back. The name has only the greatest time, which must be that of the last write: an earlier one may
 /// be shared with another timeline.
 fn segment(history: HistoryId, after: Revision, entries: &[Entry], state_hash: Option<u128>) -> io::Result<Segment> {
-    let (mut time_ms, mut first_erasure, mut cut) = (0, None, None);
+    let mut time_ms = 0;
+    let mut first_erasure = None;
+    let mut cut = None;
     for (position, entry) in entries.iter().enumerate() {
         if let EntryPayload::Normal(batch) = &entry.payload {
             let (_, batch) = batch.decode()?;
             if batch.time_ms >= time_ms {
-                (time_ms, cut) = (batch.time_ms, None);
+                time_ms = batch.time_ms;
+                cut = None;
             } else if batch.time_ms > 0 {
                 cut.get_or_insert(position);
             }
@@ -219,7 +226,8 @@ fn segment(history: HistoryId, after: Revision, entries: &[Entry], state_hash: O
     }
     let (entries, state_hash) = cut.map_or((entries, state_hash), |cut| (&entries[..cut], None));
     let has_erasure = first_erasure.is_some_and(|position| position < entries.len());
-    let (first, last) = (after + 1, after + entries.len() as u64);
+    let first = after + 1;
+    let last = after + entries.len() as u64;
     let entries = entries.iter().map(|entry| encode_entry(entry).into()).collect();
     Ok(Segment { history, first, last, time_ms, has_erasure, state_hash, entries })
 }

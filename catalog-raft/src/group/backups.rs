@@ -84,7 +84,8 @@ impl Backups {
         };
         sends(revision);
         say(&mut writer, &BackupStep::Begins { revision, bytes: file.len() }).await?;
-        let (mut at, mut pace) = (0, interval(CHUNK_EVERY));
+        let mut at = 0;
+        let mut pace = interval(CHUNK_EVERY);
         pace.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut rate = CommitRate::new(self.reads.state().applied());
         while at < file.len() {

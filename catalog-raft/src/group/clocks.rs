@@ -41,7 +41,8 @@ impl Clocks {
 
     /// Takes the responses of the other `voters` in one round. Those of 1.0.0 have no time.
     pub(super) fn compare(&self, responses: &[Option<Reading>], voters: usize) {
-        let (own, others) = (now_ms(), Vec::from_iter(responses.iter().flatten().map(|reading| reading.now_ms())));
+        let own = now_ms();
+        let others = Vec::from_iter(responses.iter().flatten().map(|reading| reading.now_ms()));
         self.lock().agreed.update(own, &others, voters);
         if !responses.is_empty() || voters == 1 {
             let _first = self.is_known.set(());
@@ -78,14 +79,16 @@ impl Clocks {
             return offsets.into_iter().max_by_key(|offset| offset.unsigned_abs()).unwrap_or(0);
         }
         offsets.sort_unstable();
-        let (lower, upper) = (offsets[(offsets.len() - 1) / 2], offsets[offsets.len() / 2]);
+        let lower = offsets[(offsets.len() - 1) / 2];
+        let upper = offsets[offsets.len() / 2];
         std::cmp::min_by_key(lower, upper, |offset| offset.unsigned_abs())
     }
 
     /// What is wrong with this clock, and what to do.
     pub fn warning(&self) -> Option<String> {
         let offset = Some(self.offset_ms()).filter(|offset| offset.unsigned_abs() > TOLERATED_MS)?;
-        let (seconds, side) = (offset.unsigned_abs() / 1000, if offset > 0 { "ahead of" } else { "behind" });
+        let seconds = offset.unsigned_abs() / 1000;
+        let side = if offset > 0 { "ahead of" } else { "behind" };
         Some(format!(
             "{WRONG_CLOCK} {seconds} s {side} the other replicas: synchronise the clocks, for example with NTP"
         ))

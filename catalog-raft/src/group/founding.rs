@@ -111,7 +111,8 @@ pub async fn join_or_found(
     layout: &Layout,
     check_items: impl Future<Output = anyhow::Result<()>>,
 ) -> anyhow::Result<()> {
-    let (mut rounds, mut check_items) = (0, Some(check_items));
+    let mut rounds = 0;
+    let mut check_items = Some(check_items);
     loop {
         if !probe_self(raft).await?.is_empty {
             return Ok(());
@@ -156,7 +157,8 @@ pub struct Others {
 /// # Errors
 /// [`DiskLost`], [`IdUsed`].
 pub async fn ask_all(identity: &Arc<Identity>, layout: &Layout) -> anyhow::Result<Others> {
-    let (mut missing, mut grouped) = (Vec::new(), Vec::new());
+    let mut missing = Vec::new();
+    let mut grouped = Vec::new();
     let mut members = BTreeMap::new();
     for node in &layout.catalogs {
         let mut incarnation = identity.incarnation;

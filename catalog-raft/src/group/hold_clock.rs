@@ -21,13 +21,15 @@ const OUTAGE: Duration = Duration::from_secs(2);
 
 /// Measures how long this replica leads without writing, and proposes an entry without commands when a hold depends on the time.
 pub async fn run(raft: Raft, state: &State, proposals: Proposals) {
-    let (mut applied, mut applied_at) = (0, Instant::now());
+    let mut applied = 0;
+    let mut applied_at = Instant::now();
     loop {
         let before = Instant::now();
         next_tick(POLL_INTERVAL).await;
         let (revision, next_end) = state.next_end();
         if revision != applied {
-            (applied, applied_at) = (revision, Instant::now());
+            applied = revision;
+            applied_at = Instant::now();
         }
         let Some(has_majority) = leadership(&raft) else {
             proposals.idle_time().take();

@@ -82,7 +82,8 @@ pub enum Unconfirmed {
 impl Leadership {
     /// For the replica with this `raft` and `log`.
     pub fn new(raft: Raft, network: Network, log: LogStore) -> Self {
-        let (reads, terms) = (watch::Sender::new(0), Arc::new(watch::Sender::default()));
+        let reads = watch::Sender::new(0);
+        let terms = Arc::new(watch::Sender::default());
         Self(Arc::new(Inner { raft, network, log, reads, terms, questioners: Mutex::default() }))
     }
 

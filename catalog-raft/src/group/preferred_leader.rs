@@ -29,7 +29,8 @@ const MAX_SETBACKS: u32 = 4;
 
 /// `is_named`: whether the layout names this replica. Never returns.
 pub async fn run(is_named: bool, failover: Arc<Failover>, mut network: Network, reads: Reads, clocks: Arc<Clocks>) {
-    let (raft, mut preference) = (failover.raft(), Preference::default());
+    let raft = failover.raft();
+    let mut preference = Preference::default();
     loop {
         // A leader signs webhooks by its own clock.
         failover.set_preferred(is_named && clocks.warning().is_none());

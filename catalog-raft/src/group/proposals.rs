@@ -104,10 +104,16 @@ impl Proposals {
     ) -> Self {
         let raft = Arc::new(raft);
         let time = Arc::new(EntryTime { clocks, idle: IdleTime::default(), turn: Semaphore::new(1) });
-        let (elapsed, counted, proposer, rules) = (time.clone(), metrics.clone(), raft.clone(), state.clone());
+        let elapsed = time.clone();
+        let counted = metrics.clone();
+        let proposer = raft.clone();
+        let rules = state.clone();
         let limits = Limits { queued: MAX_WAITING, batch: MAX_SUBMIT, in_flight: IN_FLIGHT, gather: false, few: 0 };
         let waiting = Batcher::pipelined(limits, move |submissions, _deadline| {
-            let (time, raft, metrics, state) = (elapsed.clone(), proposer.clone(), counted.clone(), rules.clone());
+            let time = elapsed.clone();
+            let raft = proposer.clone();
+            let metrics = counted.clone();
+            let state = rules.clone();
             async move { propose_all(&raft, &metrics, &time, state.level(), submissions).await }
         });
         Self { raft, state, waiting, name: name.into(), space, metrics, time, blocked: blocked.into() }

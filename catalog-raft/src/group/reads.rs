@@ -74,7 +74,8 @@ impl Reads {
         integrity: &IntegrityMonitor,
         is_loaded: bool,
     ) -> Self {
-        let (is_loaded, load_error) = (Arc::new(is_loaded.into()), Arc::default());
+        let is_loaded = Arc::new(is_loaded.into());
+        let load_error = Arc::default();
         let progress = state.watch_buffer().progress();
         let bulk = BulkPool::start(move || *progress.borrow());
         let indexer = Indexer::start(&state);

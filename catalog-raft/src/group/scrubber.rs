@@ -78,7 +78,8 @@ impl Scrubber {
         let finished = until(|| !unfinished.iter().any(|path| path.exists()));
         timeout(STEP_TIMEOUT, finished).await.context("another snapshot is still being written")?;
 
-        let (db, staged_backups) = (self.state.db().clone(), self.staged_backups.clone());
+        let db = self.state.db().clone();
+        let staged_backups = self.staged_backups.clone();
         threads::run_blocking(move || {
             remove_older_snapshots(&folder, &snapshot)?;
             removal::remove(&folder.join(DAMAGED_SNAPSHOT))?;

@@ -105,7 +105,8 @@ impl Snapshots {
     /// whole ledger, so the bytes required grow with it: writing snapshots stays in proportion to writing the log. Returns when
     /// Raft ends.
     pub async fn run(self, log: LogStore, layout: Layout) {
-        let (raft, state) = (&self.raft, &self.state);
+        let raft = &self.raft;
+        let state = &self.state;
         let mut signal = SnapshotSignal::listen();
         let mut requested_at = None;
         let mut bytes_before = 0;

@@ -123,7 +123,8 @@ impl Symptoms {
         let mut histories = BTreeMap::new();
         loop {
             next_tick(CHECK).await;
-            let (before, mut lasting) = (std::mem::take(&mut ages), Vec::new());
+            let before = std::mem::take(&mut ages);
+            let mut lasting = Vec::new();
             for finding in self.examine(&mut histories) {
                 let key = (finding.replica.clone(), finding.symptom.label());
                 let age = before.get(&key).map_or(Duration::ZERO, |age| *age + CHECK);

@@ -286,7 +286,8 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     async fn truncate_after(&mut self, last_log_id: Option<LogId>) -> Result<(), io::Error> {
         let committed = self.inner.read_memory().committed;
         if committed > last_log_id {
-            let (committed, last) = (committed.map_or(0, |id| id.index), last_log_id.map_or(0, |id| id.index));
+            let committed = committed.map_or(0, |id| id.index);
+            let last = last_log_id.map_or(0, |id| id.index);
             let what = format!("it has none after {last}, and up to {committed} all were committed and applied here");
             fatal(LOST_BY_OTHERS, &what);
         }

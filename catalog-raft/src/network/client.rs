@@ -170,7 +170,8 @@ impl PeerClient {
         };
         frame::write_frame(&mut connected.writer, kind::SNAPSHOT_BEGIN, &encode(&begin)).await?;
         self.send_chunks(&mut connected, &snapshot.snapshot).await?;
-        let (bytes, sent) = (snapshot.snapshot.len(), began.elapsed());
+        let bytes = snapshot.snapshot.len();
+        let sent = began.elapsed();
         tracing::info!("sent a snapshot of {bytes} bytes to {} in {} ms", self.to.peer.name, sent.as_millis());
         frame::write_frame(&mut connected.writer, kind::SNAPSHOT_END, &[]).await?;
         let frame = timeout(INSTALL_TIMEOUT, read(&mut connected, kind::SNAPSHOT_INSTALLED))

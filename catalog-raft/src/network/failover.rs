@@ -152,8 +152,8 @@ impl Failover {
                 self.news.notified().await;
                 let Some(evidence) = self.evidence(vote) else { continue };
                 tracing::info!("the leader {} {evidence}: asking the other voters", leader.name);
-                let (began, mut succession) =
-                    (Instant::now(), Succession::new(&self.raft, own, vote, &leader.name, membership));
+                let began = Instant::now();
+                let mut succession = Succession::new(&self.raft, own, vote, &leader.name, membership);
                 while self.evidence(vote).is_some() {
                     let slow = self.slow_voters(membership);
                     succession.decide(self.report(vote), &slow, || self.close_fence(vote)).await;
@@ -230,7 +230,8 @@ impl Failover {
 
     /// For how long this replica has led without committing, if its followers' disks and distance do not explain that.
     pub fn stuck_for(&self) -> Option<Duration> {
-        let (stuck, pace) = (self.progress.stuck_for(), self.pace_without(self.elections.own.id)?);
+        let stuck = self.progress.stuck_for();
+        let pace = self.pace_without(self.elections.own.id)?;
         (pace.excess(Duration::ZERO, stuck) > self.elections.election_min).then_some(stuck)
     }
 
@@ -260,7 +261,8 @@ impl Failover {
 
     /// Whether another replica would give no evidence against itself as the leader, and its disk is not much slower than this one's.
     pub fn could_lead(&self, id: NodeId) -> bool {
-        let (link, tolerance) = (self.links().get(id), tolerance(self.elections.election_min));
+        let link = self.links().get(id);
+        let tolerance = tolerance(self.elections.election_min);
         let has_good_disk = link.condition.is_fit && link.condition.sync <= self.db().syncs().recent() * 2 + tolerance;
         link.failure.is_none() && has_good_disk && self.excess(id) <= tolerance
     }

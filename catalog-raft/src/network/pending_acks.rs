@@ -35,7 +35,8 @@ impl PendingAcks {
         }
         put_frame(&mut self.bytes, kind::APPEND_ANSWER, &encode(&answer));
         if self.last.as_ref() != Some(&answer) {
-            (self.last, self.due) = (Some(answer), now);
+            self.last = Some(answer);
+            self.due = now;
         }
     }
 

@@ -47,7 +47,8 @@ pub(super) async fn run(own: Arc<Identity>, mut roles: Roles, failed: Arc<Notify
 }
 
 async fn keep_probing(to: Destination, failed: Arc<Notify>) {
-    let (mut channel, mut pause) = (Channel::new(to.clone()), FIRST_PAUSE);
+    let mut channel = Channel::new(to.clone());
+    let mut pause = FIRST_PAUSE;
     channel.connect_timeout = CONNECT_TIMEOUT;
     loop {
         let Err(error) = probe(&to, &mut channel).await;
@@ -67,7 +68,8 @@ async fn probe(to: &Destination, channel: &mut Channel) -> io::Result<std::conve
     links.sent(to.target);
     let mut connected = channel.connect().await?;
     loop {
-        let (sent, next) = (Instant::now(), next_tick(INTERVAL));
+        let sent = Instant::now();
+        let next = next_tick(INTERVAL);
         links.sent(to.target);
         let exchange = async {
             write_frame(&mut connected.writer, kind::SPACE, &[0; PROBE_BYTES]).await?;

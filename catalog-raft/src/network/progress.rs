@@ -23,7 +23,8 @@ impl Progress {
 
     /// Never returns.
     pub async fn run(&self, raft: &Raft, transfers: &Transfers) {
-        let (metrics, mut awaited) = (raft.metrics(), None);
+        let metrics = raft.metrics();
+        let mut awaited = None;
         // openraft refuses writes while the last response of a majority is older.
         let lease = Duration::from_millis(raft.config().election_timeout_max);
         loop {

@@ -36,7 +36,8 @@ pub async fn serve_raft(
     reader: FrameReader<OwnedReadHalf>,
     mut writer: OwnedWriteHalf,
 ) -> io::Result<()> {
-    let (raft, db) = (failover.raft(), failover.db());
+    let raft = failover.raft();
+    let db = failover.db();
     let (sender, _) = hello.sender_replica.ok_or_else(|| invalid("the sender is not a replica".to_owned()))?;
     match hello.purpose {
         Purpose::RaftData => append_server::serve(failover, reader, writer).await,

@@ -42,7 +42,8 @@ impl Silence {
     pub fn pulse(&self, vote: Vote) {
         let mut heard = self.lock();
         if heard.leader <= Some(vote) {
-            (heard.leader, heard.missed) = (Some(vote), 0);
+            heard.leader = Some(vote);
+            heard.missed = 0;
             self.sign_of_life.notify_one();
         }
     }

@@ -72,7 +72,8 @@ impl Slowness {
             self.good_in_a_row += 1;
             self.score = self.score.saturating_sub(GOOD);
         } else {
-            (self.score, self.slow_leaders) = (0, 0);
+            self.score = 0;
+            self.slow_leaders = 0;
         }
     }
 

@@ -61,7 +61,8 @@ impl<'a> Succession<'a> {
             let peer = membership.get_node(&target)?.clone();
             Some((target, Channel::new(Destination { own: own.clone(), target, peer, purpose: Purpose::RaftVote })))
         });
-        let (configs, voters) = (membership.get_joint_config(), voters.collect());
+        let configs = membership.get_joint_config();
+        let voters = voters.collect();
         Self { raft, vote, leader, configs, voters, previous: None, unsettled: 0 }
     }
 

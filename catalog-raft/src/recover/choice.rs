@@ -42,7 +42,8 @@ async fn select(store: &Store, all: &[History], wanted: Option<&str>) -> anyhow:
 }
 
 async fn list(store: &Store, all: &[History]) -> anyhow::Result<String> {
-    let (mut rows, mut warnings) = (Vec::new(), String::new());
+    let mut rows = Vec::new();
+    let mut warnings = String::new();
     for history in all {
         let mut listed = history.clone();
         listed.list_segments(store, history.newest_base(), None).await?;

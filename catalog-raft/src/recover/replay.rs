@@ -73,7 +73,8 @@ impl Replay {
         history: &mut History,
         target: Revision,
     ) -> anyhow::Result<Option<String>> {
-        let (base, began) = (self.revision(), Instant::now());
+        let base = self.revision();
+        let began = Instant::now();
         let mut obstacle = None;
         while let Some((name, error)) =
             self.apply_chain(source, &history.chain(self.revision(), target), target).await?

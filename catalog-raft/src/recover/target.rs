@@ -78,7 +78,8 @@ fn known_ms(history: &History) -> u64 {
 
 /// Gives a live archiver the time to reach a moment that has just passed.
 async fn wait_for(source: &Source, history: &mut History, time_ms: u64) -> anyhow::Result<()> {
-    let (began, timeout_ms) = (Instant::now(), HEARTBEAT_TIMEOUT.as_millis() as u64);
+    let began = Instant::now();
+    let timeout_ms = HEARTBEAT_TIMEOUT.as_millis() as u64;
     let is_expected = |history: &History| {
         // Any recent object is a sign of life: a new archiver has written no heartbeat yet.
         let known_ms = known_ms(history);
@@ -97,7 +98,8 @@ async fn wait_for(source: &Source, history: &mut History, time_ms: u64) -> anyho
 
 /// The revision before the first entry that is later than `time_ms`.
 async fn at_time(source: &Source, history: &History, time_ms: u64, shortfall: Shortfall) -> anyhow::Result<Revision> {
-    let (time, entries) = (format_time(time_ms), from_first_later(source, history, time_ms, shortfall).await?);
+    let time = format_time(time_ms);
+    let entries = from_first_later(source, history, time_ms, shortfall).await?;
     let target = entries.first().map_or(history.end(), |(revision, _)| revision - 1);
     // Then the first later entry is in no segment.
     let mut bases = history.bases.iter().map(|base| base.name);
@@ -129,7 +131,8 @@ async fn at_time(source: &Source, history: &History, time_ms: u64, shortfall: Sh
             Some((heartbeat.revision, heartbeat.time_ms))
         });
     if let Some((other, other_ms)) = contradiction {
-        let (first_time, other_time) = (format_time(first_ms), format_time(other_ms));
+        let first_time = format_time(first_ms);
+        let other_time = format_time(other_ms);
         let obstacle = format!(
             "a clock was wrong: revision {first} is dated {first_time}, but the store was at revision {other} at {other_time}"
         );

@@ -110,7 +110,8 @@ pub fn is_all_loaded(layout: &Layout, given: usize) -> bool {
     if file.read_exact(&mut start).is_ok() && matches!(&start, b"PK" | [b'<', _]) || file.rewind().is_err() {
         return false;
     }
-    let (mut reader, mut field) = (csv_core::Reader::new(), [0; 4096]);
+    let mut reader = csv_core::Reader::new();
+    let mut field = [0; 4096];
     let mut buffer = vec![0; 64 << 10];
     // The first is the header.
     let mut rows = 0;

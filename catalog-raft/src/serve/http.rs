@@ -144,7 +144,8 @@ fn status(api: &Api) -> axum::Json<FullStatus> {
     let mut warnings = Vec::from_iter(warnings.into_iter().flatten());
     warnings.extend(api.findings());
     warnings.extend(archive.iter().flat_map(|archive| archive.warnings()));
-    let (archive, snapshot_error) = (archive.map(|archive| archive.status()), api.snapshots.trouble());
+    let archive = archive.map(|archive| archive.status());
+    let snapshot_error = api.snapshots.trouble();
     let status = api.reads.status();
     if status.leader == Some(status.id) {
         warnings.extend(deliveries::warnings(api.reads.state()));
@@ -225,7 +226,8 @@ impl Api {
     fn log(&self, method: &Method, path: &str, response: &Response, began: std::time::Instant) {
         if self.log_requests {
             let key = response.headers().get(IDEMPOTENCY_KEY).and_then(|key| key.to_str().ok());
-            let (status, took) = (response.status().as_u16(), began.elapsed());
+            let status = response.status().as_u16();
+            let took = began.elapsed();
             let ms = took.as_secs_f64() * 1e3;
             tracing::info!(%method, path, status, request_id = key, ms, "request");
         }

@@ -110,7 +110,8 @@ impl Peers {
         let transport = &self.security.transport;
         let accepted = timeout(transport.connect_timeout(HELLO_TIMEOUT), transport.accept(socket, Port::Peer)).await?;
         let (stream, peer) = accepted.inspect_err(|error| self.security.handshake_failed(from, error))?;
-        let (holder, retired) = (peer.as_ref().map(|peer| peer.holder), &self.security.retired);
+        let holder = peer.as_ref().map(|peer| peer.holder);
+        let retired = &self.security.retired;
         // One that is retired already may stay for the little that it is permitted.
         let not_yet_retired = holder.filter(|holder| retired.check(*holder).is_ok());
         tokio::select! {

@@ -157,7 +157,9 @@ impl CurrentSnapshot {
 
 impl Current {
     fn replace(&mut self, saved: SavedSnapshot) {
-        (self.saved, self.renew_at, self.is_damaged) = (Some(saved), Instant::now() + RENEW_AFTER, false);
+        self.saved = Some(saved);
+        self.renew_at = Instant::now() + RENEW_AFTER;
+        self.is_damaged = false;
     }
 
     fn note_damage(&mut self, error: &io::Error, set_aside: Option<PathBuf>) {
@@ -165,7 +167,9 @@ impl Current {
             "a damaged snapshot is set aside and rebuilt from the database; check this machine's disk: {error}"
         );
         self.damaged += 1;
-        (self.is_damaged, self.renew_at, self.set_aside) = (true, Instant::now(), set_aside);
+        self.is_damaged = true;
+        self.renew_at = Instant::now();
+        self.set_aside = set_aside;
     }
 }
 

@@ -42,7 +42,8 @@ fn boundaries(db: &Db, count: u64) -> Vec<ItemNumber> {
 
 /// The least number for which `holds` is true. It must then be true for all greater ones.
 fn least(holds: impl Fn(ItemNumber) -> bool) -> ItemNumber {
-    let (mut from, mut to) = (0, ItemNumber::MAX);
+    let mut from = 0;
+    let mut to = ItemNumber::MAX;
     while from < to {
         let middle = from + (to - from) / 2;
         if holds(middle) { to = middle } else { from = middle + 1 }

@@ -246,7 +246,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
 
     async fn install_snapshot(&mut self, meta: &SnapshotMeta, file: SnapshotFile) -> Result<(), io::Error> {
         tracing::info!("installing the snapshot {} up to {:?}", file.path().display(), meta.last_log_id);
-        let (state, installed) = (self.state.clone(), file.clone());
+        let state = self.state.clone();
+        let installed = file.clone();
         let header = threads::run_blocking(move || install::install(&state, &installed)).await??;
         self.applied = Applied {
             last_log_id: header.last_log_id,

@@ -93,7 +93,8 @@ impl State {
     }
 
     fn tables(&self) -> Result<DiskTables<'_>, Installing> {
-        let (db, generation) = (&self.db, self.generation.load(SeqCst));
+        let db = &self.db;
+        let generation = self.generation.load(SeqCst);
         let was_installing = self.installing.load(SeqCst);
         let snapshot = db.raw().snapshot();
         if was_installing || self.generation.load(SeqCst) != generation {

@@ -103,7 +103,8 @@ impl WatchBuffer {
         }
         let from = kept.events.partition_point(|event| event.revision <= after);
         let mut events = Vec::new();
-        let (mut changes, mut bytes) = (0, 0);
+        let mut changes = 0;
+        let mut bytes = 0;
         for event in kept.events.range(from..) {
             bytes += event.encoded.len();
             if changes >= FRAME_CHANGES || bytes > FRAME_BYTES {

@@ -51,7 +51,8 @@ impl Event {
 
     fn of_entry(entry: &JournalEntry) -> Option<Self> {
         let (_, kind) = EVENT_TYPES.iter().find(|(kind, _)| *kind == entry.kind)?;
-        let (id, position) = (format!("evt_{}", entry.cursor), Position::Journal(entry.cursor));
+        let id = format!("evt_{}", entry.cursor);
+        let position = Position::Journal(entry.cursor);
         Some(Self::new(
             kind,
             id,
@@ -64,7 +65,8 @@ impl Event {
 
     /// Items have no time, so it is that of reading.
     fn of_item(item: &ChangedItem, now_ms: u64) -> Self {
-        let (id, position) = (format!("evt_{}", item.cursor), Position::Items(Some(item.cursor)));
+        let id = format!("evt_{}", item.cursor);
+        let position = Position::Items(Some(item.cursor));
         Self::new(ITEM_CHANGED, id, Some(position), now_ms, item.cursor.revision, json::ChangedItem::from(item))
     }
 
@@ -144,11 +146,13 @@ impl Message {
         if batch == 1 {
             return Self { id: first.id.clone(), body: first.json.clone().into(), count: 1 };
         }
-        let (mut size, mut count) = (ENVELOPE + first.json.len(), 1);
+        let mut size = ENVELOPE + first.json.len();
+        let mut count = 1;
         while let Some(next) =
             events.get(count).filter(|next| count < batch as usize && size + next.json.len() < MAX_BODY)
         {
-            (size, count) = (size + next.json.len() + 1, count + 1);
+            size = size + next.json.len() + 1;
+            count = count + 1;
         }
         // Another leader may cut the batch elsewhere, and must not give other events the same id.
         let id = format!("batch_{}_{}", first.id, events[count - 1].id);

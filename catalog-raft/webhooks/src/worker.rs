@@ -54,7 +54,8 @@ pub(crate) struct Worker<S, T> {
 impl<S: Store, T: Transport> Worker<S, T> {
     pub fn new(store: Arc<S>, transport: T, published: watch::Sender<WebhookProgress>) -> Self {
         let progress = published.borrow().clone();
-        let (read_to, queue) = (progress.position, Vec::new());
+        let read_to = progress.position;
+        let queue = Vec::new();
         Self {
             store,
             transport,
@@ -131,25 +132,33 @@ impl<S: Store, T: Transport> Worker<S, T> {
         }
         let mut progress = stored_progress(webhook);
         if webhook.epoch == self.progress.epoch {
-            (progress.position, progress.told_restore) = (self.progress.position, self.progress.told_restore);
+            progress.position = self.progress.position;
+            progress.told_restore = self.progress.told_restore;
         }
         progress.test = self.progress.test.take();
-        (self.read_to, self.progress) = (progress.position, progress);
-        (self.queue, self.message, self.failures, self.retry_at) = (Vec::new(), None, 0, None);
+        self.read_to = progress.position;
+        self.progress = progress;
+        self.queue = Vec::new();
+        self.message = None;
+        self.failures = 0;
+        self.retry_at = None;
     }
 
     async fn fill(&mut self, webhook: &Webhook) {
         self.has_more = false;
         if let Some(at_ms) = webhook.restored_at_ms.filter(|_| !self.progress.told_restore) {
-            (self.queue, self.has_more) =
-                (vec![Event::restored(self.progress.position, at_ms, webhook.epoch.revision)], true);
+            self.queue = vec![Event::restored(self.progress.position, at_ms, webhook.epoch.revision)];
+            self.has_more = true;
             return self.note_lag();
         }
-        let (store, scope) = (self.store.clone(), events::scope(webhook, self.read_to));
+        let store = self.store.clone();
+        let scope = events::scope(webhook, self.read_to);
         let read = move || store.read(&scope).map_or(Ok(None), |data| events::page(data, store.now_ms()));
         match spawn_blocking(read).await.unwrap_or(Ok(None)) {
             Ok(Some(page)) => {
-                (self.queue, self.read_to, self.has_more) = (page.events, page.next, page.more);
+                self.queue = page.events;
+                self.read_to = page.next;
+                self.has_more = page.more;
                 // The end of the feed moves with every commit, also with that of a report, so it is not worth one.
                 if self.queue.is_empty() && matches!(page.next, Position::Journal(_)) {
                     self.progress.position = page.next;
@@ -186,7 +195,9 @@ impl<S: Store, T: Transport> Worker<S, T> {
         if self.progress.health.failing_since_ms.take().is_some() {
             tracing::info!("webhook {} delivers again", self.progress.id);
         }
-        (self.message, self.failures, self.retry_at) = (None, 0, None);
+        self.message = None;
+        self.failures = 0;
+        self.retry_at = None;
         self.note_lag();
     }
 
@@ -211,7 +222,8 @@ impl<S: Store, T: Transport> Worker<S, T> {
     }
 
     fn note_failure(&mut self, attempt: Attempt) {
-        let (id, why) = (self.progress.id, attempt.error.as_deref().unwrap_or_default());
+        let id = self.progress.id;
+        let why = attempt.error.as_deref().unwrap_or_default();
         if self.progress.is_gone {
             tracing::warn!("webhook {id} is paused, because its receiver has answered 410");
         } else if self.progress.health.failing_since_ms.is_none() {

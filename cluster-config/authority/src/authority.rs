@@ -186,13 +186,16 @@ impl<'a> Authority<'a> {
     }
 
     fn fill(&self, days: Option<u32>, renews: bool) -> anyhow::Result<Vec<String>> {
-        let (signer, authorities, mut issued) = (self.signer(CURRENT)?, self.trusted()?, Vec::new());
+        let signer = self.signer(CURRENT)?;
+        let authorities = self.trusted()?;
+        let mut issued = Vec::new();
         let usual_days = days_of(&KeyFiles::of(&self.folder, &Principal::Operator.to_string())).unwrap_or(TEN_YEARS);
         for Host { folder, holders, .. } in self.hosts() {
             fs::create_dir_all(&folder).with_context(|| format!("cannot make {}", folder.display()))?;
             write(&[(&folder.join(AUTHORITIES), &authorities, PUBLIC)])?;
             for holder in holders {
-                let (files, names) = (KeyFiles::of(&folder, &holder), self.names(&holder)?);
+                let files = KeyFiles::of(&folder, &holder);
+                let names = self.names(&holder)?;
                 let is_right = |old: Certificate| {
                     old.names == names && old.issuer == signer.name() && old.ends > SystemTime::now()
                 };

@@ -52,7 +52,8 @@ impl Signer {
     pub fn issue_between(&self, names: &[String], begins: SystemTime, ends: SystemTime) -> anyhow::Result<KeyPem> {
         let mut fields = CertificateParams::new(names)?;
         fields.distinguished_name.push(DnType::CommonName, names.first().context("a certificate needs a name")?);
-        (fields.not_before, fields.not_after) = (begins.into(), ends.into());
+        fields.not_before = begins.into();
+        fields.not_after = ends.into();
         fields.is_ca = IsCa::ExplicitNoCa;
         fields.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         fields.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
@@ -69,9 +70,11 @@ fn name(key: &KeyPair) -> String {
 }
 
 fn own_fields(key: &KeyPair) -> CertificateParams {
-    let (mut fields, now) = (CertificateParams::default(), SystemTime::now());
+    let mut fields = CertificateParams::default();
+    let now = SystemTime::now();
     fields.distinguished_name.push(DnType::CommonName, name(key));
-    (fields.not_before, fields.not_after) = ((now - EARLY).into(), (now + LASTS).into());
+    fields.not_before = (now - EARLY).into();
+    fields.not_after = (now + LASTS).into();
     fields.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     fields.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
     fields

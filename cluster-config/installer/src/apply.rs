@@ -90,7 +90,8 @@ impl Apply {
         self.restore.url()?;
 
         let _sharing = Sharing::begin();
-        let (original, mut has_begun) = (fs::read_to_string(path)?, false);
+        let original = fs::read_to_string(path)?;
+        let mut has_begun = false;
         let applied = self.survey(loaded, path, package).and_then(|fleet| {
             let applied = self.apply(&fleet, path, &mut has_begun);
             for member in fleet.members.iter().filter(|_| package.is_some()) {
@@ -137,7 +138,8 @@ impl Apply {
         if let Some((host, why)) = fleet.members.iter().find_map(|it| Some((it.host(), it.report.stale.as_ref()?))) {
             bail!("{host}: {why}");
         }
-        let (marker, aside) = (path.with_file_name(NEW_STORE), Aside::of(fleet));
+        let marker = path.with_file_name(NEW_STORE);
+        let aside = Aside::of(fleet);
         let checked = self.check(fleet, marker.exists()).and_then(|plan| {
             let request = self
                 .restore
@@ -230,7 +232,8 @@ impl Apply {
 
     /// Returns whether a token was removed. Fails if a machine may still accept it.
     fn revoke_tokens(&self, fleet: &Fleet) -> anyhow::Result<bool> {
-        let (mut missed, mut has_removed) = (self.without.clone(), false);
+        let mut missed = self.without.clone();
+        let mut has_removed = false;
         missed.extend(fleet.failed.iter().map(|(host, _)| host.clone()));
         for member in fleet.members.iter().filter(|member| !member.report.removed_tokens.is_empty()) {
             has_removed = true;

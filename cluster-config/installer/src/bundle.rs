@@ -90,7 +90,8 @@ impl Bundle {
     }
 
     pub(crate) fn write(&self, folder: &Path) -> anyhow::Result<()> {
-        let (path, text) = (folder.join(file_name(&self.host)), serde_json::to_string_pretty(self)?);
+        let path = folder.join(file_name(&self.host));
+        let text = serde_json::to_string_pretty(self)?;
         ensure!(text.len() as u64 <= MAX_BYTES, "a bundle holds at most 16 MiB: import the layout's `items` instead");
         DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
         replace(&path, text, 0o600).with_context(|| format!("cannot write {}", path.display()))
@@ -169,9 +170,11 @@ pub fn write_all(layout: &Layout, authority: &Authority<'_>) -> anyhow::Result<P
     shared.entry(ARCHIVE_ENV.into()).and_modify(|text| *text = environment_file::for_systemd(text));
     let tls = relative(&layout.tls.as_ref().context("the layout has no [tls]")?.folder)?;
     authority.complete(None)?;
-    let (folder, drill_key) = (top.join(MACHINES), top.join(DRILL_KEY));
+    let folder = top.join(MACHINES);
+    let drill_key = top.join(DRILL_KEY);
     for host in hosts(layout) {
-        let (mut files, nodes) = (shared.clone(), nodes_on(layout, &host));
+        let mut files = shared.clone();
+        let nodes = nodes_on(layout, &host);
         for node in &nodes {
             let issued = authority.hosts().into_iter().find(|it| it.holders.contains(node));
             let issued = issued.context("each server has a host")?.folder;

@@ -94,7 +94,8 @@ impl Init {
         if let Some(ArchiveUrl::S3 { .. }) = self.archive {
             bucket::save(&self.out)?;
         }
-        let (file, recipient) = (self.out.join(bundle::LAYOUT), write_key(&self.out.join(ARCHIVE_KEY))?);
+        let file = self.out.join(bundle::LAYOUT);
+        let recipient = write_key(&self.out.join(ARCHIVE_KEY))?;
         edit::save(&file, &self.layout(&recipient)?)?;
         edit::save(&self.out.join(EMPTY_FILE), HEADER)?;
         edit::save(&self.out.join(NEW_STORE), "cluster-config apply founds the store, and then deletes this file.\n")?;
@@ -145,7 +146,8 @@ impl Init {
     }
 
     fn print(&self, [shop, staff]: &[String; 2]) {
-        let (layout, key) = (self.path(bundle::LAYOUT), self.path(ARCHIVE_KEY));
+        let layout = self.path(bundle::LAYOUT);
+        let key = self.path(ARCHIVE_KEY);
         say!("These tokens are shown only now:");
         say!("    shop   {shop}    for your shop's server: read, buy, price");
         say!("    staff  {staff}    for the Admin view: read, buy, edit");

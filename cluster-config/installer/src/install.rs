@@ -108,7 +108,9 @@ impl Install {
 
     /// A checked backup, if this machine has the replica that founds groups.
     async fn backup(&self, machine: &Machine) -> anyhow::Result<Option<File>> {
-        let (layout, url, has_data) = (&machine.layout, self.restore.url()?, !data::folders()?.is_empty());
+        let layout = &machine.layout;
+        let url = self.restore.url()?;
+        let has_data = !data::folders()?.is_empty();
         let founder = bundle::host_of(layout, &layout.catalogs[0].name);
         if founder != machine.host() {
             ensure!(
@@ -135,7 +137,8 @@ impl Install {
 
 /// Waits until the machine serves, or says which machines it waits for.
 async fn wait(layout: &Layout, host: &str) -> anyhow::Result<()> {
-    let (began, mut absent) = (Instant::now(), Vec::new());
+    let began = Instant::now();
+    let mut absent = Vec::new();
     let check = async || {
         let mut checked = health::serves(layout, host).await?;
         if checked.is_ok() {

@@ -83,7 +83,8 @@ impl Machine {
         let public = self.layout.frontends.iter().flat_map(|node| [&node.certificate, &node.key]).flatten();
         let names = public.filter_map(|path| self.name_of(path)).chain([ARCHIVE_ENV, ARCHIVE_CA].map(PathBuf::from));
         for name in names {
-            let (own, link) = (Path::new(ETC).join(&name), self.unpacked.path().join(&name));
+            let own = Path::new(ETC).join(&name);
+            let link = self.unpacked.path().join(&name);
             if own.exists() && !link.exists() {
                 link.parent().map(fs::create_dir_all).transpose()?;
                 symlink(own, link)?;

@@ -46,8 +46,9 @@ impl Pull {
         let (_, newest) = exports
             .last()
             .context("no machine of this store has responded: name one, as in cluster-config pull 10.1.0.11")?;
-        let (hosts, cluster, folder) =
-            (bundle::hosts(newest), newest.cluster.clone(), layout.parent().unwrap_or(Path::new("")));
+        let hosts = bundle::hosts(newest);
+        let cluster = newest.cluster.clone();
+        let folder = layout.parent().unwrap_or(Path::new(""));
         let tls = newest.tls.as_ref().context("the machines' layout has no [tls]")?.folder.clone();
         let token_path = newest.roles.as_ref().map(|roles| roles.tokens.clone());
         exports.retain(|(export, its)| hosts.contains(&export.bundle.host) && its.cluster == cluster);
@@ -101,7 +102,8 @@ impl Pull {
 
 /// Asks `hosts`, and the other machines that their layouts name. Each layout is read as if it were at `path`.
 fn collect(mut hosts: Vec<String>, path: &Path) -> anyhow::Result<Vec<(Export, Layout)>> {
-    let (mut exports, mut asked) = (Vec::new(), Vec::new());
+    let mut exports = Vec::new();
+    let mut asked = Vec::new();
     while let Some(host) = hosts.iter().find(|host| !asked.contains(*host)).cloned() {
         say!("reading {host}");
         match ssh::ask::<Option<Export>>(&host, &Request::Export, io::empty()) {

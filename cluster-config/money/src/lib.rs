@@ -81,15 +81,18 @@ impl Currency {
 
     /// As [`Self::format`], for a sum that may be large or negative: `-€12.50`.
     pub fn format_sum(self, minor: i128) -> String {
-        let (symbol, number) = (self.iso.symbol().symbol, self.major_sum(minor));
+        let symbol = self.iso.symbol().symbol;
+        let number = self.major_sum(minor);
         let (sign, digits) = number.split_at(usize::from(minor < 0));
         if symbol.ends_with(is_symbol) { format!("{sign}{symbol}{digits}") } else { format!("{self} {number}") }
     }
 
     /// `12.50`, for a sum that may be large or negative.
     pub fn major_sum(self, minor: i128) -> String {
-        let (sign, size) = (if minor < 0 { "-" } else { "" }, minor.unsigned_abs());
-        let (unit, width) = (10_u128.pow(self.decimals.into()), usize::from(self.decimals));
+        let sign = if minor < 0 { "-" } else { "" };
+        let size = minor.unsigned_abs();
+        let unit = 10_u128.pow(self.decimals.into());
+        let width = usize::from(self.decimals);
         if width == 0 { minor.to_string() } else { format!("{sign}{}.{:0width$}", size / unit, size % unit) }
     }
 

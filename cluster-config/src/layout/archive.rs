@@ -51,7 +51,8 @@ impl Archive {
 /// Whether `key` has the prefix, length and checksum of a classic or a post-quantum recipient.
 fn is_public_key(key: &str) -> bool {
     let Ok(parsed) = UncheckedHrpstring::new(key) else { return false };
-    let (prefix, data) = (parsed.hrp(), parsed.data_part_ascii());
+    let prefix = parsed.hrp();
+    let data = parsed.data_part_ascii();
     // `validate_checksum` refuses anything as long as a post-quantum key.
     let mut checksum = Engine::<Bech32>::new();
     checksum.input_hrp(prefix);

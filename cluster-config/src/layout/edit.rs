@@ -66,7 +66,8 @@ pub fn move_host(text: &str, old: &str, new: &str) -> Result<String, Error> {
 
 /// Adds a machine `new` with a server like each of those on the host `model`, under new ids. `layout` is that of `text`.
 pub fn add_host(text: &str, layout: &Layout, model: &str, new: &str) -> Result<String, Error> {
-    let (document, mut tables) = (parse(text)?, String::new());
+    let document = parse(text)?;
+    let mut tables = String::new();
     for (kind, key) in [("catalog", "peer"), ("order", "address"), ("frontend", "address")] {
         let all = Vec::from_iter(document.get(kind).and_then(Item::as_array_of_tables).into_iter().flatten());
         let retired = layout.retired.iter().copied().filter(|_| kind == "catalog");

@@ -217,7 +217,8 @@ impl RawLayout {
         let ms = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
         let mut catalog = Vec::new();
         for node in &from.catalogs {
-            let (client, peer) = (next()?, next()?);
+            let client = next()?;
+            let peer = next()?;
             catalog.push(RawCatalog {
                 id: node.id,
                 client,

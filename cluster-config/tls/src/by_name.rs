@@ -26,7 +26,8 @@ impl ByName {
             let names = Certificate::from_der(&key.cert[0])?.names;
             Ok::<_, Error>(Vec::from_iter(names.iter().filter_map(|name| name.parse::<IpAddr>().ok())))
         };
-        let (of_own, of_public) = (addresses(&own)?, addresses(&public)?);
+        let of_own = addresses(&own)?;
+        let of_public = addresses(&public)?;
         let covers_machine = of_own.iter().all(|ip| ip.is_loopback() || of_public.contains(ip));
         Ok(Self {
             own: own.into(),

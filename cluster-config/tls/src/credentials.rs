@@ -85,7 +85,8 @@ impl Files {
     /// Settings with which others will accept the holder. Here the reason is clearer than in their logs.
     fn checked(&self, pems: Pems) -> Result<Configs, Error> {
         let check = || {
-            let (configs, role) = (Configs::new(pems)?, role_name(&self.holder, &self.cluster));
+            let configs = Configs::new(pems)?;
+            let role = role_name(&self.holder, &self.cluster);
             if !configs.own.name().eq_ignore_ascii_case(&role) {
                 return Err(Error(format!("it is that of {}, not of {role}", configs.own.name())));
             }

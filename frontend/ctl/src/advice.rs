@@ -26,10 +26,12 @@ pub fn with_options(detail: &str) -> String {
 /// What is wrong, and the next step.
 pub fn of(problem: &Problem) -> String {
     let field = |name: &str| problem.fields.get(name).map(plain).unwrap_or_default();
-    let (detail, item) = (&problem.detail, field("item_number"));
+    let detail = &problem.detail;
+    let item = field("item_number");
     match problem.code.as_str() {
         "price-changed" => {
-            let (cost, most) = (field("cost"), field("max_unit_cost"));
+            let cost = field("cost");
+            let most = field("max_unit_cost");
             format!(
                 "item {item} costs {cost}, more than {most}, and nothing was done: to accept that, run it again with \
                  {item}@{cost}, and with a new --key if you gave one"

@@ -96,8 +96,11 @@ impl Store {
     /// Sends a request until it is answered, or no time is left. The time starts again whenever an index that it
     /// waits for has grown.
     pub async fn send(&self, request: &StoreRequest) -> Result<Answer, RequestError> {
-        let (mut deadline, mut indexed) = (Instant::now() + self.timeout, None);
-        let (mut doubt, mut attempts, mut pause) = (None, 0, PAUSES_MS.0);
+        let mut deadline = Instant::now() + self.timeout;
+        let mut indexed = None;
+        let mut doubt = None;
+        let mut attempts = 0;
+        let mut pause = PAUSES_MS.0;
         loop {
             let left = deadline.saturating_duration_since(Instant::now());
             let attempt = self.attempt(request, left.min(self.cluster.timeout), &mut doubt).await;
@@ -127,7 +130,8 @@ impl Store {
                     let why = format!("the store is indexing older orders: {percent} %");
                     if Some(percent) > indexed {
                         note(&why);
-                        (deadline, indexed) = (Instant::now() + self.timeout, Some(percent));
+                        deadline = Instant::now() + self.timeout;
+                        indexed = Some(percent);
                     }
                     (why, wait)
                 }
@@ -157,7 +161,8 @@ impl Store {
 
     /// Asks the current front end, and the next one too if that takes long. The one whose result this is becomes the current one.
     async fn attempt(&self, request: &StoreRequest, timeout: Duration, doubt: &mut Option<String>) -> Attempt {
-        let (fronts, at) = (&self.cluster.fronts, self.at.load(Relaxed));
+        let fronts = &self.cluster.fronts;
+        let at = self.at.load(Relaxed);
         let front = |is_second| &fronts[(at + usize::from(is_second)) % fronts.len()];
         let send = |is_second, timeout| attempt::send(&self.http, request, front(is_second), timeout);
         let delay = hedge::delay(request.body_bytes(), timeout);

@@ -79,7 +79,9 @@ impl ReadItem {
     pub fn change_to(&self, quantity: u64, key: String) -> Option<Change> {
         // Both are at most 2^53.
         let add_quantity = quantity as i64 - self.item.quantity as i64;
-        let (item_number, revision, if_match) = (self.item.item_number, self.revision, self.etag.clone());
+        let item_number = self.item.item_number;
+        let revision = self.revision;
+        let if_match = self.etag.clone();
         (add_quantity != 0).then_some(Change { item_number, quantity, revision, add_quantity, if_match, key })
     }
 }

@@ -60,7 +60,8 @@ impl PastDeliveries {
                 }
             }
         }
-        (self.pages, self.has_more) = (self.pages + 1, has_more);
+        self.pages = self.pages + 1;
+        self.has_more = has_more;
         has_more && self.pages < Self::MAX_PAGES
     }
 
@@ -81,7 +82,8 @@ impl PastDeliveries {
             let free = (2..).map(|number| format!("{own_name}-{number}")).find(|name| !self.by_name.contains_key(name));
             vec![Remedy::new("--delivery", free.expect("some number is free"), "if this is another delivery")]
         };
-        let (mut differing, mut done) = (Faults { remedies: another(), ..Faults::default() }, BTreeSet::new());
+        let mut differing = Faults { remedies: another(), ..Faults::default() };
+        let mut done = BTreeSet::new();
         for Receipt { line, item, .. } in &plan.receipts {
             let (Some(added), units) = (past.units.get(&item.item_number), wanted[&item.item_number]) else { continue };
             if done.insert(item.item_number) && *added != units {
@@ -149,7 +151,8 @@ pub fn delivery_requests(receipts: &[Receipt<'_>], name: &str) -> Vec<PreviewReq
         ..StockRow::default()
     };
     let requests = batches.into_iter().map(|batch| {
-        let (counts, reason) = (batch.iter().map(row).collect(), Some(format!("{REASON_PREFIX}{name}")));
+        let counts = batch.iter().map(row).collect();
+        let reason = Some(format!("{REASON_PREFIX}{name}"));
         let body = StockBatch { counts, end_holds: None, accept_shortage: None, reason };
         let request = request("POST", "/v1/stock:batch", &body, batch.iter().map(|receipt| receipt.line).collect());
         PreviewRequest { key: Some(format!("delivery-{:032x}", xxh3_128(request.body.get().as_bytes()))), ..request }

@@ -77,7 +77,8 @@ impl Inquiry {
             (name, _) if PRESUMED.contains(&&*name) => first,
             (name, _) if name == "decimal" => {
                 // The wrong separator makes fractions that the file does not have.
-                (reading.rounds_down, reading.rounds_prices) = (true, true);
+                reading.rounds_down = true;
+                reading.rounds_prices = true;
                 first
             }
             (name, value) if name == "column" && !reading.is_delivery => {

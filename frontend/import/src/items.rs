@@ -8,7 +8,8 @@ use item_files::{Entry, StoredItem, loose_key};
 
 /// An item as item files know it.
 pub fn stored(item: Item) -> StoredItem {
-    let (profile, held) = (item.profile(), item.held.unwrap_or(0));
+    let profile = item.profile();
+    let held = item.held.unwrap_or(0);
     let part_skus =
         item.parts.iter().filter_map(|part| Some((part.item_number, part.sku.as_deref()?.into()))).collect();
     let unsold = unsold(&item);
@@ -17,11 +18,14 @@ pub fn stored(item: Item) -> StoredItem {
     let stock = |there: LocationStock| {
         let mut stock =
             v2::LocationStock::new(there.location.into(), there.available, there.held, there.committed.unwrap_or(0));
-        (stock.owed, stock.promised) = (there.owed.unwrap_or(0), there.promised.unwrap_or(0));
+        stock.owed = there.owed.unwrap_or(0);
+        stock.promised = there.promised.unwrap_or(0);
         stock
     };
-    let (committed, locations) = (committed.unwrap_or(0), locations.into_iter().map(stock).collect());
-    let (owed, promised) = (owed.unwrap_or(0), promised.unwrap_or(0));
+    let committed = committed.unwrap_or(0);
+    let locations = locations.into_iter().map(stock).collect();
+    let owed = owed.unwrap_or(0);
+    let promised = promised.unwrap_or(0);
     StoredItem {
         item_number,
         title,

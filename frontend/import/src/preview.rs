@@ -45,9 +45,13 @@ pub fn preview(
     store: &StoreFacts,
     pages: impl Iterator<Item = Vec<Item>>,
 ) -> ImportPreview {
-    let (mut inquiry, mut seen, mut pages) = (Inquiry::new(choices.clone()), Seen::default(), pages.fuse());
+    let mut inquiry = Inquiry::new(choices.clone());
+    let mut seen = Seen::default();
+    let mut pages = pages.fuse();
     let mut read = || {
-        let (mut outline, mut preview, choices) = (Outline::default(), ImportPreview::default(), &inquiry.choices);
+        let mut outline = Outline::default();
+        let mut preview = ImportPreview::default();
+        let choices = &inquiry.choices;
         let planned = RawSheet::read(file, &choices.reading)
             .and_then(|raw| raw.recognise(&choices.reading, &store.known_locations(), &mut outline))
             .and_then(|sheet| plan(sheet, choices, store, &mut pages, &mut seen, &mut preview));
@@ -66,7 +70,8 @@ pub fn preview(
         preview.error_count = preview.questions.iter().map(|one| one.error_count).sum();
         preview.errors = preview.questions.iter().flat_map(|one| one.errors.clone()).take(TOLD).collect();
     }
-    (preview.sheets, preview.locations) = (outline.sheets, outline.locations);
+    preview.sheets = outline.sheets;
+    preview.locations = outline.locations;
     let warnings = preview.notes.extract_if(.., |note| note.starts_with(WARNING));
     preview.warnings = warnings.map(|warning| warning[WARNING.len()..].to_owned()).collect();
     preview.format = outline.format.map(Into::into);
@@ -94,8 +99,10 @@ fn plan(
     let currency = store.currency.as_deref().and_then(Currency::from_code);
     preview.notes.extend_from_slice(sheet.notes());
     let mut file = sheet.entries(Pricing::Store(currency))?;
-    (preview.image_origins, preview.summary) = (file.image_origins(), std::mem::take(&mut file.summary));
-    let (keys, known) = (Keys::of(&file.entries), store.known_locations());
+    preview.image_origins = file.image_origins();
+    preview.summary = std::mem::take(&mut file.summary);
+    let keys = Keys::of(&file.entries);
+    let known = store.known_locations();
     for page in pages {
         *has_any |= !page.is_empty();
         items.extend(keys.related(page));

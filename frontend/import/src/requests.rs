@@ -70,7 +70,8 @@ pub(crate) fn requests(
 ) -> Vec<PreviewRequest> {
     let located = locations.iter().map(location_request).map(|(path, body)| request("PUT", &path, &body, Vec::new()));
     let counts = plan.counts.iter().map(|count| {
-        let (item_number, location) = (count.before.item_number, count.location.as_deref());
+        let item_number = count.before.item_number;
+        let location = count.location.as_deref();
         let row = count_row(item_number, location, count.on_hand, shape.is_shelf, shape.without_committed);
         (count.line, StockRow { if_on_shelf: count.if_on_shelf.map(Into::into), ..row })
     });
@@ -100,7 +101,9 @@ pub(crate) fn request(method: &str, path: &str, body: &impl Serialize, lines: Ve
 fn batches<T: Serialize>(rows: impl Iterator<Item = (u64, T)>) -> impl Iterator<Item = (Vec<u64>, Vec<T>)> {
     let mut rows = rows.map(|(line, row)| (to_vec(&row).len() + 1, line, row)).peekable();
     std::iter::from_fn(move || {
-        let (mut lines, mut batch, mut bytes) = (Vec::new(), Vec::new(), 0);
+        let mut lines = Vec::new();
+        let mut batch = Vec::new();
+        let mut bytes = 0;
         while let Some((size, line, row)) =
             rows.next_if(|(size, ..)| lines.is_empty() || lines.len() < BATCH_ROWS && bytes + size <= BATCH_BYTES)
         {

@@ -166,7 +166,8 @@ async fn next_round(front: &Front, rounds: &mut watch::Receiver<()>) -> Option<(
 fn message(front: &Front, cursor: &mut Cursor) -> Bytes {
     let News { now_ms, samples, events } = front.observer.news(cursor);
     let statuses = front.catalog.replicas().filter_map(|node| front.catalog.last_status(node.id));
-    let (cluster, status) = (view(front), statuses.collect());
+    let cluster = view(front);
+    let status = statuses.collect();
     let live = Live { now_ms, cluster, status, samples, events };
     let data = serde_json::to_string(&live).expect("structs of text and numbers are always JSON");
     format!("event: cluster\ndata: {data}\n\n").into()
@@ -189,7 +190,8 @@ fn view(front: &Front) -> ClusterView<'_> {
 }
 
 fn frontend(front: &Front) -> FrontendView<'_> {
-    let (stream, counters) = (front.state().stream(), front.state().counters());
+    let stream = front.state().stream();
+    let counters = front.state().counters();
     FrontendView {
         node: &front.node,
         position: stream.position,

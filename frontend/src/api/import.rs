@@ -47,8 +47,10 @@ pub async fn preview(front: &Arc<Front>, mut call: Call) -> Handled {
 
 async fn deliveries(front: &Front, min_revision: u64) -> Result<PastDeliveries, Refused> {
     let mut query = parse_query(|name| (name == "kind").then_some(PastDeliveries::KINDS))?;
-    (query.newest_first, query.limit) = (true, MAX_PAGE);
-    let (options, mut past) = (ReadOptions { linearizable: false, min_revision }, PastDeliveries::default());
+    query.newest_first = true;
+    query.limit = MAX_PAGE;
+    let options = ReadOptions { linearizable: false, min_revision };
+    let mut past = PastDeliveries::default();
     loop {
         let (page, _) = read_page(front, &query, options, front.deadline()).await?;
         if !past.add(&page.entries.iter().map(Into::into).collect::<Vec<_>>(), page.more) {

@@ -38,10 +38,12 @@ pub fn pages(
     render: impl Fn(Vec<Item>) -> Vec<u8> + Send + Sync + 'static,
 ) -> impl Stream<Item = Result<Bytes, Refused>> + Send {
     let mut first = ItemQuery::new(None, None, None, Some(CHUNK as u32));
-    (first.with_stock, first.on_sale) = (true, SaleFilter::Any);
+    first.with_stock = true;
+    first.on_sale = SaleFilter::Any;
     let render = Arc::new(render);
     stream::try_unfold(Some(first), move |query| {
-        let (front, render) = (front.clone(), render.clone());
+        let front = front.clone();
+        let render = render.clone();
         async move {
             let Some(mut query) = query else { return Ok(None) };
             let options = ReadOptions { linearizable: false, min_revision };

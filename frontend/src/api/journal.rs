@@ -46,7 +46,8 @@ pub(super) async fn stream(front: Arc<Front>, call: Call) -> Result<Reply, Refus
         query.after = Some(id.parse().map_err(|_| bad_request("Last-Event-ID must be the id of an earlier event"))?);
     }
     query.limit = MAX_PAGE;
-    let (options, stopping) = (call.read_options()?, front.stopping.clone());
+    let options = call.read_options()?;
+    let stopping = front.stopping.clone();
     let mut follower = Follower { front, query, options, next: Next::Now, bookmark_due: Instant::now(), permit: None };
     let first = follower.next_events().await?;
     let rest = stream::unfold(Some(follower), |follower| async {
@@ -101,7 +102,8 @@ impl Follower {
             Next::Now => {}
             Next::AfterPause => sleep(IDLE).await,
             Next::AfterRevision(revision) => {
-                let (state, earliest) = (self.front.state(), Instant::now() + PACE);
+                let state = self.front.state();
+                let earliest = Instant::now() + PACE;
                 state.wait_for_position(revision + 1, self.bookmark_due).await;
                 sleep_until(earliest).await;
                 self.options.min_revision = revision.max(state.stream().position);
@@ -118,7 +120,9 @@ impl Follower {
         }
         let deadline = self.front.deadline();
         let (page, origin) = read_page(&*self.front, &self.query, self.options, deadline).await?;
-        let (cursor, more, entries) = (page.next, page.more, page.entries);
+        let cursor = page.next;
+        let more = page.more;
+        let entries = page.entries;
         let events = if entries.is_empty() {
             let bookmark =
                 || message("bookmark", cursor, &json::to_vec(&JournalBookmark { cursor: cursor.to_string() }));

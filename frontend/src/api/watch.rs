@@ -137,7 +137,8 @@ impl ChangeStream {
         let position = after.unwrap_or_else(|| follower.upto());
         let shares = is_known && follower.has(position);
         let replica = (!shares).then(|| ReplicaStream::new(&front, after));
-        let (ready, last_sent) = (VecDeque::new(), Instant::now());
+        let ready = VecDeque::new();
+        let last_sent = Instant::now();
         Self { front, follower, replica, ready, position, last_sent, has_ended: false, _permit: permit }
     }
 

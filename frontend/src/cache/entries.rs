@@ -128,7 +128,9 @@ impl<V: Clone> Cache<V> {
             self.pages.promote(key);
         }
         let entry = self.entries.get(key)?;
-        let (revision, owners, value) = (entry.revision, entry.owners.clone(), entry.value.clone());
+        let revision = entry.revision;
+        let owners = entry.owners.clone();
+        let value = entry.value.clone();
         if (owners.is_some()
             || matches!(key, CacheKey::Page(_) | CacheKey::Sku(_) | CacheKey::Skus(_) | CacheKey::Stock(_)))
             && revision < self.last_invalidation(key, owners.as_deref())

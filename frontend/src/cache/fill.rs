@@ -83,7 +83,8 @@ impl Upstream {
     pub fn new(catalog: CatalogClient, state: Arc<State>, isolation: Arc<Isolation>) -> Arc<Self> {
         let limits =
             Limits { queued: MAX_INDEX_WAITERS, batch: MAX_INDEX_WAITERS, in_flight: IN_FLIGHT, gather: true, few: 0 };
-        let (asked, group) = (catalog.clone(), catalog.group());
+        let asked = catalog.clone();
+        let group = catalog.group();
         let indexes = Batcher::pipelined(limits, move |waiting: Vec<()>, deadline| {
             let catalog = asked.clone();
             async move {
@@ -227,7 +228,9 @@ impl Upstream {
         let served_by = self.catalog.name_of(answer.replica);
         let header = HeaderValue::from_str(served_by).unwrap_or(HeaderValue::from_static(""));
         let rows = if let v2::Data::Items { items, .. } = &answer.data { items.len() } else { 1 };
-        let (rendered, data, revision) = (key.clone(), answer.data, answer.revision);
+        let rendered = key.clone();
+        let data = answer.data;
+        let revision = answer.revision;
         let render = move || CachedValue::of(&rendered, &data, revision, header);
         let Some(value) = self.bulk.render(rows, deadline, render).await? else {
             tracing::warn!("{served_by} answered with data of another kind");

@@ -62,7 +62,8 @@ async fn prove(upstream: &Upstream, freshness: Duration) {
     let mut fresh = true;
     loop {
         ticks.tick().await;
-        let (asked, until) = (state.now(), Instant::now() + freshness);
+        let asked = state.now();
+        let until = Instant::now() + freshness;
         let index = upstream.read_index(until).await;
         upstream.isolation.note(index.is_ok());
         if let Ok(index) = index {

@@ -126,7 +126,8 @@ impl Counted {
 
     /// The value below which `rank` of those since lie, as if they were spread evenly within each bucket.
     fn quantile(&self, earlier: &Self, rank: f64) -> f64 {
-        let (mut below, mut from) = (0.0, 0.0);
+        let mut below = 0.0;
+        let mut from = 0.0;
         for ((bound, now), (_, before)) in self.buckets.iter().zip(&earlier.buckets) {
             let count = (now - before) as f64;
             // The last bucket has no end.
@@ -134,7 +135,8 @@ impl Counted {
             if count > 0.0 && below + count >= rank {
                 return from + (upto - from) * (rank - below) / count;
             }
-            (below, from) = (below + count, upto);
+            below = below + count;
+            from = upto;
         }
         from
     }

@@ -187,11 +187,13 @@ impl Replica {
             if changed.is_some() {
                 tell(What::Down { led: self.led });
             }
-            (self.led, self.catching_up) = (false, None);
+            self.led = false;
+            self.catching_up = None;
             return;
         };
         if let Some(after_ms) = changed {
-            let (from, target) = (status.applied, committed.max(status.applied));
+            let from = status.applied;
+            let target = committed.max(status.applied);
             tell(What::Up { after_ms, behind: target - from });
             self.catching_up = Some(CatchUp { from, target, since_ms: now_ms });
         }

@@ -84,7 +84,8 @@ impl Servers {
             server,
         };
         let entries = servers.into_iter().map(entry).collect();
-        let (turn, deliveries) = (AtomicUsize::new(0), Deliveries::default());
+        let turn = AtomicUsize::new(0);
+        let deliveries = Deliveries::default();
         Self { entries, http: Http::new(sender, transport), turn, recent: Mutex::default(), deliveries }
     }
 
@@ -181,7 +182,8 @@ impl Servers {
         level: u8,
         timeout: Duration,
     ) -> Result<(Results, Option<Timing>), Failure> {
-        let (begun, is_legacy) = (Instant::now(), level < FIRST_LEVEL);
+        let begun = Instant::now();
+        let is_legacy = level < FIRST_LEVEL;
         let exchanged = self.http.post(&self.entries[index].server, BATCH_PATH, body, timeout).await;
         if !is_legacy && matches!(exchanged, Ok((StatusCode::BAD_REQUEST, _))) {
             *self.entries[index].outdated.lock().unwrap_or_else(PoisonError::into_inner) =

@@ -138,7 +138,8 @@ pub(crate) fn split<T>(items: Vec<T>, max_lines: usize, lines_of: impl Fn(&T) ->
     if !items.is_empty() && items.iter().map(&lines_of).sum::<usize>() <= max_lines {
         return vec![items];
     }
-    let (mut parts, mut lines) = (Vec::new(), usize::MAX);
+    let mut parts = Vec::new();
+    let mut lines = usize::MAX;
     for item in items {
         let more = lines_of(&item);
         lines = lines.saturating_add(more);

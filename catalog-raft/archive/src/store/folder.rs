@@ -80,9 +80,12 @@ impl Folder {
     }
 
     pub async fn list(&self, folder: &str, after: &str, before: Option<&str>) -> anyhow::Result<Vec<Object>> {
-        let (folder, after, before) = (folder.to_owned(), after.to_owned(), before.map(str::to_owned));
+        let folder = folder.to_owned();
+        let after = after.to_owned();
+        let before = before.map(str::to_owned);
         self.run(move |root| {
-            let (mut objects, mut folders) = (Vec::new(), vec![folder]);
+            let mut objects = Vec::new();
+            let mut folders = vec![folder];
             while let Some(folder) = folders.pop() {
                 for entry in unless_missing(fs::read_dir(root.join(&folder)))?.into_iter().flatten() {
                     let entry = entry?;
@@ -130,7 +133,9 @@ impl Folder {
     }
 
     pub async fn checksum(&self, key: &str) -> anyhow::Result<Checksum> {
-        let (folder, key, mut hasher) = (self.clone(), key.to_owned(), Hasher::default());
+        let folder = self.clone();
+        let key = key.to_owned();
+        let mut hasher = Hasher::default();
         tokio::task::spawn_blocking(move || folder.read(&key, &mut hasher).map(|()| hasher.finish())).await?
     }
 

@@ -100,7 +100,8 @@ impl S3 {
         root: &str,
         request: impl Fn(&Credentials) -> RequestBuilder,
     ) -> anyhow::Result<String> {
-        let (mut attempts, mut limit) = (self.retries.begin(), TIMEOUT);
+        let mut attempts = self.retries.begin();
+        let mut limit = TIMEOUT;
         loop {
             let once = async {
                 let body = response::document(self.attempt(limit, &request).await?, root, BODY_TIMEOUT);
@@ -179,7 +180,9 @@ impl S3 {
 
     /// Resumes a download that breaks. The retries begin again whenever it has got further.
     pub async fn read(&self, key: &str, output: &mut impl Write) -> anyhow::Result<()> {
-        let (path, mut received, mut attempts) = (self.path(key), 0, self.retries.begin());
+        let path = self.path(key);
+        let mut received = 0;
+        let mut attempts = self.retries.begin();
         loop {
             let from = received;
             let response = self.send(0, |credentials| {
@@ -194,7 +197,8 @@ impl S3 {
                     Ok(Ok(Some(chunk))) => {
                         let new = &chunk[repeated.min(chunk.len())..];
                         output.write_all(new)?;
-                        (received, repeated) = (received + new.len(), repeated.saturating_sub(chunk.len()));
+                        received = received + new.len();
+                        repeated = repeated.saturating_sub(chunk.len());
                     }
                     Ok(Ok(None)) => return Ok(()),
                     Ok(Err(error)) => break hide_url(error).context("a download was cut off"),
@@ -209,7 +213,8 @@ impl S3 {
     }
 
     pub async fn create(&self, key: &str, content: Bytes) -> anyhow::Result<()> {
-        let (path, md5) = (self.path(key), Checksum::of(&content).header());
+        let path = self.path(key);
+        let md5 = Checksum::of(&content).header();
         let response = self.send(content.len(), |credentials| {
             self.put(self.bucket.put_object(Some(credentials), &path), &md5, &content)
         });

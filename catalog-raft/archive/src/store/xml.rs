@@ -14,7 +14,9 @@ pub(super) enum Document {
 }
 
 pub(super) fn normalize(xml: &str, root: &str) -> Document {
-    let (mut reader, mut text, mut depth) = (Reader::from_str(xml), String::new(), 0_usize);
+    let mut reader = Reader::from_str(xml);
+    let mut text = String::new();
+    let mut depth = 0_usize;
     reader.config_mut().expand_empty_elements = true;
     loop {
         let start = reader.buffer_position() as usize;

@@ -84,7 +84,8 @@ impl Call {
         if backend.server() == Server::Replica {
             query.reverse();
         }
-        let (body, deadline) = (Mutex::new(body), backend.deadline());
+        let body = Mutex::new(body);
+        let deadline = backend.deadline();
         let author = head.extensions.remove().unwrap_or_default();
         let lacks = head.extensions.get().copied().unwrap_or_default();
         Self {

@@ -33,7 +33,8 @@ enum Endpoint {
 /// change nothing.
 pub fn methods_of(path: &str) -> Option<&'static [&'static str]> {
     let (endpoint, rest) = split(path)?;
-    let (posts, writes) = (accepts_post(endpoint), is_write(endpoint));
+    let posts = accepts_post(endpoint);
+    let writes = is_write(endpoint);
     Some(match (posts && is_post_shape(rest), writes) {
         (true, true) => &["GET", "POST"],
         (true, false) => &["GET", "HEAD", "POST"],

@@ -28,7 +28,8 @@ pub async fn operation_of(call: &mut Call) -> Result<Operation, Refused> {
 
 /// Submits an operation that writes, and builds the response.
 pub async fn write(call: &Call, operation: &Operation) -> Result<Response, Refused> {
-    let (action, key) = (command_action(operation).ok_or_else(Refused::not_found)?, call.key()?);
+    let action = command_action(operation).ok_or_else(Refused::not_found)?;
+    let key = call.key()?;
     let decided = call.backend.write(action.into(), &key, call.author(), call.deadline()).await;
     let placed = decided.map_err(|why| Refused::from(not_placed(&why, &key)).with(IDEMPOTENCY_KEY, &key.text))?;
     let (status, body) = match placed.answer.outcome.plain() {

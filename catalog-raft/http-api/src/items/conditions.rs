@@ -79,7 +79,8 @@ fn tags(name: &str, text: &str, read: fn(&str) -> &str) -> Result<Tags, Problem>
         return Ok(Tags::Any);
     }
     let wrong = || bad_request(format!("{name} must be entity tags, as in ETag, with commas between them, or *"));
-    let (mut versions, mut rest) = (Vec::new(), text);
+    let mut versions = Vec::new();
+    let mut rest = text;
     loop {
         // A list may have empty elements (RFC 9110 section 5.6.1).
         rest = rest.trim_start_matches([' ', '\t', ',']);

@@ -89,11 +89,13 @@ pub fn parse_counts(body: &[u8]) -> Result<Action, Problem> {
 
 fn row(item_number: ItemNumber, count: json::StockRow) -> Result<CountRow, Problem> {
     let units = |name, units: Option<Integer>| units.map(|units| in_range(name, &units, 0)).transpose();
-    let (on_hand, on_shelf) = (units("on_hand", count.on_hand)?, units("on_shelf", count.on_shelf)?);
+    let on_hand = units("on_hand", count.on_hand)?;
+    let on_shelf = units("on_shelf", count.on_shelf)?;
     let mut row = CountRow::new(item_number, on_hand.or(on_shelf).unwrap_or(0));
-    (row.if_on_hand, row.if_on_shelf) =
-        (units("if_on_hand", count.if_on_hand)?, units("if_on_shelf", count.if_on_shelf)?);
-    (row.sku, row.is_shelf) = (count.sku.map(Into::into), on_shelf.is_some());
+    row.if_on_hand = units("if_on_hand", count.if_on_hand)?;
+    row.if_on_shelf = units("if_on_shelf", count.if_on_shelf)?;
+    row.sku = count.sku.map(Into::into);
+    row.is_shelf = on_shelf.is_some();
     row.without_committed = count.without_committed == Some(true);
     row.location = optional_code(count.location.as_deref())?;
     let out_of_range = || invalid(format!("add_quantity must be an integer from -{MAX_NUMBER} to {MAX_NUMBER}"));
@@ -108,7 +110,8 @@ fn action(
     reason: Option<String>,
 ) -> Result<Action, Problem> {
     let mut count = StockCount::new(rows);
-    (count.end_holds, count.accept_shortage) = (end_holds == Some(true), accept_shortage == Some(true));
+    count.end_holds = end_holds == Some(true);
+    count.accept_shortage = accept_shortage == Some(true);
     count.reason = optional_text("reason", reason, MAX_REASON).map_err(invalid)?;
     Ok(Action::CountStock(count))
 }

@@ -48,7 +48,8 @@ pub fn parse_import(body: &[u8]) -> Result<Action, Problem> {
 }
 
 fn item_of(item_number: Option<ItemNumber>, row: ImportRow) -> Result<NewItem, Problem> {
-    let (profile, absent) = (row.profile(), [row.title.is_none(), row.topic.is_none(), row.cost.is_none()]);
+    let profile = row.profile();
+    let absent = [row.title.is_none(), row.topic.is_none(), row.cost.is_none()];
     let mut item = NewItem::new(
         item_number,
         row.title.map(title).transpose()?.unwrap_or_default().into(),

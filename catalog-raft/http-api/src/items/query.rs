@@ -85,7 +85,8 @@ pub fn parse_page(page: ItemPage<'_>) -> Result<ItemQuery, Problem> {
     query.barcode = identifier("barcode", page.barcode)?;
     query.product = identifier("product", page.product)?;
     query.numbers = numbers;
-    (query.sort, query.after_key) = (sort, after_key.unwrap_or_default());
+    query.sort = sort;
+    query.after_key = after_key.unwrap_or_default();
     query.fuzzy = match page.matching {
         None | Some("prefix") => false,
         Some("fuzzy") => page.q.is_some(),
@@ -137,7 +138,8 @@ pub(crate) fn set_products(query: &mut ItemQuery, products: &[&str]) -> Result<(
     if products.len() > 1 {
         products.iter().try_for_each(|product| check_identifier("product", product)).map_err(bad_request)?;
         let distinct: BTreeSet<&str> = products.iter().copied().collect();
-        (query.product, query.products) = (None, Some(distinct.into_iter().map(Into::into).collect()));
+        query.product = None;
+        query.products = Some(distinct.into_iter().map(Into::into).collect());
     }
     Ok(())
 }

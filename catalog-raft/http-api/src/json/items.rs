@@ -316,7 +316,8 @@ impl Item {
         profile.options = self.options.to_texts();
         profile.attributes =
             self.attributes.iter().map(|(name, value)| (name.as_str().into(), value.as_str().into())).collect();
-        (profile.untracked, profile.off_sale) = (!self.is_tracked(), !self.is_on_sale());
+        profile.untracked = !self.is_tracked();
+        profile.off_sale = !self.is_on_sale();
         profile.no_shipping = self.requires_shipping == Some(false);
         profile.opens_at_ms = self.opens_at.as_ref().and_then(|text| text.parse().ok()).map(|Time(ms)| ms);
         let units = |part: &KitPart| Line { item_number: part.item_number, quantity: part.quantity };

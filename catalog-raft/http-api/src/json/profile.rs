@@ -92,7 +92,8 @@ macro_rules! with_profile {
                 patch.options = self.options.as_ref().map(|to| to.as_ref().map(Options::to_texts).unwrap_or_default());
                 patch.attributes = attributes.map(|(name, to)| (name.as_str().into(), text(to))).collect();
                 patch.clear_attributes = self.attributes == Some(None);
-                (patch.tracked, patch.on_sale) = (self.tracked, self.on_sale);
+                patch.tracked = self.tracked;
+                patch.on_sale = self.on_sale;
                 patch.requires_shipping = self.requires_shipping;
                 patch.opens_at_ms = self.opens_at.map(|at| at.map(|Time(ms)| ms));
                 patch.parts = self.parts.as_ref().map(|parts| parts.iter().map(Into::into).collect());

@@ -140,7 +140,8 @@ impl SalesTotals {
     pub(crate) fn new(totals: Totals, refunded: Option<u128>, corrected: Option<i128>) -> Self {
         let refunded = refunded.map(|amount| SalesRefunds { amount: amount as i128 });
         let signed = |sum: Sum| SalesSum { units: sum.units as i128, amount: sum.amount as i128 };
-        let (sold, returned) = (signed(totals.sold), signed(totals.returned));
+        let sold = signed(totals.sold);
+        let returned = signed(totals.returned);
         let paid_back = returned.amount + refunded.map_or(0, |refunds| refunds.amount);
         let amount = sold.amount - paid_back + corrected.unwrap_or(0);
         let net = SalesSum { units: sold.units - returned.units, amount };

@@ -221,7 +221,8 @@ impl LocationStock {
     /// The documents of all locations.
     pub(super) fn all(stock: &v2::WarehouseStock) -> Vec<Self> {
         let document = |there @ &v2::LocationStock { ref location, available, held, committed, .. }| {
-            let (on_hand, committed) = (available + held, stock.committed.map(|_| committed));
+            let on_hand = available + held;
+            let committed = stock.committed.map(|_| committed);
             let on_shelf = committed.map(|_| there.on_shelf());
             let [owed, promised] = [there.owed, there.promised].map(|units| (units > 0).then_some(units));
             let unsold = stock.unsold.iter().find(|units| units.location == *location).map(|units| units.quantity);

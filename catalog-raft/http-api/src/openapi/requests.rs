@@ -23,7 +23,8 @@ pub(super) fn tighten(document: &mut OpenApi) {
             && let Some(values) = open.extensions.as_ref().and_then(|all| all.get(super::OPEN_ENUM)?.as_array())
         {
             let mut closed = open.clone();
-            (closed.enum_values, closed.extensions) = (Some(values.clone()), None);
+            closed.enum_values = Some(values.clone());
+            closed.extensions = None;
             *schema = closed.into();
         }
     };

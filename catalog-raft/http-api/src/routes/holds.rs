@@ -122,7 +122,8 @@ async fn get(call: Call) -> Handled {
     ),
 )]
 async fn create(mut call: Call) -> Handled {
-    let (key, body) = (call.key()?, call.body().await?);
+    let key = call.key()?;
+    let body = call.body().await?;
     call.write(selling::parse_hold(call.content_type(), &body)?, Some(&key), |answer| {
         let hold = visible(&call, selling::hold_of(key.id, &answer.outcome)?);
         let located = || created(ok(&hold), &["/v1/holds/", &hold.id].concat());
@@ -149,7 +150,9 @@ async fn create(mut call: Call) -> Handled {
     ),
 )]
 async fn extend(mut call: Call) -> Handled {
-    let (id, key, body) = (call.id()?, call.key()?, call.body().await?);
+    let id = call.id()?;
+    let key = call.key()?;
+    let body = call.body().await?;
     let action = selling::parse_extension(id, call.content_type(), &body)?;
     call.write(action, Some(&key), |answer| Ok(ok(&visible(&call, selling::hold_of(id, &answer.outcome)?)))).await
 }
@@ -190,7 +193,8 @@ async fn release(call: Call) -> Handled {
     ),
 )]
 async fn buy(mut call: Call) -> Handled {
-    let (mut purchase, body) = (v2::HoldPurchase::new(call.id()?), call.body().await?);
+    let mut purchase = v2::HoldPurchase::new(call.id()?);
+    let body = call.body().await?;
     if !body.trim_ascii().is_empty() {
         purchase.shipped = parse::<HoldPurchase>("a purchase of a hold", MAX_BODY, &body)?.shipped == Some(true);
     }

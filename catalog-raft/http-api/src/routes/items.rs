@@ -81,7 +81,8 @@ fn parse_query(call: &Call) -> Result<ItemQuery, Problem> {
     items::set_products(&mut query, &call.query_all("product"))?;
     query.max_quantity = call.query("max_quantity").map(items::parse_max_quantity).transpose()?;
     query.in_stock = call.flag("in_stock")?;
-    (query.owed, query.promised) = (call.flag("owed")?, call.flag("promised")?);
+    query.owed = call.flag("owed")?;
+    query.promised = call.flag("promised")?;
     Ok(query)
 }
 
@@ -120,7 +121,8 @@ async fn summary(call: Call) -> Handled {
     ),
 )]
 async fn get(call: Call) -> Handled {
-    let (name, conditions) = (call.item()?, call.read_conditions()?);
+    let name = call.item()?;
+    let conditions = call.read_conditions()?;
     let scope = ReadScope::Item(name.number());
     let response = if let ItemName::Sku(_) = name {
         let (item, origin) = call.find(&name).await?;
@@ -215,7 +217,8 @@ async fn import(mut call: Call) -> Handled {
     ),
 )]
 async fn change(mut call: Call) -> Handled {
-    let (name, conditions) = (call.item()?, call.conditions()?);
+    let name = call.item()?;
+    let conditions = call.conditions()?;
     let body = call.json_body(MAX_BODY).await?;
     let action = |if_match| Ok(name.apply_to(items::parse_change(name.number(), if_match, &body)?));
     conditional::write(&call, &conditions, action, |answer, warnings| {
@@ -245,7 +248,9 @@ async fn change(mut call: Call) -> Handled {
     ),
 )]
 async fn withdraw(call: Call) -> Handled {
-    let (name, conditions, end_holds) = (call.item()?, call.conditions()?, call.flag("end_holds")?);
+    let name = call.item()?;
+    let conditions = call.conditions()?;
+    let end_holds = call.flag("end_holds")?;
     let action = |if_match| {
         let mut withdrawal = Withdrawal::new(name.number(), if_match);
         withdrawal.end_holds = end_holds;

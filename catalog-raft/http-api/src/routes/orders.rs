@@ -97,7 +97,8 @@ async fn get(call: Call) -> Handled {
     ),
 )]
 async fn place(mut call: Call) -> Handled {
-    let (key, body) = (call.key()?, call.body().await?);
+    let key = call.key()?;
+    let body = call.body().await?;
     let mut action = selling::parse_purchase(call.content_type(), &body)?;
     if let Action::Buy(purchase) = &mut action {
         purchase.ahead = call.flag("ahead")?;
@@ -172,7 +173,9 @@ async fn place_many(mut call: Call) -> Handled {
     ),
 )]
 async fn return_units(mut call: Call) -> Handled {
-    let (id, key, body) = (call.id()?, call.key()?, call.body().await?);
+    let id = call.id()?;
+    let key = call.key()?;
+    let body = call.body().await?;
     let (action, is_clear) = selling::parse_return_and_choice(id, call.content_type(), &body)?;
     call.write_with_warnings(action, Some(&key), |answer, mut warnings| {
         if is_clear {

@@ -71,7 +71,9 @@ fn named(call: &Call) -> Result<v2::ShipmentChange, Problem> {
     ),
 )]
 async fn ship(mut call: Call) -> Handled {
-    let (id, key, body) = (call.id()?, call.key()?, call.body().await?);
+    let id = call.id()?;
+    let key = call.key()?;
+    let body = call.body().await?;
     let action = parse_shipment(id, call.content_type(), &body)?;
     let decided = call.backend.write(action, &key, call.author(), call.deadline()).await;
     let warnings = shipped_ahead::warnings(&call, &decided).await;
@@ -126,8 +128,10 @@ async fn change(mut call: Call) -> Handled {
 )]
 async fn cancel(mut call: Call) -> Handled {
     let body = call.body().await?;
-    let (change, key) = (named(&call)?, call.key()?);
-    let (id, action) = (change.shipment, parse_cancellation(change, call.content_type(), &body)?);
+    let change = named(&call)?;
+    let key = call.key()?;
+    let id = change.shipment;
+    let action = parse_cancellation(change, call.content_type(), &body)?;
     let decided = call.backend.write(action, &key, call.author(), call.deadline()).await;
     let mut warnings = Vec::new();
     if let Ok(placed) = &decided
@@ -144,8 +148,9 @@ async fn cancel(mut call: Call) -> Handled {
 async fn counted_since(call: &Call, record: &v2::ShipmentRecord, min_revision: u64) -> Vec<StockWarning> {
     let warning = async |units: &v2::Allocation| {
         let mut query = v2::JournalQuery::new(None, 1, true);
-        (query.item, query.location, query.kinds) =
-            (Some(units.item_number), Some(units.location.clone()), vec![v2::EntryKind::Count]);
+        query.item = Some(units.item_number);
+        query.location = Some(units.location.clone());
+        query.kinds = vec![v2::EntryKind::Count];
         let options = ReadOptions { linearizable: false, min_revision };
         let (page, _) = read_page(&*call.backend, &query, options, call.deadline()).await.ok()?;
         (page.entries.first()?.time_ms >= record.time_ms?).then(|| notes::counted_since(units))

@@ -87,7 +87,8 @@ fn patch_of(change: ShopChange) -> Result<ShopPatch, Problem> {
     let mut patch = ShopPatch::default();
     patch.name = change.name.map(|to| to.map(name).transpose()).transpose()?;
     patch.currency = change.currency.map(|to| to.map(code).transpose()).transpose()?;
-    (patch.shipments, patch.strict_stock) = (change.shipments, change.strict_stock);
+    patch.shipments = change.shipments;
+    patch.strict_stock = change.strict_stock;
     let units = |units: Integer| {
         units.at_least(0).ok_or_else(|| invalid(format!("low_stock must be an integer from 0 to {MAX_NUMBER}")))
     };

@@ -46,7 +46,8 @@ async fn get(call: Call) -> Handled {
     }
     let read = |scope| call.backend.read(scope, options, call.deadline());
     let mut query = name.query();
-    (query.with_stock, query.without_profiles) = (true, true);
+    query.with_stock = true;
+    query.without_profiles = true;
     let Read { data: Data::Items { mut items, .. }, mut origin } = read(ReadScope::Items(query)).await? else {
         return Err(Refused::unexpected_data());
     };
@@ -57,7 +58,8 @@ async fn get(call: Call) -> Handled {
         let Read { data: Data::Stock(found), origin: later } = read(ReadScope::Stock(*number)).await? else {
             return Err(Refused::unexpected_data());
         };
-        (stock, origin) = (found, later);
+        stock = found;
+        origin = later;
     }
     let document =
         stock.map(|stock| Stock { sellable, ..Stock::new(stock, &warehouse.unwrap_or_default(), origin.revision) });
@@ -111,14 +113,17 @@ async fn submit(
 /// The ids of the oldest orders that have the units of a refusal left to ship, if they can be read.
 async fn committed_orders(call: &Call, refusal: &WarehouseRefusal, min_revision: u64) -> Option<Vec<String>> {
     let mut query = OrderQuery::new(None, MAX_NAMED_ORDERS, false);
-    (query.fulfilment, query.item) = (Some(Fulfilment::Unshipped), refusal.item_number);
+    query.fulfilment = Some(Fulfilment::Unshipped);
+    query.item = refusal.item_number;
     query.location.clone_from(&refusal.location);
-    let (options, mut ids) = (ReadOptions { linearizable: false, min_revision }, Vec::new());
+    let options = ReadOptions { linearizable: false, min_revision };
+    let mut ids = Vec::new();
     loop {
         let read = call.backend.read(ReadScope::Orders(query.clone()), options, call.deadline()).await.ok()?;
         let Data::Orders { orders, resume, .. } = read.data else { return None };
         ids.extend(orders.iter().map(|details| details.order.id.to_string()));
-        (query.after, query.limit) = (resume, MAX_NAMED_ORDERS - ids.len() as u32);
+        query.after = resume;
+        query.limit = MAX_NAMED_ORDERS - ids.len() as u32;
         if resume.is_none() || query.limit == 0 {
             return Some(ids);
         }

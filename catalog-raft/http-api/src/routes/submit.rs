@@ -134,7 +134,8 @@ impl Call {
     /// Reads an order or a hold. The caller may have its id from an event or from another front end, so a front end says that it is
     /// unknown only once the leader has confirmed that.
     pub(super) async fn read_by_id(&self, scope: ReadScope) -> Result<Read, Refused> {
-        let (options, read) = (self.read_options()?, self.read(scope.clone()).await?);
+        let options = self.read_options()?;
+        let read = self.read(scope.clone()).await?;
         let is_unknown = matches!(read.data, Data::Order(Err(Absence::Unknown)) | Data::Hold(Err(Absence::Unknown)));
         if !is_unknown || options.linearizable || self.backend.server() != super::Server::Frontend {
             return Ok(read);

@@ -108,7 +108,8 @@ async fn remove(call: Call) -> Handled {
 )]
 async fn transfer(mut call: Call) -> Handled {
     let transfer = parse_transfer(&call.json_body(MAX_BODY).await?)?;
-    let (from, to) = (transfer.from.to_string(), transfer.to.to_string());
+    let from = transfer.from.to_string();
+    let to = transfer.to.to_string();
     call.write(Action::Transfer(transfer), Some(&call.key()?), |answer| {
         let Outcome::Transferred(moved) = &answer.outcome else { return Err(refusal(&answer.outcome)) };
         let lines = moved.lines.iter().map(|&Line { item_number, quantity }| UnitsOfItem { item_number, quantity });

@@ -106,7 +106,8 @@ async fn locate(call: &Call, change: &mut v2::WebhookChange, after: &str, start:
             Position::Items(Some(read_changes(call, ChangeQuery::new(cursor, 0), LATEST).await?.0.next))
         }
     };
-    (change.position, change.is_from_now) = (Some(named.unwrap_or(end)), named.is_none());
+    change.position = Some(named.unwrap_or(end));
+    change.is_from_now = named.is_none();
     Ok(())
 }
 
@@ -224,7 +225,8 @@ async fn remove(call: Call) -> Handled {
     ),
 )]
 async fn seek(mut call: Call) -> Handled {
-    let (id, key) = (id_of(&call)?, call.key()?);
+    let id = id_of(&call)?;
+    let key = call.key()?;
     let WebhookSeek { after } = parse("a position", MAX_BODY, &call.json_body(MAX_BODY).await?)?;
     let webhook = find(read_all(&call, LATEST, call.deadline()).await?.0, id)?;
     let mut change = v2::WebhookChange::new(Some(id));
@@ -267,7 +269,8 @@ async fn test(mut call: Call) -> Handled {
     check_no_body(&call.body().await?)?;
     let mut change = v2::WebhookChange::new(Some(id));
     change.test = true;
-    let (action, key) = (Action::ChangeWebhook(Box::new(change)), call.key()?);
+    let action = Action::ChangeWebhook(Box::new(change));
+    let key = call.key()?;
     let decided = call.backend.write(action, &key, call.author(), call.deadline()).await;
     let attempt = match decided.as_ref().ok().filter(|placed| placed.answer.outcome.took_effect()) {
         Some(placed) => Some(test_result(&call, id, placed.answer.version.revision).await?),
@@ -279,7 +282,8 @@ async fn test(mut call: Call) -> Handled {
 
 /// Only replicas have the secret, so the leader sends the event and reports through the log.
 async fn test_result(call: &Call, id: CommandId, asked: Revision) -> Result<WebhookAttempt, Refused> {
-    let (options, until) = (ReadOptions { linearizable: false, min_revision: asked }, Instant::now() + TEST_TIMEOUT);
+    let options = ReadOptions { linearizable: false, min_revision: asked };
+    let until = Instant::now() + TEST_TIMEOUT;
     while Instant::now() < until {
         sleep(TEST_POLL).await;
         let (webhooks, _) = read_all(call, options, call.backend.deadline()).await?;

@@ -200,13 +200,16 @@ fn lines_of(
         let OrderLine { item_number, quantity, unit_cost, .. } = *line;
         let sku = skus.binary_search_by_key(&item_number, |(number, _)| *number).ok().map(|at| skus[at].1.to_string());
         let options = options.iter().find(|(number, _)| *number == item_number).map(|(_, texts)| texts.into());
-        let (title, options) = ((*line.title).to_owned(), options.unwrap_or_default());
+        let title = (*line.title).to_owned();
+        let options = options.unwrap_or_default();
         // The rows of one item share its allocations.
         let earlier = lines[..at].iter().rev().take_while(|other| other.item_number == item_number);
-        let (mut skipped, mut left) = (earlier.map(|other| other.quantity).sum::<u64>(), quantity);
+        let mut skipped = earlier.map(|other| other.quantity).sum::<u64>();
+        let mut left = quantity;
         let from = from.iter().filter(|units| units.item_number == item_number).filter_map(|units| {
             let quantity = units.quantity.saturating_sub(skipped).min(left);
-            (skipped, left) = (skipped.saturating_sub(units.quantity), left - quantity);
+            skipped = skipped.saturating_sub(units.quantity);
+            left = left - quantity;
             (quantity > 0).then(|| json::UnitsAt { location: units.location.to_string(), quantity })
         });
         let from = from.collect();

@@ -30,7 +30,8 @@ pub(super) fn purchase(what: &str, order: NewOrder) -> Result<Purchase, Problem>
     let buyer_text = |name, text| optional_text(name, text, MAX_BUYER_TEXT).map_err(invalid);
     let buyer = Buyer { customer: buyer_text("customer", customer)?, note: buyer_text("note", note)? };
     let mut purchase = Purchase::new(lines, buyer);
-    (purchase.sku_lines, purchase.shipped) = (sku_lines, shipped == Some(true));
+    purchase.sku_lines = sku_lines;
+    purchase.shipped = shipped == Some(true);
     purchase.sourcing = sourcing(locations, split).map_err(invalid)?;
     purchase.reference = optional_text("reference", reference, MAX_REASON).map_err(invalid)?;
     purchase.channel = channel.as_deref().map(parse_channel).transpose().map_err(invalid)?;

@@ -94,7 +94,8 @@ fn decide<'a>(
         // Somebody has typed into our export in their own way, so each price must show its separator.
         return Ok(None);
     }
-    let (this, first) = (sheet.mapping.quote(cell), shown(first.text()));
+    let this = sheet.mapping.quote(cell);
+    let first = shown(first.text());
     let advice = "use one decimal separator throughout; --decimal point or --decimal comma lists the rows to correct";
     Err(ask(line, format!("{this}, but line {first_line} has \"{first}\": {advice}"), decimal))
 }

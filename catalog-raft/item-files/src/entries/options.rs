@@ -45,7 +45,8 @@ impl Reader<'_> {
         let Some(cell) = self.mapping.cell(line, field) else { return Ok(Vec::new()) };
         let mut json = serde_json::Deserializer::from_str(cell.text());
         json.deserialize_map(InOrder).and_then(|texts| json.end().map(|()| texts)).map_err(|_| {
-            let (cell, name) = (self.mapping.quote(cell), field.name().unwrap_or_default());
+            let cell = self.mapping.quote(cell);
+            let name = field.name().unwrap_or_default();
             format!("{cell}: write it as in {{\"Size\":\"M\"}}, or skip the column with --column {name}=")
         })
     }

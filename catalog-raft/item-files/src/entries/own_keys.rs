@@ -58,7 +58,8 @@ impl Reader<'_> {
         let title = self.mapping.text(line, Field::Title);
         if entry.key().is_none() && !title.is_empty() {
             let id = variant_id(title, entry.profile.options.as_ref().unwrap_or(&Vec::new()));
-            (entry.profile.source_id, entry.has_derived_id) = (Some(Some(id)), true);
+            entry.profile.source_id = Some(Some(id));
+            entry.has_derived_id = true;
             self.notes.add("rows without a key, which their titles identify", line.number);
         }
         let Some(key) = entry.key() else { return };

@@ -54,7 +54,8 @@ pub(super) fn check_currency(
         return Err(Unreadable { line: first, why });
     };
     let Some((line, sign)) = signs.find(|(_, sign)| !currency.has_sign(sign)) else { return Ok(None) };
-    let (code, sign) = (code(sign).unwrap_or("CODE"), shown(sign));
+    let code = code(sign).unwrap_or("CODE");
+    let sign = shown(sign);
     let why = format!(
         "the file has prices in {sign}, and the store sells in {currency}: convert them, or run catalogctl currency {code}"
     );
@@ -64,7 +65,8 @@ pub(super) fn check_currency(
 impl Reader<'_> {
     /// What a buyer pays, in minor units.
     pub(super) fn cost(&mut self, variant: Variant<'_>) -> Result<Option<u64>, RowError> {
-        let (mapping, line) = (self.mapping, variant.line);
+        let mapping = self.mapping;
+        let line = variant.line;
         let is_zero_missing = self.options.zero_price == Some(ZeroPrice::Missing);
         if mapping.cell(line, Field::Cost).is_some() || mapping.has(Field::Cost) && mapping.follows(Rule::Exact) {
             let cost = values::number("cost", mapping.text(line, Field::Cost).as_bytes(), 0)?;
@@ -130,7 +132,8 @@ impl Reader<'_> {
 
     /// A price with the variant's surcharge, less its product's discount.
     fn adjusted(&mut self, price: u64, Variant { line, parent, .. }: Variant<'_>) -> Result<u64, RowError> {
-        let (mapping, mut price) = (self.mapping, i128::from(price));
+        let mapping = self.mapping;
+        let mut price = i128::from(price);
         if let Some(cell) = mapping.cell(line, Field::Surcharge) {
             let text = cell.text().trim_start_matches('\'');
             price += match text.strip_prefix(['-', '−']) {

@@ -65,7 +65,8 @@ impl Reader<'_> {
         }
         let text = number.unwrap_or(text);
         let negative = text.strip_prefix(['-', '−']);
-        let (digits, decimal) = (negative.unwrap_or(text), separator(cell, self.separators.quantities));
+        let digits = negative.unwrap_or(text);
+        let decimal = separator(cell, self.separators.quantities);
         let mut units = money::scaled(digits, decimal, 0);
         if self.options.rounds_down && units == Err(PriceError::TooPrecise(0)) {
             self.notes.warn("quantities with a fraction, rounded down", line.number);

@@ -30,7 +30,8 @@ impl Reader<'_> {
                 && mapping.text(parent, Field::Tracked) == "product";
         if shares_stock && entry.profile.tracked != Some(false) {
             self.notes.warn("variants that share their parent's stock, and need a count of their own", line.number);
-            (entry.on_hand, entry.in_stock) = (None, Some(false));
+            entry.on_hand = None;
+            entry.in_stock = Some(false);
         }
         if matches!(&*plain(mapping.text(line, Field::Backorders)), "continue" | "true" | "1" | "notify") {
             self.notes.add("rows that allow backorders, which the store does not take", line.number);
@@ -61,7 +62,10 @@ impl Reader<'_> {
 
     /// An item is on sale if it has a price, and neither its row nor its product's says otherwise.
     pub(super) fn read_visibility(&mut self, variant: Variant<'_>, entry: &mut Entry) -> Result<(), RowError> {
-        let (mapping, mut on_sale, mut is_hidden, mut is_unknown) = (self.mapping, None, false, false);
+        let mapping = self.mapping;
+        let mut on_sale = None;
+        let mut is_hidden = false;
+        let mut is_unknown = false;
         for line in [variant.line, if mapping.follows(Rule::OwnStatus) { variant.line } else { variant.parent }] {
             for (field, wanted) in [(Field::OnSale, true), (Field::Status, true), (Field::Archived, false)] {
                 let says = match self.flag(line, field) {

@@ -23,7 +23,9 @@ const EXACT_DIGITS: usize = 15;
 impl Reader<'_> {
     /// Reads all that can be part of a key.
     pub(super) fn identify(&mut self, variant: Variant<'_>, entry: &mut Entry) -> Result<(), String> {
-        let (mapping, line, style) = (self.mapping, variant.line, self.mapping.variants);
+        let mapping = self.mapping;
+        let line = variant.line;
+        let style = self.mapping.variants;
         if let Some(cell) = mapping.cell(line, Field::ItemNumber) {
             let hint = |why| format!("{why}; if these are your own codes, add --column sku={}", cell.column + 1);
             entry.item_number = Some(values::number("item_number", cell.raw.as_bytes(), 1).map_err(hint)?);
@@ -60,7 +62,8 @@ impl Reader<'_> {
             let title = mapping.text(line, Field::Title);
             let mut parts = options.clone();
             parts.extend(sku.clone().filter(|_| self.repeated_titles.contains(title)).map(|sku| ("".into(), sku)));
-            (source_id, entry.has_derived_id) = ((!title.is_empty()).then(|| variant_id(title, &parts)), true);
+            source_id = (!title.is_empty()).then(|| variant_id(title, &parts));
+            entry.has_derived_id = true;
         } else if source_id.is_none() && (prefers_handle || sku.is_none() && entry.item_number.is_none()) {
             source_id = product.as_deref().map(|handle| variant_id(handle, &options));
             entry.has_derived_id = source_id.is_some();
@@ -131,7 +134,8 @@ impl Reader<'_> {
             entry.profile.options.iter().flatten().filter(|_| is_variant).map(|(_, value)| &**value).collect();
         let rows = if options.is_empty() { [variant.line, variant.parent] } else { [variant.parent, variant.line] };
         let Some(cell) = rows.into_iter().find_map(|row| mapping.cell(row, Field::Title)) else { return Ok(None) };
-        let (title, options) = (self.text("title", cell, entry.line)?, options.join(" / "));
+        let title = self.text("title", cell, entry.line)?;
+        let options = options.join(" / ");
         // In a text feed, who wrote the title stands before it.
         let content =
             title.split_once(':').filter(|(source, _)| matches!(*source, "" | "default" | "trained_algorithmic_media"));

@@ -36,7 +36,9 @@ pub(super) fn find<'a>(
             || kind(line) == "variant"
     };
     let style = mapping.variants;
-    let (mut parents, mut with_variants, mut bundles) = (HashMap::new(), HashSet::new(), HashSet::new());
+    let mut parents = HashMap::new();
+    let mut with_variants = HashSet::new();
+    let mut bundles = HashSet::new();
     // Backwards, so that the first row wins.
     for line in lines.iter().rev() {
         if style == Variants::SameHandle {
@@ -50,12 +52,14 @@ pub(super) fn find<'a>(
     }
     let named = lines.iter().map(|line| text(line, Field::Product)).filter(|handle| !handle.is_empty());
     let with_children: HashSet<_> = named.filter_map(|handle| Some(parents.get(handle)?.number)).collect();
-    let (mut variants, mut above) = (Vec::new(), None);
+    let mut variants = Vec::new();
+    let mut above = None;
     for (at, line) in lines.iter().enumerate() {
         if composites.is_some_and(|found| found.no_items.contains(&line.number)) {
             continue;
         }
-        let (handle, kind) = (text(line, Field::Product), kind(line));
+        let handle = text(line, Field::Product);
+        let kind = kind(line);
         if matches!(&*kind, "sku" | "rule") {
             let why = format!(
                 "this is {}, whose variants and rules cannot be read: export in the current format",

@@ -98,7 +98,8 @@ impl Mapping {
         };
         let mut found: [Vec<String>; 3] = Default::default();
         for column in self.unused() {
-            let (name, values) = (&self.names[column], values(lines, column));
+            let name = &self.names[column];
+            let values = values(lines, column);
             let fits = [
                 !self.is_delivery && could_be(Concern::Price, name, &values),
                 could_be(Concern::Stock, name, &values),

@@ -170,7 +170,8 @@ impl Mapping {
     fn absence(&self, concern: Concern, lines: &[Line], is_partial: bool) -> Option<Doubt> {
         let by_values = self.format.essential.contains(&concern) && (!is_partial || self.is_delivery);
         let is_candidate = |column: &usize, by_values: bool| {
-            let (name, values) = (&self.names[*column], values(lines, *column));
+            let name = &self.names[*column];
+            let values = values(lines, *column);
             let is_named = looks::is_named(name, concern)
                 // Beside no other price, a "sale price" is what the item sells for.
                 || concern == Concern::Price && looks::is_named(name, Concern::SalePrice);

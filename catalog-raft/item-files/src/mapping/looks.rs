@@ -76,7 +76,8 @@ pub(super) fn words(name: &str) -> Vec<String> {
 
 /// Whether a name has one of these stems.
 pub(super) fn has(name: &str, stems: &str) -> bool {
-    let (words, whole) = (words(name), plain(name));
+    let words = words(name);
+    let whole = plain(name);
     stems
         .split_whitespace()
         .any(|stem| if stem.len() > 4 { whole.contains(stem) } else { words.iter().any(|word| word == stem) })

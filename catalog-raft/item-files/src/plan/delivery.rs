@@ -49,8 +49,10 @@ impl<'a> Plan<'a> {
     /// `store` must have the items that [`Plan::new`] needs, and those that have the barcode of an entry.
     pub fn of_delivery(file: Entries, store: &'a [StoredItem]) -> Result<Self, Faults> {
         file.no_destination.map_or(Ok(()), Err)?;
-        let (mut plan, mut notes) = (Self { bad_rows: file.bad_rows, ..Self::default() }, Notes::default());
-        let (index, claims) = (Index::of(store), Claims::of(file.entries.iter()));
+        let mut plan = Self { bad_rows: file.bad_rows, ..Self::default() };
+        let mut notes = Notes::default();
+        let index = Index::of(store);
+        let claims = Claims::of(file.entries.iter());
         let mut barcodes = HashMap::<_, Vec<_>>::new();
         for (barcode, item) in store.iter().filter_map(|item| Some((item.profile.barcode.as_deref()?, item))) {
             barcodes.entry(barcode).or_default().push(item);
@@ -71,7 +73,8 @@ impl<'a> Plan<'a> {
             let Some([other, ..]) = owners.filter(|owners| !owners.contains(&item)).map(Vec::as_slice) else {
                 return Ok(item);
             };
-            let (title, other) = (shown(&item.title), shown(&other.title));
+            let title = shown(&item.title);
+            let other = shown(&other.title);
             Err(format!(
                 "the key is that of \"{title}\", but the barcode that of \"{other}\": match by barcodes with --column sku="
             ))
@@ -124,7 +127,8 @@ impl<'a> Plan<'a> {
             Remedy::new("--arrived", "no", "if they are still to come"),
         ];
         Faults::ask_all([promised])?;
-        (plan.receipts, plan.notes) = (receipts.into_values().collect(), notes.sentences().collect());
+        plan.receipts = receipts.into_values().collect();
+        plan.notes = notes.sentences().collect();
         Ok(plan)
     }
 }

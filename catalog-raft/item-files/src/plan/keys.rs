@@ -46,8 +46,11 @@ type Unmatched = Vec<(u64, String)>;
 
 /// The items of some entries, and the entries that have none.
 pub fn find_items<'a>(entries: &[Entry], store: &'a [StoredItem]) -> Result<(Vec<&'a StoredItem>, Unmatched), Faults> {
-    let (index, claims) = (Index::of(store), Claims::of(entries.iter()));
-    let (mut found, mut unknown, mut faults) = (Vec::new(), Vec::new(), Faults::default());
+    let index = Index::of(store);
+    let claims = Claims::of(entries.iter());
+    let mut found = Vec::new();
+    let mut unknown = Vec::new();
+    let mut faults = Faults::default();
     for entry in entries {
         match index.find(entry, &claims, true) {
             Ok(Some(item)) => found.push(item),
@@ -81,7 +84,9 @@ impl<'a> Index<'a> {
         notes: &mut Notes,
         bad_rows: &mut BadRows,
     ) -> Result<Vec<Matched<'a>>, Faults> {
-        let (mut faults, mut lines, mut rows) = (Faults::default(), HashMap::new(), Vec::with_capacity(entries.len()));
+        let mut faults = Faults::default();
+        let mut lines = HashMap::new();
+        let mut rows = Vec::with_capacity(entries.len());
         let claims = Claims::of(entries.iter().chain(skipped));
         for mut entry in entries {
             let item = self.find(&entry, &claims, is_partial);
@@ -211,7 +216,8 @@ impl<'a> Index<'a> {
                 plan.repeated_skus.push((entry.line, sku.to_string()));
                 entry.profile.sku = Some(None);
             } else if let Some(owner) = owner {
-                let (mut row, mut patch) = (unchanged(owner), ProfilePatch::default());
+                let mut row = unchanged(owner);
+                let mut patch = ProfilePatch::default();
                 patch.sku = Some(None);
                 row.profile = Some(Box::new(patch));
                 plan.releases.push(Step { line: given_up[&owner.item_number], before: Some(owner), row });

@@ -27,7 +27,8 @@ pub fn read(bytes: &[u8], score: impl Fn(&Line) -> usize) -> Result<Table, Fault
 }
 
 fn fill(table: &mut Table, bytes: &[u8], separator: u8, is_probe: bool) -> Result<(), Faults> {
-    let (mut split, mut record) = (Split::new(bytes)?, Record::default());
+    let mut split = Split::new(bytes)?;
+    let mut record = Record::default();
     split.max_row = MAX_ROW;
     while !(is_probe && table.lines.len() > MAX_ABOVE)
         && let Some(number) = split.row(&mut record, separator)?

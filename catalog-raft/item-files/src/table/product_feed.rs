@@ -31,11 +31,14 @@ pub fn read(bytes: &[u8]) -> Result<Table, Unreadable> {
     let xml = std::str::from_utf8(bytes).map_err(not_utf8)?.trim_start_matches('\u{feff}');
     let mut reader = Reader::from_str(xml);
     let (mut table, mut columns) = (Table::default(), HashMap::<String, usize>::new());
-    let (mut line, mut counted, mut depth) = (1, 0, 0_usize);
+    let mut line = 1;
+    let mut counted = 0;
+    let mut depth = 0_usize;
     // The depth of the open item, and its row.
     let mut item: Option<(usize, Line)> = None;
     // The text of the open column, and the part of it that is in a child `content`.
-    let (mut text, mut content) = (String::new(), 0..0);
+    let mut text = String::new();
+    let mut content = 0..0;
     loop {
         let position = (reader.buffer_position() as usize).clamp(counted, xml.len());
         line += xml.as_bytes()[counted..position].iter().filter(|byte| **byte == b'\n').count() as u64;

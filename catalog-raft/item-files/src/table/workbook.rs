@@ -114,7 +114,8 @@ fn expanded_size(part: impl Read) -> u64 {
         let value = tag.try_get_attribute(name).ok().flatten();
         value.and_then(|attribute| attribute.value.parse::<u64>().ok()).unwrap_or(1) as f64
     };
-    let (mut reader, mut buffer) = (quick_xml::Reader::from_reader(BufReader::new(part)), Vec::new());
+    let mut reader = quick_xml::Reader::from_reader(BufReader::new(part));
+    let mut buffer = Vec::new();
     reader.config_mut().check_end_names = false;
     let [mut size, mut row, mut column, mut rows, mut columns, mut width, mut area] = [0.0_f64; 7];
     loop {
@@ -126,14 +127,16 @@ fn expanded_size(part: impl Read) -> u64 {
                 "table" => (size, row, width, area) = (size + area, 0.0, 0.0, 0.0),
                 "table-row" => {
                     rows = count(&tag, "table:number-rows-repeated");
-                    (row, column) = (row + rows, 0.0);
+                    row = row + rows;
+                    column = 0.0;
                 }
                 "table-cell" | "covered-table-cell" => {
                     columns = count(&tag, "table:number-columns-repeated");
                     column += columns;
                     if tag.contains("office:") || tag.contains("table:formula") {
                         width = width.max(column);
-                        (area, size) = (row * width * CELL, size + tag.len() as f64 * rows * columns);
+                        area = row * width * CELL;
+                        size = size + tag.len() as f64 * rows * columns;
                     } else {
                         columns = 0.0;
                     }
@@ -152,7 +155,8 @@ fn expanded_size(part: impl Read) -> u64 {
 fn cells(workbook: &mut Workbook<'_>, sheet: &str, room: &mut usize) -> Fallible<Table> {
     let is_stale = workbook.is_stale;
     let workbook = &mut workbook.sheets;
-    let (mut table, mut line) = (Table::default(), Line::default());
+    let mut table = Table::default();
+    let mut line = Line::default();
     let mut add = |(row, column): (u32, u32), value: Option<(String, Kind)>| {
         let number = u64::from(row) + 1;
         if number != line.number {

@@ -35,7 +35,8 @@ impl FromStr for ChangeCursor {
     fn from_str(text: &str) -> Result<Self, InvalidChangeCursor> {
         let parse = || {
             let mut parts = text.strip_prefix('c')?.splitn(3, '-');
-            let (history, revision) = (u32::from_str_radix(parts.next()?, 16).ok()?, parts.next()?.parse().ok()?);
+            let history = u32::from_str_radix(parts.next()?, 16).ok()?;
+            let revision = parts.next()?.parse().ok()?;
             let item_number = parts.next().map_or(Ok(ItemNumber::MAX), str::parse).ok()?;
             Some(Self { history, revision, item_number })
         };

@@ -39,7 +39,9 @@ pub(super) enum Wait {
 
 impl Flights {
     pub fn new(limits: Limits, room: Room) -> Self {
-        let (now, pace, gather) = (Instant::now(), Pace::new(), Gather::new());
+        let now = Instant::now();
+        let pace = Pace::new();
+        let gather = Gather::new();
         let held = (0, now);
         Self { limits, room, batches: 0, weight: 0, last_left: now, silent_since: now, held, pace, gather }
     }
@@ -51,7 +53,8 @@ impl Flights {
         if self.batches > 0 && !has_room {
             return Some(Wait::ForRoom);
         }
-        let (weight, until) = (self.held.0.min(batch), self.held.1);
+        let weight = self.held.0.min(batch);
+        let until = self.held.1;
         (queued < weight && now < until).then_some(Wait::ForCompany(weight, until))
     }
 
@@ -59,7 +62,9 @@ impl Flights {
         if self.batches == 0 {
             self.silent_since = now;
         }
-        (self.batches, self.weight, self.last_left) = (self.batches + 1, self.weight + weight, now);
+        self.batches = self.batches + 1;
+        self.weight = self.weight + weight;
+        self.last_left = now;
         self.held = (usize::MAX, now + self.pace.spacing(now - self.silent_since));
     }
 
@@ -67,7 +72,9 @@ impl Flights {
     pub fn land(&mut self, weight: usize, left: Instant, queued: usize, now: Instant) {
         self.pace.record(left, now);
         self.gather.returned(weight, self.weight + queued);
-        (self.batches, self.weight, self.silent_since) = (self.batches - 1, self.weight - weight, now);
+        self.batches = self.batches - 1;
+        self.weight = self.weight - weight;
+        self.silent_since = now;
         self.held = if self.batches > 0 {
             (usize::MAX, self.last_left + self.pace.spacing(Duration::ZERO))
         } else {

@@ -47,13 +47,15 @@ impl Gather {
 
     /// Ends a round whose last batch `took` so long. Returns the weight that the next one waits for, and for how long.
     pub fn end_round(&mut self, took: Duration) -> Option<(usize, Duration)> {
-        let (first, clients) = (self.first.take()?, std::mem::take(&mut self.clients));
+        let first = self.first.take()?;
+        let clients = std::mem::take(&mut self.clients);
         if let Some(wanted) = self.wanted {
             let is_pool = first * 4 >= wanted * 3 && (clients - first) * 4 < first;
             if is_pool {
                 self.next_skips = (self.next_skips / 2).max(SKIPS.0);
             } else {
-                (self.skips, self.next_skips) = (self.next_skips, (self.next_skips * 4).min(SKIPS.1));
+                self.skips = self.next_skips;
+                self.next_skips = (self.next_skips * 4).min(SKIPS.1);
             }
         }
         self.crowded = if clients >= MIN_POOL { self.crowded.saturating_add(1) } else { 0 };

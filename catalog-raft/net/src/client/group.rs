@@ -59,7 +59,8 @@ impl Group {
     /// # Errors
     /// If the replica belongs to no group, or an error of the connection.
     pub async fn admit(&self, mut connected: Connected) -> io::Result<Connected> {
-        let (id, incarnation) = (connected.id, connected.incarnation);
+        let id = connected.id;
+        let incarnation = connected.incarnation;
         if self.may_be_in_group(id, incarnation) {
             return Ok(connected);
         }

@@ -44,7 +44,8 @@ async fn run_checks(shared: Arc<Shared>) {
 async fn check_repeatedly(shared: Arc<Shared>, index: usize) {
     let link = shared.links.at(index);
     let is_in_layout = shared.options.replicas.iter().any(|replica| replica.id == link.replica.id);
-    let (mut ask_members, mut lag) = (Instant::now(), Lag::default());
+    let mut ask_members = Instant::now();
+    let mut lag = Lag::default();
     loop {
         let newest = shared.newest.of(shared.links.group.count());
         match check(link).await {

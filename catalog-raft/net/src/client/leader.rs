@@ -314,7 +314,8 @@ impl<'a> LeaderSearch<'a> {
             }
             if is_late {
                 self.shared.check_now.notify_waiters();
-                (is_asked, look_at) = (true, Instant::now() + PROBE_PAUSE);
+                is_asked = true;
+                look_at = Instant::now() + PROBE_PAUSE;
             }
         }
     }

@@ -33,7 +33,8 @@ impl NewestRevision {
 /// Says what is wrong if `status` is that of a leader without revision `newest`. `newest` must have been committed
 /// before the status was requested.
 pub(super) fn lost_entries(status: &Status, newest: Revision) -> Option<String> {
-    let (leads, last) = (status.role == LEADER, status.last_log);
+    let leads = status.role == LEADER;
+    let last = status.last_log;
     (leads && last < newest).then(|| {
         format!(
             "it leads without revision {newest}, which was committed: its log ends at {last}. Unless it has just been replaced, \

@@ -102,7 +102,8 @@ impl Units<'_> {
         let wanted_by_channel = have_left - by_store + if commits { 0 } else { open };
 
         self.unship(by_channel.saturating_sub(wanted_by_channel));
-        let (has, needs) = (self.sum(|source| source.committed + source.shipped), have_left + open);
+        let has = self.sum(|source| source.committed + source.shipped);
+        let needs = have_left + open;
         self.take(context, needs.saturating_sub(has));
         self.release(context, has.saturating_sub(needs));
         self.ship(wanted_by_channel.saturating_sub(by_channel));
@@ -120,15 +121,18 @@ impl Units<'_> {
             let units = portion(&mut left, by_channel.quantity);
             let source = source_at(self.sources, self.item_number, &by_channel.location);
             by_channel.quantity -= units;
-            (source.shipped, source.committed) = (source.shipped - units, source.committed + units);
+            source.shipped = source.shipped - units;
+            source.committed = source.committed + units;
         }
     }
 
     fn ship(&mut self, mut left: u64) {
         let item_number = self.item_number;
         for source in self.sources.iter_mut().filter(|source| source.item_number == item_number) {
-            let (quantity, all) = (portion(&mut left, source.committed), &mut self.report.shipped_by_channel);
-            (source.shipped, source.committed) = (source.shipped + quantity, source.committed - quantity);
+            let quantity = portion(&mut left, source.committed);
+            let all = &mut self.report.shipped_by_channel;
+            source.shipped = source.shipped + quantity;
+            source.committed = source.committed - quantity;
             match all.iter_mut().find(|units| units.item_number == item_number && units.location == source.location) {
                 Some(units) => units.quantity += quantity,
                 None => all.push(Allocation { item_number, location: source.location.clone(), quantity }),
@@ -138,7 +142,8 @@ impl Units<'_> {
 
     /// Takes real units, then promised ones, and the rest where the order would have liked them most.
     fn take(&mut self, context: &Context<'_>, mut left: u64) {
-        let (item_number, shop) = (self.item_number, &context.selling.shop);
+        let item_number = self.item_number;
+        let shop = &context.selling.shop;
         let named = self.report.order.locations.iter().filter(|code| locations::find(shop, code).is_ok());
         let mut candidates = Vec::new();
         named.for_each(|code| candidates.extend((!candidates.contains(&code)).then_some(code)));

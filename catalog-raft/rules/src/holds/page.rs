@@ -16,7 +16,8 @@ const MAX_SCAN: usize = 5_000;
 impl Catalogue {
     /// A page of holds or places, in order of their ids.
     pub fn hold_page(&self, query: &HoldQuery) -> Data {
-        let (holds, waiting) = (&self.selling.holds, &self.selling.waiting);
+        let holds = &self.selling.holds;
+        let waiting = &self.selling.waiting;
         let limit = CHUNK.min(query.limit as usize);
         let scan = if *query == HoldQuery::new(query.after, query.limit) { limit + 1 } else { MAX_SCAN };
         let matches = |buyer: &Buyer, lines: &[OrderLine], terms: &Option<Arc<Terms>>, by: &Option<Arc<str>>| {

@@ -203,7 +203,8 @@ pub(crate) fn as_answer(id: OrderId, hold: &StoredHold, now_ms: u64, shop: &Shop
     details.skus = hold.skus.to_vec();
     details.by.clone_from(&hold.by);
     details.terms.clone_from(&hold.terms);
-    (details.options, details.currency) = (hold.options.to_vec(), currency_of(shop, version, hold.currency_era));
+    details.options = hold.options.to_vec();
+    details.currency = currency_of(shop, version, hold.currency_era);
     if shop.had_locations_at(version) {
         details.from = or_main(&hold.from, &Units::of_rows(lines));
     }

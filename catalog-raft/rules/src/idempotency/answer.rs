@@ -27,7 +27,8 @@ impl Catalogue {
         command: &Command,
         ledger: &dyn Ledger,
     ) -> io::Result<(Answer, Notes)> {
-        let (version, body) = (changes.version, Body::of(&command.action));
+        let version = changes.version;
+        let body = Body::of(&command.action);
         let without_execution = self.answer_without_execution(changes, command, &body, ledger)?;
         let mut context = Context { view: &mut self.view, selling: &mut self.selling, changes, ledger };
         if let Some(mut answer) = without_execution {

@@ -45,7 +45,8 @@ impl Window {
         // More than the bound, because an entry's records are added before old ones are forgotten. Growing in the middle of a
         // burst would cause a pause.
         let capacity = limits.records * 9 / 8;
-        let (positions, records) = (Positions::new(capacity), VecDeque::with_capacity(capacity));
+        let positions = Positions::new(capacity);
+        let records = VecDeque::with_capacity(capacity);
         let hasher = RandomState::default();
         Self { limits, horizon: 0, records, forgotten: 0, rows: VecDeque::new(), positions, hasher }
     }

@@ -97,7 +97,8 @@ impl IdempotencyKeys {
 
     fn grow_older(&mut self, time_ms: u64) {
         let passed = time_ms.saturating_sub(self.time_ms).min(LONGEST_STEP_MS);
-        (self.age_ms, self.time_ms) = (self.age_ms.saturating_add(passed), time_ms);
+        self.age_ms = self.age_ms.saturating_add(passed);
+        self.time_ms = time_ms;
     }
 
     /// The revision of the oldest row, if it must go to make room for `more` records, or, with `for_age`, because it is old.

@@ -84,7 +84,8 @@ fn upsert(context: &mut Context<'_>, rows: &[NewItem], existing: Existing) -> Re
     context.check_profiles(&profiles)?;
     context.check_kits(&profiles, &new.iter().map(|(item_number, _)| *item_number).collect())?;
 
-    let (added, updated) = (new.len() as u64, updates.len() as u64);
+    let added = new.len() as u64;
+    let updated = updates.len() as u64;
     updates.into_iter().for_each(|item| replace(context, item));
     profiles.iter().for_each(|change| context.journal_item_shipping(change));
     context.set_limits(limits)?;

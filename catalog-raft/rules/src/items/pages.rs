@@ -162,7 +162,8 @@ impl<V: Clone> Pages<V> {
             let (of_page, (block, page, _)) = (number / WIDTH, address(*number));
             let page = self.blocks.entry(block).or_default().or_default(page);
             let mut all: Vec<_> = page.numbered(of_page).map(|(number, value)| (number, value.clone())).collect();
-            let (kept, mut filled) = (all.len(), page.filled);
+            let kept = all.len();
+            let mut filled = page.filled;
             while let Some(new) = values.next_if(|(number, _)| number / WIDTH == of_page) {
                 filled |= address(new.0).2;
                 all.push(new);

@@ -221,7 +221,8 @@ pub(crate) fn change_shop(context: &mut Context<'_>, patch: &ShopPatch) -> Outco
         refusal.units = context.view.shelves.all_committed();
         if refusal.units == 0 {
             let promised = context.view.shelves.totals().1.try_into().unwrap_or(u64::MAX);
-            (refusal.fault, refusal.units) = (WarehouseFault::UnitsPromised, promised);
+            refusal.fault = WarehouseFault::UnitsPromised;
+            refusal.units = promised;
         }
         if refusal.units > 0 {
             return Outcome::WarehouseRefused(refusal);

@@ -26,7 +26,8 @@ impl View {
 
     /// As [`View::items`], with all filters of `query`. `limit` counts in place of the query's.
     pub fn query(&self, query: &ItemQuery, limit: usize) -> Option<(Vec<ItemDetails>, bool)> {
-        let (prefixes, count) = (set_of(query.words.as_deref().unwrap_or_default()), limit.saturating_add(1));
+        let prefixes = set_of(query.words.as_deref().unwrap_or_default());
+        let count = limit.saturating_add(1);
         let passes = |item: &Item| self.passes(query, item);
         let unranked = |item| (None, item);
         let found: Vec<_> = match query.sort {
@@ -88,7 +89,8 @@ impl View {
         {
             *counts.entry(&item.topic).or_default() += 1;
         }
-        let (total, mut topics) = (counts.values().sum(), Vec::from_iter(counts));
+        let total = counts.values().sum();
+        let mut topics = Vec::from_iter(counts);
         topics.sort_unstable_by_key(|&(topic, count)| (Reverse(count), topic));
         topics.truncate(MAX_SUMMARY_TOPICS);
         topics.sort_unstable();

@@ -69,7 +69,9 @@ fn next_number(view: &View, level: Level) -> Option<ItemNumber> {
 pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Outcome, Stop> {
     let ItemPatch { item_number, ref title, ref topic, cost, add_quantity, if_match, per_customer, .. } = *patch;
     let mut empty = ItemPatch::new(item_number);
-    (empty.if_match, empty.reason, empty.if_unchanged) = (if_match, patch.reason.clone(), patch.if_unchanged.clone());
+    empty.if_match = if_match;
+    empty.reason = patch.reason.clone();
+    empty.if_unchanged = patch.if_unchanged.clone();
     if *patch == empty
         || ((patch.location.is_some() || patch.promised || patch.arrived.is_some()) && add_quantity.is_none())
         || (patch.accept_shortage && !patch.promised)

@@ -33,7 +33,9 @@ pub(super) fn first_sorted<'a>(
         best.sort_by(|one, other| compare(position(one), position(other)));
         best.truncate(count);
     };
-    let (mut items, mut titles, mut own_key) = (items.fuse(), TitleOrder::default(), Vec::new());
+    let mut items = items.fuse();
+    let mut titles = TitleOrder::default();
+    let mut own_key = Vec::new();
     let mut place = |item: &'a Item, (key, number): Position<'_>| {
         let by_key = if sort.field == SortField::Title {
             titles.compare(&item.title, key)
@@ -44,7 +46,9 @@ pub(super) fn first_sorted<'a>(
         let order = by_key.then(item.item_number.cmp(&number));
         if sort.is_descending { order.reverse() } else { order }
     };
-    let (mut best, mut batch, mut is_full) = (Vec::<(Vec<u8>, &Item)>::new(), Vec::new(), false);
+    let mut best = Vec::<(Vec<u8>, &Item)>::new();
+    let mut batch = Vec::new();
+    let mut is_full = false;
     let mut size = count.min(MAX_BATCH);
     loop {
         size = MAX_BATCH.min(2 * size);

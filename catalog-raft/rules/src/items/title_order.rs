@@ -20,7 +20,8 @@ pub(super) struct TitleOrder<'a> {
 impl<'a> TitleOrder<'a> {
     /// How the [key](SortField::key) of `title` compares with `key`.
     pub fn compare(&mut self, title: &'a str, key: &[u8]) -> Ordering {
-        let (mut length, mut last) = (0, b' ');
+        let mut length = 0;
+        let mut last = b' ';
         // Takes the next byte of the title's key, and tells the order once that is known.
         let mut take = |byte: u8| {
             if std::mem::replace(&mut last, byte) == b' ' && byte == b' ' || length == SortField::MAX_KEY_BYTES {
@@ -29,7 +30,8 @@ impl<'a> TitleOrder<'a> {
             length += 1;
             Some(Some(&byte).cmp(&key.get(length - 1))).filter(|order| order.is_ne())
         };
-        let (bytes, mut at) = (title.as_bytes(), 0);
+        let bytes = title.as_bytes();
+        let mut at = 0;
         while let Some(byte) = bytes.get(at) {
             let order = if byte.is_ascii() && bytes.get(at + 1).is_none_or(u8::is_ascii) {
                 at += 1;

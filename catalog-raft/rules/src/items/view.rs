@@ -110,15 +110,17 @@ impl View {
     pub fn checked_hash(&self, key: &[u8], value: &[u8]) -> Option<u128> {
         let item_number = rows::read_item_key(key).ok()?;
         let slot = self.rows.get(item_number)?;
-        let (on_disk, in_memory) =
-            (rows::row_hash(Table::Items, key, value), rows::put_item(item_number, &slot.row).hash());
+        let on_disk = rows::row_hash(Table::Items, key, value);
+        let in_memory = rows::put_item(item_number, &slot.row).hash();
         if on_disk == in_memory {
             return Some(on_disk);
         }
         // The row lacks the latest sales, or an earlier release has encoded it.
-        let (mut stored, lacks_sales) = (rows::read_item(value).ok()?, slot.dirty_since > 0);
+        let mut stored = rows::read_item(value).ok()?;
+        let lacks_sales = slot.dirty_since > 0;
         if let (Row::Live(stored), Row::Live(item), true) = (&mut stored, &slot.row, lacks_sales) {
-            (stored.quantity, stored.version) = (item.quantity, item.version);
+            stored.quantity = item.quantity;
+            stored.version = item.version;
         }
         (rows::put_item(item_number, &stored).hash() == in_memory).then_some(if lacks_sales {
             in_memory

@@ -54,7 +54,9 @@ impl Reports<'_> {
 
     fn index(&self, span: Span) -> IndexBatch {
         let mut progress = Progress { watermark: span.end.revision, ..self.progress };
-        let (mut postings, mut sales, mut returned) = (NewPostings::default(), NewSales::default(), BTreeSet::new());
+        let mut postings = NewPostings::default();
+        let mut sales = NewSales::default();
+        let mut returned = BTreeSet::new();
         let mut customers = Vec::new();
         let mut references = Vec::new();
         let mut with_returns = Vec::new();

@@ -61,8 +61,10 @@ impl Reports<'_> {
         let all = self.whole_journal(query.newest_first);
         let span = query.after.map_or(all, |after| all.starting_at(after.version));
         let candidates = self.journal_candidates(query, span).flat_map(|change| span.directed(entries_of(change)));
-        let (start, limit) = (query.after.unwrap_or(Cursor::START), CHUNK.min(query.limit as usize));
-        let (mut entries, mut next) = (Vec::new(), start);
+        let start = query.after.unwrap_or(Cursor::START);
+        let limit = CHUNK.min(query.limit as usize);
+        let mut entries = Vec::new();
+        let mut next = start;
         for entry in candidates.filter(|entry| query.after.is_none_or(|after| span.precedes(after, entry.cursor))) {
             let cursor = entry.cursor;
             let matches = wants(query, entry.kind)
@@ -131,7 +133,8 @@ impl Reports<'_> {
                 add_shelves(&extras, &mut entry.lines);
             }
             entry.channel = channel_of(&extras).cloned();
-            (entry.by, mark) = (extras.by, extras.currency_era);
+            entry.by = extras.by;
+            mark = extras.currency_era;
             entry.reference = extras.terms.and_then(|terms| terms.reference.clone());
         } else if let Some(order) = entry.order {
             mark = Some(self.era_of_id(order));
@@ -220,12 +223,15 @@ fn entries_of((version, row, order): Change) -> Vec<JournalEntry> {
             let mut entry = JournalEntry::new(Cursor { version, step }, row.time_ms, stored.kind, stored.lines);
             entry.order = stored.order;
             if stored.kind != EntryKind::Opening {
-                (entry.by, entry.reason, entry.reference) = (row.by.clone(), row.reason.clone(), row.reference.clone());
+                entry.by = row.by.clone();
+                entry.reason = row.reason.clone();
+                entry.reference = row.reference.clone();
                 entry.shipment = row.shipment;
             }
             // They follow from the row's shipment, and are not about it.
             if matches!(stored.kind, EntryKind::Owed | EntryKind::ChannelOrder) {
-                (entry.reference, entry.shipment) = (None, None);
+                entry.reference = None;
+                entry.shipment = None;
             }
             entries.push(entry);
         }

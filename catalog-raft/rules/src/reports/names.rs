@@ -31,8 +31,9 @@ impl Reports<'_> {
                 continue;
             };
             let profile = details.profile.unwrap_or_default();
-            (row.title, row.sku, row.options) =
-                (Some(details.item.title), profile.sku.clone(), profile.options.clone());
+            row.title = Some(details.item.title);
+            row.sku = profile.sku.clone();
+            row.options = profile.options.clone();
         }
         if unnamed.is_empty() {
             return;
@@ -79,12 +80,14 @@ impl Reports<'_> {
         let mut lines = row.entries.iter().flat_map(|entry| &entry.lines);
         sales.sku = lines.rfind(|line| line.item_number == sales.item_number).and_then(|line| line.sku.clone());
         if let Some((title, options)) = row.withdrawn {
-            (sales.title, sales.options) = (Some(title), options);
+            sales.title = Some(title);
+            sales.options = options;
         }
     }
 
     fn name_from_order(&self, version: Version, sales: &mut ItemSales) {
-        let (item, extras) = (sales.item_number, self.extras(version));
+        let item = sales.item_number;
+        let extras = self.extras(version);
         let mut lines = self.order_finder()(version).into_iter().flat_map(|order| order.lines);
         sales.title = lines.find(|line| line.item_number == item).map(|line| line.title);
         sales.sku = sales.sku.take().or_else(|| sku_of(&extras.skus, item));

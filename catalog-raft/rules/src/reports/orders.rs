@@ -76,8 +76,10 @@ impl Reports<'_> {
     pub(super) fn order_page(&self, query: &OrderQuery) -> Data {
         let all = Span { backwards: query.newest_first, ..Span::of_revisions(0..self.revision + 1) };
         let span = query.after.map_or(all, |after| all.after(after));
-        let (limit, is_filtered) = (CHUNK.min(query.limit as usize), is_filtered(query));
-        let (mut orders, mut examined) = (Vec::new(), None);
+        let limit = CHUNK.min(query.limit as usize);
+        let is_filtered = is_filtered(query);
+        let mut orders = Vec::new();
+        let mut examined = None;
         let mut waiting = WaitingOrders::new(self);
         for (version, order) in self.order_candidates(query, span) {
             if is_filtered && examined.is_some() && self.is_page_spent() {
@@ -140,8 +142,8 @@ impl Reports<'_> {
             let mut find = self.order_finder();
             return Box::new(self.versions_of_shipment(reference, span).map(move |version| (version, find(version))));
         }
-        let (indexed, tail) =
-            (span.within(self.indexed_in_time(query.from_ms, query.to_ms)), scan(span.within(self.tail())));
+        let indexed = span.within(self.indexed_in_time(query.from_ms, query.to_ms));
+        let tail = scan(span.within(self.tail()));
         let of_term = |term| self.versions_of_channel_term(term, indexed);
         let versions = match (&query.reference, &query.customer, query.state, query.item, &query.channel) {
             (Some(reference), ..) => self.versions_of_reference(reference, indexed),

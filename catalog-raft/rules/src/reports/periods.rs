@@ -60,14 +60,16 @@ fn key(part: Part, tier: usize, Book { era, channel, column }: Book, quarter: u6
 
 /// Splits a range into runs of whole periods, as long ones as possible, each with its position in [`LENGTHS`].
 fn cover(mut rest: Quarters) -> Vec<(usize, Quarters)> {
-    let (mut runs, mut tier) = (Vec::new(), 0);
+    let mut runs = Vec::new();
+    let mut tier = 0;
     for length in &LENGTHS[1..] {
         let inner = rest.start.next_multiple_of(*length)..rest.end / length * length;
         if inner.is_empty() {
             break;
         }
         runs.extend([(tier, rest.start..inner.start), (tier, inner.end..rest.end)]);
-        (rest, tier) = (inner, tier + 1);
+        rest = inner;
+        tier = tier + 1;
     }
     runs.push((tier, rest));
     runs.retain(|(_, run)| !run.is_empty());

@@ -187,7 +187,8 @@ impl Reports<'_> {
             sales.corrected = periods.iter().map(|period| period.corrected).collect();
         }
         self.name_items(&mut sales.items, items);
-        (sales.currency, sales.other_currencies) = (currency, others.into_iter().collect());
+        sales.currency = currency;
+        sales.other_currencies = others.into_iter().collect();
         sales
     }
 }

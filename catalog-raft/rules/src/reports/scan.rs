@@ -79,11 +79,13 @@ impl Span {
         left: impl Iterator<Item = (Version, A)>,
         right: impl Iterator<Item = (Version, B)>,
     ) -> impl Iterator<Item = (Version, Option<A>, Option<B>)> {
-        let (mut left, mut right) = (left.peekable(), right.peekable());
+        let mut left = left.peekable();
+        let mut right = right.peekable();
         iter::from_fn(move || {
             let heads = left.peek().map(|head| head.0).into_iter().chain(right.peek().map(|head| head.0));
             let next = if self.backwards { heads.max() } else { heads.min() }?;
-            let (a, b) = (left.next_if(|head| head.0 == next), right.next_if(|head| head.0 == next));
+            let a = left.next_if(|head| head.0 == next);
+            let b = right.next_if(|head| head.0 == next);
             Some((next, a.map(|head| head.1), b.map(|head| head.1)))
         })
     }

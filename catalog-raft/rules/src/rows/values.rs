@@ -254,16 +254,21 @@ impl OrderExtras {
 
     /// The order together with these extras.
     pub fn into_details(self, order: Arc<Order>, shop: &v2::Shop) -> v2::OrderDetails {
-        let (currency, order) = (currency_of(shop, order.version, self.currency_era), self.with_reported_lines(order));
+        let currency = currency_of(shop, order.version, self.currency_era);
+        let order = self.with_reported_lines(order);
         let (from, shipping) = self.origins_and_shipping(&order, shop);
         let mut details = v2::OrderDetails::new(order, self.buyer, self.returned);
-        (details.from, details.shipping) = (from, shipping);
-        (details.cancelled, details.reported) = (self.cancelled, self.report.map(|report| Box::new(report.order)));
+        details.from = from;
+        details.shipping = shipping;
+        details.cancelled = self.cancelled;
+        details.reported = self.report.map(|report| Box::new(report.order));
         details.skus = self.skus;
         details.credits = self.credits;
         details.warnings = self.warnings.into();
-        (details.erased, details.terms) = (self.erased, self.terms);
-        (details.options, details.currency) = (self.options, currency);
+        details.erased = self.erased;
+        details.terms = self.terms;
+        details.options = self.options;
+        details.currency = currency;
         details
     }
 }

@@ -107,7 +107,9 @@ impl<'a> Finder<'a> {
     }
 
     fn in_sequence(&self, candidates: Matches<'a>, joined: &str) -> Matches<'a> {
-        let (items, last, joined) = (self.items, self.last, joined.to_owned());
+        let items = self.items;
+        let last = self.last;
+        let joined = joined.to_owned();
         candidates.filter(move |number| items.described(number).is_some_and(|item| item.contains(&joined, last)))
     }
 

@@ -73,7 +73,8 @@ impl<'a> Fuzzy<'a> {
     }
 
     fn criterion(&self, word: &Word, all: &[Word]) -> Criterion<'a> {
-        let (title, anywhere) = (self.up_to(Field::Title), self.up_to(Field::Label));
+        let title = self.up_to(Field::Title);
+        let anywhere = self.up_to(Field::Label);
         let mut tiers = vec![(0, title.find(word, Extent::Whole))];
         if word.is_filler {
             return Criterion::new(tiers, FILLER);
@@ -95,7 +96,9 @@ impl<'a> Fuzzy<'a> {
     /// Leaves out the items that have a doubtful word in their SKU, where it may be the same typo: `earings` and `EARING-HORSE`.
     /// An item stays if the query is its SKU, or several parts of it in a row.
     fn without_sku_typos(&self, matches: Matches<'a>, word: &Word, all: &[Word]) -> Matches<'a> {
-        let (items, forms, has_parts) = (self.items, word.forms.concat(), all.len() > 1);
+        let items = self.items;
+        let forms = word.forms.concat();
+        let has_parts = all.len() > 1;
         let query: String = all.iter().map(|word| &*word.plain).collect();
         matches.filter(move |number| {
             let sku = items.described(number).map(Described::joined_sku).unwrap_or_default();

@@ -84,10 +84,12 @@ pub(super) fn intersection(mut unions: Vec<impl Pages>, after: ItemNumber) -> im
 /// The first page from `page` on with a number that is in all unions.
 pub(super) fn next_page(unions: &mut [impl Pages], mut page: u64) -> Option<Page> {
     loop {
-        let (mut bits, mut next) = (u64::MAX, page);
+        let mut bits = u64::MAX;
+        let mut next = page;
         for union in &mut *unions {
             let (at, here) = union.seek(page)?;
-            (next, bits) = (at, bits & here);
+            next = at;
+            bits = bits & here;
             if at > page {
                 break;
             }

@@ -92,7 +92,8 @@ impl<'a> Matches<'a> {
 
     /// The numbers above `after`, in order.
     pub fn above(mut self, after: ItemNumber) -> impl Iterator<Item = ItemNumber> {
-        let (mut from, mut rest) = (after / WIDTH, numbers((0, 0)));
+        let mut from = after / WIDTH;
+        let mut rest = numbers((0, 0));
         std::iter::from_fn(move || {
             loop {
                 if let Some(number) =
@@ -101,7 +102,8 @@ impl<'a> Matches<'a> {
                     return Some(number);
                 }
                 let page = self.seek(from)?;
-                (from, rest) = (page.0 + 1, numbers(page));
+                from = page.0 + 1;
+                rest = numbers(page);
             }
         })
     }

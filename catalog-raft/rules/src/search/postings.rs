@@ -100,7 +100,8 @@ impl Postings {
     /// A list with the numbers of `pages` added. An import does this for each word of each title, so the old numbers are only
     /// copied: any work on each of them makes imports slow down as the store grows.
     fn extended(list: &[ItemNumber], pages: &[Page]) -> Self {
-        let (mut all, mut rest) = (Vec::with_capacity(list.len() + pages.len()), list);
+        let mut all = Vec::with_capacity(list.len() + pages.len());
+        let mut rest = list;
         for number in pages.iter().copied().flat_map(numbers) {
             let is_last = rest.last().is_none_or(|last| *last < number);
             let (below, above) =
@@ -141,7 +142,8 @@ impl Postings {
     }
 
     pub fn pages(&self) -> Vec<Page> {
-        let (mut cursor, mut from) = (self.cursor(), 0);
+        let mut cursor = self.cursor();
+        let mut from = 0;
         let next = || {
             let page = cursor.seek(from)?;
             from = page.0 + 1;

@@ -53,7 +53,9 @@ impl Ranking<'_> {
     pub fn first(mut self, passes: impl Fn(ItemNumber) -> bool, after: Option<Ranked>, count: usize) -> Vec<Ranked> {
         let least: u32 = self.criteria.iter().map(Criterion::least).sum();
         // Numbers ascend, so an item gets into a full list only with a rank below that of its last.
-        let (mut best, mut bound, mut from) = (BinaryHeap::new(), u32::MAX, 0);
+        let mut best = BinaryHeap::new();
+        let mut bound = u32::MAX;
+        let mut from = 0;
         while bound > least
             && let Some(page) = self.matches.seek(from)
         {
@@ -76,7 +78,8 @@ impl Ranking<'_> {
 /// The bits of the items whose penalties may exceed the least possible ones by less than `margin`.
 fn promising(criteria: &mut [Criterion<'_>], (page, mut bits): Page, margin: u32) -> u64 {
     let [criterion, others @ ..] = criteria else { return bits };
-    let (least, mut found) = (criterion.least(), 0);
+    let least = criterion.least();
+    let mut found = 0;
     let tiers = criterion.tiers.iter_mut().map(|(penalty, set)| (*penalty, Some(set)));
     for (penalty, set) in tiers.chain([(criterion.otherwise, None)]) {
         if bits == 0 || penalty - least >= margin {

@@ -46,7 +46,8 @@ pub(super) fn corrections(word: &str, continuations: impl Fn(&str) -> Vec<char>)
     for at in word.char_indices().map(|(at, _)| at).chain([word.len()]) {
         let (head, tail) = word.split_at(at);
         let mut rest = tail.chars();
-        let (first, after_first) = (rest.next(), rest.as_str());
+        let first = rest.next();
+        let after_first = rest.as_str();
         all.insert(format!("{head}{after_first}"));
         if let (Some(first), Some(second)) = (first, rest.next()) {
             all.insert(format!("{head}{second}{first}{}", rest.as_str()));

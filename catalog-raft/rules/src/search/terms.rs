@@ -143,7 +143,8 @@ fn script_of(c: char) -> Script {
 /// Splits a word where its kind of characters changes: `iphone15` is `iphone` and `15`.
 pub(super) fn pieces(mut word: &str) -> impl Iterator<Item = (Script, &str)> {
     std::iter::from_fn(move || {
-        let (script, piece) = (script_of(word.chars().next()?), word);
+        let script = script_of(word.chars().next()?);
+        let piece = word;
         let end = word.find(|c| script_of(c) != script).unwrap_or(word.len());
         word = &word[end..];
         Some((script, &piece[..end]))

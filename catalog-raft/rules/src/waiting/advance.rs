@@ -27,7 +27,8 @@ pub(crate) fn advance(context: &mut Context<'_>, steps: usize) -> io::Result<()>
     // A step puts its list back, so a list is due until an entry has found nothing to do in it.
     let due = std::mem::take(&mut context.selling.waiting.due);
     for step in [draw as Step, serve_head, end_last] {
-        let (mut left, mut lists) = (steps, VecDeque::from_iter(due.iter().copied()));
+        let mut left = steps;
+        let mut lists = VecDeque::from_iter(due.iter().copied());
         while left > 0
             && let Some(item_number) = lists.pop_front()
         {

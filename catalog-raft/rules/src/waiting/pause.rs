@@ -17,7 +17,8 @@ use crate::{
 /// Their kits are paused too, because a part that is off sale stops no kit.
 pub(crate) fn pause_sales(context: &mut Context<'_>) {
     context.selling.must_pause_sales = false;
-    let (holds, waiting) = (&context.selling.holds, &context.selling.waiting);
+    let holds = &context.selling.holds;
+    let waiting = &context.selling.waiting;
     let mut items: BTreeSet<_> = context.view.profiles.opening_by(context.changes.time_ms).collect();
     items.extend(waiting.lists.keys().filter(|item_number| waiting.count(**item_number) > 0));
     items.extend(holds.live_after(None).filter_map(|(_, hold)| item_from_list(hold)));

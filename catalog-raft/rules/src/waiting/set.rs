@@ -139,7 +139,8 @@ impl Waiting {
         let hold = Hold { id, version, time_ms, lines: self.place(id)?.rows(), buyer: buyer.clone(), left_ms: 0 };
         let mut details = HoldDetails::new(hold);
         details.skus.extend(sku.clone().map(|sku| (line.item_number, sku)));
-        (details.options, details.currency) = (options.to_vec(), currency_of(shop, version, None));
+        details.options = options.to_vec();
+        details.currency = currency_of(shop, version, None);
         details.place = Some(state);
         details.by.clone_from(&self.place(id)?.by);
         details.terms.clone_from(&self.place(id)?.terms);
@@ -157,7 +158,8 @@ impl Waiting {
         let list = self.lists.get(&item_number).unwrap_or(&none);
         let StoredList { joined, served, sold_out, last_ticket, opened_at_ms, draw } = list.stored;
         let mut progress = Box::new(WaitingList::new(item_number));
-        (progress.opens_at_ms, progress.opened_at_ms) = (view.opens_at_ms(item_number), opened_at_ms);
+        progress.opens_at_ms = view.opens_at_ms(item_number);
+        progress.opened_at_ms = opened_at_ms;
         progress.state = match (progress.opens_at_ms, draw) {
             (Some(_), _) => SaleState::Scheduled,
             (None, Some(_)) => SaleState::Drawing,
@@ -168,7 +170,9 @@ impl Waiting {
         progress.paused = view.is_paused(item_number);
         progress.waiting = list.queue.len() as u64;
         progress.max_quantity = list.by_quantity.last().map_or(0, |(quantity, _)| *quantity);
-        (progress.joined, progress.served, progress.sold_out) = (joined, served, sold_out);
+        progress.joined = joined;
+        progress.served = served;
+        progress.sold_out = sold_out;
         Some(progress)
     }
 }

@@ -34,7 +34,8 @@ pub(crate) fn change_shipment(context: &mut Context<'_>, change: &ShipmentChange
     }
     check_reference(change.reference.as_ref().and_then(Option::as_ref))?;
     let (order, extras) = find(context, change.order)?.ok_or(Outcome::NoSuchOrder)?;
-    let (mut now, mut records) = (extras.clone(), extras.shipment_records());
+    let mut now = extras.clone();
+    let mut records = extras.shipment_records();
     let is_listed = context.selling.shop.shipments || extras.has_shipments();
     let Some(stored) = records.iter_mut().find(|record| is_listed && record.id == change.shipment) else {
         return Err(Outcome::WarehouseRefused(WarehouseRefusal::new(WarehouseFault::NoSuchShipment)).into());

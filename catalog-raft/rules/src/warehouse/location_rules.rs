@@ -15,7 +15,8 @@ use crate::{
 };
 
 pub(crate) fn change(context: &mut Context<'_>, change: &LocationChange) -> Result<Outcome, Stop> {
-    let (code, mut shop) = (&change.code, context.selling.shop.clone());
+    let code = &change.code;
+    let mut shop = context.selling.shop.clone();
     if !is_location_code(code) || change.name.as_ref().is_some_and(|name| !(1..=MAX_IDENTIFIER).contains(&name.len())) {
         return Err(Outcome::Invalid.into());
     }

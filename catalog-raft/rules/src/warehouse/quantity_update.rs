@@ -27,10 +27,12 @@ pub(crate) fn advance(context: &mut Context<'_>) {
 }
 
 fn step(context: &mut Context<'_>, at: usize) {
-    let (mut shop, count) = (context.selling.shop.clone(), context.selling.max_steps);
+    let mut shop = context.selling.shop.clone();
+    let count = context.selling.max_steps;
     let location = &mut shop.locations[at];
     let Some(QuantityUpdate { done_to, by, .. }) = location.updating.take() else { return };
-    (context.changes.by, context.changes.reason) = (by.clone(), None);
+    context.changes.by = by.clone();
+    context.changes.reason = None;
     let next: Vec<_> = context.view.live_above(done_to).take(count).map(|item| item.item_number).collect();
     next.iter().for_each(|item_number| update(context, *item_number, location));
     location.updating = next.get(count - 1).map(|last| QuantityUpdate::new(*last, by));

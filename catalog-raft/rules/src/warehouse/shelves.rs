@@ -45,10 +45,11 @@ impl Selling {
     pub fn stock_at(&self, view: &View, item_number: ItemNumber, code: &LocationCode) -> LocationStock {
         let held = if view.is_tracked(item_number) { self.holds.held_at(item_number, code) } else { 0 };
         let shelf = view.shelves.of(item_number).iter().find(|shelf| shelf.location == *code);
-        let (available, committed) = (view.available_at(item_number, code), shelf.map_or(0, |shelf| shelf.committed));
+        let available = view.available_at(item_number, code);
+        let committed = shelf.map_or(0, |shelf| shelf.committed);
         let mut stock = LocationStock::new(code.clone(), available, held, committed);
-        (stock.owed, stock.promised) =
-            (view.shelves.owed_at(item_number, code), view.shelves.promised_at(item_number, code));
+        stock.owed = view.shelves.owed_at(item_number, code);
+        stock.promised = view.shelves.promised_at(item_number, code);
         stock
     }
 
@@ -61,7 +62,8 @@ impl Selling {
     pub fn warehouse_stock(&self, view: &View, item_number: ItemNumber) -> WarehouseStock {
         let mut stock = WarehouseStock::default();
         stock.committed = self.shop.shipments.then(|| view.shelves.committed(item_number));
-        (stock.owed, stock.promised) = (view.shelves.owed(item_number), view.shelves.promised(item_number));
+        stock.owed = view.shelves.owed(item_number);
+        stock.promised = view.shelves.promised(item_number);
         if self.shop.locations_since.is_some() {
             stock.set_aside = view.shelves.set_aside(item_number);
             stock.locations = self.stock_everywhere(view, item_number).collect();

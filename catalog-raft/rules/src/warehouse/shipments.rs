@@ -177,7 +177,8 @@ pub(super) fn take_committed(
     of_item.sort_by_key(|source| Some(&source.location) != preferred);
     let take = |source: &mut Source| {
         let units = left.min(source.committed);
-        (left, source.committed) = (left - units, source.committed - units);
+        left = left - units;
+        source.committed = source.committed - units;
         (units > 0).then(|| (source.location.clone(), units))
     };
     of_item.into_iter().filter_map(take).collect()

@@ -90,7 +90,8 @@ impl OrderExtras {
             let shipped = shipped.map(|source| Line { item_number: source.item_number, quantity: source.shipped });
             let mut shipping = Shipping::new(merged(shipped.collect()), allocations(&sources, |one| one.committed));
             shipping.references.clone_from(&self.references);
-            (shipping.shipments, shipping.presumed_back) = (self.shipment_records(), self.presumed_back);
+            shipping.shipments = self.shipment_records();
+            shipping.presumed_back = self.presumed_back;
             let needed_none = |item_number| self.no_shipping.contains(&item_number);
             shipping.without_shipping =
                 shipping.shipped.iter().filter(|line| needed_none(line.item_number)).copied().collect();

@@ -49,7 +49,8 @@ impl ConnectionFairness {
     {
         let has_answered = self.has_answered.clone();
         let answering = if has_answered.load(Relaxed) {
-            let (queue, service) = (self.queue.clone(), service.clone());
+            let queue = self.queue.clone();
+            let service = service.clone();
             // Boxed because few requests wait, and each would have to keep room for it.
             Either::Right(Box::pin(async move {
                 let _ = timeout(LONGEST_WAIT, let_others_run(queue)).await;

@@ -184,10 +184,8 @@ impl Gate {
         if self.0.is_dev_store && path.starts_with(dev_store::PREFIX) {
             return Ok(None);
         }
-        let (access, credential) = (
-            routes::access_with_query(request.method(), request.uri()),
-            Credential::of(tokens.as_ref(), caller, request.headers()),
-        );
+        let access = routes::access_with_query(request.method(), request.uri());
+        let credential = Credential::of(tokens.as_ref(), caller, request.headers());
         if let Some(Err(problem)) = tokens.as_ref().map(|tokens| credential.check(tokens, access, caller, request)) {
             if ![RATE_EXCEEDED, UNAVAILABLE].contains(&problem.code) {
                 audit.refusal(&credential.actor(caller.from), &what(), Some(problem.status), &problem.detail);

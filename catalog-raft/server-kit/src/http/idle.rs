@@ -79,7 +79,9 @@ impl Activity {
     }
 
     async fn idle_for(&self, limit: Duration) {
-        let (mut seen, mut idle_checks, mut stalled) = (0, 0, Duration::ZERO);
+        let mut seen = 0;
+        let mut idle_checks = 0;
+        let mut stalled = Duration::ZERO;
         while idle_checks < CHECKS && stalled < WRITE_TIMEOUT {
             sleep(limit / CHECKS).await;
             let steps = self.0.steps.load(Relaxed);

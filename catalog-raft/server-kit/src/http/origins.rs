@@ -89,7 +89,8 @@ impl Origins {
 
     /// Refuses a write from a page that is not the store's own.
     fn check_page(&self, uri: &Uri, headers: &HeaderMap) -> Result<(), Problem> {
-        let (origins, sites) = (|| values(headers, &ORIGIN), || values(headers, &SEC_FETCH_SITE));
+        let origins = || values(headers, &ORIGIN);
+        let sites = || values(headers, &SEC_FETCH_SITE);
         let origin = origins().next();
         // `none` is a typed address. An unknown value counts as another site.
         if sites().any(|site| site != "none" && site != "same-origin") {

@@ -109,7 +109,8 @@ impl Credential {
                 return Err(Problem::new(503, UNAVAILABLE, detail));
             }
         }
-        let (path, headers) = (request.uri().path(), request.headers());
+        let path = request.uri().path();
+        let headers = request.headers();
         let is_local =
             || caller.from.ip().to_canonical().is_loopback() && !PROXIED.iter().any(|name| headers.contains_key(*name));
         let has = |right| self.may(right) || tokens.anyone_may(right);

@@ -26,7 +26,8 @@ pub(crate) fn write(page: &mut Exposition<'_>) {
     let cpu = ConstCounter::new(clock(ClockId::ProcessCPUTime).as_secs_f64());
     page.single("process_cpu_seconds_total", "User and system CPU time.", Some(cpu));
     let open = fs::read_dir("/proc/self/fd").ok().map(|files| files.count() as u64);
-    let (resident, usage) = (field(24).map(|pages| pages * page_size() as u64), Usage::now());
+    let resident = field(24).map(|pages| pages * page_size() as u64);
+    let usage = Usage::now();
     let help = "The memory limit of the cgroup that is closest to its limit. It is infinite if there is none.";
     page.number("process_memory_limit_bytes", help, usage.map_or(f64::INFINITY, |usage| usage.limit as f64));
     let used = usage.map(|usage| usage.used).or(resident);

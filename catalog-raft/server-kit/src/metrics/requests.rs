@@ -49,7 +49,8 @@ impl Requests {
     }
 
     pub fn write(&self, server: &str, page: &mut Exposition<'_>) {
-        let (mut counts, mut durations) = (Vec::new(), Vec::new());
+        let mut counts = Vec::new();
+        let mut durations = Vec::new();
         for (method, slots) in METHODS.into_iter().zip(&self.0) {
             for series in slots.iter().map_while(OnceLock::get) {
                 durations.push(([("route", series.route), ("method", method)], &series.durations));

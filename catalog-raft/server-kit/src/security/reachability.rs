@@ -84,7 +84,8 @@ impl Checks {
     }
 
     async fn check(self: Arc<Self>, transport: Transport) {
-        let (began, file) = (Some(Instant::now()), self.layout.file.clone());
+        let began = Some(Instant::now());
+        let file = self.layout.file.clone();
         // Replicas come and go without a restart.
         let current = tokio::task::spawn_blocking(move || Layout::load(&file?.to_string_lossy()).ok()).await;
         let layout = current.ok().flatten().unwrap_or_else(|| self.layout.clone());

@@ -93,7 +93,8 @@ fn certificate(security: &Security) -> anyhow::Result<Option<String>> {
     let Some(credentials) = security.transport.credentials() else { return Ok(None) };
     Ok(credentials.reload()?.then(|| {
         let configs = credentials.configs();
-        let (own, until) = (&configs.own, day(configs.validity.ends));
+        let own = &configs.own;
+        let until = day(configs.validity.ends);
         format!("reloaded certificates: {:.16} of {}, until {until}", own.fingerprint, own.issuer)
     }))
 }

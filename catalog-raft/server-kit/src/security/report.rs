@@ -15,7 +15,8 @@ pub(super) const ORDERS_PUBLIC: &str = "anyone = [\"read\"] shows all orders and
 const EARLIER_NOTICE: Duration = Duration::from_secs(30 * 86_400);
 
 pub(super) fn write(security: &Security, server: &str, page: &mut Exposition<'_>) {
-    let (validities, now) = (security.validities(), SystemTime::now());
+    let validities = security.validities();
+    let now = SystemTime::now();
     let left = validities.iter().map(|(_, validity)| validity.ends.duration_since(now).unwrap_or_default()).min();
     page.seconds(&format!("{server}_certificate_left_seconds"), "Time until a certificate of this server ends.", left);
     let unix = |time: SystemTime| time.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs();

@@ -35,7 +35,8 @@ impl Retired {
         if catalog.transport().credentials().is_none() {
             return;
         }
-        let (members, catalog) = (Arc::downgrade(&self.members), catalog.clone());
+        let members = Arc::downgrade(&self.members);
+        let catalog = catalog.clone();
         tokio::spawn(async move {
             while let Some(members) = members.upgrade() {
                 // The union: a change that only some replicas have may still be undone.

@@ -192,7 +192,8 @@ pub fn rotate(
     expires: Option<SystemTime>,
 ) -> anyhow::Result<(String, String)> {
     ensure!(!name.ends_with(OLD), "{name} is rotated already: name the token that has replaced it");
-    let (secret, old_name) = (new_secret(), format!("{name}{OLD}"));
+    let secret = new_secret();
+    let old_name = format!("{name}{OLD}");
     let mut ends = SystemTime::now() + overlap;
     change(path, |tokens, tables, removed| {
         let at = position(tokens, name)?;

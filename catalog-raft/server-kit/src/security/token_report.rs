@@ -16,7 +16,8 @@ const IN_USE: Duration = Duration::from_secs(600);
 pub(super) fn write(tokens: Option<&Tokens>, server: &str, page: &mut Exposition<'_>) {
     let mut known: Vec<_> = tokens.into_iter().flat_map(Tokens::all).map(|one| (label(&one.token.name), one)).collect();
     known.sort_by(|a, b| a.0.cmp(&b.0));
-    let (all, now) = (|| known.iter().map(|(name, one)| (name.as_str(), one)), SystemTime::now());
+    let all = || known.iter().map(|(name, one)| (name.as_str(), one));
+    let now = SystemTime::now();
     let unix = |time: SystemTime| time.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs();
     page.gauges(
         &format!("{server}_token_expiry_timestamp_seconds"),

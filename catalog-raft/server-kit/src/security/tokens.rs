@@ -96,7 +96,8 @@ impl Tokens {
             "{} is missing or empty: put it back, or to remove all tokens, leave only a comment in it",
             self.roles.tokens.display()
         );
-        let (mut known, mut new) = (Known::new(), BTreeSet::new());
+        let mut known = Known::new();
+        let mut new = BTreeSet::new();
         let contents = Contents::parse(&text, &self.roles.tokens)?;
         for token in contents.tokens {
             let entry = gone.remove(&token.sha256).filter(|old| old.token == token).unwrap_or_else(|| {

@@ -29,7 +29,8 @@ pub fn check(layout: &Layout, node: &str, listen: &str) -> anyhow::Result<()> {
         .build()?
         .block_on(asking)
         .with_context(|| format!("no answer from {listen}"))?;
-    let (status, body) = (answer.status.as_u16(), answer.text);
+    let status = answer.status.as_u16();
+    let body = answer.text;
     if status != 200 {
         bail!("not ready ({status}): {}", body.trim());
     }

@@ -25,7 +25,8 @@ struct Record<'a> {
 
 pub(super) fn write(log: &mut Writer<'_>, server: &str, event: &Event<'_>, span: &SpanFields) -> fmt::Result {
     let time = &humantime::format_rfc3339_millis(SystemTime::now()).to_string();
-    let (level, thread) = (event.metadata().level().as_str(), std::thread::current());
+    let level = event.metadata().level().as_str();
+    let thread = std::thread::current();
     let mut write = |fields: &Map<String, Value>| {
         let record = Record { time, level, server, thread: thread.name().unwrap_or("?"), fields };
         writeln!(log, "{}", shown_json(&serde_json::to_string(&record).map_err(|_| fmt::Error)?))

@@ -53,7 +53,8 @@ impl Drop for LogGuard {
 /// Logs to `<run-dir>/<node>.log`, rotated by size, and to standard error when that is a terminal or the arguments say so.
 /// The level comes from `RUST_LOG`, default `info`. Panics are logged too, and SIGHUP no longer ends the process.
 pub fn start_log(args: &Args, node: &str, format: LogFormat) -> anyhow::Result<LogGuard> {
-    let (filter, entry) = (log_filter()?, |has_priority| Entry { format, server: node.to_owned(), has_priority });
+    let filter = log_filter()?;
+    let entry = |has_priority| Entry { format, server: node.to_owned(), has_priority };
     if args.audit_stdout {
         audit::use_stdout();
     }

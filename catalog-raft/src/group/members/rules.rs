@@ -193,7 +193,8 @@ pub(super) fn successors(group: &Group, to: Option<NodeId>) -> Result<Vec<NodeId
     let mut able = Vec::new();
     let mut unable = Vec::new();
     for id in others().filter(|id| to.is_none_or(|to| to == *id)) {
-        let (named, last) = (name(members, id), members.last_log);
+        let named = name(members, id);
+        let last = members.last_log;
         if !answers(group, id) {
             unable.push(format!("{named} does not answer"));
         } else if !can_lead_soon(group, id) {

@@ -94,9 +94,12 @@ impl Reads {
             }
             _ => {}
         }
-        let (at_least, mut wait) = (self.state.written_revision().map_err(unavailable)?, IndexWait::default());
+        let at_least = self.state.written_revision().map_err(unavailable)?;
+        let mut wait = IndexWait::default();
         loop {
-            let (state, scope, items) = (self.state.clone(), scope.clone(), items.clone());
+            let state = self.state.clone();
+            let scope = scope.clone();
+            let items = items.clone();
             let shortages = shortages.clone();
             let read = self.bulk.run(deadline, move || state.read_reports(&scope, at_least, items.as_ref(), shortages));
             let (revision, data) = read.await?.map_err(unavailable)?;

@@ -30,7 +30,8 @@ fn fuzz_marks() {
     let inputs = (made::<Slot>(), made::<Slot>(), spoilings(), any::<bool>());
     fuzz("marks", inputs, |(first, second, spoilings, fits)| {
         let newest = if first.number > second.number { first.mark } else { second.mark };
-        let (one, two) = (encode(&first), encode(&second));
+        let one = encode(&first);
+        let two = encode(&second);
         assert_eq!(opened(&one, &two).unwrap().mark(), newest);
         let bad = if fits { slot(&spoil(to_bytes(&second), &spoilings)) } else { spoil(two.to_vec(), &spoilings) };
         // A damaged slot leaves the other one. With a right checksum it may say anything.

@@ -44,7 +44,8 @@ async fn exchange(
     within: Duration,
     answered: &mut impl FnMut(u64, u64),
 ) -> io::Result<()> {
-    let (within, late) = (channel.timeout(within), |_| timed_out("a question for the term"));
+    let within = channel.timeout(within);
+    let late = |_| timed_out("a question for the term");
     let mut answer_by = Instant::now() + within;
     let connection = timeout_at(answer_by, channel.open()).await.map_err(late)??;
     loop {

@@ -27,7 +27,8 @@ fn sent_bytes_stay_the_same() {
         (TransferAnswer::VoteChanged { expected: VOTE, actual: VOTE }, "01020101020101"),
         (TransferAnswer::LogNotFlushed { expected: Some(ID), actual: None }, "020102fb2c0100"),
     ]);
-    let (last_log_id, membership_log_id) = (Some(ID), None);
+    let last_log_id = Some(ID);
+    let membership_log_id = None;
     let begin = SnapshotBegin { vote: VOTE, last_log_id, membership_log_id, membership: membership(), length: 1 << 20 };
     keeps(
         &begin,

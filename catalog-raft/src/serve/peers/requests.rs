@@ -89,7 +89,8 @@ impl Peers {
             };
             let reply = Reply { id, encoding, answers: answers.clone() };
             let Ok(body) = body else {
-                let (own, version) = (&self.identity.name, server_kit::version::text());
+                let own = &self.identity.name;
+                let version = server_kit::version::text();
                 let why = format!(
                     "{own} runs version {version}, which does not know this request: install a newer one there"
                 );
@@ -122,7 +123,8 @@ impl Peers {
                 reply.send(Response::Refused(refusal)).await;
                 continue;
             }
-            let (peers, audit_events) = (self.clone(), AuditEvents::of(actor, holder, &body));
+            let peers = self.clone();
+            let audit_events = AuditEvents::of(actor, holder, &body);
             tokio::spawn(async move {
                 reply.request(&peers, route, body, audit_events).await;
                 drop(permit);
@@ -235,7 +237,9 @@ impl Reply {
             Ok(parts) => parts,
             Err(refusal) => return self.send(Response::Refused(refusal)).await,
         };
-        let (id, encoding, revision) = (self.id, self.encoding.clone(), parts.revision);
+        let id = self.id;
+        let encoding = self.encoding.clone();
+        let revision = parts.revision;
         let encode = move |data, last| encode_response(id, &encoding, Response::Read { revision, data, last });
         while let Some((frame, rest)) = parts.encode_next(reads.bulk(), encode.clone()).await {
             if !self.send_frames(frame, rest).await {

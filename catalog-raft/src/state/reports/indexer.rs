@@ -57,7 +57,8 @@ impl Indexer {
 
     async fn run(self, state: Weak<State>, applied: watch::Receiver<Revision>) {
         let applied = || *applied.borrow();
-        let (mut rate, mut previous) = (CommitRate::new(applied()), applied());
+        let mut rate = CommitRate::new(applied());
+        let mut previous = applied();
         for round in (0..SHORT_TAIL_ROUNDS).cycle() {
             let is_urgent = timeout(PAUSE, self.wanted.notified()).await.is_ok();
             let target = applied();
@@ -100,7 +101,8 @@ impl State {
 
     /// Each batch rewrites the same sums, and a query steps over all their old versions until a flush drops them.
     fn flush_sums(&self) {
-        let (db, sales) = (self.db.raw(), self.db.cf(column_family(Table::Sales)));
+        let db = self.db.raw();
+        let sales = self.db.cf(column_family(Table::Sales));
         let buffered = db.property_int_value_cf(sales, "rocksdb.num-entries-active-mem-table");
         if buffered.is_ok_and(|rows| rows > Some(MAX_BUFFERED_SUMS))
             && !self.db.space().is_low()

@@ -63,7 +63,8 @@ impl Fleet {
     ) -> anyhow::Result<Self> {
         let layout = Layout::load(&layout.to_string_lossy())?;
         let bundles = bundle::write_all(&layout, &Authority::open(&layout)?)?;
-        let (mut members, mut failed) = (Vec::new(), Vec::new());
+        let mut members = Vec::new();
+        let mut failed = Vec::new();
         for host in bundle::hosts(&layout).into_iter().filter(|host| !without.contains(host)) {
             let upload = package.filter(|_| !uploaded.contains(&host));
             say!("{} {host}", if upload.is_some() { "uploading the package, and checking" } else { "checking" });
@@ -105,7 +106,8 @@ impl Fleet {
 
     /// The bundles of machines that the layout no longer has.
     pub fn former(&self) -> Vec<(String, PathBuf)> {
-        let (hosts, files) = (bundle::hosts(&self.layout), self.bundles.read_dir().into_iter().flatten().flatten());
+        let hosts = bundle::hosts(&self.layout);
+        let files = self.bundles.read_dir().into_iter().flatten().flatten();
         let files = files.map(|file| file.path()).filter(|path| path.extension().is_some_and(|it| it == "bundle"));
         let all = files.filter_map(|path| Some((Bundle::read(&path).ok()?.host, path)));
         all.filter(|(host, _)| !hosts.contains(host)).collect()

@@ -20,7 +20,8 @@ pub(super) struct Plan<'a> {
 impl<'a> Plan<'a> {
     /// With `stops`, the store is stopped before the first installation.
     pub fn of(fleet: &'a Fleet, wanted: Start, may_set_aside: bool, stops: bool) -> anyhow::Result<Self> {
-        let (layout, voters) = (&fleet.layout, if stops { &[] } else { fleet.voters() });
+        let layout = &fleet.layout;
+        let voters = if stops { &[] } else { fleet.voters() };
         let mut plan = Self { together: Vec::new(), sets_members: None, rolling: Vec::new() };
         for member in &fleet.members {
             let start =

@@ -18,7 +18,8 @@ use crate::{
 
 /// The request to the first replica's machine. `folder` is the operator's.
 pub(super) fn request(fleet: &Fleet, restore: &Restore, folder: &Path) -> anyhow::Result<Recover> {
-    let (source, is_archive) = (restore.restore.as_deref().unwrap_or_default(), restore.url()?.is_some());
+    let source = restore.restore.as_deref().unwrap_or_default();
+    let is_archive = restore.url()?.is_some();
     ensure!(is_archive || Path::new(source).is_file(), "{source} is not a file: name a backup, or an archive's URL");
     ensure!(
         !is_archive || restore.until.is_some() || restore.history.is_some() || !fleet.has_quorum(),

@@ -63,7 +63,8 @@ fn move_into(folder: &Path, target: &Path) -> anyhow::Result<()> {
 
 /// Moves the data of the stopped replicas into the folder `name`. Returns whether there was any.
 pub fn set_aside(name: &str) -> anyhow::Result<bool> {
-    let (folders, aside) = (data::folders()?, path(name)?);
+    let folders = data::folders()?;
+    let aside = path(name)?;
     for folder in &folders {
         DirBuilder::new().recursive(true).mode(0o700).create(&aside)?;
         move_into(folder, &aside)?;
@@ -74,7 +75,8 @@ pub fn set_aside(name: &str) -> anyhow::Result<bool> {
 /// The reverse of [`set_aside`]. The empty folder stays, and tells a repeated `--put-back` that this machine is done.
 pub fn move_back(name: &str) -> anyhow::Result<()> {
     for entry in fs::read_dir(path(name)?)? {
-        let (entry, data) = (entry?, Path::new(DATA));
+        let entry = entry?;
+        let data = Path::new(DATA);
         let unused = data.join(entry.file_name());
         if unused.exists() && data::contents(&unused)? != Contents::Data {
             fs::remove_dir_all(unused)?;

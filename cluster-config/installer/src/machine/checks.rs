@@ -148,7 +148,8 @@ pub async fn ensure_archive_is_empty(machine: &Machine) -> anyhow::Result<()> {
 pub async fn ensure_archive_is_unused(machine: &Machine) -> anyhow::Result<()> {
     let Some(url) = machine.layout.archive.as_ref().map(|archive| &archive.url) else { return Ok(()) };
     say!("checking that no other store writes to {url}");
-    let (store, now_ms) = (open(machine, url)?, UNIX_EPOCH.elapsed()?.as_millis() as u64);
+    let store = open(machine, url)?;
+    let now_ms = UNIX_EPOCH.elapsed()?.as_millis() as u64;
     ensure!(
         other_writer(&store, &History::all(&store).await?, None, now_ms).await?.is_none(),
         "a running store writes to {url}, so nothing was restored. Give a staging store another archive or none, or its erasures \

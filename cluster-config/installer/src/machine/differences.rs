@@ -14,12 +14,15 @@ use crate::{
 const MAX_LINES: usize = 40;
 
 pub fn describe(machine: &Machine) -> anyhow::Result<Vec<String>> {
-    let (mut lines, mut others, tokens) = (Vec::new(), Vec::new(), machine.token_file());
+    let mut lines = Vec::new();
+    let mut others = Vec::new();
+    let tokens = machine.token_file();
     if machine.before.is_none() {
         return Ok(vec!["gets its layout, certificates and tokens".to_owned()]);
     }
     for (name, new) in machine.bundle.files.iter().filter(|(name, _)| machine.changes(name)) {
-        let (shown, old) = (name.display(), fs::read(Path::new(ETC).join(name)).unwrap_or_default());
+        let shown = name.display();
+        let old = fs::read(Path::new(ETC).join(name)).unwrap_or_default();
         let is_edited = machine.installed.as_ref().is_none_or(|it| !it.has_installed(name, &old));
         if is_edited && !old.is_empty() && !is_example(&old) {
             lines.push(format!("{shown} was edited on this machine: it is replaced, and kept as a copy"));
@@ -49,7 +52,8 @@ fn by_name(tokens: &[Token]) -> Vec<(String, Token)> {
 }
 
 fn of_names<T: PartialEq>(old: Vec<(String, T)>, new: Vec<(String, T)>) -> Vec<String> {
-    let (old, new) = (BTreeMap::from_iter(old), BTreeMap::from_iter(new));
+    let old = BTreeMap::from_iter(old);
+    let new = BTreeMap::from_iter(new);
     let removed = old.keys().filter(|name| !new.contains_key(*name)).map(|name| format!("{name} is removed"));
     let others = new.iter().filter(|(name, value)| old.get(*name) != Some(value));
     removed
@@ -65,7 +69,8 @@ fn of_lines(old: &str, new: &str) -> Vec<String> {
         let lines = text.lines().map(|line| line.split('#').next().unwrap_or_default().trim().to_owned());
         Vec::from_iter(lines.filter(|line| !line.is_empty()))
     };
-    let (mut removed, mut added) = (lines(old), lines(new));
+    let mut removed = lines(old);
+    let mut added = lines(new);
     added.retain(|line| removed.iter().position(|other| other == line).map(|at| removed.remove(at)).is_none());
     removed.iter().map(|line| format!("- {line}")).chain(added.iter().map(|line| format!("+ {line}"))).collect()
 }

@@ -57,7 +57,8 @@ pub fn unload() -> bool {
 
 /// Loads the installed file, now and at each boot.
 pub fn load() -> anyhow::Result<()> {
-    let (file, has_unit) = (Path::new(ETC).join(FIREWALL), systemctl(["cat", UNIT]).is_ok());
+    let file = Path::new(ETC).join(FIREWALL);
+    let has_unit = systemctl(["cat", UNIT]).is_ok();
     match (file.exists(), has_unit) {
         (true, true) => return systemctl(["enable", UNIT]).and_then(|_| systemctl(["restart", UNIT])).map(drop),
         (true, false) => {

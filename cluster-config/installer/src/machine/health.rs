@@ -31,7 +31,8 @@ pub async fn wait(
     limit: Duration,
     mut check: impl AsyncFnMut() -> anyhow::Result<Result<(), String>>,
 ) -> anyhow::Result<()> {
-    let (began, mut said) = (Instant::now(), Instant::now());
+    let began = Instant::now();
+    let mut said = Instant::now();
     while let Err(why) = check().await? {
         ensure!(began.elapsed() < limit, "waited {} s for {why}", limit.as_secs());
         if said.elapsed() >= LOG_INTERVAL {
@@ -63,8 +64,8 @@ pub async fn has_reloaded(layout: &Layout, host: &str) -> Result<(), String> {
     own.catalogs.retain(|node| nodes.contains(&node.name));
     [&mut own.orders, &mut own.frontends].into_iter().for_each(|all| all.retain(|node| nodes.contains(&node.name)));
     let tokens = layout.roles.as_ref().map(|roles| token_file::read(&roles.tokens).map(|all| token_file::digest(&all)));
-    let (tokens, authorities) =
-        (tokens.transpose().map_err(|error| format!("{error:#}"))?, report::local_authorities(layout));
+    let tokens = tokens.transpose().map_err(|error| format!("{error:#}"))?;
+    let authorities = report::local_authorities(layout);
     for (node, report) in inspect::reports(&own, &transport, None).await {
         let report = match report {
             Ok(report) => report,
@@ -151,7 +152,8 @@ pub async fn absent(layout: &Layout) -> Vec<&str> {
 
 /// Whether the first replica has a backup, and waits for the others. Only then does it listen without responding.
 pub async fn founder_waits(layout: &Layout) -> bool {
-    let (founder, began) = (&layout.catalogs[0], Instant::now());
+    let founder = &layout.catalogs[0];
+    let began = Instant::now();
     while listens(&founder.peer).await && probe::status(layout, &founder.name).await.is_none() {
         if began.elapsed() >= ELECTION {
             return true;

@@ -71,7 +71,8 @@ impl Installed {
 
     /// Notes that these files are those of `old` again. The tokens stay as they are.
     pub fn go_back_to<'a>(&mut self, old: &Self, files: impl Iterator<Item = &'a PathBuf>) {
-        (self.serial, self.id) = (old.serial, Some(old.id()));
+        self.serial = old.serial;
+        self.id = Some(old.id());
         for name in files {
             self.hashes.remove(name);
             self.hashes.extend(old.hashes.get(name).map(|hash| (name.clone(), hash.clone())));
@@ -79,7 +80,9 @@ impl Installed {
     }
 
     pub fn note_bundle(&mut self, bundle: &Bundle, cluster: &str) {
-        (self.cluster, self.serial, self.hashes) = (cluster.to_owned(), bundle.serial, bundle.hashes());
+        self.cluster = cluster.to_owned();
+        self.serial = bundle.serial;
+        self.hashes = bundle.hashes();
         self.id = Some(bundle::id(self.serial, &self.hashes));
     }
 }

@@ -50,7 +50,8 @@ impl Restore {
     /// The archive, or `None` for a backup.
     pub fn url(&self) -> anyhow::Result<Option<ArchiveUrl>> {
         let url = self.restore.as_deref().filter(|source| source.contains("://"));
-        let (url, options) = (url.map(str::parse).transpose().map_err(anyhow::Error::msg)?, self.options());
+        let url = url.map(str::parse).transpose().map_err(anyhow::Error::msg)?;
+        let options = self.options();
         ensure!(
             url.is_some() || options.is_empty(),
             "a backup has only one state: {} needs an archive's URL",

@@ -124,8 +124,8 @@ pub fn check_archive_path(path: &Path) -> anyhow::Result<()> {
 
 /// Starts what does not run, restarts the units `restarts`, and stops what the layout no longer has. Returns the units.
 pub fn start(layout: &Layout, host: &str, restarts: &[String]) -> anyhow::Result<Vec<String>> {
-    let (units, servers) =
-        (of_host(layout, host), Vec::from_iter(bundle::nodes_on(layout, host).iter().map(|node| of_node(node))));
+    let units = of_host(layout, host);
+    let servers = Vec::from_iter(bundle::nodes_on(layout, host).iter().map(|node| of_node(node)));
     if let Some((replica, others)) = servers.split_first().filter(|(first, _)| is_replica(first)) {
         // Units stop in reverse order, so the last orders are archived.
         let order = format!("[Unit]\nAfter={replica}\nBefore={}\n", others.join(" "));

@@ -38,8 +38,10 @@ pub(super) async fn install(
     aside: &aside::Target,
     timeout: Option<Duration>,
 ) -> anyhow::Result<()> {
-    let (host, pending) = (machine.host(), package.map(Package::pending).transpose()?.flatten());
-    let (package, restarts) = (package.filter(|_| pending.is_some()), restarts(machine, pending.is_some())?);
+    let host = machine.host();
+    let pending = package.map(Package::pending).transpose()?.flatten();
+    let package = package.filter(|_| pending.is_some());
+    let restarts = restarts(machine, pending.is_some())?;
     if let Some(package) = package {
         package.wait_for_dpkg().await?;
     }
@@ -76,7 +78,8 @@ pub(super) async fn install(
 }
 
 pub(super) async fn open_firewall(machine: &Machine) -> anyhow::Result<()> {
-    let (before, user) = (machine.before.as_ref().context("no layout is installed")?, system::prepare()?);
+    let before = machine.before.as_ref().context("no layout is installed")?;
+    let user = system::prepare()?;
     let file = BTreeMap::from_iter(
         machine.bundle.files.get_key_value(&PathBuf::from(FIREWALL)).map(|(name, text)| (name.clone(), text.clone())),
     );

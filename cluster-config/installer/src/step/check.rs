@@ -83,7 +83,8 @@ fn describe(machine: &Machine, package: Option<Package>, report: &mut Report) ->
 
 /// The units that must restart once the bundle, and perhaps a package, is installed.
 pub(super) fn restarts(machine: &Machine, has_new_programs: bool) -> anyhow::Result<Vec<String>> {
-    let (layout, host) = (&machine.layout, machine.host());
+    let layout = &machine.layout;
+    let host = machine.host();
     let outdated = units::outdated(layout, host)?;
     let has_new_files = units::archivers_files(layout, host).iter().any(|name| machine.changes(name));
     let restarts = |unit: &String| {
@@ -122,7 +123,8 @@ async fn look_at_replica(machine: &Machine, report: &mut Report) -> anyhow::Resu
     // A busy machine can miss the short timeout of one request.
     for _ in 0..3 {
         if let Some(status) = probe::status(before, &replica.name).await {
-            (report.is_leader, report.voters) = (status.role == "leader", status.voters);
+            report.is_leader = status.role == "leader";
+            report.voters = status.voters;
             let own =
                 Layout { catalogs: vec![replica.clone()], orders: Vec::new(), frontends: Vec::new(), ..before.clone() };
             let reports = inspect::reports(&own, &transport::of_tool(before)?, None).await;

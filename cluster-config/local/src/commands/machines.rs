@@ -11,13 +11,15 @@ use installer::bundle;
 use server_kit::{say, text::shell_word};
 
 pub fn add(selector: &str, hosts: &[String]) -> anyhow::Result<()> {
-    let (mut layout, path) = (Layout::load(selector)?, Path::new(selector));
+    let mut layout = Layout::load(selector)?;
+    let path = Path::new(selector);
     ensure!(layout.file.as_deref() == Some(path), "name the layout's file: -c shop/layout.toml");
     ensure!(
         !path.with_file_name(bundle::INSTALLED_BUNDLE).exists(),
         "this machine's layout comes from a bundle: run this in the operator's folder"
     );
-    let (mut text, model) = (Layout::text(selector)?.0, bundle::host_of(&layout, &layout.catalogs[0].name).to_owned());
+    let mut text = Layout::text(selector)?.0;
+    let model = bundle::host_of(&layout, &layout.catalogs[0].name).to_owned();
     ensure!(
         !hosts.iter().chain([&model]).any(|host| is_loopback(host)),
         "other machines cannot reach a loopback address. If the store has one, move it: make a backup, run cluster-config init \

@@ -44,7 +44,8 @@ pub async fn at_risk(cluster: &Cluster, node: &str, was_unready: bool) -> Option
 
 /// As [`at_risk`], after the other replicas have had some time.
 pub async fn still_at_risk(cluster: &Cluster, node: &str, was_unready: bool) -> Option<String> {
-    let (deadline, mut progress) = (Deadline::within(TIMEOUT), Progress::default());
+    let deadline = Deadline::within(TIMEOUT);
+    let mut progress = Progress::default();
     loop {
         let why = at_risk(cluster, node, was_unready).await?;
         if deadline.is_over() {

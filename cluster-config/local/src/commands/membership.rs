@@ -201,7 +201,8 @@ impl MembershipChange {
 
     /// Adds `node` as a learner once it answers, which may take `timeout`, and waits until it has caught up.
     pub async fn admit(&mut self, node: &CatalogNode, timeout: Duration) -> anyhow::Result<()> {
-        let (name, incarnation) = (&node.name, self.incarnation(node, timeout).await?);
+        let name = &node.name;
+        let incarnation = self.incarnation(node, timeout).await?;
         if !self.cluster.is_installed {
             supervisor::supervise(&self.cluster, [name])?;
         }
@@ -231,7 +232,8 @@ impl MembershipChange {
     }
 
     async fn incarnation(&self, node: &CatalogNode, timeout: Duration) -> anyhow::Result<u128> {
-        let (began, local) = (Instant::now(), self.cluster.is_local(&node.name));
+        let began = Instant::now();
+        let local = self.cluster.is_local(&node.name);
         loop {
             let error =
                 match incarnation_of(self.catalog.options(), self.catalog.transport(), node.id, &node.peer).await {
@@ -248,11 +250,14 @@ impl MembershipChange {
     }
 
     async fn wait_until_caught_up(&mut self, node: &CatalogNode) -> anyhow::Result<()> {
-        let (mut moved, mut said, mut before) = (Instant::now(), Instant::now(), 0);
+        let mut moved = Instant::now();
+        let mut said = Instant::now();
+        let mut before = 0;
         let mut round = None;
         loop {
             let members = self.members().await?;
-            let (matched, last) = (members.progress(node.id).unwrap_or_default().matched, members.last_log);
+            let matched = members.progress(node.id).unwrap_or_default().matched;
+            let last = members.last_log;
             let (began, end) = *round.get_or_insert((Instant::now(), last));
             round.take_if(|_| matched >= end);
             if matched >= end && began.elapsed() < CAUGHT_UP_WITHIN && matched.saturating_add(CAUGHT_UP) >= last {
@@ -260,7 +265,8 @@ impl MembershipChange {
                 return Ok(());
             }
             if matched != before {
-                (moved, before) = (Instant::now(), matched);
+                moved = Instant::now();
+                before = matched;
             }
             ensure!(
                 moved.elapsed() < STALLED,
@@ -337,7 +343,8 @@ impl MembershipChange {
         let voters = members.voters.iter().filter_map(|id| members.get(*id));
         let voters: BTreeSet<String> = voters.map(|member| member.name.clone()).collect();
         let fronts = self.cluster.layout.frontends.clone();
-        let (mut know, mut silent) = (0, Vec::new());
+        let mut know = 0;
+        let mut silent = Vec::new();
         for front in &fronts {
             loop {
                 match probe::catalogs_seen_by(&self.cluster.layout, &front.name).await {

@@ -34,14 +34,16 @@ pub struct NewAddress {
 
 impl NewAddress {
     fn node(&self, id: NodeId) -> Option<CatalogNode> {
-        let (client, peer) = (self.client.clone()?, self.peer.clone()?);
+        let client = self.client.clone()?;
+        let peer = self.peer.clone()?;
         let listen = |address: &String| {
             let any = address
                 .rsplit_once(':')
                 .and_then(|(host, port)| Some((edit::listen_host(host.trim_matches(['[', ']']), false)?, port)));
             any.map_or_else(|| address.clone(), |(any, port)| format!("{any}:{port}"))
         };
-        let (listen_client, listen_peer) = (listen(&client), listen(&peer));
+        let listen_client = listen(&client);
+        let listen_peer = listen(&peer);
         Some(CatalogNode { id, name: name(id), client, peer, listen_client, listen_peer, replaces: None })
     }
 }
@@ -162,7 +164,8 @@ pub async fn add(cluster: Cluster, node: Option<&str>, at: &NewAddress) -> anyho
 
 /// Makes the replicas of `layout`, which have been started, the voters. For `apply`.
 pub async fn match_layout(layout: Layout) -> anyhow::Result<()> {
-    let (selector, replicas) = (layout.file.clone().unwrap_or_default().display().to_string(), layout.catalogs.clone());
+    let selector = layout.file.clone().unwrap_or_default().display().to_string();
+    let replicas = layout.catalogs.clone();
     let mut change =
         MembershipChange::begin(Cluster { layout, selector, run_dir: Default::default(), is_installed: true })?;
     for replica in &replicas {

@@ -145,7 +145,8 @@ pub async fn wait_until_caught_up(cluster: &Cluster, node: &str) -> anyhow::Resu
         );
         if deadline.is_over() {
             let is_not = if is_catalog { "has not caught up" } else { "does not serve" };
-            let (seconds, end) = (deadline.connect_timeout().as_secs(), log_end(&cluster.run_dir, node));
+            let seconds = deadline.connect_timeout().as_secs();
+            let end = log_end(&cluster.run_dir, node);
             bail!("{node} {is_not} after {seconds} s: {why}{end}");
         }
         progress.say(&deadline, [(node, &why)]);

@@ -18,7 +18,8 @@ pub(super) fn command(cluster: &Cluster, verb: &str, name: &str) -> String {
 
 /// How to start the new replica `node`.
 pub(super) fn start(cluster: &Cluster, node: &CatalogNode) -> String {
-    let (name, layout) = (&node.name, &cluster.selector);
+    let name = &node.name;
+    let layout = &cluster.selector;
     if let Some(folder) = bundle::folder(&cluster.layout) {
         let host = bundle::host_of(&cluster.layout, name);
         let file = bundle::file_name(host);

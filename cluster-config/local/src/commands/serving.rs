@@ -57,7 +57,8 @@ pub async fn wait(cluster: &Cluster, nodes: &[String]) -> anyhow::Result<()> {
     let deadline = Deadline::within(TIMEOUT);
     let mut progress = Progress::default();
     // Loading millions of first items takes minutes. The wait goes on as long as entries are applied.
-    let (mut applied, mut progress_at) = (0, Duration::ZERO);
+    let mut applied = 0;
+    let mut progress_at = Duration::ZERO;
     loop {
         let missing = missing(cluster, nodes).await;
         let Some((node, why)) = missing.first_key_value() else { return Ok(()) };
@@ -74,7 +75,8 @@ pub async fn wait(cluster: &Cluster, nodes: &[String]) -> anyhow::Result<()> {
         if progress.say(&deadline, &missing) {
             let now = probe::statuses(cluster).await.values().map(|status| status.applied).max().unwrap_or(0);
             if now > applied {
-                (applied, progress_at) = (now, deadline.elapsed());
+                applied = now;
+                progress_at = deadline.elapsed();
             }
         }
         tokio::time::sleep(POLL).await;

@@ -46,7 +46,8 @@ async fn each(
     act: impl Fn(&str) -> anyhow::Result<()> + Sync,
 ) -> anyhow::Result<()> {
     let nodes = resolve(cluster, name).await?;
-    let (mut running, mut had_ended) = (Vec::new(), false);
+    let mut running = Vec::new();
+    let mut had_ended = false;
     for node in nodes {
         let stays_down = ends && cluster.unsupervise(&node)?;
         match cluster.pid(&node) {

@@ -146,7 +146,8 @@ struct Supervised {
 impl Supervised {
     fn new(run_dir: &Path, node: &str, process: Process, format: LogFormat) -> Self {
         let path = |kind| run_dir.join(format!("{node}.{kind}"));
-        let (log, output) = (path("log"), path("out"));
+        let log = path("log");
+        let output = path("out");
         let output_start = length(&output);
         Self {
             node: node.to_owned(),
@@ -215,7 +216,9 @@ impl Supervised {
     }
 
     fn runs(&mut self, process: Process) {
-        (self.process, self.since, self.restart_at) = (process, Instant::now(), None);
+        self.process = process;
+        self.since = Instant::now();
+        self.restart_at = None;
     }
 }
 
@@ -240,7 +243,8 @@ fn last_output(path: &Path, begin: u64) -> String {
 fn say(server: &Supervised, what: &str) {
     let now = humantime::format_rfc3339_millis(SystemTime::now());
     let line = if server.format == LogFormat::Json {
-        let (time, node) = (now.to_string(), &server.node);
+        let time = now.to_string();
+        let node = &server.node;
         json!({"time": time, "level": "WARN", "server": node, "thread": "keeper", "message": what}).to_string()
     } else {
         format!("{now} {MARK}{what}")

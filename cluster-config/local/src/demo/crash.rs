@@ -45,7 +45,8 @@ pub async fn crash(demo: &mut Demo, victim: &str, cost: u64) -> anyhow::Result<[
     let (leader, _) = probe::leader(&statuses).context("there is no leader")?;
     let victim = if victim == "leader" { leader.to_owned() } else { victim.to_owned() };
     let status = statuses.get(&victim).with_context(|| format!("{victim} is not a catalog that answers"))?;
-    let (role, had) = (status.role.clone(), status.applied);
+    let role = status.role.clone();
+    let had = status.applied;
 
     let article = if role == "leader" { "the" } else { "a" };
     demo.log.title(&format!("{victim}, {article} {role}, is killed"));
@@ -104,7 +105,8 @@ async fn bring_back(demo: &mut Demo, victim: &str, cost: u64, left: u64) -> anyh
     let caught = restarted.elapsed();
     demo.log.say(&format!("it serves and has caught up after {}, applied {}", ms(caught), status.applied));
     let own = demo.shop.at(demo.cluster.address(victim).context("it has no address")?);
-    let (repriced, sold) = (own.lookup(REPRICED).await?, own.quantity(SOLD).await?);
+    let repriced = own.lookup(REPRICED).await?;
+    let sold = own.quantity(SOLD).await?;
     demo.log.say(&format!("asked directly: item {REPRICED} costs {}, {sold} of item {SOLD} in stock", repriced.cost));
     ensure!(repriced.cost == cost && sold == left, "it must answer what was written while it was down");
     let noticed = until_seen(demo, victim, true).await?;

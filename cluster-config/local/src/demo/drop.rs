@@ -115,7 +115,8 @@ async fn fill_list(demo: &mut Demo, shop: &Client, sale: &Sale, customers: u64) 
     shop.send(Method::POST, &format!("/v1/items/{}/open", sale.item_number), None, None).await?.success()?;
     let late = for_all((early + 1..=customers).collect(), |number| sale.join_late(number)).await?;
     sale.until_drawn().await?;
-    let (more, took) = (grouped(customers - early), ms(began.elapsed()));
+    let more = grouped(customers - early);
+    let took = ms(began.elapsed());
     demo.log.say(&format!("after {took} the draw is complete, and {more} more customers have joined behind it"));
     let mut places = for_all((1..=early).collect(), |number| sale.read_ticket(number)).await?;
     let first = places.iter().min_by_key(|place| place.ticket).context("nobody is in the draw")?;
@@ -131,7 +132,8 @@ where
 {
     let total = grouped(customers.len() as u64);
     let mut steps = stream::iter(customers).map(step).buffer_unordered(IN_FLIGHT);
-    let (mut done, mut shown) = (Vec::new(), Instant::now());
+    let mut done = Vec::new();
+    let mut shown = Instant::now();
     while let Some(result) = steps.try_next().await? {
         done.push(result);
         if shown.elapsed() > PROGRESS_INTERVAL {
@@ -174,7 +176,8 @@ fn fates(visits: &[Visit]) -> String {
 
 /// The customer and the units of each order.
 async fn ledger(shop: &Client) -> anyhow::Result<Vec<(String, u64)>> {
-    let (mut orders, mut after) = (Vec::new(), String::new());
+    let mut orders = Vec::new();
+    let mut after = String::new();
     loop {
         let path = format!("/v1/orders?read=linearizable&limit=1000{after}");
         let page: Orders = shop.send(Method::GET, &path, None, None).await?.read()?;

@@ -79,7 +79,8 @@ pub(super) fn wait_until_free(node: &str, address: &str) -> anyhow::Result<()> {
         .ok()
         .and_then(|mut found| found.next())
         .with_context(|| format!("cannot start {node}: {address} does not resolve; correct the layout"))?;
-    let (began, port) = (Instant::now(), at.port());
+    let began = Instant::now();
+    let port = at.port();
     let mut reported = false;
     loop {
         match TcpListener::bind(at) {

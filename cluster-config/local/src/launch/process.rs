@@ -45,7 +45,8 @@ impl Process {
     /// Reads what [`fmt::Display`] wrote: id and start time. More words may follow.
     pub fn parse(text: &str) -> Option<Self> {
         let mut words = text.split_ascii_whitespace();
-        let (pid, started) = (words.next()?, words.next()?);
+        let pid = words.next()?;
+        let started = words.next()?;
         Some(Self { pid: Pid::from_raw(pid.parse().ok()?)?, started: started.parse().ok()? })
     }
 

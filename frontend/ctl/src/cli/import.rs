@@ -238,7 +238,8 @@ impl Import {
 
     /// Checks the combinations that clap cannot check.
     pub(super) fn check(&self) -> Result<(), &'static str> {
-        let (sets_stock, is_piped) = (self.stock == Some(Stock::Set), self.file.as_os_str() == "-");
+        let sets_stock = self.stock == Some(Stock::Set);
+        let is_piped = self.file.as_os_str() == "-";
         let is_delivery = self.stock == Some(Stock::Add);
         if is_delivery && self.existing.is_some_and(|existing| existing != Existing::Update) {
             Err("--stock add changes existing items: leave out --existing")

@@ -166,7 +166,8 @@ impl PeriodOptions {
             "yesterday" => today.saturating_sub(1.day()).to_string(),
             other => other.replace(' ', "T"),
         };
-        let (from, to) = (self.from.as_deref().map(resolve), self.to.as_deref().map(resolve));
+        let from = self.from.as_deref().map(resolve);
+        let to = self.to.as_deref().map(resolve);
         Period::parse(from.as_deref(), to.as_deref(), Some(&name)).map_err(|problem| Failure::usage(problem.detail))?;
         Ok([("from", from), ("to", to), ("zone", Some(name))])
     }

@@ -42,7 +42,8 @@ pub async fn archive(
         return Err(Failure::usage("the layout has no [archive]: add one with `url` and `recipients`"));
     };
     let variables = bucket::for_tool(&layout);
-    let (store, recipients) = (open(url, &variables)?, Recipients::parse(recipients).map_err(wrong)?);
+    let store = open(url, &variables)?;
+    let recipients = Recipients::parse(recipients).map_err(wrong)?;
     let catalog =
         |name| transport::of_tool(&layout).map(|transport| transport::catalog_client(&layout, name, &transport));
     if let ArchiveAction::Status { .. } | ArchiveAction::Verify(_) = action {

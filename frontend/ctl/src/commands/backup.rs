@@ -113,7 +113,9 @@ pub async fn backup(tools: &mut Tools, wanted: &Backup) -> Result<(), Failure> {
         }
         received = from_any_replica(&catalog, wanted, &target, tools.store.timeout()) => received?,
     };
-    let (mut file, mut pruned, mut other_history) = (wanted.target.clone(), Ok(()), None);
+    let mut file = wanted.target.clone();
+    let mut pruned = Ok(());
+    let mut other_history = None;
     let failed = |error| unwritable(&wanted.target, &error);
     match (&target, draft) {
         (Target::File(path), Some(draft)) => {
@@ -156,7 +158,8 @@ async fn from_any_replica(
     timeout: Duration,
 ) -> Result<Received, Failure> {
     let mut replicas = candidates(catalog, wanted.from.as_deref(), timeout).await?;
-    let (deadline, mut failures) = (Instant::now() + timeout, Vec::new());
+    let deadline = Instant::now() + timeout;
+    let mut failures = Vec::new();
     while !replicas.is_empty() {
         for replica in std::mem::take(&mut replicas) {
             match receive(catalog, &replica, target, timeout).await {

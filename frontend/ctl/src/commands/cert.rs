@@ -112,7 +112,8 @@ fn copies(authority: &Authority<'_>) -> Vec<String> {
     let last = hosts[0].folder.file_name().unwrap_or_default().to_string_lossy();
     let command = |Host { name, folder, .. }: &Host| {
         let host = name.as_ref().map(|name| if name.contains(':') { format!("[{name}]") } else { name.clone() })?;
-        let (from, to) = (format!("{}/", folder.display()), format!("root@{host}:{INSTALLED}/{last}/"));
+        let from = format!("{}/", folder.display());
+        let to = format!("root@{host}:{INSTALLED}/{last}/");
         Some(format!("rsync -ac --chown=catalog-store:catalog-store {} {}", shell_word(&from), shell_word(&to)))
     };
     hosts.iter().filter_map(command).collect()
@@ -120,7 +121,8 @@ fn copies(authority: &Authority<'_>) -> Vec<String> {
 
 /// Waits until all servers have the files of the last step. One that lacked them would be cut off by the next.
 async fn wait_for_servers(layout: &Layout, authority: &Authority<'_>, timeout: Duration) -> Result<(), Failure> {
-    let (transport, deadline) = (Transport::tls(authority.probe()?, false), Instant::now() + timeout);
+    let transport = Transport::tls(authority.probe()?, false);
+    let deadline = Instant::now() + timeout;
     let here = authority.hosts().swap_remove(0).holders;
     let is_done = authority.exchange() == Exchange::Done;
     loop {

@@ -19,7 +19,8 @@ use crate::{
 const CONCURRENT_READS: usize = 16;
 
 pub async fn change(tools: &mut Tools, args: &Change) -> Result<(), Failure> {
-    let (key, profile) = (args.key.get(), args.profile.patch());
+    let key = args.key.get();
+    let profile = args.profile.patch();
     effects::check_opening(&profile, &key, None)?;
     let change = ItemChange {
         title: args.title.clone(),

@@ -23,7 +23,8 @@ pub async fn places(store: &Store, item_number: u64) -> u64 {
 
 /// The live holds that have an item.
 pub async fn holds(store: &Store, item_number: u64) -> u64 {
-    let (mut count, mut after) = (0, None);
+    let mut count = 0;
+    let mut after = None;
     loop {
         let query =
             [("item", item_number.to_string()), ("limit", "1000".to_owned()), ("read", "linearizable".to_owned())];

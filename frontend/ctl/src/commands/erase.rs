@@ -20,7 +20,8 @@ const COPIES: &str = "replicas start to rewrite their files within 10 minutes; e
 pub async fn erase_customer(tools: &mut Tools, customer: String) -> Result<(), Failure> {
     let erasure = body(&Erasure { customer });
     let progress = spinner("orders and holds erased");
-    let (mut total, mut may_be_more) = (Erased::default(), false);
+    let mut total = Erased::default();
+    let mut may_be_more = false;
     loop {
         let request = StoreRequest::post("/v1/customers:erase", erasure.clone(), &key::fresh());
         let round: Erased = match tools.store.send(&request).await {

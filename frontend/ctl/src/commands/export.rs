@@ -115,9 +115,11 @@ async fn collect(
         return collect_sheet(tools, reader, &sheet).await;
     }
     let Prices(currency) = Prices::of(&tools.shop(false).await?);
-    let (mut pages, mut columns, mut rows) =
-        (SpooledTempFile::new(IN_MEMORY), ExportColumns::new(currency).with_prices(prices), 0);
-    let (mut scheduled, mut has_locations) = (Vec::new(), false);
+    let mut pages = SpooledTempFile::new(IN_MEMORY);
+    let mut columns = ExportColumns::new(currency).with_prices(prices);
+    let mut rows = 0;
+    let mut scheduled = Vec::new();
+    let mut has_locations = false;
     let keep = |items: Vec<Item>| {
         let line = serde_json::to_string(&items).expect("a struct of text and numbers is always JSON");
         rows += items.len() as u64;
@@ -136,7 +138,9 @@ async fn collect(
 }
 
 async fn collect_sheet(tools: &Tools, reader: For, sheet: &CountSheet) -> Result<(SpooledTempFile, Summary), Failure> {
-    let (mut csv, mut chunk, mut rows) = (SpooledTempFile::new(IN_MEMORY), Vec::new(), 0);
+    let mut csv = SpooledTempFile::new(IN_MEMORY);
+    let mut chunk = Vec::new();
+    let mut rows = 0;
     sheet.write_header(&mut chunk, reader);
     let keep = |items: Vec<Item>| {
         rows += items.iter().filter(|item| item.is_tracked() && item.parts.is_empty()).count() as u64;
@@ -149,7 +153,8 @@ async fn collect_sheet(tools: &Tools, reader: For, sheet: &CountSheet) -> Result
 }
 
 fn csv(mut pages: SpooledTempFile, columns: ExportColumns, reader: For) -> io::Result<SpooledTempFile> {
-    let (mut csv, mut chunk) = (SpooledTempFile::new(IN_MEMORY), Vec::new());
+    let mut csv = SpooledTempFile::new(IN_MEMORY);
+    let mut chunk = Vec::new();
     columns.write_header(&mut chunk, reader);
     pages.rewind()?;
     for page in BufReader::new(pages).lines() {

@@ -153,7 +153,8 @@ pub async fn list(tools: &mut Tools, args: cli::Holds) -> Result<(), Failure> {
         // The default is not sent, because older servers know no filter.
         ("state", (args.state != "held").then_some(args.state)),
     ];
-    let (mut listing, mut after) = (Listing::new(args.limit, TimeZone::system()), args.after);
+    let mut listing = Listing::new(args.limit, TimeZone::system());
+    let mut after = args.after;
     loop {
         let page: HoldPage = tools.query("/v1/holds", listing.page_query(after, &filters)).await?;
         listing.print(tools, &page.holds).await?;

@@ -219,11 +219,13 @@ impl Run<'_> {
                 )),
                 Stopped::NotSaved(error) => self.with_progress(source.not_saved(&error)),
                 Stopped::Failed(RequestError::Refused { problem, .. }) if problem.code == "stock-changed" => {
-                    let (why, progress) = (advice::of(&problem), self.progress());
+                    let why = advice::of(&problem);
+                    let progress = self.progress();
                     Failure::refused(format_args!("{why}\n{progress}; --restart lists the rows to count again"))
                 }
                 Stopped::Failed(RequestError::Refused { problem, .. }) if problem.code == "below-committed" => {
-                    let (why, progress) = (advice::of(&problem), self.progress());
+                    let why = advice::of(&problem);
+                    let progress = self.progress();
                     Failure::refused(format_args!("{why}\n{progress}; --restart --bad-rows skip leaves such rows out"))
                 }
                 Stopped::Failed(RequestError::Refused { problem, .. }) => {
@@ -283,7 +285,8 @@ impl Run<'_> {
             // One write covers the batches that are sent next and the answers since the last write.
             self.tracker.save().map_err(|error| self.with_progress(self.source.not_saved(&error)))?;
             for (batch, bytes) in begun {
-                let (key, may_be_done) = (self.tracker.key(batch.number), self.tracker.may_be_done(batch.number));
+                let key = self.tracker.key(batch.number);
+                let may_be_done = self.tracker.may_be_done(batch.number);
                 under_way.push(async move {
                     let sent = Instant::now();
                     let done = send::send(store, &batch, &key, may_be_done, leniency).await;

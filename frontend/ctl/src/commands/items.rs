@@ -68,8 +68,13 @@ pub async fn list(
         return Err(Failure::usage("--sort relevance needs words: use `catalogctl search WORDS --sort relevance`"));
     }
     let matching = (by_relevance || is_fuzzy == Some(true)).then(|| "fuzzy".to_owned());
-    let (mut columns, mut sku_columns, mut has_skus) = (Columns::new(COLUMNS), Columns::new(SKU_COLUMNS), false);
-    let (mut after, mut left, mut revision, mut count) = (options.after.map(|n| n.to_string()), options.limit, None, 0);
+    let mut columns = Columns::new(COLUMNS);
+    let mut sku_columns = Columns::new(SKU_COLUMNS);
+    let mut has_skus = false;
+    let mut after = options.after.map(|n| n.to_string());
+    let mut left = options.limit;
+    let mut revision = None;
+    let mut count = 0;
     loop {
         let limit = left.map_or(PAGE, |left| left.min(PAGE));
         let query = [

@@ -37,8 +37,8 @@ pub async fn set(tools: &mut Tools, item: &ItemRef, limit: CustomerLimit, key: &
         StoreRequest::patch(format!("/v1/items/{item_number}"), body(&change), &key.text).repeated(key.is_given);
     let answer = tools.write(&request).await.map_err(|error| tools.write_failed(error, key))?;
     let Item { revision, .. } = answer.json()?;
-    let (places, holds) =
-        (effects::places(&tools.store, item_number).await, effects::holds(&tools.store, item_number).await);
+    let places = effects::places(&tools.store, item_number).await;
+    let holds = effects::holds(&tools.store, item_number).await;
     effects::tell_of_customers(&change, places, holds);
     print(tools, &Limit { item_number, per_customer: limit.0, revision })
 }

@@ -74,7 +74,8 @@ impl<const N: usize> Listing<N> {
         let columns = self.columns.get_or_insert_with(|| Columns::new(T::COLUMNS));
         self.count += records.len() as u64;
         if !records.is_empty() {
-            let (prices, mut records) = (tools.prices().await, records.iter());
+            let prices = tools.prices().await;
+            let mut records = records.iter();
             let prices = |record: &T| prices.of_record(record.time_and_currency().1);
             let csv_rows = |record: &T| {
                 let time = record.time_and_currency().0.parse::<Timestamp>().ok();

@@ -122,7 +122,8 @@ async fn with_right_clock(
     let candidates = known.iter().filter(|(id, _)| to.is_none_or(|to| to == *id));
     let statuses =
         join_all(candidates.map(|(id, name)| async move { Some((*id, name, reported(tools, *id).await?)) })).await;
-    let (mut right, mut wrong) = (Vec::new(), Vec::new());
+    let mut right = Vec::new();
+    let mut wrong = Vec::new();
     for (id, name, status) in statuses.into_iter().flatten() {
         match status.warnings.iter().find(|warning| warning.starts_with(WRONG_CLOCK)) {
             _ if matches!(status.role.as_str(), "leader" | "learner") => {}

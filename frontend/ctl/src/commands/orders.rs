@@ -74,7 +74,8 @@ pub fn ahead_query(ahead: bool) -> Option<(&'static str, String)> {
 
 /// The failure of a buy. The store remembers the keys of orders forever, so the order can be repeated at any time.
 fn not_bought(tools: &Tools, error: RequestError, key: &Key) -> Failure {
-    let (again, id) = (key::again(std::env::args(), &key.text), key::order_id(&key.text));
+    let again = key::again(std::env::args(), &key.text);
+    let id = key::order_id(&key.text);
     let hint = format!(
         "run it again with the same key, and it is bought once: {again} - or see whether it was bought: catalogctl orders {id}"
     );

@@ -71,7 +71,8 @@ async fn read_by_item(tools: &Tools, period: Query, args: &Sales, limit: u64) ->
         tools.query::<SalesReport>("/v1/sales", query)
     };
     let mut report = read(period, 0).await?;
-    let (progress, mut has_changed) = (spinner("items"), false);
+    let progress = spinner("items");
+    let mut has_changed = false;
     while report.more && (report.rows.len() as u64) < limit {
         progress.set_position(report.rows.len() as u64);
         // A default period would move at midnight.

@@ -28,8 +28,9 @@ const MAX_LIST_BYTES: u64 = 256 << 20;
 /// The selected items, in order of their numbers. Keys that no item has are named and skipped, so that a withdrawal can be
 /// run again.
 pub async fn items(tools: &Tools, selection: &Selection) -> Result<Vec<Item>, Failure> {
-    let (mut named, mut entries, source) =
-        (selection.items.clone(), Vec::new(), selection.file.as_deref().map(Source::open_to_read).transpose()?);
+    let mut named = selection.items.clone();
+    let mut entries = Vec::new();
+    let source = selection.file.as_deref().map(Source::open_to_read).transpose()?;
     let options = selection.reading.options();
     match &source {
         Some(source) => match list_in(source)?.filter(|_| options == Options::default()) {
@@ -110,13 +111,17 @@ pub async fn send_each(
     verb: &str,
     request: impl Fn(u64, &str) -> StoreRequest,
 ) -> Result<Vec<Answer>, Failure> {
-    let (progress, store, id) = (bar(items.len() as u64, verb), &tools.store, key::order_id(&key.text));
+    let progress = bar(items.len() as u64, verb);
+    let store = &tools.store;
+    let id = key::order_id(&key.text);
     let send = |item: &Item| {
-        let (number, request) = (item.item_number, request(item.item_number, &format!("{id}.{}", item.item_number)));
+        let number = item.item_number;
+        let request = request(item.item_number, &format!("{id}.{}", item.item_number));
         async move { (number, store.send(&request.repeated(key.is_given)).await) }
     };
-    let (mut results, mut answers, mut refusals) =
-        (stream::iter(items).map(send).buffered(CONCURRENT_REQUESTS), Vec::new(), Vec::new());
+    let mut results = stream::iter(items).map(send).buffered(CONCURRENT_REQUESTS);
+    let mut answers = Vec::new();
+    let mut refusals = Vec::new();
     while let Some((number, result)) = results.next().await {
         progress.inc(1);
         match result {

@@ -34,7 +34,8 @@ async fn send(tools: &mut Tools, request: StoreRequest, key: &Key) -> Result<(),
 }
 
 pub async fn ship(tools: &mut Tools, args: Ship) -> Result<(), Failure> {
-    let (key, lines) = (args.key.get(), unpriced_lines(&args.lines)?);
+    let key = args.key.get();
+    let lines = unpriced_lines(&args.lines)?;
     let if_shipped = args.if_shipped.map(Into::into);
     let body =
         body(&NewShipment { lines, location: args.location, from: args.from, reference: args.reference, if_shipped });
@@ -91,14 +92,16 @@ pub async fn shipment(tools: &mut Tools, action: ShipmentAction) -> Result<(), F
         ShipmentAction::Change { which: Correction { order, shipment, why, key }, reference } => {
             let change =
                 ShipmentChange { reference: Some(reference).filter(|text| !text.is_empty()), reason: why.reason };
-            let (key, path) = (key.get(), format!("{}/{shipment}", path(&order)));
+            let key = key.get();
+            let path = format!("{}/{shipment}", path(&order));
             send(tools, StoreRequest::patch(path, body(&change), &key.text), &key).await
         }
         ShipmentAction::Cancel(Correction { order, shipment, why, key }) => {
             if prompt::can_ask() {
                 confirm_if_counted(tools, &order, shipment).await?;
             }
-            let (key, path) = (key.get(), format!("{}/{shipment}/cancel", path(&order)));
+            let key = key.get();
+            let path = format!("{}/{shipment}/cancel", path(&order));
             send(tools, StoreRequest::post(path, body(&ShipmentCancellation { reason: why.reason }), &key.text), &key)
                 .await?;
             note("if a count since the shipment has included these units, count that shelf again");
@@ -108,7 +111,9 @@ pub async fn shipment(tools: &mut Tools, action: ShipmentAction) -> Result<(), F
 }
 
 pub async fn reallocate(tools: &mut Tools, args: Reallocate) -> Result<(), Failure> {
-    let (key, lines, restock) = (args.key.get(), unpriced_lines(&args.lines)?, Some(!args.no_restock));
+    let key = args.key.get();
+    let lines = unpriced_lines(&args.lines)?;
+    let restock = Some(!args.no_restock);
     let Reallocate { to, from, missing, .. } = args;
     let body = body(&NewReallocation { to, from, lines, restock, reason: args.why.reason, missing });
     send(tools, StoreRequest::post(key::path("/v1/orders", &args.order) + "/reallocations", body, &key.text), &key)

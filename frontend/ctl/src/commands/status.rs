@@ -103,7 +103,8 @@ async fn verdict(tools: &Tools, servers: &[Server], last: &mut Option<(Evidence,
 
 /// Reads from the servers' metrics what they could not apply. Returns all warnings, and notes each at its servers.
 async fn add_warnings(tools: &Tools, servers: &mut [Server]) -> Vec<String> {
-    let (http, cluster) = (tools.store.client(), &tools.store.cluster);
+    let http = tools.store.client();
+    let cluster = &tools.store.cluster;
     let asked = servers.iter().filter(|server| answers(server)).map(|server| async move {
         let request = http.get(format!("{}://{}/metrics", cluster.scheme(), server.address)).timeout(QUICK * 2);
         Some((server.node.as_str(), Report::parse(&request.send().await.ok()?.text().await.ok()?)))
@@ -147,7 +148,8 @@ async fn check_rights(tools: &Tools) -> Result<(), Failure> {
 
 /// Why nothing can be bought. `None` if the store can sell.
 fn outage(tools: &Tools, servers: &[Server]) -> Option<String> {
-    let (name, is_installed) = (&tools.store.cluster.name, tools.store.cluster.is_installed());
+    let name = &tools.store.cluster.name;
+    let is_installed = tools.store.cluster.is_installed();
     let seen = servers.iter().map(|one| outage::Server {
         name: &one.node,
         address: &one.address,

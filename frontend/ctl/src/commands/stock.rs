@@ -19,8 +19,10 @@ use crate::{
 const COUNT_AGAIN: &str = "if your count includes those, run it again with --on-shelf";
 
 pub async fn set_stock(tools: &mut Tools, args: &SetStock) -> Result<(), Failure> {
-    let (key, meaning) = (args.key.get(), includes_committed(tools, args).await?);
-    let (is_shelf, is_clear) = (meaning == Some(true), meaning.is_some());
+    let key = args.key.get();
+    let meaning = includes_committed(tools, args).await?;
+    let is_shelf = meaning == Some(true);
+    let is_clear = meaning.is_some();
     let count = StockCount {
         accept_shortage: args.options.accept_shortage.then_some(true),
         on_hand: (!is_shelf).then(|| args.quantity.into()),

@@ -71,8 +71,8 @@ async fn put(tools: &mut Tools, settings: LocationSettings, should_exist: bool) 
         }
         prompt::confirm("go on?")?;
     }
-    let (key, change) =
-        (key.get(), LocationChange { name, priority: priority.map(Into::into), sells: sells.map(Into::into) });
+    let key = key.get();
+    let change = LocationChange { name, priority: priority.map(Into::into), sells: sells.map(Into::into) };
     let request = StoreRequest::put(format!("/v1/locations/{code}"), body(&change), &key.text);
     let location: Location = write(tools, request, &key).await?.json()?;
     if location.updating.is_some() {
@@ -82,7 +82,8 @@ async fn put(tools: &mut Tools, settings: LocationSettings, should_exist: bool) 
 }
 
 pub async fn transfer(tools: &mut Tools, args: cli::Transfer) -> Result<(), Failure> {
-    let (key, lines) = (args.key.get(), unpriced_lines(&args.lines)?.unwrap_or_default());
+    let key = args.key.get();
+    let lines = unpriced_lines(&args.lines)?.unwrap_or_default();
     let body = body(&NewTransfer { from: args.from, to: args.to, lines, reason: args.why.reason });
     let moved: Transfer = write(tools, StoreRequest::post("/v1/transfers", body, &key.text), &key).await?.json()?;
     if tools.out.is_json() {

@@ -159,7 +159,8 @@ impl Watching<'_> {
 
     /// Prints the changes of an event. Returns whether the wanted number is reached.
     async fn show(&mut self, event: WatchChange) -> Result<bool, Failure> {
-        let (revision, prices) = (event.revision, self.tools.prices().await);
+        let revision = event.revision;
+        let prices = self.tools.prices().await;
         for change in event.changes {
             if self.tools.out.is_json() {
                 match change {

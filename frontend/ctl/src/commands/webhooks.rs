@@ -30,7 +30,8 @@ pub async fn webhook(tools: &mut Tools, action: WebhookAction) -> Result<(), Fai
         WebhookAction::Show { id } => tools.store.read(StoreRequest::get(path(&id, "?read=linearizable"))).await?,
         WebhookAction::Add { url, types, after, batch, headers, key } => {
             let headers = parse_headers(&headers)?;
-            let (key, body) = (key.get(), body(&NewWebhook { url, types, after, batch, headers }));
+            let key = key.get();
+            let body = body(&NewWebhook { url, types, after, batch, headers });
             write(tools, StoreRequest::post("/v1/webhooks", body, &key.text), &key).await?.json()?
         }
         WebhookAction::Change { webhook, url, types, batch, headers, no_headers } => {

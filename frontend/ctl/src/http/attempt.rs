@@ -69,7 +69,8 @@ pub(super) async fn send(http: &Client, request: &StoreRequest, front: &str, tim
             return Attempt::Unknown(format!("{front}: the answer was lost ({})", cause(&error)), Duration::ZERO);
         }
     };
-    let (status, headers) = (answer.status().as_u16(), answer.headers().clone());
+    let status = answer.status().as_u16();
+    let headers = answer.headers().clone();
     match answer.bytes().await {
         Ok(body) => classify(front, status, &headers, body),
         Err(error) => Attempt::Unknown(format!("{front}: the answer was cut off ({})", cause(&error)), Duration::ZERO),

@@ -34,7 +34,8 @@ pub struct StoreRequest {
 
 impl StoreRequest {
     fn new(method: Method, path: impl Into<String>, key: Option<&str>) -> Self {
-        let (path, key) = (path.into(), key.map(str::to_owned));
+        let path = path.into();
+        let key = key.map(str::to_owned);
         Self { method, path, body: None, key, min_revision: None, if_match: None, is_repeated: false }
     }
 

@@ -33,7 +33,8 @@ pub async fn inquire<T>(
 ) -> Result<T, Failure> {
     let mut inquiry = Inquiry::new(args.choices());
     loop {
-        let (mut outline, is_first) = (Outline::default(), inquiry.questions.is_empty());
+        let mut outline = Outline::default();
+        let is_first = inquiry.questions.is_empty();
         let goes_on = match read(&inquiry, &mut outline).await {
             Ok(result) if is_first => return Ok(result),
             Err(Stop::Failed(failure)) if is_first => return Err(failure),

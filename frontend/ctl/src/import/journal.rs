@@ -22,7 +22,8 @@ fn request(kinds: &str, after: Option<String>, min_revision: u64) -> StoreReques
 }
 
 pub async fn deliveries(store: &Store, min_revision: u64) -> Result<PastDeliveries, Failure> {
-    let (mut past, mut after) = (PastDeliveries::default(), None);
+    let mut past = PastDeliveries::default();
+    let mut after = None;
     loop {
         let page: JournalPage = store.read(request(PastDeliveries::KINDS, after, min_revision)).await?;
         if !past.add(&page.entries, page.more) {
@@ -34,7 +35,8 @@ pub async fn deliveries(store: &Store, min_revision: u64) -> Result<PastDeliveri
 
 /// Item numbers with their earlier prices. They serve only a warning, so a store that refuses its journal gives none.
 pub async fn former_prices(store: &Store, min_revision: u64) -> Result<HashSet<(u64, u64)>, Failure> {
-    let (mut prices, mut after) = (HashSet::new(), None);
+    let mut prices = HashSet::new();
+    let mut after = None;
     for _ in 0..MAX_PRICE_PAGES {
         let page: JournalPage = match store.send(&request("price", after, min_revision)).await {
             Ok(answer) => answer.json()?,

@@ -108,7 +108,8 @@ pub async fn prepare_delivery(store: &Store, source: &Source, args: &Import) -> 
     inquire(source, args, async |inquiry, outline| {
         let mut file = File::read(store, source, args, &inquiry.choices, outline).await?;
         let revision = newest_revision(store).await.map_err(|error| store.failed(error, None))?;
-        let (items, new_locations) = (file.compare(store, args, revision).await?, file.new_locations.clone());
+        let items = file.compare(store, args, revision).await?;
+        let new_locations = file.new_locations.clone();
         let (plan, name) = file.plan(source, args, &inquiry.choices, &items)?;
         if inquiry.questions.is_empty() {
             source.list_skipped(&plan.bad_rows)?;
@@ -167,7 +168,8 @@ pub async fn preview(store: &Store, out: &mut Output, source: &Source, args: &Im
     inquire(source, args, async |inquiry, outline| {
         let mut file = File::read(store, source, args, &inquiry.choices, outline).await?;
         let revision = newest_revision(store).await.map_err(|error| store.failed(error, None))?;
-        let (items, currency) = (file.compare(store, args, revision).await?, file.currency);
+        let items = file.compare(store, args, revision).await?;
+        let currency = file.currency;
         let (plan, _) = file.plan(source, args, &inquiry.choices, &items)?;
         if inquiry.questions.is_empty() {
             source.print_notes();
@@ -203,7 +205,8 @@ impl File {
         let currency =
             if sheet.has_prices() || sheet.has_currency() || args.preview { currency(store).await? } else { None };
         let mut entries = entries(source, sheet, Pricing::Store(currency))?;
-        (entries.accepts_shortage, entries.ends_holds) = (args.count.accept_shortage, args.count.end_holds);
+        entries.accepts_shortage = args.count.accept_shortage;
+        entries.ends_holds = args.count.end_holds;
         let mut new_locations = Vec::new();
         if entries.has_locations() {
             entries.notes.clear();
@@ -290,7 +293,8 @@ pub(crate) async fn newest_revision(store: &Store) -> Result<u64, RequestError> 
 
 /// The items that share a number, source id, SKU or barcode with an entry.
 pub(crate) async fn related_items(store: &Store, entries: &[Entry], revision: u64) -> Result<Vec<StoredItem>, Failure> {
-    let (keys, mut related) = (Keys::of(entries), Vec::new());
+    let keys = Keys::of(entries);
+    let mut related = Vec::new();
     let keep = |items| {
         related.extend(keys.related(items));
         Ok(())

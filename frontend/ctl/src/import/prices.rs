@@ -31,7 +31,9 @@ pub async fn count_changes(store: &Store, source: &Source, stock: Stock) -> Resu
     let rows = std::iter::from_fn(|| rows.read()?.ok()?.row.ok());
     let rows: HashMap<_, _> = rows.map(|row| (row.item_number, (row.cost, row.quantity))).collect();
     let revision = plan::newest_revision(store).await.map_err(|error| store.failed(error, None))?;
-    let (mut large, mut changed, mut ignored) = (Vec::new(), Vec::new(), Vec::new());
+    let mut large = Vec::new();
+    let mut changed = Vec::new();
+    let mut ignored = Vec::new();
     listing::each_page(store, revision, |items| {
         for item in items {
             let Some(&(cost, on_hand)) = rows.get(&item.item_number) else { continue };

@@ -87,7 +87,8 @@ async fn send_all(
         let mut under_way = stream::iter(changes.clone())
             .map(|change| async move { (change.send(store, were_sent).await, change) })
             .buffer_unordered(AT_A_TIME);
-        let (mut conflicts, mut failed) = (Vec::new(), None);
+        let mut conflicts = Vec::new();
+        let mut failed = None;
         while let Some((result, change)) = under_way.next().await {
             match result {
                 Ok(ChangeResult::Done(_)) => tracker.stock_progress().set += 1,

@@ -88,7 +88,9 @@ pub async fn send(
     may_be_done: bool,
     leniency: &Leniency,
 ) -> Result<(Imported, Vec<u64>), NotDone> {
-    let (mut rest, mut rest_key, mut skipped) = (Cow::Borrowed(batch), key.to_owned(), Vec::new());
+    let mut rest = Cow::Borrowed(batch);
+    let mut rest_key = key.to_owned();
+    let mut skipped = Vec::new();
     // A refusal names a limited number of rows. Each round removes at least one.
     while !rest.lines.is_empty() {
         let withdrawn = match send_whole(store, &rest, &rest_key, may_be_done, leniency).await {
@@ -116,7 +118,8 @@ async fn send_whole(
     leniency: &Leniency,
 ) -> Result<Imported, NotDone> {
     let request = StoreRequest::post("/v1/items:batch", batch.body.clone(), key);
-    let (mut result, mut may_be_done) = (store.send(&request).await, may_be_done);
+    let mut result = store.send(&request).await;
+    let mut may_be_done = may_be_done;
     if let Err(RequestError::Refused { problem, doubt }) = &result
         && problem.needs_upgrade()
     {

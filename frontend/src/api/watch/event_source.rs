@@ -40,7 +40,8 @@ impl EventSourceStream {
     /// The next bytes. `None` if the front end stops or the stream has ended.
     async fn next(&mut self) -> Option<Bytes> {
         if !self.has_begun {
-            let (stopping, until) = (self.front.stopping.clone(), Instant::now() + COMMENT_EVERY);
+            let stopping = self.front.stopping.clone();
+            let until = Instant::now() + COMMENT_EVERY;
             tokio::select! {
                 () = stopping.cancelled() => return None,
                 () = self.begin(until) => {}

@@ -356,7 +356,8 @@ impl World {
         for (_, asked, index) in self.indexes.iter().filter(|(at, ..)| *at <= self.step) {
             self.coherence.prove(*asked, *index);
         }
-        let (step, position) = (self.step, self.coherence.position());
+        let step = self.step;
+        let position = self.coherence.position();
         // Like the real prober, keep an answer until the position has reached it.
         self.indexes.retain(|(at, _, index)| *at > step || *index > position);
         for ack in std::mem::take(&mut self.acks) {

@@ -32,7 +32,8 @@ pub(super) async fn narrow(call: &Call, query: &mut ItemQuery, code: &str) -> Re
 }
 
 pub(super) async fn list(call: &Call, mut query: ItemQuery, code: &str) -> Handled {
-    let (code, sort) = (narrow(call, &mut query, code).await?, query.sort);
+    let code = narrow(call, &mut query, code).await?;
+    let sort = query.sort;
     let with_stock = std::mem::replace(&mut query.with_stock, true);
     let Read { data: Data::Items { items, more }, origin } = call.read(ReadScope::Items(query)).await? else {
         return Err(Refused::unexpected_data());
@@ -48,11 +49,14 @@ pub(super) async fn list(call: &Call, mut query: ItemQuery, code: &str) -> Handl
             (warehouse.owed, warehouse.promised) = there.as_ref().map_or((0, 0), |there| (there.owed, there.promised));
             let (available, held, committed) =
                 there.map_or((0, 0, 0), |there| (there.available, there.held, there.committed));
-            (details.item.quantity, stock.available, stock.held) = (available, available, held);
-            (warehouse.set_aside, warehouse.committed) = (0, warehouse.committed.map(|_| committed));
+            details.item.quantity = available;
+            stock.available = available;
+            stock.held = held;
+            warehouse.set_aside = 0;
+            warehouse.committed = warehouse.committed.map(|_| committed);
         }
-        (details.stock, details.sellable) =
-            (details.stock.filter(|_| with_stock), details.sellable.filter(|_| with_stock));
+        details.stock = details.stock.filter(|_| with_stock);
+        details.sellable = details.sellable.filter(|_| with_stock);
         details
     };
     call.page_response(origin, items.len(), move |revision| {

@@ -44,7 +44,8 @@ pub(super) async fn write(
     action: impl Fn(Option<Version>) -> Result<Action, Problem>,
     draft: impl FnOnce(&Answer, Vec<StockWarning>) -> Draft,
 ) -> Handled {
-    let (mut key, mut if_match) = (call.key()?, conditions.first());
+    let mut key = call.key()?;
+    let mut if_match = conditions.first();
     loop {
         let action = action(if_match)?;
         call.check_right(&action)?;

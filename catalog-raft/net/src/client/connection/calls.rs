@@ -243,11 +243,13 @@ fn append(so_far: &mut Data, next: Data) -> io::Result<()> {
             Data::Orders { orders: next, more: next_more, resume: next_resume },
         ) => {
             orders.extend(next);
-            (*more, *resume) = (next_more, next_resume);
+            *more = next_more;
+            *resume = next_resume;
         }
         (Data::Holds { holds, more, resume }, Data::Holds { holds: next, more: next_more, resume: next_resume }) => {
             holds.extend(next);
-            (*more, *resume) = (next_more, next_resume);
+            *more = next_more;
+            *resume = next_resume;
         }
         _ => return Err(invalid("the list has parts of different types")),
     }

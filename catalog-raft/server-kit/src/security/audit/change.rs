@@ -25,7 +25,9 @@ pub(crate) async fn collect<T>(line: Line, answering: impl Future<Output = T>) -
 pub fn note_change(action: &Action) {
     let _ = LINE.try_with(|line| {
         let mut line = line.borrow_mut();
-        (line.change, line.done, line.revision) = (describe(action), None, None);
+        line.change = describe(action);
+        line.done = None;
+        line.revision = None;
     });
 }
 
@@ -33,7 +35,8 @@ pub fn note_change(action: &Action) {
 pub fn note_answer(answer: &Answer) {
     let _ = LINE.try_with(|line| {
         let mut line = line.borrow_mut();
-        (line.done, line.revision) = (Some(answer.outcome.took_effect()), Some(answer.version.revision));
+        line.done = Some(answer.outcome.took_effect());
+        line.revision = Some(answer.version.revision);
     });
 }
 
@@ -66,17 +69,21 @@ pub fn note_batch_answers<'a>(answer_at: impl Fn(usize) -> Option<&'a Answer>) {
 /// A command, with the names of the HTTP interface. `None` for sales and holds, which the ledger has.
 #[deny(clippy::wildcard_enum_match_arm)]
 pub fn describe(action: &Action) -> Option<Value> {
-    let (mut per_customer, mut profile, mut reference) = (None, None, None);
+    let mut per_customer = None;
+    let mut profile = None;
+    let mut reference = None;
     let mut change = match action {
         Action::AddItem(item) => {
-            (per_customer, profile) = (item.per_customer, item.profile.as_deref());
+            per_customer = item.per_customer;
+            profile = item.profile.as_deref();
             json!({
                 "item_number": item.item_number, "title": item.title, "topic": item.topic, "cost": item.cost,
                 "quantity": item.quantity, "locations": (!item.elsewhere.is_empty()).then_some(&item.elsewhere),
             })
         }
         Action::ChangeItem(patch) => {
-            (per_customer, profile) = (patch.per_customer, patch.profile.as_deref());
+            per_customer = patch.per_customer;
+            profile = patch.profile.as_deref();
             json!({
                 "item_number": patch.item_number, "title": patch.title, "topic": patch.topic, "cost": patch.cost,
                 "add_quantity": patch.add_quantity, "location": patch.location, "reason": patch.reason,

@@ -57,7 +57,8 @@ pub(super) fn nobody_overtaken(visits: &[Visit]) -> anyhow::Result<()> {
     let mut by_ticket: Vec<&Visit> = visits.iter().collect();
     by_ticket.sort_by_key(|visit| visit.place.ticket);
     for (ahead, behind) in by_ticket.iter().zip(by_ticket.iter().skip(1)) {
-        let (first, second) = (ahead.place.customer, behind.place.customer);
+        let first = ahead.place.customer;
+        let second = behind.place.customer;
         ensure!(ahead.place.ticket != behind.place.ticket, "customers {first} and {second} have the same ticket");
         ensure!(
             ahead.place.is_early || !behind.place.is_early,

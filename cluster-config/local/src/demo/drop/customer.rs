@@ -126,7 +126,8 @@ impl Sale {
     }
 
     async fn watch(&self, is_reached: impl Fn(&List) -> bool) -> anyhow::Result<()> {
-        let (path, deadline) = (format!("/v1/items/{}/waiting-list", self.item_number), Deadline::within(LIST_TIMEOUT));
+        let path = format!("/v1/items/{}/waiting-list", self.item_number);
+        let deadline = Deadline::within(LIST_TIMEOUT);
         loop {
             let answer = self.client.send(Method::GET, &path, None, None).await?;
             let list: List = answer.read()?;
@@ -144,7 +145,8 @@ impl Sale {
     }
 
     async fn pay(&self, customer: u64, hold: &Hold) -> anyhow::Result<Fate> {
-        let (path, served) = (format!("/v1/holds/{}", hold.id), hold.revision);
+        let path = format!("/v1/holds/{}", hold.id);
+        let served = hold.revision;
         let claim = |seconds: u32| self.client.send(Method::PATCH, &path, None, Some(json!({"seconds": seconds})));
         if customer.is_multiple_of(LEAVES_SILENTLY) {
             let answer = claim(ABANDONED_SECONDS).await?;

@@ -66,7 +66,8 @@ struct StoreStatus {
 }
 
 pub(super) async fn status(mut out: Output, subject: &Subject) -> Result<(), Failure> {
-    let (store, unreadable) = (&subject.store, |error: anyhow::Error| Failure::unavailable(format_args!("{error:#}")));
+    let store = &subject.store;
+    let unreadable = |error: anyhow::Error| Failure::unavailable(format_args!("{error:#}"));
     let Survey { mut all, current, running, problem } = subject.survey(None).await.map_err(unreadable)?;
     let progress = spinner("segments");
     for (at, history) in all.iter_mut().enumerate() {

@@ -39,7 +39,8 @@ pub(super) struct Survey {
 impl Subject {
     /// Looks at the history whose id begins with `wanted`; by default at the store's, or else at the one that was archived last.
     pub async fn survey(&self, wanted: Option<&str>) -> anyhow::Result<Survey> {
-        let (store, replica) = (&self.store, self.most_advanced().await);
+        let store = &self.store;
+        let replica = self.most_advanced().await;
         let mut all = History::all(store).await?;
         let ids = Vec::from_iter(all.iter().map(|history| history.id));
         let running = replica.as_ref().map(|(_, group, applied)| (group.latest_in(&ids).unwrap_or(*group), *applied));
@@ -92,7 +93,8 @@ impl Subject {
     /// False if the replica cannot tell.
     async fn is_rolled_back(&self, replica: &ReplicaAddress, group: HistoryId, history: &History) -> bool {
         let Some(catalog) = &self.catalog else { return false };
-        let (mut tail, mut link) = (Tail::default(), Link::default());
+        let mut tail = Tail::default();
+        let mut link = Link::default();
         tail.add(history);
         matches!(
             timeout(TIMEOUT, timeline::is_rolled_back(catalog, &mut link, replica, group, &tail)).await,
@@ -103,7 +105,8 @@ impl Subject {
 
 /// What keeps the `usable` objects from giving revision `end`.
 pub(super) fn shortfall(usable: &History, end: Revision) -> Option<String> {
-    let (id, reached) = (usable.id, usable.recoverable());
+    let id = usable.id;
+    let reached = usable.recoverable();
     if usable.bases.is_empty() {
         return Some(format!("history {id} has no sound base for today's recipients: run catalogctl archive base"));
     }

@@ -126,7 +126,9 @@ async fn run(subject: &Subject, options: &Verify, has_key: bool, scratch: &Path)
 
 /// A damaged object is a problem unless another copy has taken its place.
 async fn check_objects(subject: &Subject, history: &History, all: bool, report: &mut Report) -> anyhow::Result<()> {
-    let (mut checked, mut contents, progress) = (history.clone(), Contents::reading_all(), spinner("objects"));
+    let mut checked = history.clone();
+    let mut contents = Contents::reading_all();
+    let progress = spinner("objects");
     let from = if all { 0 } else { history.newest_base() };
     checked.bases.retain(|base| base.name.revision >= from);
     checked.segments.retain(|segment| segment.name.last > from);

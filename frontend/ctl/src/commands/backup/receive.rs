@@ -97,7 +97,8 @@ async fn begin(
 ) -> io::Result<(BackupStream, u64)> {
     let waiting = spinner(&format!("{} writes a backup, entries", replica.name));
     let mut stream = BackupStream::ask(catalog.options(), catalog.transport(), replica).await?;
-    let (began, mut is_noted) = (Instant::now(), false);
+    let began = Instant::now();
+    let mut is_noted = false;
     let minutes = WRITE_LIMIT.as_secs() / 60;
     loop {
         match stream.next().await? {

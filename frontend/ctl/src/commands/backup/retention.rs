@@ -70,7 +70,9 @@ impl Retention {
         let mut backups: Vec<_> = files.iter().filter_map(|file| parse(cluster, file)).collect();
         // The new one counts as the newest even if a clock was wrong, so every option keeps it.
         backups.sort_by_key(|backup| (backup.file == new, *backup));
-        let (mut hours, mut days, mut expired) = (BTreeSet::new(), BTreeSet::new(), Vec::new());
+        let mut hours = BTreeSet::new();
+        let mut days = BTreeSet::new();
+        let mut expired = Vec::new();
         for (newer, backup) in backups.iter().rev().enumerate() {
             let is_hourly = hours.len() < self.hourly && hours.insert(&backup.time[..HOUR]);
             let is_daily = days.len() < self.daily && days.insert(&backup.time[..DAY]);

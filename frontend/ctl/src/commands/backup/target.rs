@@ -56,7 +56,8 @@ impl Target {
 
     fn file_or_stream(path: &Path) -> io::Result<Self> {
         let stdout = File::from(io::stdout().as_fd().try_clone_to_owned()?);
-        let (own, found) = (stdout.metadata()?, path.metadata().ok());
+        let own = stdout.metadata()?;
+        let found = path.metadata().ok();
         // With /dev/stdout too, the summary must not be appended to the backup.
         if path.as_os_str() == "-" || found.as_ref().is_some_and(|it| (it.dev(), it.ino()) == (own.dev(), own.ino())) {
             return Ok(Self::StandardOutput(stdout));

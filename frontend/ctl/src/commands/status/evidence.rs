@@ -46,7 +46,9 @@ impl Evidence {
 }
 
 async fn archivers(catalog: &CatalogClient, replica: &ReplicaAddress) -> Option<Vec<(IpAddr, Standing)>> {
-    let (began, mut link, mut check) = (Instant::now(), Link::default(), true);
+    let began = Instant::now();
+    let mut link = Link::default();
+    let mut check = true;
     loop {
         let waited = began.elapsed();
         let mut all =

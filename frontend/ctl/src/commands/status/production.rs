@@ -87,7 +87,8 @@ fn check_servers(verdict: &mut Verdict, layout: &Layout, servers: &[Server], evi
     let is_up = |node: &str| servers.iter().any(|server| server.node == node && answers(server));
     let host_of = |node: &str| servers.iter().find(|server| server.node == node).map(host).unwrap_or_default();
     let mut failed = Vec::new();
-    let (mut unknown, mut outdated) = (Vec::new(), Vec::new());
+    let mut unknown = Vec::new();
+    let mut outdated = Vec::new();
     for node in servers.iter().filter(|server| answers(server)).map(|server| server.node.as_str()) {
         let report = evidence.reports.iter().find(|(name, _)| name == node).map(|(_, report)| report);
         let Some(report) = report.filter(|it| it.settings.is_some() && it.version.as_deref() == Some(version::RELEASE))
