@@ -7,14 +7,14 @@ use cluster_config::hint::{NODE, TOOL};
 /// The state that a replica reports.
 #[derive(Debug, Clone, Copy)]
 pub struct ReplicaState<'a> {
-    /// `catalog-2`.
+    /// The replica's name, such as `catalog-2`.
     pub name: &'a str,
     pub applied: u64,
-    /// The hash of its state at that revision.
+    /// The hash of the replica's state at the revision `applied`.
     pub state_hash: &'a str,
 }
 
-/// Names replicas with different states at the same revision, in one sentence; `None` if there are none.
+/// Returns a warning that names the replicas whose state hashes differ at the same revision, or `None` if all agree.
 pub fn find_disagreement<'a>(told: impl Iterator<Item = ReplicaState<'a>>) -> Option<String> {
     let mut at: BTreeMap<u64, Vec<ReplicaState<'_>>> = BTreeMap::new();
     told.for_each(|told| at.entry(told.applied).or_default().push(told));

@@ -5,28 +5,29 @@ use std::fmt;
 use catalog_model::Revision;
 use serde::{Deserialize, Serialize};
 
-/// A replica whose last report is older is cut off from the archiver, or there is none.
+/// The maximum age of an archiver's report that counts as fresh. An older report means that the replica cannot reach
+/// the archiver, or that no archiver is running.
 const FRESH_SECONDS: u64 = 5;
 
-/// How far the archive has come, as one replica knows it.
+/// The progress of the archive (the continuous backup), as the archiver last reported it to one replica.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ArchiveStatus {
-    /// Up to which revision the store can be recovered, if an archiver has said so since the replica started.
+    /// The newest revision that can be recovered. `None` if no archiver has reported since the replica started.
     pub revision: Option<Revision>,
-    /// The age of the oldest write that cannot be recovered, or how long that has been unknown.
+    /// The age of the oldest write that the archive lacks. If that age is unknown, how long it has been unknown.
     pub lag_seconds: u64,
-    /// Why the newest state cannot be recovered, or why that is unknown.
+    /// Why the store's newest state cannot be recovered from the archive, or why the archive's progress is unknown.
     pub problem: Option<String>,
     pub reported_seconds_ago: Option<u64>,
-    /// When the archiver began its last full check of what the archive holds.
+    /// Seconds since the archiver started its last full check of the archive's contents.
     pub checked_seconds_ago: Option<u64>,
-    /// When the last drill ended, unless it has failed.
+    /// Seconds since the last drill (a trial recovery) ended. `None` if the drill failed or none has run.
     pub drilled_seconds_ago: Option<u64>,
 }
 
 impl ArchiveStatus {
-    /// That of the replica which has heard most, among those that have just heard. A replica that is cut off from the writes sees
-    /// no lag, so the greatest counts.
+    /// Picks the status to show for the whole cluster. Prefers a fresh report, then the highest revision, then the
+    /// greatest lag, because a replica that receives no writes sees no lag.
     pub fn of_group<'a>(replicas: impl IntoIterator<Item = &'a Self>) -> Option<&'a Self> {
         replicas.into_iter().max_by_key(|status| {
             let is_fresh = status.reported_seconds_ago.is_some_and(|seconds| seconds <= FRESH_SECONDS);

@@ -1,18 +1,20 @@
-//! Reads the command line of a program with clap, and keeps what was typed from controlling the terminal when an error quotes it.
+//! Parses a program's command line with clap. When an error quotes an argument, control characters are escaped so that
+//! they cannot affect the terminal.
 
 use clap::{Command, Error, Parser};
 
 use crate::{output::note, text::shown, version};
 
-/// The prefix of environment variables that stand for arguments.
+/// The prefix of the environment variables that can be set instead of command-line options.
 const VARIABLES: &str = "CATALOG_STORE_";
 
-/// The arguments of this process. Exits if they are wrong, or ask for help or the version.
+/// Parses this process's arguments. Exits if they are invalid, or if they request the help or the version.
 pub fn of_process<T: Parser>() -> T {
     parse(T::command())
 }
 
-/// The same for a `command` that is that of `T` with another name or more help.
+/// Parses this process's arguments with `command`, which is `T::command()` with a different name or extra help. Exits
+/// if they are invalid, or if they request the help or the version.
 pub fn parse<T: Parser>(command: Command) -> T {
     let mut command = command.version(version::text());
     let matches = command.try_get_matches_from_mut(std::env::args_os()).unwrap_or_else(|error| end(&error));
@@ -26,7 +28,7 @@ pub fn end(error: &Error) -> ! {
     if !error.use_stderr() || quoted.all(|word| shown(&word.to_string_lossy()) == word.to_string_lossy()) {
         error.exit();
     }
-    // Escape sequences of colours cannot be told from those that were typed, so there are none.
+    // Print without colours, because clap's escape sequences cannot be told apart from those in the arguments.
     note(error.to_string().trim_end());
     std::process::exit(error.exit_code())
 }

@@ -1,7 +1,8 @@
-//! The share of a server that expensive reads get: threads of low priority behind a bounded queue.
+//! Limits the share of a server that expensive reads can use: they run on low-priority threads behind a bounded queue.
 //!
-//! Priority alone does not protect orders. It has no effect between containers, and each response also costs the threads that send
-//! and receive it. So while the store commits many writes, these threads also rest for most of the time.
+//! Thread priority alone does not protect orders. It has no effect between containers, and each response also takes
+//! time on the threads that send and receive it. So while the store commits many writes, the low-priority threads also
+//! sleep for most of the time.
 
 use std::{
     sync::{Arc, Mutex, PoisonError, mpsc},
@@ -20,23 +21,23 @@ use tokio::{
     time::{Instant, timeout_at},
 };
 
-/// A page of up to this many rows is ordinary work, unless it takes a search or the disk.
+/// A page of up to this many rows counts as a cheap read, unless it needs a search or disk access.
 pub const SHORT_PAGE: usize = 100;
-/// Reads that may wait or run. One more is refused.
+/// The maximum number of expensive reads that are queued or running. Further reads are refused as overloaded.
 const MAX_QUEUED: usize = 256;
-/// While the commit rate is high, a thread works for one part in so many of the time.
+/// While the commit rate is high, a thread for expensive reads works for only 1/`SHARE` of the time.
 const SHARE: u32 = 8;
-/// How much earlier idle time counts as rest, so that occasional reads never wait.
+/// The most idle time that is deducted from a thread's next sleep, so that occasional reads never wait.
 const MAX_CREDIT: Duration = Duration::from_millis(40);
-/// The longest rest after one piece of work.
+/// The longest time that a thread sleeps after one job.
 const MAX_REST: Duration = Duration::from_millis(200);
-/// Log entries per second from which the commit rate is high.
+/// The commit rate, in log entries per second, at or above which expensive reads are throttled.
 const HIGH_RATE: f64 = 50.0;
-/// The shortest time over which the rate is measured.
+/// The shortest interval over which the commit rate is measured.
 const RATE_WINDOW: Duration = Duration::from_millis(100);
 
-/// Whether a read is expensive: a search, a long list, a count, a list that is sorted or filtered without an index, or
-/// orders, the journal and sales, which come from the disk. So is the feed of changed items, which may scan them all.
+/// Whether a read is expensive. Expensive reads are searches, long lists, counts, lists that are sorted or filtered
+/// without an index, reads from disk (orders, the journal and sales), and the change feed, which may scan all items.
 pub fn is_bulk(scope: &ReadScope) -> bool {
     match scope {
         ReadScope::Items(query) if query.fuzzy || query.products.is_some() => true,
@@ -64,7 +65,8 @@ pub fn is_bulk(scope: &ReadScope) -> bool {
 
 type Job = Box<dyn FnOnce() + Send>;
 
-/// Runs expensive reads in the order of their arrival. Cheap to clone; its threads end with the last clone.
+/// A thread pool that runs expensive reads in arrival order. Cheap to clone; the threads end when the last clone is
+/// dropped.
 #[derive(Debug, Clone)]
 pub struct BulkPool {
     jobs: mpsc::Sender<Job>,
@@ -72,10 +74,11 @@ pub struct BulkPool {
 }
 
 impl BulkPool {
-    /// Starts a thread for every two processors. `revision` tells how far the store has come.
+    /// Starts one thread for every two processors. `revision` returns the store's current revision, from which the
+    /// commit rate is measured.
     ///
     /// # Panics
-    /// If the system has no thread left.
+    /// If the operating system cannot start a thread.
     pub fn start(revision: impl Fn() -> Revision + Clone + Send + 'static) -> Self {
         let processors = thread::available_parallelism().map_or(1, usize::from);
         Self::with_threads(if cfg!(feature = "simulation") { 0 } else { processors.div_ceil(2) }, revision)
@@ -110,7 +113,7 @@ impl BulkPool {
         timeout_at(deadline, done).await.map_err(|_| Refusal::Overloaded)
     }
 
-    /// Renders a response of so many rows: a short one at once, a long one in the pool.
+    /// Runs `work`, which renders a response of `rows` rows: directly for a short response, in the pool for a long one.
     ///
     /// # Errors
     /// As [`BulkPool::run`].
@@ -123,10 +126,11 @@ impl BulkPool {
         if rows <= SHORT_PAGE { Ok(work()) } else { self.run(deadline, work).await }
     }
 
-    /// Runs a further part of a response that has begun, and so cannot be refused. The caller bounds the number of such responses.
+    /// Runs `work` in the pool, bypassing the queue limit. This is for later parts of a response that has already
+    /// started and so cannot be refused. The caller must limit the number of such responses.
     ///
     /// # Panics
-    /// If `work` does.
+    /// If `work` panics.
     pub async fn resume<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> T {
         let (done, result) = oneshot::channel();
         let job = Box::new(move || {
@@ -134,7 +138,7 @@ impl BulkPool {
                 let _ = done.send(work());
             }
         });
-        // A simulation has no threads.
+        // In a simulation the pool has no threads, so the job runs here.
         if let Err(mpsc::SendError(job)) = self.jobs.send(job) {
             job();
         }
@@ -143,7 +147,7 @@ impl BulkPool {
 }
 
 fn serve(queue: &Mutex<mpsc::Receiver<Job>>, revision: impl Fn() -> Revision) {
-    // If the system refuses, the rests still bound the work.
+    // If the priority cannot be lowered, the sleeps between jobs still limit the load.
     crate::priority::lower();
     let next = || queue.lock().unwrap_or_else(PoisonError::into_inner).recv();
     let cpu_time = || Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap_or_default();
@@ -161,13 +165,14 @@ fn serve(queue: &Mutex<mpsc::Receiver<Job>>, revision: impl Fn() -> Revision) {
     }
 }
 
-/// When a thread may go on after work that took `used` of processor time. `previous` is the result for the work before.
+/// Returns when a thread may start its next job, after a job that took `used` of processor time. `previous` is this
+/// function's result for the previous job.
 fn end_of_rest(previous: Instant, now: Instant, used: Duration) -> Instant {
     let credit = now.saturating_duration_since(previous).min(MAX_CREDIT);
     (now + used * SHARE - credit).min(now + MAX_REST)
 }
 
-/// Tells whether the store commits so many writes that other work should yield.
+/// Measures whether the store commits so many writes per second that background work should yield.
 #[derive(Debug)]
 pub struct CommitRate {
     since: Instant,
@@ -176,12 +181,12 @@ pub struct CommitRate {
 }
 
 impl CommitRate {
-    /// Starts to measure at `revision`.
+    /// Starts measuring from the store's current `revision`.
     pub fn new(revision: Revision) -> Self {
         Self { since: Instant::now(), revision, is_high: false }
     }
 
-    /// Whether the rate was high of late. `revision` is the current one.
+    /// Whether the commit rate was high in the last measured interval. `revision` is the store's current revision.
     pub fn is_high(&mut self, revision: Revision) -> bool {
         let elapsed = self.since.elapsed();
         if elapsed >= RATE_WINDOW {

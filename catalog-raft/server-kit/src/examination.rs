@@ -1,5 +1,5 @@
-//! What `catalog-raft --rescue --examine` finds in a replica's folder. `cluster-config rescue` decides by it, and may be
-//! of another release. So fields are only added.
+//! The report of `catalog-raft --rescue --examine` on a replica's data folder. `cluster-config rescue` reads the report
+//! and may be from another release, so fields may be added but never changed or removed.
 
 use serde::{Deserialize, Serialize};
 
@@ -7,44 +7,47 @@ use crate::failed_entry::FailedEntry;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Examination {
-    /// The id of the replica's group, in hexadecimal digits. `None` if the folder has none yet.
+    /// The id of the replica's Raft group, in hexadecimal. `None` if the data folder has no group id yet.
     pub group: Option<String>,
-    /// The last entry that the replica itself had applied and stored.
+    /// The index of the last log entry that the replica had applied and stored.
     pub applied: u64,
-    /// The last entry of the log that can be read.
+    /// The position of the last readable entry in the replica's Raft log.
     pub last_log: LogPosition,
-    /// The revision of a backup from this folder.
+    /// The revision that a backup made from this data folder would have.
     pub revision: u64,
-    /// The entry that the examining program cannot apply. A backup ends before it.
+    /// The log entry that the examining program cannot apply, if any. A backup ends just before this entry.
     pub failed: Option<FailedEntry>,
-    /// The entry that the replica itself could not apply.
+    /// The log entry that the replica recorded as failed while it was running, if any.
     pub noted: Option<FailedEntry>,
-    /// The build that has used the folder last. `None` after 1.4.0 and earlier releases, which keep no such record.
+    /// The build that last used the data folder. `None` if that was release 1.4.0 or older, which do not record it.
     pub build: Option<BuildInUse>,
-    /// Why the folder may lack writes that its replica has confirmed.
+    /// Why the data folder may lack writes that the replica acknowledged. `None` if no damage was found.
     pub damage: Option<String>,
 }
 
-/// Ordered as Raft compares logs: the greater one has all committed entries of the other.
+/// The term and index of a log entry. Ordered as Raft compares logs: the log with the greater last position has all
+/// committed entries of the other log.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct LogPosition {
     pub term: u64,
     pub index: u64,
 }
 
-/// A build, and since when no other has used a folder.
+/// The build that uses a replica's data folder, and the point since which no other build has used the folder.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BuildInUse {
     pub build: String,
-    /// The end of the log at the build's first start.
+    /// The index of the last log entry when this build first started on the data folder.
     pub since_index: u64,
-    /// The time of that start, in milliseconds since the Unix epoch; 0 if the folder was empty.
+    /// When this build first started on the data folder, in milliseconds since the Unix epoch; 0 if the folder was
+    /// empty.
     pub since_ms: u64,
 }
 
 impl BuildInUse {
-    /// Whether no earlier build can have applied `entry` in this folder. The index alone does not show that: a leader
-    /// may apply an entry before its own log is synced, and then lose it with the power.
+    /// Whether this build was in use before `entry` was proposed, so that no earlier build can have applied the entry
+    /// in this folder. Comparing indexes is not enough: a leader may apply an entry before its own log is synced, and
+    /// then lose the entry in a power failure.
     pub fn predates(&self, entry: &FailedEntry) -> bool {
         self.since_index < entry.index && (self.since_ms < entry.time_ms || entry.time_ms == 0)
     }

@@ -1,13 +1,13 @@
-//! A log entry on which the rules panic, as replicas and recovery tools report it. Nothing here is personal data, so all
-//! of it may go into logs and bug reports.
+//! Describes a log entry that makes the store's rules panic, as replicas and recovery tools report it. These types hold
+//! no personal data, so they may go into logs and bug reports.
 //!
-//! Replicas store these types as JSON, and the programs of other releases read them. So fields are only added.
+//! Replicas store these types as JSON, and programs of other releases read them, so fields may only be added.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// The page of the manual that says what to do.
+/// The page of the manual that explains how to recover from a log entry that cannot be applied.
 pub const RUNBOOK: &str = "docs/operations/failed-entries.md";
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,14 +22,14 @@ pub struct FailedEntry {
     pub build: String,
     /// The source file, line and column of the panic.
     pub place: String,
-    /// The panic's message, without any text that it quotes.
+    /// The panic's message, with quoted text removed because it could be personal data.
     pub message: String,
     pub stage: Stage,
     /// The command that causes the panic, if one is known.
     pub command: Option<FailedCommand>,
 }
 
-/// The part of an entry's work in which the rules panicked.
+/// The stage of applying a log entry in which the rules panicked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Stage {
@@ -40,14 +40,15 @@ pub enum Stage {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FailedCommand {
-    /// Counted from 0 within the entry.
+    /// The command's position within its log entry, counted from 0.
     pub position: usize,
     /// The name of the action, such as `Buy`.
     pub kind: String,
     pub id: String,
-    /// A hash of the command's content, which is the same under any id.
+    /// A hash of the command's content. It does not depend on the command's id.
     pub fingerprint: String,
-    /// False for the commands that the leader makes by itself. It would soon make another, so blocking one is useless.
+    /// Whether a client sent the command. Blocking a command that the leader generated is useless, because the leader
+    /// would soon generate another.
     pub is_request: bool,
 }
 
@@ -57,8 +58,8 @@ impl FailedEntry {
         self.command.as_ref().filter(|command| command.is_request)
     }
 
-    /// Whether blocking a request may avoid the panic. After the commands, the rules finish work that any of them may
-    /// have begun, and only a recovery tool can find out which did.
+    /// Whether blocking a client's request may avoid the panic. A panic after the commands may come from work that any
+    /// of the commands started, and only a recovery tool can find out which command that was.
     pub fn may_be_caused_by_request(&self) -> bool {
         match &self.command {
             Some(command) => command.is_request,
@@ -87,7 +88,8 @@ impl fmt::Display for FailedEntry {
 
 impl std::error::Error for FailedEntry {}
 
-/// The line of `status` about the layout's `blocked_requests`. `lists` has the list of each replica.
+/// Returns the line that `status` prints about the layout's `blocked_requests`, or `None` if nothing is blocked.
+/// `lists` holds the blocked requests that each replica reports.
 pub fn blocked_line<'a>(lists: impl IntoIterator<Item = &'a [String]>) -> Option<String> {
     let blocked: std::collections::BTreeSet<&str> = lists.into_iter().flatten().map(String::as_str).collect();
     if blocked.is_empty() {

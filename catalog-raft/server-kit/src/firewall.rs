@@ -1,12 +1,13 @@
-//! Whether the tables of a machine's `firewall.nft` are loaded. A server may not ask the kernel, so the unit
-//! `catalog-store-firewall-watch` keeps a list of the loaded tables in a file, which systemd removes when that unit ends.
+//! Checks whether the tables of a machine's `firewall.nft` are loaded. A server is not permitted to query the kernel,
+//! so the unit `catalog-store-firewall-watch` lists the loaded tables in a file, which systemd removes when the unit
+//! stops.
 
 use std::{collections::BTreeSet, fs, io::ErrorKind, path::Path};
 
-/// The rules of the unit `catalog-store-firewall`.
+/// The file with the nftables rules that the unit `catalog-store-firewall` loads.
 const RULES: &str = "/etc/catalog-store/firewall.nft";
 const LOADED_TABLES: &str = "/run/catalog-store-firewall/tables";
-/// The table of the manual's example.
+/// The nftables table that the manual's example rules declare.
 const USUAL_TABLE: &str = "inet catalog_store";
 const FAMILIES: [&str; 6] = ["ip", "ip6", "inet", "arp", "bridge", "netdev"];
 
@@ -33,7 +34,8 @@ impl Firewall {
         [Self::Unused, Self::Loaded, Self::Missing].into_iter().find(|it| it.label() == label).unwrap_or(Self::Unknown)
     }
 
-    /// The state for a server that has read the file `layout`. It blocks.
+    /// Returns the firewall's state for a server whose layout file is `layout`: `Unused` unless that file is in
+    /// `/etc/catalog-store`. Does blocking file I/O.
     pub fn of_server(layout: &Path) -> Self {
         if layout.parent() != Path::new(RULES).parent() {
             return Self::Unused;
@@ -41,7 +43,7 @@ impl Firewall {
         Self::of_machine(fs::read_to_string(LOADED_TABLES).ok().as_deref())
     }
 
-    /// `listed` is the output of `nft list tables`, if that is known.
+    /// Returns the state of this machine's firewall. `listed` is the output of `nft list tables`, if available.
     pub fn of_machine(listed: Option<&str>) -> Self {
         match (fs::read_to_string(RULES), listed) {
             (Err(error), _) if error.kind() == ErrorKind::NotFound => Self::Unused,
@@ -54,7 +56,7 @@ impl Firewall {
         let wanted = tables(rules);
         let loaded = tables(listed);
         if wanted.is_empty() && !loaded.contains(USUAL_TABLE) {
-            // Its tables may be in a file that it includes.
+            // The rules declare no table themselves, but may include a file that does.
             Self::Unknown
         } else if wanted.is_subset(&loaded) {
             Self::Loaded

@@ -1,6 +1,6 @@
-//! Gives a program's `--help` its commands grouped by task, its global options under a heading of their own, and examples.
+//! Formats a program's `--help`: commands grouped by task, global options under their own heading, and examples.
 //!
-//! One table of examples yields both the groups and each command's examples, so no command can be listed without one.
+//! One table of examples defines both the groups and each command's examples, so every listed command has an example.
 
 use std::fmt::Write;
 
@@ -8,10 +8,10 @@ use clap::{Command, Parser};
 
 const GLOBAL_OPTIONS: &str = "Global options";
 
-/// The arguments of an example as they are typed in a shell, beginning with the command, and what they do.
+/// An example for `--help`: the arguments as typed in a shell, starting with the subcommand, and a description.
 pub type Example = (&'static str, &'static str);
 
-/// The commands for one kind of task. They are listed in the order of their first examples.
+/// A group of related commands in `--help`. The commands are listed in the order of their first examples.
 #[derive(Debug, Clone, Copy)]
 pub struct Group {
     pub title: &'static str,
@@ -26,7 +26,7 @@ impl Group {
     }
 }
 
-/// `program` with the help of `groups`. It parses the same command lines as before.
+/// Returns `program` with its help arranged by `groups`. Argument parsing is unchanged.
 pub fn grouped(program: Command, groups: &[Group]) -> Command {
     let name = program.get_name().to_owned();
     let template = template(&program, groups);
@@ -36,7 +36,8 @@ pub fn grouped(program: Command, groups: &[Group]) -> Command {
         .mut_subcommands(|command| with_examples(command, &name, &[], groups))
 }
 
-/// clap has only one heading for all commands, so the list is part of the template.
+/// Builds the help template. clap has only one heading for all commands, so the grouped list is written into the
+/// template.
 fn template(program: &Command, groups: &[Group]) -> String {
     let heading = program.get_styles().get_header();
     let literal = program.get_styles().get_literal();
@@ -57,7 +58,7 @@ fn template(program: &Command, groups: &[Group]) -> String {
     text + &format!("\n{heading}{GLOBAL_OPTIONS}:{heading:#}\n{{options}}{{after-help}}")
 }
 
-/// A command with subcommands shows the examples of them all. Its own closing text follows the examples.
+/// Adds examples to the help of `command`, including those of its subcommands, before any existing `after_help` text.
 fn with_examples(command: Command, program: &str, parents: &[&str], groups: &[Group]) -> Command {
     let name = command.get_name().to_owned();
     let heading = *command.get_styles().get_header();
@@ -82,10 +83,11 @@ fn visible(command: &Command) -> impl Iterator<Item = &Command> {
     command.get_subcommands().filter(|part| !part.is_hide_set())
 }
 
-/// For a program's tests: all examples, as its parser reads them.
+/// Parses every example with the program's parser and returns the results. For use in tests.
 ///
 /// # Errors
-/// If a visible command is not listed exactly once, a command or subcommand has no example, or an example does not parse.
+/// If a visible command is not listed exactly once, a command or subcommand has no example, or an example does not
+/// parse.
 pub fn check<T: Parser>(groups: &[Group]) -> Result<Vec<T>, String> {
     let program = T::command();
     let listed = Vec::from_iter(groups.iter().flat_map(Group::commands));
@@ -112,7 +114,7 @@ fn check_examples(command: &Command, parents: &[&str], groups: &[Group]) -> Resu
     visible(command).try_for_each(|part| check_examples(part, &path, groups))
 }
 
-/// The arguments that a shell passes on. Examples use only single quotes, and may end in a pipe or a redirection.
+/// Splits an example into arguments as a shell would. Supports only single quotes, and stops at a pipe or redirection.
 fn words(line: &str) -> Vec<String> {
     let mut words = vec![String::new()];
     let mut is_quoted = false;

@@ -1,5 +1,5 @@
-//! HTTP/1.1 connections of a server: accepts them up to a limit, shares the server fairly between them, closes idle ones, and shuts
-//! them down in order. Every request passes the server's [`Gate`].
+//! A server's HTTP/1.1 connections: accepts them up to a limit, shares the server fairly between them, closes idle
+//! connections, and shuts down gracefully. Every request passes through the server's [`Gate`].
 
 mod fairness;
 mod gate;
@@ -47,20 +47,21 @@ use self::{
 };
 use crate::{memory::Usage, metrics::Gauge};
 
-/// The pause after a connection could not be accepted, most likely for want of file descriptors.
+/// The pause after `accept` fails, which most likely means that the process is out of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
-/// How long a client may take for the handshake of TLS.
+/// How long a client may take to complete the TLS handshake.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The memory that is set aside for each connection. An idle one takes about 19 KiB without TLS.
+/// The memory budgeted for each connection. An idle connection uses about 19 KiB without TLS.
 const CONNECTION_BYTES: u64 = 32 << 10;
 
-/// What limits a server's connections.
+/// The limits on a server's HTTP connections.
 #[derive(Debug, Clone, Copy)]
 pub struct Limits {
-    /// Open at a time; further ones are answered 503.
+    /// The maximum number of open connections. Further connections get a 503 response.
     pub connections: usize,
-    /// How long a connection may be idle, or take to send a request's head. It is closed then, or up to a quarter later.
+    /// How long a connection may be idle or take to send a request's headers. The connection is closed after this time,
+    /// or up to 25% later.
     pub head: Duration,
 }
 
@@ -72,7 +73,7 @@ impl Open {
         self.0.count()
     }
 
-    /// Lets each finish its request, and returns when all are closed.
+    /// Lets each connection finish its current request, and returns when all connections are closed.
     pub async fn finish(self) {
         self.0.shutdown().await;
     }
@@ -84,8 +85,8 @@ impl std::fmt::Debug for Open {
     }
 }
 
-/// Serves what passes `gate` until `stop`, then closes the listener and returns the connections that are still open. `open`
-/// counts them meanwhile.
+/// Serves the requests that `gate` admits until `stop` completes. Then closes the listener and returns the connections
+/// that are still open. The gauge `open` tracks the number of open connections.
 pub async fn serve<S, B>(
     listener: TcpListener,
     service: S,
@@ -107,14 +108,14 @@ where
     let mut over_limit = OverLimit::new(limit);
     let mut http = http1::Builder::new();
     http.max_buf_size(MAX_HEAD);
-    // Dropped when no more connections are accepted, which ends handshakes too.
+    // This sender is dropped when the server stops accepting, which also cancels unfinished TLS handshakes.
     let is_accepting = watch::Sender::new(());
     let accepting = async {
         loop {
             let (socket, from) = match listener.accept().await {
                 Ok(accepted) => accepted,
                 Err(error) => {
-                    tracing::warn!(%error, "a connection could not be accepted");
+                    tracing::warn!(%error, "an HTTP connection could not be accepted: check the limit on open files");
                     sleep(ACCEPT_PAUSE).await;
                     continue;
                 }
@@ -192,13 +193,14 @@ where
     Open(connections)
 }
 
-/// Connections that there are file descriptors for: one in four is left to the server itself.
+/// The connection limit that the file descriptor limit allows. A quarter of the descriptors is reserved for other uses.
 fn file_limit() -> usize {
     let files = getrlimit(Resource::Nofile).current.and_then(|files| usize::try_from(files).ok());
     files.map_or(usize::MAX, |files| files / 4 * 3)
 }
 
-/// Connections that fit into half of the cgroup's memory. Beyond its limit, the kernel would kill the server.
+/// The number of connections that fit into half of the cgroup's memory limit. The kernel kills a server that exceeds
+/// the memory limit.
 fn memory_limit(usage: Option<Usage>) -> usize {
     usage.and_then(|usage| usize::try_from(usage.limit / 2 / CONNECTION_BYTES).ok()).unwrap_or(usize::MAX)
 }

@@ -1,4 +1,4 @@
-//! One HTTP request over a connection that the caller has opened, usually with the cluster's own TLS.
+//! Sends one HTTP request over a connection that the caller has opened, usually with the cluster's own TLS.
 
 use anyhow::anyhow;
 use catalog_net::Stream;
@@ -12,7 +12,7 @@ use hyper::{
 };
 use hyper_util::rt::TokioIo;
 
-/// The list of the demo's items fits.
+/// The maximum size of a response body. Large enough for the list of all the demo's items.
 const MAX_BODY_BYTES: usize = 16 << 20;
 
 #[derive(Debug)]
@@ -30,7 +30,7 @@ pub async fn get(stream: Stream, host: &str, path: &str, token: Option<&str>) ->
     send(stream, request.body(Full::default())?).await
 }
 
-/// The same for `POST path` with a JSON body and an idempotency key.
+/// Sends `POST path` with a JSON body and an idempotency key, and closes the connection. The caller sets the timeout.
 pub async fn post(stream: Stream, host: &str, path: &str, key: &str, body: Bytes) -> anyhow::Result<Answer> {
     let request = Request::post(path).header(HOST, host).header(CONTENT_TYPE, JSON).header(IDEMPOTENCY_KEY, key);
     send(stream, request.body(Full::new(body))?).await
@@ -38,7 +38,7 @@ pub async fn post(stream: Stream, host: &str, path: &str, key: &str, body: Bytes
 
 async fn send(stream: Stream, request: Request<Full<Bytes>>) -> anyhow::Result<Answer> {
     let (mut connection, driver) = http1::handshake(TokioIo::new(stream)).await?;
-    // The task ends with the connection. `send_request` reports its errors.
+    // The driver task ends when the connection closes. `send_request` reports the connection's errors.
     tokio::spawn(driver);
     let response = connection.send_request(request).await?;
     let status = response.status();

@@ -1,4 +1,5 @@
-//! What all servers and programs of the store share: arguments, log, listeners, HTTP connections, rights, metrics, and printing.
+//! Code shared by the store's servers and tools: arguments, logging, listeners, HTTP connections, rights, metrics and
+//! terminal output.
 
 pub mod agreement;
 pub mod archive_status;

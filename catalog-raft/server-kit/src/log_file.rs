@@ -1,5 +1,5 @@
-//! A file that is appended to and rotated by size, for the log and the audit log. Others may move, truncate or delete any of
-//! its files at any time.
+//! An append-only file that is rotated by size, for the log and the audit log. Other processes may move, truncate or
+//! delete the current and rotated files at any time.
 
 use std::{
     fs::{self, File, Metadata},
@@ -18,7 +18,7 @@ pub(crate) struct LogFile {
     path: PathBuf,
     max_bytes: u64,
     mode: u32,
-    /// Kept open, so that a server without free descriptors can still log.
+    /// The open file. It stays open so that a server that has run out of file descriptors can still log.
     open: Option<(File, Metadata)>,
 }
 
@@ -27,7 +27,7 @@ impl LogFile {
         Self { path, max_bytes, mode, open: None }
     }
 
-    /// The file that is at the path now, and its metadata.
+    /// Returns the file that is now at `path`, with its metadata. Reopens the path if the file was moved or deleted.
     pub fn current(&mut self) -> io::Result<&mut (File, Metadata)> {
         let open = self.open.take().zip(fs::metadata(&self.path).ok());
         let open = match open.filter(|((_, old), now)| (old.dev(), old.ino()) == (now.dev(), now.ino())) {
@@ -47,7 +47,8 @@ impl LogFile {
             name.push(format!(".{age}"));
             PathBuf::from(name)
         };
-        // Only up to the first gap, so that a rotation that keeps failing does not push out all old files.
+        // Shift the old files only up to the first unused number, so that repeated failed rotations do not delete them
+        // all.
         let gap = (1..FILES_KEPT).find(|age| !older(*age).exists()).unwrap_or(FILES_KEPT);
         (1..gap).rev().try_for_each(|age| fs::rename(older(age), older(age + 1)))?;
         fs::rename(&path, older(1))?;
@@ -56,12 +57,12 @@ impl LogFile {
 }
 
 impl Write for LogFile {
-    /// Writes all of `lines` or nothing: half a line would spoil the next one.
+    /// Writes all of `lines` or nothing, because a partial line would corrupt the next line.
     fn write(&mut self, lines: &[u8]) -> io::Result<usize> {
         let max_bytes = self.max_bytes;
         let mut current = self.current()?;
         if current.1.len() >= max_bytes {
-            // A file that is too long is better than lost lines. The next write tries again.
+            // If rotation fails, keep writing: an oversized file is better than lost lines. The next write retries.
             let _ = self.rotate();
             current = self.current()?;
         }

@@ -1,5 +1,5 @@
-//! The memory of a server: has the allocator return what is freed, and warns before the limit of the cgroup is reached. At that limit
-//! the kernel kills the process without a word.
+//! A server's memory: configures the allocator to return freed memory, and warns before the cgroup's limit is reached.
+//! At that limit the kernel kills the process, and the server can log nothing.
 
 use std::{
     fs,
@@ -8,39 +8,39 @@ use std::{
     time::Duration,
 };
 
-/// The options of jemalloc, which the servers allocate with. Without its own thread it returns freed memory only while the
-/// program keeps allocating, so a server at rest would keep a third more than it needs. Its thread caches hold the buffers
-/// of a batch of requests, and are trimmed less often than once for each batch.
+/// The options for jemalloc, the servers' allocator. Without a background thread, jemalloc returns freed memory only
+/// while the program keeps allocating, so an idle server would keep a third more than it needs. The thread caches are
+/// large enough for the buffers of a batch of requests, and are trimmed less than once per batch.
 #[allow(unsafe_code, reason = "jemalloc declares this symbol as a weak `const char *`, and reads a C string from it")]
 #[unsafe(export_name = "malloc_conf")]
 #[used]
 static ALLOCATOR_OPTIONS: &u8 = &b"background_thread:true,max_background_threads:1,dirty_decay_ms:1000,\
     tcache_nslots_small_min:64,tcache_gc_incr_bytes:524288\0"[0];
 
-/// The percentages of the limit at which a warning is logged, and below which the next one is possible.
+/// The percentage of the memory limit at which a warning is logged. It repeats only after use falls below `CLEAR_AT`.
 const WARN_AT: u64 = 80;
 const CLEAR_AT: u64 = 70;
-/// The pause between two checks with a limit, and without: one may be set later.
+/// The interval between memory checks. Without a limit, `CHECK_UNLIMITED` applies, because a limit may be set later.
 const CHECK: Duration = Duration::from_millis(250);
 const CHECK_UNLIMITED: Duration = Duration::from_secs(10);
-/// Version 1 of cgroups reports a number beyond this for no limit.
+/// cgroup v1 reports "no memory limit" as a number of at least this size.
 const UNLIMITED: u64 = 1 << 62;
 
-/// The bytes that are left below the memory limit around this process, if there is one.
+/// The bytes that this process's cgroup can still use before it reaches its memory limit. `None` without a limit.
 pub fn headroom() -> Option<u64> {
     Usage::now().map(|usage| usage.limit.saturating_sub(usage.used))
 }
 
-/// Bytes of a cgroup with a limit.
+/// The memory use and memory limit of a cgroup, in bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Usage {
-    /// Without the page cache, which the kernel can reclaim.
+    /// The bytes in use, excluding the page cache, which the kernel can reclaim.
     pub used: u64,
     pub limit: u64,
 }
 
 impl Usage {
-    /// Of the cgroup around this process that is closest to its limit; `None` if none has a limit.
+    /// The usage of whichever cgroup around this process is closest to its memory limit. `None` if none has a limit.
     pub fn now() -> Option<Self> {
         Self::read(&fs::read_to_string("/proc/self/cgroup").ok()?, Path::new("/sys/fs/cgroup"))
     }
@@ -53,7 +53,7 @@ impl Usage {
                 "memory" => (root.join("memory"), "memory.limit_in_bytes", ["total_rss", "total_shmem"]),
                 _ => return None,
             };
-            // A container may see only the lower part of its path, mounted as the root.
+            // Try each ancestor of the cgroup's path: a container may have only its own cgroup mounted, as the root.
             let folders = Path::new(path.trim_start_matches('/')).ancestors().map(|above| root.join(above));
             folders.filter_map(|folder| Self::of_folder(&folder, limit, counted)).max_by_key(|usage| usage.percent())
         };
@@ -73,10 +73,10 @@ impl Usage {
     }
 }
 
-/// Logs a warning whenever the memory in use comes near the limit, from a thread of its own.
+/// Starts a thread that logs a warning whenever memory use comes close to the cgroup's limit.
 pub fn watch_limit() {
     if let Err(error) = thread::Builder::new().name("memory".to_owned()).spawn(keep_checking) {
-        tracing::warn!("the memory limit is not watched: {error}");
+        tracing::warn!("cannot start the thread that warns of low memory: {error}; check the limit on threads");
     }
 }
 
@@ -85,8 +85,8 @@ fn keep_checking() {
     loop {
         let usage = Usage::now();
         let percent = usage.map_or(0, Usage::percent);
-        if let Some(Usage { used, limit }) = usage.filter(|_| percent >= WARN_AT && !is_logged) {
-            let [used, limit] = [used, limit].map(|bytes| bytes >> 20);
+        if percent >= WARN_AT && !is_logged {
+            let [used, limit] = usage.map(|usage| [usage.used >> 20, usage.limit >> 20]).unwrap_or_default();
             tracing::warn!(
                 "{used} MiB of memory are in use, {percent} % of the limit of {limit} MiB at which this server is killed: raise the limit"
             );

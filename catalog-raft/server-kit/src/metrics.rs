@@ -1,7 +1,7 @@
-//! What servers show at `/metrics`, as OpenMetrics text.
+//! Writes a server's `/metrics` page in the OpenMetrics text format.
 //!
-//! Each server counts in structs of its own and registers nothing: a simulation runs several servers in one process. Names, help
-//! texts and labels come up only when the page is written.
+//! Each server keeps its counters in its own structs, with no global registry, because a simulation runs several
+//! servers in one process. Names, help texts and labels are supplied only when the page is written.
 
 pub(crate) mod process;
 pub(crate) mod requests;
@@ -25,12 +25,12 @@ pub use prometheus_client::metrics::counter::Counter;
 /// The content type of [`text`].
 pub const CONTENT_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
-/// How many of something there are now.
+/// A gauge that counts the live guards returned by [`Gauge::enter`], such as one for each open connection.
 #[derive(Debug, Clone, Default)]
 pub struct Gauge(Arc<()>);
 
 impl Gauge {
-    /// Counts one more until the returned value is dropped.
+    /// Increments the gauge until the returned guard is dropped.
     #[must_use]
     pub fn enter(&self) -> Weak<()> {
         Arc::downgrade(&self.0)
@@ -66,8 +66,8 @@ impl<F: Fn(&mut Exposition<'_>) + Send + Sync + 'static> Collector for Written<F
     }
 }
 
-/// Takes a server's metrics, each under its whole name. Label values are written as they are, so they must have no quotes,
-/// backslashes or newlines.
+/// Writes the metrics of a `/metrics` page, each under its full name. Label values are not escaped, so they must not
+/// contain quotes, backslashes or newlines.
 #[derive(Debug)]
 pub struct Exposition<'a> {
     encoder: DescriptorEncoder<'a>,
@@ -75,12 +75,12 @@ pub struct Exposition<'a> {
 }
 
 impl Exposition<'_> {
-    /// A counter; its name ends in `_total`.
+    /// Writes a counter. `name` must end in `_total`.
     pub fn counter(&mut self, name: &str, help: &str, value: u64) {
         self.single(name, help, Some(ConstCounter::new(value)));
     }
 
-    /// Counters that differ in one label.
+    /// Writes one counter for each value of `label`.
     pub fn counters<'v>(
         &mut self,
         name: &str,
@@ -95,7 +95,7 @@ impl Exposition<'_> {
         self.single(name, help, Some(gauge(value)));
     }
 
-    /// Gauges that differ in one label.
+    /// Writes one gauge for each value of `label`.
     pub fn gauges<'v>(
         &mut self,
         name: &str,
@@ -106,17 +106,17 @@ impl Exposition<'_> {
         self.family(name, help, label, values.into_iter().map(|(of, value)| (of, gauge(value))));
     }
 
-    /// A gauge of a time, without a value if there is none now; its name ends in `_seconds`.
+    /// Writes a duration as a gauge, with no sample if `value` is `None`. `name` must end in `_seconds`.
     pub fn seconds(&mut self, name: &str, help: &str, value: impl Into<Option<Duration>>) {
         self.single(name, help, value.into().map(|value| ConstGauge::new(value.as_secs_f64())));
     }
 
-    /// A gauge of 0 or 1, which has no sample if the value is unknown.
+    /// Writes a gauge of 0 or 1, with no sample if `value` is `None`.
     pub fn flag(&mut self, name: &str, help: &str, value: Option<bool>) {
         self.single(name, help, value.map(|value| gauge(value.into())));
     }
 
-    /// A gauge of a number that may be infinite.
+    /// Writes a floating-point gauge, which may be infinite.
     pub fn number(&mut self, name: &str, help: &str, value: f64) {
         self.single(name, help, Some(ConstGauge::new(value)));
     }
@@ -125,7 +125,7 @@ impl Exposition<'_> {
         self.single(name, help, Some(values));
     }
 
-    /// Histograms that differ in one label.
+    /// Writes one histogram for each value of `label`.
     pub fn histograms<'v>(
         &mut self,
         name: &str,
@@ -136,7 +136,7 @@ impl Exposition<'_> {
         self.family(name, help, label, values);
     }
 
-    /// Gauges that are always 1, and whose labels carry the information; the name ends in `_info`.
+    /// Writes gauges whose value is always 1 and whose labels carry the information. `name` must end in `_info`.
     pub fn info<'v, const N: usize>(
         &mut self,
         name: &str,
@@ -146,12 +146,12 @@ impl Exposition<'_> {
         self.labeled(name, help, labels.into_iter().map(|labels| (labels, gauge(1))));
     }
 
-    /// One metric without labels, or none.
+    /// Writes a metric without labels. If `metric` is `None`, writes only the description.
     fn single<M: EncodeMetric + TypedMetric>(&mut self, name: &str, help: &str, metric: Option<M>) {
         self.put(name, help, M::TYPE, |encoder| metric.map_or(Ok(()), |metric| metric.encode(encoder)));
     }
 
-    /// One metric for each value of a label.
+    /// Writes one metric for each value of `label`.
     fn family<'v, M: EncodeMetric + TypedMetric>(
         &mut self,
         name: &str,
@@ -162,7 +162,7 @@ impl Exposition<'_> {
         self.labeled(name, help, metrics.into_iter().map(|(value, metric)| ([(label, value)], metric)));
     }
 
-    /// One metric for each set of labels.
+    /// Writes one metric for each set of labels.
     fn labeled<'l, 'v, M: EncodeMetric + TypedMetric, const N: usize>(
         &mut self,
         name: &str,
@@ -176,14 +176,14 @@ impl Exposition<'_> {
     }
 
     fn put(&mut self, name: &str, help: &str, kind: MetricType, write: impl FnOnce(MetricEncoder<'_>) -> fmt::Result) {
-        // The encoder puts the end of a counter's name back on.
+        // The encoder appends `_total` to a counter's name itself.
         let name = name.strip_suffix("_total").unwrap_or(name);
         let written = self.encoder.encode_descriptor(name, help, None, kind).and_then(write);
         self.result = self.result.and(written);
     }
 }
 
-/// The encoder takes signed numbers only.
+/// Converts `value` to a gauge. The encoder takes only signed integers, so the value saturates at `i64::MAX`.
 fn gauge(value: u64) -> ConstGauge {
     ConstGauge::new(i64::try_from(value).unwrap_or(i64::MAX))
 }

@@ -6,21 +6,22 @@ use cluster_config::hint::{TOOL, unit};
 
 #[derive(Debug, Clone, Copy)]
 pub struct Server<'a> {
-    /// Its name in the layout: `catalog-2`, `order-1`, `frontend-1`.
+    /// The server's name in the layout, such as `catalog-2`, `order-1` or `frontend-1`.
     pub name: &'a str,
-    /// `host:port`.
+    /// The server's address, as `host:port`.
     pub address: &'a str,
-    /// Whether it answers, even if only with an error.
+    /// Whether the server responds, even if only with an error.
     pub answers: bool,
-    /// Whether it is a replica that cannot apply a log entry.
+    /// Whether the server is a replica that has halted because it cannot apply a log entry.
     pub has_halted: bool,
 }
 
-/// Why nothing can be bought, in one sentence; `None` if orders work. `is_led` says whether a majority of the catalogs
-/// agrees on a leader, and `is_installed` whether the servers are services, even on loopback.
+/// Explains why nothing can be bought and what to do, or returns `None` if orders work. `is_led` is whether a majority
+/// of the replicas agrees on a leader. `is_installed` is whether the servers run as systemd services, even on loopback.
 pub fn explain(servers: &[Server<'_>], is_led: bool, is_installed: bool) -> Option<String> {
-    let of_kind = |kind: &str| servers.iter().filter(|server| server.name.starts_with(kind)).copied().collect();
-    let (catalogs, orders): (Vec<_>, Vec<_>) = (of_kind("catalog-"), of_kind("order-"));
+    let of_kind = |kind| Vec::from_iter(servers.iter().filter(|server| server.name.starts_with(kind)).copied());
+    let catalogs = of_kind("catalog-");
+    let orders = of_kind("order-");
     let all = catalogs.len();
     let needed = catalogs.len() / 2 + 1;
     let lost = down(&catalogs);
@@ -54,10 +55,9 @@ fn down<'a>(of: &[Server<'a>]) -> Vec<Server<'a>> {
     of.iter().filter(|server| !server.answers).copied().collect()
 }
 
-/// How to start these servers.
+/// Returns the advice on how to start the servers in `down`.
 pub fn start(down: &[Server<'_>], is_installed: bool) -> String {
-    let names: Vec<&str> = down.iter().map(|server| server.name).collect();
-    let names = names.join(", ");
+    let names = Vec::from_iter(down.iter().map(|server| server.name)).join(", ");
     let Some(elsewhere) = down.iter().find(|server| !is_here(server.address)) else {
         let units: Vec<_> = down.iter().map(|server| unit(server.name)).collect();
         let command = if is_installed { format!("systemctl start {}", units.join(" ")) } else { format!("{TOOL} up") };
@@ -70,7 +70,7 @@ pub fn start(down: &[Server<'_>], is_installed: bool) -> String {
     )
 }
 
-/// Whether the address is a loopback address. Such clusters are started with `make up`.
+/// Whether `address` is a loopback address. A cluster on loopback is normally started with `make up`.
 fn is_here(address: &str) -> bool {
     let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
     host == "localhost" || address.parse::<SocketAddr>().map(|at| at.ip()).is_ok_and(|ip: IpAddr| ip.is_loopback())

@@ -1,5 +1,5 @@
-//! What programs print, with control characters escaped. A program goes on when its reader has gone, as in
-//! `cluster-config status | head -1`: it finishes what it began, and the rest of the output is dropped.
+//! Terminal output of the tools, with control characters escaped. A closed pipe, as in `cluster-config status | head
+//! -1`, does not stop the program: it finishes its work, and the remaining output is dropped.
 
 use std::{
     fmt::Display,
@@ -11,16 +11,16 @@ use anyhow::anyhow;
 
 use crate::text::shown_lines;
 
-/// Why output could not be written, unless its reader had gone.
+/// The first error in writing to standard output. A closed pipe does not count.
 static FAILED: OnceLock<String> = OnceLock::new();
 
-/// Prints a line, or lines, as `println!` would.
+/// Prints to standard output like `println!`, but escapes control characters and does not panic on a closed pipe.
 #[macro_export]
 macro_rules! say {
     ($($what:tt)*) => { $crate::output::line(format_args!($($what)*)) };
 }
 
-/// Prints a line, or lines.
+/// Prints `text` and a newline to standard output, with control characters escaped. [`written`] reports failures.
 pub fn line(text: impl Display) {
     let text = text.to_string();
     match writeln!(io::stdout(), "{}", shown_lines(&text)) {
@@ -37,10 +37,10 @@ pub fn note(text: impl Display) {
     let _ = writeln!(io::stderr(), "{}", shown_lines(&text));
 }
 
-/// Whether all output could be written.
+/// Checks that all output reached standard output.
 ///
 /// # Errors
-/// When some of it was lost, unless its reader had gone.
+/// If a write failed for any reason other than a closed pipe.
 pub fn written() -> anyhow::Result<()> {
     match FAILED.get() {
         None => Ok(()),

@@ -1,4 +1,5 @@
-//! Finds out from the kernel what occupies a port of this machine: a program that listens there, or a connection whose local end it is.
+//! Reads the kernel's socket tables to find what occupies a local TCP port: a listening program, or the local end of a
+//! connection.
 
 use std::{
     fmt,
@@ -9,10 +10,11 @@ use std::{
 
 use crate::text::shown;
 
-/// How long to wait for a port that nobody listens at: the kernel keeps the local end of a closed connection for a minute.
+/// How long to wait for an occupied port that has no listener. The kernel keeps a closed connection's port for a
+/// minute.
 const CLOSING_TIMEOUT: Duration = Duration::from_secs(65);
 
-/// States of a socket, as the kernel numbers them in its tables of sockets.
+/// A TCP socket state, as numbered in `/proc/net/tcp`.
 const ESTABLISHED: u8 = 0x01;
 const LISTENS: u8 = 0x0a;
 const CLOSE_WAIT: u8 = 0x08;
@@ -20,13 +22,13 @@ const CLOSE_WAIT: u8 = 0x08;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Holder {
     state: u8,
-    /// Of the socket; 0 once no program has it any more.
+    /// The socket's inode; 0 once no process has the socket open.
     inode: u64,
 }
 
 impl Holder {
-    /// What keeps others from listening at `at`: a listener if there is one. The kernel does not list programs that have bound a
-    /// port and do not listen.
+    /// Finds the socket that prevents listening at `at`, preferring a listener. The kernel's tables omit sockets that
+    /// are bound but neither listening nor connected.
     pub fn of(at: SocketAddr) -> Self {
         let tables = ["/proc/thread-self/net/tcp", "/proc/thread-self/net/tcp6"]
             .map(|path| read_to_string(path).unwrap_or_default());
@@ -35,12 +37,11 @@ impl Holder {
         there.map(|(_, holder)| holder).max_by_key(|holder| (holder.listens(), holder.is_open())).unwrap_or_default()
     }
 
-    /// Whether it is useless to wait for the port any longer than `so_long`.
+    /// Whether to give up on the port after waiting `so_long`: true if a program listens there, or after the timeout.
     pub fn stays(&self, so_long: Duration) -> bool {
         self.listens() || so_long >= CLOSING_TIMEOUT
     }
 
-    /// Whether it is a program that listens.
     fn listens(&self) -> bool {
         self.state == LISTENS
     }
@@ -50,15 +51,15 @@ impl Holder {
         matches!(self.state, ESTABLISHED | LISTENS | CLOSE_WAIT)
     }
 
-    /// The name and id of the program, if this process may read them.
+    /// The name and pid of the process that owns the socket, if this process has permission to see them.
     fn program(&self) -> Option<String> {
         let socket = format!("socket:[{}]", self.inode);
         let has_it = |id: &u32| {
             let files = read_dir(format!("/proc/{id}/fd")).into_iter().flatten().flatten();
             files.filter_map(|file| read_link(file.path()).ok()).any(|file| file.as_os_str() == socket.as_str())
         };
-        let ids = read_dir("/proc").ok()?.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok());
-        let id = ids.filter(|_| self.inode != 0).find(has_it)?;
+        let mut ids = read_dir("/proc").ok()?.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok());
+        let id = if self.inode == 0 { return None } else { ids.find(has_it)? };
         let name = read_to_string(format!("/proc/{id}/comm")).ok()?;
         Some(format!("{}, pid {id}", shown(name.trim_end())))
     }
@@ -75,25 +76,22 @@ impl fmt::Display for Holder {
     }
 }
 
-/// Parses a line of the table: the local address of a socket, and its state.
+/// Parses a line of `/proc/net/tcp` or `tcp6` into the socket's local address, state and inode.
 fn socket(line: &str) -> Option<(SocketAddr, Holder)> {
     let mut fields = line.split_ascii_whitespace();
     let (ip, port) = fields.nth(1)?.split_once(':')?;
     let state = u8::from_str_radix(fields.nth(1)?, 16).ok()?;
     let inode = fields.nth(5)?.parse().ok()?;
-    // Words of four bytes in the order of the network, each printed as a number of this processor.
+    // The address consists of 4-byte words in network order, each printed as a native-endian hexadecimal number.
     let word = |at: usize| Some(u32::from_str_radix(ip.get(at * 8..at * 8 + 8)?, 16).ok()?.to_ne_bytes());
     let ip = match ip.len() {
         8 => IpAddr::from(word(0)?),
-        _ => {
-            let words = [word(0)?, word(1)?, word(2)?, word(3)?];
-            IpAddr::from(<[u8; 16]>::try_from(words.concat()).ok()?).to_canonical()
-        }
+        _ => IpAddr::from(<[u8; 16]>::try_from([word(0)?, word(1)?, word(2)?, word(3)?].concat()).ok()?).to_canonical(),
     };
     Some((SocketAddr::new(ip, u16::from_str_radix(port, 16).ok()?), Holder { state, inode }))
 }
 
-/// Whether a port taken at `a` is taken at `b` too.
+/// Whether a port that is bound at address `a` conflicts with the same port at address `b`.
 fn overlap(a: IpAddr, b: IpAddr) -> bool {
     let all = [IpAddr::V4(Ipv4Addr::UNSPECIFIED), IpAddr::V6(Ipv6Addr::UNSPECIFIED)];
     a == b.to_canonical() || all.contains(&a) || all.contains(&b)

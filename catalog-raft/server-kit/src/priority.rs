@@ -1,4 +1,5 @@
-//! Lowers the priority of threads for expensive reads, snapshots and indexes, so that orders come first when cores are few.
+//! Lowers the priority of the threads for expensive reads, snapshots and indexes, so that orders come first when the
+//! processors are busy.
 
 use std::sync::Once;
 
@@ -7,13 +8,15 @@ use rustix::{
     thread::gettid,
 };
 
-/// The `nice` value of such threads.
+/// The `nice` value of background threads.
 const LOW_PRIORITY: i32 = 10;
 
-/// Gives this thread a low priority. It must not hold anything that others wait for. The first failure is logged.
+/// Lowers the calling thread's priority. The thread must not hold locks that other threads wait for. Only the first
+/// failure is logged.
 pub fn lower() {
     static WARNING: Once = Once::new();
-    // On Linux each thread has a priority of its own. One that is lower already stays: raising it needs a privilege.
+    // On Linux each thread has its own priority. An already lower priority is kept, because raising it needs a
+    // privilege.
     let thread = Some(gettid());
     if getpriority_process(thread).is_ok_and(|nice| nice >= LOW_PRIORITY) {
         return;

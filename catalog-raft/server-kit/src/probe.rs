@@ -1,4 +1,4 @@
-//! Asks servers over HTTP whether they are ready and how they are. It never looks at processes.
+//! Queries servers over HTTP for their readiness and status. This module never inspects processes.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -18,17 +18,16 @@ use crate::{
     security::transport,
 };
 
-/// How long a server may take to tell its status, two round trips included.
+/// The timeout of a status request, including two network round trips.
 pub const STATUS_TIMEOUT: Duration = Duration::from_millis(400);
-/// How long a server may take to say whether it is ready. A front end looks for a quorum for one second before it says
-/// why it is not.
+/// The timeout of a readiness request. A front end waits one second for a quorum before it reports why it is not ready.
 const READY_TIMEOUT: Duration = Duration::from_millis(1_500);
 
 /// The fields of a catalog's `GET /v1/status` that the tools use.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Status {
     pub role: String,
-    /// The leader, if the replica knows one.
+    /// The leader's id, if the replica knows of a leader.
     pub leader: Option<u64>,
     pub term: u64,
     /// Index of the last log entry.
@@ -37,50 +36,47 @@ pub struct Status {
     pub committed: u64,
     /// Index of the last entry applied.
     pub applied: u64,
-    /// Hash over the state at `applied`.
+    /// The hash of the replica's state at the revision `applied`.
     pub state_hash: String,
-    /// The voters. Empty before the group is founded.
+    /// The ids of the Raft group's voters. Empty before the group is initialized.
     #[serde(default, skip_serializing)]
     pub voters: Vec<u64>,
-    /// What an operator should mend.
+    /// Problems that an operator should fix.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
-    /// The ids and fingerprints of the requests that it refuses.
+    /// The ids and fingerprints of the requests that the replica refuses: the layout's `blocked_requests`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub blocked_requests: Vec<String>,
-    /// The entry at which it has halted.
+    /// The log entry that the replica could not apply, if it has halted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failed_entry: Option<crate::failed_entry::FailedEntry>,
-    /// With `failed_entry`: the code of the operator's next step.
+    /// A code for what the operator should do next. Set only together with `failed_entry`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next_step: Option<String>,
-    /// How far the archive has come, if there is one.
+    /// The progress of the archive (the continuous backup), if one is configured.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub archive: Option<crate::archive_status::ArchiveStatus>,
 }
 
-/// Sends `GET path` to the plain server at `address`. Returns `None` if there is no answer within `time_limit`. Each request
-/// has its own connection and closes it, so that no open connection blocks the port of a server that is restarted.
+/// Sends `GET path` to `address` without TLS. Returns `None` if there is no response within `time_limit`. Each request
+/// opens and closes its own connection, so that no open connection blocks the port of a restarting server.
 pub async fn get(address: &str, path: &str, time_limit: Duration) -> anyhow::Result<Option<Answer>> {
-    timeout(time_limit, exchange(&Transport::default(), "", address, path))
-        .await
-        .map_or(Ok(None), |answer| answer.map(Some))
+    timeout(time_limit, exchange(&Transport::default(), "", address, path)).await.ok().transpose()
 }
 
-/// The same for a node of a cluster, with TLS if that has it.
+/// Sends `GET path` to the layout's server `node`, with TLS if the layout has it. Returns `None` after a timeout.
 async fn ask(layout: &Layout, node: &str, path: &str, time_limit: Duration) -> anyhow::Result<Option<Answer>> {
     let (_, address) = layout.http_addresses().find(|(name, _)| *name == node).context("not in the layout")?;
-    // A machine without a replica has only the certificates of its own servers.
+    // Fall back to the server's own certificate: a machine without a replica has no certificate for tools.
     let transport = transport::of_tool(layout).or_else(|error| transport::of(layout, node).map_err(|_| error))?;
-    let answer = timeout(transport.connect_timeout(time_limit), exchange(&transport, node, address, path)).await;
-    answer.map_or(Ok(None), |answer| answer.map(Some))
+    timeout(transport.connect_timeout(time_limit), exchange(&transport, node, address, path)).await.ok().transpose()
 }
 
 pub async fn ready(layout: &Layout, node: &str) -> Result<(), String> {
     succeeds(layout, node, "/readyz").await
 }
 
-/// Whether the catalog `node` answers searches. After a start it does so later than it answers everything else.
+/// Checks that the replica `node` can serve searches, which after a start takes longer than for other requests.
 pub async fn search_ready(layout: &Layout, node: &str) -> Result<(), String> {
     succeeds(layout, node, "/v1/items?topic=any&limit=1").await
 }
@@ -88,7 +84,7 @@ pub async fn search_ready(layout: &Layout, node: &str) -> Result<(), String> {
 async fn succeeds(layout: &Layout, node: &str, path: &str) -> Result<(), String> {
     match ask(layout, node, path, READY_TIMEOUT).await {
         Ok(Some(answer)) if answer.status.is_success() => Ok(()),
-        // With roles and without TLS this program has no way to prove who it is.
+        // With `[roles]` but without TLS this program cannot authenticate, so a 401 counts as ready.
         Ok(Some(answer)) if answer.status == StatusCode::UNAUTHORIZED => Ok(()),
         Ok(Some(answer)) => Err(why(&answer.text)),
         Ok(None) => Err("no answer yet".into()),
@@ -101,25 +97,25 @@ async fn succeeds(layout: &Layout, node: &str, path: &str) -> Result<(), String>
     }
 }
 
-/// Status of the catalog `node`, if it answers.
+/// The status of the replica `node`, or `None` if it does not respond.
 pub async fn status(layout: &Layout, node: &str) -> Option<Status> {
     get_json(layout, node, "/v1/status").await
 }
 
-/// The JSON document at `path`, if it arrives in time.
+/// Fetches and parses the JSON at `path` on `node`. Returns `None` on any error or timeout.
 async fn get_json<T: DeserializeOwned>(layout: &Layout, node: &str, path: &str) -> Option<T> {
     let answer = ask(layout, node, path, STATUS_TIMEOUT).await.ok()??;
-    serde_json::from_str(&answer.text).ok().filter(|_| answer.status.is_success())
+    if answer.status.is_success() { serde_json::from_str(&answer.text).ok() } else { None }
 }
 
-/// Names of the catalogs that the front end `node` knows, if it answers.
+/// The names of the replicas that the front end `node` knows of, or `None` if it does not respond.
 pub async fn catalogs_seen_by(layout: &Layout, node: &str) -> Option<BTreeSet<String>> {
     let cluster: serde_json::Value = get_json(layout, node, "/v1/cluster").await?;
     let catalogs = cluster.get("catalogs")?.as_array()?.iter();
     catalogs.map(|catalog| catalog.get("node")?.as_str().map(str::to_owned)).collect()
 }
 
-/// Status of each catalog that answers, by name. Only those are asked for which `may_answer` holds.
+/// The status of each replica that responds, by name. Replicas for which `may_answer` is false are not queried.
 pub async fn statuses(layout: &Layout, may_answer: impl Fn(&str) -> bool) -> BTreeMap<String, Status> {
     let requests = layout.catalogs.iter().map(|node| async {
         let status = if may_answer(&node.name) { status(layout, &node.name).await } else { None };
@@ -132,7 +128,7 @@ async fn exchange(transport: &Transport, node: &str, address: &str, path: &str) 
     http_client::get(transport.connect(node, address).await?.0, address, path, None).await
 }
 
-/// The reason in the body of a refusal: `error`, `detail` or `why` of a JSON document, otherwise the whole text.
+/// Extracts the reason from an error response: the JSON field `error`, `detail` or `why`, or else the whole body.
 fn why(body: &str) -> String {
     let document: serde_json::Value = serde_json::from_str(body).unwrap_or_default();
     let reason = ["error", "detail", "why"].iter().find_map(|field| document.get(field)?.as_str());
@@ -148,7 +144,7 @@ pub fn leader(statuses: &BTreeMap<String, Status>) -> Option<(&str, &Status)> {
     leaders.max_by_key(|(_, status)| status.term).map(|(name, status)| (name.as_str(), status))
 }
 
-/// The leader, if a majority of all `voters` agrees that it leads in its term.
+/// The leader's name, if a majority of the `voters` replicas reports the same leader and term.
 pub fn agreed_leader(statuses: &BTreeMap<String, Status>, voters: usize) -> Option<&str> {
     let (name, leads) = leader(statuses)?;
     let agree = |status: &&Status| status.term == leads.term && status.leader == leads.leader;

@@ -1,4 +1,4 @@
-//! What keeps strangers out of a server: its certificates, the tokens of its clients, and its audit log.
+//! A server's access control: its certificates, its clients' tokens, and its audit log.
 
 pub mod audit;
 pub mod inspect;
@@ -40,18 +40,19 @@ use crate::{
     version,
 };
 
-/// The security of one server. The default has none.
+/// The certificates, tokens and audit log of one server. The default value has none of them.
 #[derive(Debug, Default)]
 pub struct Security {
-    /// How it connects and is connected to.
+    /// How the server opens and accepts connections: with or without TLS.
     pub transport: Transport,
     pub audit: Audit,
-    /// The replicas whose certificates it refuses.
+    /// The removed replicas, whose certificates this server refuses.
     pub retired: Retired,
-    /// Counted here because all listeners of a server and its `/metrics` share this value.
+    /// The HTTP request metrics. They are kept here because a server's listeners and its `/metrics` all share
+    /// `Security`.
     pub(crate) requests: Requests,
     pub(crate) tokens: Option<Tokens>,
-    /// The digest of the settings with which it has started.
+    /// The digest of the layout settings with which the server started.
     settings: Option<String>,
     reachability: Reachability,
     reloads: Reloads,
@@ -59,7 +60,7 @@ pub struct Security {
 }
 
 impl Security {
-    /// Reads the certificates and tokens of `node`, and reads them again whenever they change.
+    /// Loads the certificates and tokens of the server `node`, and starts a thread that reloads them when they change.
     pub fn start(layout: &Layout, node: &str, run_dir: &Path) -> anyhow::Result<Arc<Self>> {
         let settings = Some(crate::server::settings_digest(layout, node));
         if layout.tls.is_none() && layout.roles.is_none() {
@@ -92,7 +93,7 @@ impl Security {
         Ok(security)
     }
 
-    /// Notes a connection that failed before its first request, if a certificate was the reason.
+    /// Logs a failed TLS handshake if a certificate was the cause. Other failures are ignored.
     pub fn handshake_failed(&self, from: SocketAddr, error: &io::Error) {
         if is_refusal_by_peer(error) {
             if self.refusals.is_new("a client", &error.to_string(), Instant::now()) {
@@ -103,10 +104,10 @@ impl Security {
         }
     }
 
-    /// Notes that a server or an operator was refused, or somebody who claims to be one.
+    /// Logs and audits that `actor`, who is or claims to be a server or an operator, was not allowed to do `what`.
     pub fn refused(&self, actor: &Actor, what: &str, why: &str) {
         let who = format!("{} at {}", actor.who, actor.from.ip());
-        // The error of a certificate that has expired goes on with the present second.
+        // The error for an expired certificate includes the current time. Cut that off, so that repeats are recognized.
         let kind = why.split("verification time").next().unwrap_or(why);
         if self.refusals.is_new(&who, kind, Instant::now()) {
             tracing::warn!("refused {who} to {what}: {why}");
@@ -114,15 +115,15 @@ impl Security {
         self.audit.refusal(actor, what, None, why);
     }
 
-    /// Writes the metrics that all servers have. Their names begin with `server` or `process`.
+    /// Writes the metrics that all servers have. Their names start with the prefix `server`, or with `process`.
     pub fn metrics(&self, server: &str, page: &mut Exposition<'_>) {
         let build = [("version", version::RELEASE), ("commit", version::commit().unwrap_or("unknown"))];
         page.info(&format!("{server}_build_info"), "The version of this program.", [build]);
-        let settings = self.settings.as_deref().map(|digest| [("digest", digest)]);
+        let help = "A digest of the layout's settings that this server has started with.";
         page.info(
             &format!("{server}_settings_info"),
-            "A digest of the layout's settings that this server has started with.",
-            settings,
+            help,
+            self.settings.as_deref().map(|digest| [("digest", digest)]),
         );
         self.reachability.write(&self.transport, server, page);
         process::write(page);
@@ -130,11 +131,8 @@ impl Security {
         self.reloads.write(server, page);
         report::write(self, server, page);
         token_report::write(self.tokens.as_ref(), server, page);
-        page.counter(
-            &format!("{server}_audit_lost_total"),
-            "Audit lines that could not be written.",
-            self.audit.lost(),
-        );
+        let help = "Audit lines that could not be written.";
+        page.counter(&format!("{server}_audit_lost_total"), help, self.audit.lost());
         let help = "Log messages that were dropped because the log file or standard error did not keep up.";
         page.counter(&format!("{server}_log_lost_total"), help, crate::server::lost_log_messages());
     }
@@ -144,7 +142,8 @@ impl Security {
         self.certificate_fault().or_else(|| waits.then(|| removed_tokens::UNKNOWN.to_owned()))
     }
 
-    /// Why other servers refuse this one's certificate now. Connections that are open hide that until they break.
+    /// Why other servers would now refuse this server's certificate. Open connections hide the problem until they
+    /// break.
     fn certificate_fault(&self) -> Option<String> {
         let why = self.transport.credentials()?.configs().validity.check(SystemTime::now()).err()?;
         Some(format!("this server's certificate is not valid: {why}; run catalogctl cert renew"))

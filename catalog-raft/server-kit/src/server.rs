@@ -1,4 +1,4 @@
-//! What all servers share as processes: arguments, log file, listeners, signals.
+//! Process-level code that all servers share: arguments, log file, listeners and signals.
 
 mod check;
 mod check_config;
@@ -39,7 +39,7 @@ pub struct Args {
     /// The id of this server in the layout.
     #[arg(short = 'i', long = "instance", default_value_t = 1, env = "CATALOG_STORE_INSTANCE")]
     pub instance: u64,
-    /// Where data and logs live: `<run-dir>/<node>/` and `<run-dir>/<node>.log`.
+    /// The folder for data and logs: `<run-dir>/<node>/` and `<run-dir>/<node>.log`.
     #[arg(long = "run-dir", default_value = "run", env = "CATALOG_STORE_RUN_DIR")]
     pub run_dir: PathBuf,
     /// Also logs to standard error when that is not a terminal, for systemd and containers.
@@ -48,13 +48,14 @@ pub struct Args {
     /// Writes the audit log to standard output instead of files, for containers.
     #[arg(long)]
     pub audit_stdout: bool,
-    /// Only asks the running server whether it is ready: prints the response, and exits with 0 if it is.
+    /// Checks whether the running server is ready, instead of starting one. Prints its response, and exits with 0 if
+    /// so.
     #[arg(long)]
     pub check: bool,
     /// Only validates the layout, certificates and tokens, and exits with 0 if they are usable.
     #[arg(long, conflicts_with = "check")]
     pub check_config: bool,
-    /// For cluster-config dev: serves the routes for tests, and removes the run folder when standard input ends.
+    /// Used by cluster-config dev: serves the routes for tests, and removes the run folder when standard input closes.
     #[arg(long, hide = true)]
     pub dev_store: bool,
 }
@@ -70,13 +71,14 @@ impl Args {
         Ok(layout)
     }
 
-    /// The arguments of this process, the server `program`. Exits if they are wrong, or ask for help or the version.
+    /// Parses the arguments of the server `program`. Exits if they are invalid, or if they request the help or the
+    /// version.
     pub fn of_process(program: &'static str) -> Self {
         arguments::parse(Self::command().name(program))
     }
 }
 
-/// The exit code of the server `program`. Prints the error if there is one.
+/// Converts the result of the server `program` to its exit code, and prints the error, if any.
 pub fn ended(program: &str, result: anyhow::Result<()>) -> ExitCode {
     match result {
         Ok(()) => ExitCode::SUCCESS,
@@ -87,17 +89,18 @@ pub fn ended(program: &str, result: anyhow::Result<()>) -> ExitCode {
     }
 }
 
-/// The runtime of a server whose tasks never block, with as many threads as the layout says.
+/// Builds the Tokio runtime for a server whose tasks never block, with the layout's number of threads.
 pub fn runtime(layout: &Layout) -> std::io::Result<Runtime> {
     match threads(layout) {
-        // A thread of the multi-threaded runtime has a queue of 256 tasks. With more busy clients than that, some wait until others
-        // have been served several times.
+        // Avoid the multi-threaded runtime for one thread: its local queue holds 256 tasks, and with more busy clients
+        // than that, some would wait while others are served several times.
         1 => Builder::new_current_thread().enable_all().build(),
         _ => blocking_runtime(layout),
     }
 }
 
-/// The same for tasks that block for a while: another thread takes over their thread's tasks.
+/// Builds a multi-threaded Tokio runtime for a server whose tasks may block: another thread then takes over the blocked
+/// thread's tasks.
 pub fn blocking_runtime(layout: &Layout) -> std::io::Result<Runtime> {
     Builder::new_multi_thread().worker_threads(threads(layout)).enable_all().build()
 }
@@ -107,11 +110,11 @@ fn threads(layout: &Layout) -> usize {
     if layout.threads == 0 { (processors / 2).max(1) } else { layout.threads }
 }
 
-/// Raises the limit of open files to what the system allows: each connection is one, and a server that has none left cannot open
-/// its own files.
+/// Raises the limit on open files to the hard limit. Each connection needs a file descriptor, and a server without free
+/// descriptors cannot open its own files.
 pub fn raise_file_limit() {
     let limit = getrlimit(Resource::Nofile);
     if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, maximum: limit.maximum }) {
-        tracing::warn!("the limit of open files stays at {:?}: {error}", limit.current);
+        tracing::warn!("cannot raise the limit of open files from {:?}: {error}; use ulimit -n", limit.current);
     }
 }

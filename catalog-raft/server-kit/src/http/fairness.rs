@@ -1,9 +1,10 @@
-//! Shares a server fairly between its connections, however many requests a client sends at once.
+//! Shares a server fairly between its connections, however many requests a client pipelines.
 //!
-//! hyper answers up to 16 requests that came together before any other task runs. When hundreds of clients each sent thousands, buys
-//! took more than a second, and replicas whose heartbeats waited held elections. Here a connection answers one request each time
-//! its task runs, and further ones wait in a queue that lets one go at a time: a buy takes many steps, and would otherwise wait
-//! for all these connections at each.
+//! hyper handles up to 16 pipelined requests before any other task runs. With hundreds of clients that each pipeline
+//! thousands of requests, purchases would take over a second and delayed heartbeats would cause elections. So a
+//! connection handles one request each time its task is polled, and its further requests wait in a server-wide queue
+//! that releases one at a time. Without that queue, each of a purchase's many steps would wait for all these
+//! connections.
 
 use std::{
     future::poll_fn,
@@ -19,17 +20,18 @@ use futures::{FutureExt, future::Either};
 use hyper::{Request, body::Incoming, service::Service};
 use tokio::{sync::Mutex, task::yield_now, time::timeout};
 
-/// How long a request waits for others at most: a client that sends two at once is not to wait for those that send thousands.
+/// The longest time that a pipelined request waits in the queue, so that a client that pipelines two requests is not
+/// held up by clients that pipeline thousands.
 const LONGEST_WAIT: Duration = Duration::from_secs(1);
 
-/// Where the connections of a server wait that have more than one request to answer.
+/// The server-wide queue in which connections with pipelined requests wait for their turn.
 pub(super) type Queue = Arc<Mutex<()>>;
 
-/// One connection's share of the server.
+/// Limits one connection to one request per poll of its task, so that pipelining cannot starve other connections.
 #[derive(Debug, Clone)]
 pub(super) struct ConnectionFairness {
     queue: Queue,
-    /// Whether a request was answered since the connection's task began to run.
+    /// Whether the connection has already produced a response during the current poll of its task.
     has_answered: Arc<AtomicBool>,
 }
 
@@ -38,7 +40,8 @@ impl ConnectionFairness {
         Self { queue: queue.clone(), has_answered: Arc::default() }
     }
 
-    /// Has `service` answer a request, after others if the connection has answered one since its task began to run.
+    /// Passes `request` to `service`. If the connection has already produced a response during the current poll of its
+    /// task, the request first waits for other tasks to run.
     pub fn answer<S>(
         &self,
         service: &S,
@@ -51,7 +54,7 @@ impl ConnectionFairness {
         let answering = if has_answered.load(Relaxed) {
             let queue = self.queue.clone();
             let service = service.clone();
-            // Boxed because few requests wait, and each would have to keep room for it.
+            // Boxed because few requests wait, and otherwise every request's future would need room for this one.
             Either::Right(Box::pin(async move {
                 let _ = timeout(LONGEST_WAIT, let_others_run(queue)).await;
                 service.call(request).await
@@ -62,7 +65,7 @@ impl ConnectionFairness {
         answering.inspect(move |_| has_answered.store(true, Relaxed))
     }
 
-    /// Drives the connection whose requests are answered so.
+    /// Runs `connection` to completion, and resets its allowance of one response at each poll.
     pub async fn drive<C: Future>(&self, connection: C) -> C::Output {
         let mut connection = pin!(connection);
         poll_fn(|cx| {

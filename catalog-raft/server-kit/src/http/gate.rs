@@ -1,6 +1,6 @@
-//! What every request passes before a route sees it, so that no server and no route can forget it: writes from web pages of other
-//! sites are refused, and pages of the origins that the layout allows may read answers (CORS). `origins` decides that.
-//! Then `rights` decides whether the sender may do this, and the audit log hears of it.
+//! The checks that every HTTP request passes before routing, so that no server or route can omit them. The `origins`
+//! module refuses writes from web pages of other sites, and lets pages of allowed origins read responses (CORS). Then
+//! the `rights` module checks the sender's rights, and the request is recorded in the audit log.
 
 use std::{
     convert::Infallible,
@@ -45,19 +45,19 @@ use crate::security::{
     audit::{self, Line},
 };
 
-/// The code of a refusal of a plain connection.
+/// The error code for an unencrypted connection to a port that requires TLS.
 const TLS_NEEDED: &str = "tls-needed";
-/// The codes of all refusals that are made here.
+/// The error codes of the refusals that the gate counts for the metrics.
 const CODES: [&str; 6] = [FETCHED_AHEAD, FOREIGN_PAGE, NOT_PERMITTED, RATE_EXCEEDED, TLS_NEEDED, TOKEN_NEEDED];
 
-/// The log says at most this often that pages are refused: a page may send many requests a second.
+/// The minimum interval between log lines about refused cross-site requests. A page may send many requests a second.
 const LOG_EVERY: Duration = Duration::from_secs(60);
-/// How long the body of a refused request is read.
+/// How long the server reads and discards the body of a refused request.
 const BODY_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long a browser remembers what a page may send, in seconds. None remembers it longer.
+/// How long a browser may cache a CORS preflight response, in seconds. No browser caches one for longer.
 const PREFLIGHT_AGE: HeaderValue = HeaderValue::from_static("7200");
 
-/// The gate of a server. Cheap to clone.
+/// Checks the origin and rights of each HTTP request before routing, and writes the audit log. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Gate(Arc<State>);
 
@@ -73,8 +73,9 @@ struct State {
 }
 
 impl Gate {
-    /// The gate of a server with this layout. `servers_route` is a path that other servers use. On a plain connection they cannot
-    /// prove who they are, so there it is as open as a replica's peer port.
+    /// Creates the gate for a server with this layout. `servers_route` is a path that the store's other servers call.
+    /// Without TLS they cannot authenticate, so on unencrypted connections that path is open to anyone, like a
+    /// replica's peer port.
     pub fn new(layout: &Layout, security: Arc<Security>, servers_route: Option<&'static str>) -> Self {
         Self(Arc::new(State {
             origins: Origins::of(layout),
@@ -96,12 +97,12 @@ impl Gate {
         &self.0.request_log
     }
 
-    /// How many requests were refused here, by the code of the refusal.
+    /// The number of requests that the gate has refused, by error code.
     pub fn refusals(&self) -> impl Iterator<Item = (&'static str, u64)> {
         CODES.into_iter().zip(self.0.refusals.iter().map(Counter::get))
     }
 
-    /// The same service behind the gate, for the connection of `caller`.
+    /// Wraps `service` so that each request on the connection of `caller` passes the gate's checks first.
     pub(super) fn before<S, B>(
         &self,
         service: S,
@@ -161,13 +162,14 @@ impl Gate {
         })
     }
 
-    /// Checks the rights of a request, and tells its route who sent it.
-    /// Returns the beginning of its audit line, if it is to have one.
+    /// Checks the sender's rights, and adds the sender's identity to the request's extensions. Returns the unfinished
+    /// audit line if the request must be audited.
     fn admit(&self, caller: &Caller, request: &mut Request<Incoming>) -> Result<Option<Box<Line>>, Problem> {
-        let (Security { tokens, audit, .. }, path) = (self.security(), request.uri().path());
+        let Security { tokens, audit, .. } = self.security();
+        let path = request.uri().path();
         let what = || format!("{} {path}", request.method());
         if let Err(problem) = self.check_connection(caller) {
-            // The line names the token: one that has travelled in the clear should be replaced.
+            // The audit line names the token, because a token that was sent unencrypted should be replaced.
             let actor = Credential::of(tokens.as_ref(), caller, request.headers()).actor(caller.from);
             audit.refusal(&actor, &what(), Some(problem.status), &problem.detail);
             return Err(problem);
@@ -180,7 +182,7 @@ impl Gate {
         if (tokens.is_none() && !audit.is_on()) || (caller.is_plain && self.0.servers_route == Some(path)) {
             return Ok(None);
         }
-        // A test moves the clock whichever tokens the shop under test has.
+        // A dev store's control routes need no token, so that a test can move the clock whichever tokens it uses.
         if self.0.is_dev_store && path.starts_with(dev_store::PREFIX) {
             return Ok(None);
         }
@@ -192,7 +194,8 @@ impl Gate {
             }
             return Err(problem);
         }
-        // A front end has audited the returns and cancellations in its batches. Other senders have not.
+        // A front end has already audited the returns and cancellations in its batches. Batches from other senders must
+        // be audited here.
         let is_foreign_batch = self.0.servers_route == Some(path)
             && !matches!(credential, Credential::Certificate(Principal::Frontend(_)));
         let is_audited = is_foreign_batch
@@ -228,7 +231,8 @@ impl Gate {
         Ok(line)
     }
 
-    /// Refuses a connection that should have TLS, or has the certificate of a retired replica.
+    /// Refuses an unencrypted connection if TLS is required, and a connection with the certificate of a retired
+    /// replica.
     fn check_connection(&self, caller: &Caller) -> Result<(), Problem> {
         let Security { transport, retired, .. } = self.security();
         if caller.is_plain && transport.is_tls_only() {
@@ -239,8 +243,8 @@ impl Gate {
             .map_or(Ok(()), |holder| retired.check(holder).map_err(|why| Problem::new(403, NOT_PERMITTED, why)))
     }
 
-    /// Answers on a task of its own: a client must not escape the audit log by hanging up before the answer.
-    /// A batch that has only sales gets no line.
+    /// Runs the handler `answering` and writes its audit line. Uses a separate task, so that a client cannot avoid the
+    /// audit log by disconnecting before the response. A batch that contains only sales gets no audit line.
     async fn audited<B: Send + 'static>(
         self,
         line: Line,
@@ -257,19 +261,22 @@ impl Gate {
         match task.await.map_err(JoinError::try_into_panic) {
             Ok(answer) => Ok(answer),
             Err(Ok(panic)) => std::panic::resume_unwind(panic),
-            // Only the end of the runtime cancels it.
+            // The task is cancelled only when the runtime shuts down.
             Err(Err(_)) => std::future::pending().await,
         }
     }
 
-    /// Counts a refusal and makes its answer. That of a foreign page is logged, unless one was a moment ago.
+    /// Counts a refusal and builds its response. Refusals of cross-site requests are logged, at most once per
+    /// `LOG_EVERY`.
     fn refuse(&self, request: &Request<Incoming>, problem: &Problem) -> Box<Response<Full<Bytes>>> {
         if let Some(at) = CODES.iter().position(|code| *code == problem.code) {
             self.0.refusals[at].inc();
         }
         let mut answer = refusal::answer(request.uri().path(), problem, &problem.detail);
-        // The routes' own 503s name the key under which to retry.
-        if let Some(key) = request.headers().get(IDEMPOTENCY_KEY).filter(|_| problem.code == UNAVAILABLE) {
+        // Like the 503 responses of the routes, echo the idempotency key with which to retry.
+        if problem.code == UNAVAILABLE
+            && let Some(key) = request.headers().get(IDEMPOTENCY_KEY)
+        {
             answer.headers_mut().insert(IDEMPOTENCY_KEY, key.clone());
         }
         match problem.code {
@@ -295,7 +302,7 @@ impl Gate {
     }
 }
 
-/// Permits pages of `origin` what a browser asks for them before it sends a request.
+/// Builds the response to a CORS preflight. It allows `origin` the method and headers that the browser requested.
 fn preflight(asked: &HeaderMap, origin: HeaderValue) -> Response<Full<Bytes>> {
     let mut answer = Response::new(Full::default());
     *answer.status_mut() = StatusCode::NO_CONTENT;
@@ -317,7 +324,8 @@ fn preflight(asked: &HeaderMap, origin: HeaderValue) -> Response<Full<Bytes>> {
     answer
 }
 
-/// Lets pages of the origin `reader` read an answer. `Vary` keeps caches from giving it to pages of another origin.
+/// Adds the CORS headers that let pages of the origin `reader` read a response. `Vary` stops caches from serving the
+/// response to pages of another origin.
 fn share(headers: &mut HeaderMap, reader: Option<HeaderValue>) {
     headers.append(VARY, HeaderValue::from_static("Origin"));
     if let Some(origin) = reader {

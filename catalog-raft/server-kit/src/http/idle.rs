@@ -1,7 +1,7 @@
-//! Closes connections on which nothing happens, or whose client has stopped reading.
+//! Closes connections that are idle, or whose client has stopped reading.
 //!
-//! hyper's own timer (`header_read_timeout`) also runs while a client is still reading an answer that hyper has buffered, and would
-//! cut it off.
+//! hyper's own timer (`header_read_timeout`) is not used, because it also runs while a client is still reading a
+//! response that hyper has buffered, and would cut that response off.
 
 use std::{
     pin::Pin,
@@ -18,30 +18,31 @@ use tokio::time::sleep;
 
 use super::revocation::Revocation;
 
-/// How often a connection is looked at in the time that it may be idle.
+/// How many times a connection is checked for activity during one idle timeout.
 const CHECKS: u32 = 4;
 /// How long a response may wait for a client that reads nothing.
 pub(super) const WRITE_TIMEOUT: Duration = Duration::from_secs(300);
 
-/// What happens on a connection. Bytes of an unfinished request do not count, so that sending them slowly does not keep it open.
+/// Tracks a connection's activity for the idle timeout. The bytes of an incomplete request do not count as activity, so
+/// a client cannot keep a connection open by sending slowly.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Activity(Arc<State>);
 
 #[derive(Debug, Default)]
 struct State {
-    /// Requests that came and requests that were answered, counted together: odd while one is being answered.
+    /// The number of requests received plus the number of responses finished. Odd while a request is being handled.
     steps: AtomicU64,
-    /// Whether the client has yet to read before more can be written.
+    /// Whether a write is blocked until the client reads more.
     is_write_waiting: AtomicBool,
-    /// Whether anything was written since the last check.
+    /// Whether anything was written to the connection since the last idle check.
     has_written: AtomicBool,
 }
 
-/// A request that is being answered, until this is dropped.
+/// A guard that marks a connection as handling a request until the guard is dropped.
 #[derive(Debug)]
 pub(super) struct Answering(Activity);
 
-/// The body of an answer. hyper drops it once it has all of it, or the client is gone.
+/// A response body. hyper drops it when it has read the whole body, or when the client has disconnected.
 pub(super) struct Answer<B> {
     pub body: B,
     pub revocation: Option<Revocation>,
@@ -55,7 +56,7 @@ impl Activity {
         Answering(self.clone())
     }
 
-    /// Takes note of what became of a write.
+    /// Records whether a write to the connection completed or is blocked, and returns `outcome` unchanged.
     pub fn written<T>(&self, outcome: Poll<T>) -> Poll<T> {
         if outcome.is_ready() {
             self.0.has_written.store(true, Relaxed);
@@ -63,13 +64,15 @@ impl Activity {
         self.flushed(outcome)
     }
 
-    /// Takes note of what became of a flush, which is no progress by itself.
+    /// Records whether a flush is blocked, and returns `outcome` unchanged. A completed flush does not count as
+    /// progress.
     pub fn flushed<T>(&self, outcome: Poll<T>) -> Poll<T> {
         self.0.is_write_waiting.store(outcome.is_pending(), Relaxed);
         outcome
     }
 
-    /// Drives a connection to its end, or gives it up (`None`) after it has been idle for `limit`, or up to a quarter longer.
+    /// Runs `connection` to completion. Returns `None` instead if the connection has been idle for `limit` (or up to
+    /// 25% longer), or if its client has read nothing for `WRITE_TIMEOUT`.
     pub async fn drive<C: Future>(&self, connection: C, limit: Duration) -> Option<C::Output> {
         tokio::select! {
             biased;
@@ -106,7 +109,7 @@ impl<B: Body + Unpin> Body for Answer<B> {
 
     fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<B::Data>, B::Error>>> {
         let Self { body, revocation, .. } = &mut *self;
-        // hyper does not poll a body again after its end.
+        // Ending the stream early is safe, because hyper does not poll a body again after its end.
         if let Some(revocation) = revocation
             && body.size_hint().exact().is_none()
             && revocation.as_mut().poll(cx).is_ready()

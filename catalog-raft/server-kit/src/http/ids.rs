@@ -1,4 +1,5 @@
-//! The ids of a request. Its `X-Request-Id` and `traceparent` are echoed, and a request without an id gets one.
+//! Request ids. A request's `X-Request-Id` and `traceparent` headers are echoed in the response, and a request without
+//! an id gets a random one.
 
 use hyper::{
     HeaderMap,
@@ -7,17 +8,18 @@ use hyper::{
 
 const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 const TRACEPARENT: HeaderName = HeaderName::from_static("traceparent");
-/// The longest value of either header, in bytes. A longer one is ignored.
+/// The maximum length of an `X-Request-Id` or `traceparent` header, in bytes. A longer value is ignored.
 const MAX_LENGTH: usize = 128;
-/// So many characters of an id that contains a key are logged, at most. A shorter key may be in an id by chance.
+/// The maximum number of characters that are logged of a request id that contains an idempotency key. Also the minimum
+/// length of a key that is searched for inside an id, because a shorter key could match by chance.
 const SHOWN: usize = 8;
 
-/// The valid headers of a request that concern its tracing.
+/// The valid tracing headers of a request.
 #[derive(Debug, Default)]
 pub(super) struct Ids {
     request_id: Option<HeaderValue>,
     traceparent: Option<HeaderValue>,
-    /// The idempotency key, if the client has chosen an id that could contain it.
+    /// The idempotency key. Kept only if the client chose the request id, which might then contain the key.
     key: Option<HeaderValue>,
     pub wants_timing: bool,
 }
@@ -29,7 +31,7 @@ impl Ids {
         };
         let mut ids = Self::default();
         let mut key = None;
-        // One pass costs a cache hit less than hashing each name.
+        // One pass over the headers is faster than hashing each name, which matters for cache hits.
         for (name, value) in headers {
             match name.as_str() {
                 "x-request-id" if ids.request_id.is_none() => ids.request_id = valid(value, |id| !id.is_empty()),
@@ -39,17 +41,18 @@ impl Ids {
                 _ => {}
             }
         }
-        ids.key = key.filter(|_| ids.request_id.is_some()).cloned();
+        ids.key = if ids.request_id.is_some() { key.cloned() } else { None };
         ids
     }
 
-    /// Makes a request id unless there is one.
+    /// Returns the request id, and generates one first if the client sent none.
     pub fn complete(&mut self) -> &HeaderValue {
         self.request_id.get_or_insert_with(new_id)
     }
 
-    /// The request id for the log. Clients and proxies may use one value as both the id and the idempotency key, which
-    /// reads its order. Only the end of such an id is shown. `in_path`: the key or order id that the path names.
+    /// Returns the request id for the log. Clients and proxies may use the same value as request id and idempotency
+    /// key, and the key is enough to read its order, so only the end of such an id is logged. `in_path` is the key or
+    /// order id in the request's path, if any.
     pub fn for_log(&mut self, in_path: Option<&str>) -> String {
         let id = self.complete().to_str().unwrap_or_default().to_owned();
         let key = self.key.as_ref().and_then(|key| key.to_str().ok()).map(|key| key.trim_matches('"'));
@@ -64,7 +67,7 @@ impl Ids {
         self.traceparent.as_ref()?.to_str().ok()
     }
 
-    /// Moves the ids into a response.
+    /// Moves `X-Request-Id` and `traceparent` into the response's headers.
     pub fn echo(&mut self, response: &mut HeaderMap) {
         if let Some(id) = self.request_id.take() {
             response.insert(REQUEST_ID, id);
@@ -75,14 +78,15 @@ impl Ids {
     }
 }
 
-/// Sixteen random hexadecimal digits. A counter would tell every client how many requests the shop has.
+/// Generates a request id of 16 random hexadecimal digits. A counter would reveal the shop's traffic to every client.
 pub(super) fn new_id() -> HeaderValue {
     let bits: u64 = rand::random();
     let digits: [u8; 16] = std::array::from_fn(|at| b"0123456789abcdef"[(bits >> (4 * at)) as usize & 15]);
     HeaderValue::from_bytes(&digits).expect("digits are allowed in headers")
 }
 
-/// W3C Trace Context, section 3.2. Later versions may have more fields.
+/// Whether `text` is a valid `traceparent` header (W3C Trace Context, section 3.2). Later versions may have more
+/// fields.
 fn is_traceparent(text: &str) -> bool {
     let fields: Vec<_> = text.split('-').collect();
     let [version, trace, parent, flags, more @ ..] = &fields[..] else { return false };

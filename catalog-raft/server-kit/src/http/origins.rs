@@ -1,7 +1,8 @@
-//! Decides from a request's headers and the layout whether the web page that sent it may write.
+//! Protects against cross-site request forgery: decides from a request's headers and the layout whether the web page
+//! that sent the request may write.
 //!
-//! Some GETs write, and any page can make a browser send one with an `<img>`. Browsers name the page in headers that it cannot
-//! change. Programs send none of these headers, and are served.
+//! Some GET routes write, and any page can make a browser send a GET with an `<img>`. Browsers identify the page in
+//! headers that the page cannot change. Other clients send none of these headers, and are served.
 
 use std::net::IpAddr;
 
@@ -13,33 +14,33 @@ use hyper::{
 
 use cluster_config::Layout;
 
-/// The code of a refusal of a write from another site's page.
+/// The error code for a write that a web page of another site sent.
 pub(super) const FOREIGN_PAGE: &str = "foreign-page";
-/// The code of a refusal of a write that a browser prefetches.
+/// The error code for a write that a browser sent as a prefetch.
 pub(super) const FETCHED_AHEAD: &str = "fetched-ahead";
 
 const SEC_FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 const SEC_PURPOSE: HeaderName = HeaderName::from_static("sec-purpose");
 const PURPOSE: HeaderName = HeaderName::from_static("purpose");
-/// The longest origin or host that a refusal repeats: the longest name has 253 characters.
+/// The maximum length of an origin or host that an error message quotes. A DNS name has at most 253 characters.
 const MAX_QUOTED: usize = 270;
 
-/// The origins and host names that a layout knows.
+/// The origins and host names from which the layout allows web pages to write.
 #[derive(Debug)]
 pub(super) struct Origins {
-    /// `allowed_origins`, as browsers write them.
+    /// The layout's `allowed_origins`, in the form that browsers send in `Origin`.
     allowed: Vec<String>,
-    /// Host names at which the store's own page may be open. It may always be at an IP address.
+    /// The host names under which the store's own web page may be served. IP addresses are always accepted.
     names: Vec<String>,
 }
 
-/// What to do with a request.
+/// How to handle a request, given the web page that sent it.
 #[derive(Debug, PartialEq)]
 pub(super) enum Decision {
     Serve,
-    /// Answer it, and let pages of this origin read the answer.
+    /// Serve the request, and let pages of this origin read the response (CORS).
     Share(HeaderValue),
-    /// It is a preflight: permit pages of this origin what the browser asks for.
+    /// The request is a CORS preflight: allow this origin the method and headers that the browser requests.
     Permit(HeaderValue),
     Refuse(Problem),
 }
@@ -52,12 +53,13 @@ impl Origins {
         Self { allowed, names }
     }
 
-    /// Whether pages of other origins may read anything.
+    /// Whether the layout allows any other origin, so that responses need CORS headers.
     pub fn share(&self) -> bool {
         !self.allowed.is_empty()
     }
 
-    /// Decides about a request with this head. Headers of reads only matter if the layout allows any origins.
+    /// Decides whether to serve or refuse a request, based on its origin. A read is never refused, and its headers
+    /// matter only if the layout has `allowed_origins`.
     pub fn judge(&self, method: &Method, uri: &Uri, headers: &HeaderMap) -> Decision {
         let allowed = if self.share() { self.allowed(headers) } else { None };
         if writes(method, uri.path()) {
@@ -79,7 +81,8 @@ impl Origins {
         }
     }
 
-    /// The origin of the page, if it is allowed. If there are several, all must be.
+    /// Returns the request's `Origin` header if that origin is allowed. If there are several such headers, all must be
+    /// allowed.
     fn allowed<'a>(&self, headers: &'a HeaderMap) -> Option<&'a HeaderValue> {
         let is = |origin: &HeaderValue, known: &String| known.as_bytes().eq_ignore_ascii_case(origin.as_bytes());
         let origins = headers.get_all(ORIGIN);
@@ -92,7 +95,7 @@ impl Origins {
         let origins = || values(headers, &ORIGIN);
         let sites = || values(headers, &SEC_FETCH_SITE);
         let origin = origins().next();
-        // `none` is a typed address. An unknown value counts as another site.
+        // `Sec-Fetch-Site: none` means that the user typed the address. An unknown value counts as cross-site.
         if sites().any(|site| site != "none" && site != "same-origin") {
             return Err(foreign_page(origin));
         }
@@ -100,7 +103,8 @@ impl Origins {
             return if sites().next().is_none() { self.check_referer(uri, headers) } else { Ok(()) };
         }
         let host = host_of(uri, headers);
-        // Browsers also say "same origin" of a foreign name whose owner has pointed it at this machine.
+        // Check the host too: browsers also send `same-origin` for a foreign name that points at this machine (DNS
+        // rebinding).
         match (host, origin) {
             (Some(host), _) if self.knows(host) && origins().all(|origin| is_at(origin, host)) => Ok(()),
             (_, Some(_)) => Err(foreign_page(origin)),
@@ -108,8 +112,9 @@ impl Origins {
         }
     }
 
-    /// Over plain HTTP browsers send neither header for an image or a frame, unless the server is on their own machine. Most still send
-    /// `Referer`, and images have an `Accept` of their own.
+    /// Refuses a cross-site write that has neither `Origin` nor `Sec-Fetch-Site`. Over plain HTTP, browsers omit both
+    /// for images and frames, unless the server is on the same machine. Most still send `Referer`, and image requests
+    /// have a distinctive `Accept`.
     fn check_referer(&self, uri: &Uri, headers: &HeaderMap) -> Result<(), Problem> {
         if values(headers, &ACCEPT).any(|kinds| kinds.starts_with("image/")) {
             return Err(foreign_page(None));
@@ -131,7 +136,7 @@ impl Origins {
     }
 }
 
-/// Whether a request would change anything. What is not known to read counts as a write.
+/// Whether a request may change anything. A request that is not known to be read-only counts as a write.
 pub(super) fn writes(method: &Method, path: &str) -> bool {
     match *method {
         Method::GET | Method::HEAD => compat::path_writes(path) == Some(true),
@@ -141,12 +146,12 @@ pub(super) fn writes(method: &Method, path: &str) -> bool {
     }
 }
 
-/// The values of a header that are not empty. One that is not text matches nothing.
+/// The non-empty values of the header `name`. A value that is not ASCII text becomes `?`, which matches nothing.
 fn values<'a>(headers: &'a HeaderMap, name: &HeaderName) -> impl Iterator<Item = &'a str> + use<'a> {
     headers.get_all(name).iter().map(|value| value.to_str().unwrap_or("?")).filter(|text| !text.is_empty())
 }
 
-/// `prefetch`, `prefetch;prerender` and so on.
+/// Whether a `Sec-Purpose` or `Purpose` header marks a prefetch, such as `prefetch` or `prefetch;prerender`.
 fn is_prefetch(purpose: &str) -> bool {
     let mut words = purpose.split([';', ',']).map(str::trim);
     words.any(|word| word.eq_ignore_ascii_case("prefetch") || word.eq_ignore_ascii_case("prerender"))
@@ -157,7 +162,7 @@ fn host_of<'a>(uri: &'a Uri, headers: &'a HeaderMap) -> Option<&'a str> {
     let mut hosts = values(headers, &HOST);
     match uri.authority() {
         Some(authority) => Some(authority.as_str()),
-        None => hosts.next().filter(|_| hosts.next().is_none()),
+        None => hosts.next().xor(hosts.next()),
     }
 }
 
@@ -170,13 +175,13 @@ fn name_of(host: &str) -> &str {
     name.map_or("", |name| name.strip_suffix('.').unwrap_or(name))
 }
 
-/// The origin of a page's address.
+/// The origin (scheme, host and port) of the URL `page`.
 fn origin_of(page: &str) -> &str {
     let host = page.find("://").map_or(0, |at| at + 3);
     page[host..].find('/').map_or(page, |end| &page[..host + end])
 }
 
-/// Whether an origin is that of the pages at `host`, by either scheme: a proxy may end TLS.
+/// Whether `origin` refers to `host`. Both `http` and `https` match, because a proxy may terminate TLS.
 fn is_at(origin: &str, host: &str) -> bool {
     let Some((scheme, at)) = origin.split_once("://") else { return false };
     let port = match &*scheme.to_ascii_lowercase() {

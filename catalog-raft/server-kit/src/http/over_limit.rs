@@ -1,4 +1,5 @@
-//! Connections beyond a server's limit: each is answered 503, a few at a time, so that its client does not wait without a word.
+//! Handles connections over a server's limit. Each gets a 503 response, a few at a time, so that its client is not left
+//! waiting.
 
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
@@ -18,13 +19,14 @@ use tokio::{
     time::{Instant, timeout},
 };
 
-use super::{Gate, refusal, trace::Trace};
+use super::{Gate, refusal, rights::may_have_key, trace::Trace};
 
-/// Connections that are refused at a time. Further ones wait to be accepted.
+/// The maximum number of over-limit connections that are being refused at once. Further connections wait to be
+/// accepted.
 const AT_A_TIME: usize = 64;
 /// How long a refused connection may take to send its request.
 const TIMEOUT: Duration = Duration::from_secs(1);
-/// The log says at most this often that connections were refused.
+/// The minimum interval between log lines about refused connections.
 const LOG_EVERY: Duration = Duration::from_secs(10);
 
 #[derive(Debug)]
@@ -41,7 +43,7 @@ impl OverLimit {
         Self { limit, turns: Arc::new(Semaphore::new(AT_A_TIME)), next_log: Instant::now(), refused: 0 }
     }
 
-    /// Answers the first request that no connection is free, and closes.
+    /// Responds to the first request on `socket` with a 503 because all connections are in use, then closes the socket.
     pub fn refuse(&mut self, gate: Gate, socket: TcpStream, turn: OwnedSemaphorePermit) {
         let limit = self.limit;
         self.refused += 1;
@@ -62,9 +64,7 @@ impl OverLimit {
 }
 
 async fn answer(gate: &Gate, limit: usize, request: Request<Incoming>) -> Result<Response<Full<Bytes>>, Infallible> {
-    // The keys of a batch of orders are in its body.
-    let may_have_key = request.headers().contains_key("idempotency-key") || request.uri().path() == "/v1/orders:batch";
-    let detail = format!("all {limit} connections of this server are in use; {}", nothing_done(may_have_key));
+    let detail = format!("all {limit} connections of this server are in use; {}", nothing_done(may_have_key(&request)));
     let problem = Problem::new(503, "unavailable", detail);
     let mut answer = refusal::answer(request.uri().path(), &problem, &problem.to_string());
     answer.headers_mut().insert(RETRY_AFTER, HeaderValue::from_static("1"));

@@ -1,5 +1,5 @@
-//! Requests that hyper cannot parse: it answers them by itself with a bare status, before any service sees them. Here such an answer
-//! gets a body that names the limit, and its client the time to read it.
+//! Explains requests that hyper cannot parse. hyper responds to them itself, with a status and no body, before any
+//! service sees them. This module adds a body that names the exceeded limit, and gives the client time to read it.
 
 use std::{
     io::{self, IoSlice},
@@ -17,12 +17,12 @@ use super::{idle::Activity, ids::new_id};
 
 /// The longest request target, in bytes: hyper's own limit.
 const MAX_TARGET: usize = 65_534;
-/// The most headers: hyper's own limit. hyper parses more slowly with any other.
+/// The maximum number of headers in a request. This is hyper's default; any other limit slows its parser down.
 const MAX_HEADERS: usize = 100;
-/// Target and headers together, in bytes.
+/// The maximum size of a request's target and headers together, in bytes.
 pub(super) const MAX_HEAD: usize = 408 << 10;
-/// Bytes that are read and dropped after a refusal: a client that is cut off while it sends sees a broken connection instead of the
-/// refusal.
+/// The maximum number of bytes that are read and discarded after a parse error. A client that is disconnected while
+/// still sending would see a broken connection instead of the error response.
 const MAX_DISCARDED: usize = 16 << 20;
 
 /// A connection whose parse errors are explained to the client.
@@ -31,16 +31,17 @@ pub(super) struct ExplainedErrors<T: Write + Unpin> {
     stream: T,
     is_tls: bool,
     activity: Activity,
-    /// What is still to be written of a refusal. A connection has one at most, at its end.
+    /// The unwritten rest of the response to a parse error. A connection has at most one such response, as its last.
     refusal: Option<Bytes>,
     discarded: usize,
 }
 
-/// hyper shuts a connection down only at its regular end. Without close_notify, clients take the end of an idle one for an error.
+/// Sends TLS `close_notify`. hyper does so only when a connection ends normally, and without it clients report the
+/// closing of an idle connection as an error.
 impl<T: Write + Unpin> Drop for ExplainedErrors<T> {
     fn drop(&mut self) {
         if self.is_tls {
-            // One attempt: it has to wait only for a client that does not read.
+            // Poll only once: the shutdown blocks only if the client is not reading.
             let _ = Pin::new(&mut self.stream).poll_shutdown(&mut Context::from_waker(Waker::noop()));
         }
     }
@@ -52,11 +53,12 @@ impl<T: Write + Unpin> ExplainedErrors<T> {
     }
 }
 
-/// The answer in place of one that hyper made by itself. hyper's have no body; those of our routes with these statuses always do.
+/// If `bytes` is hyper's own response to a parse error, returns a replacement with an explanatory body. hyper's
+/// responses are recognized by their empty body: the store's routes always send a body with these statuses.
 fn explained(bytes: &[u8]) -> Option<Bytes> {
     let text = bytes.strip_prefix(b"HTTP/1.1 4").and_then(|_| std::str::from_utf8(bytes).ok())?;
     let is_bare = text.contains("\r\ncontent-length: 0\r\n") && text.find("\r\n\r\n") == Some(text.len() - 4);
-    let status = text.get(9..12).filter(|_| is_bare)?;
+    let status = if is_bare { text.get(9..12)? } else { return None };
     let (code, detail) = match status {
         "400" => (
             "bad-request",
@@ -72,7 +74,7 @@ fn explained(bytes: &[u8]) -> Option<Bytes> {
         ),
         _ => return None,
     };
-    // The target was not parsed, so the body has the fields of both surfaces.
+    // The path is unknown, so the body has the error fields of both the `/v1` API and the compatible routes.
     let body = Problem::new(status.parse().ok()?, code, detail.as_str()).with("error", detail).body();
     let head = text.trim_end().replace("content-length: 0", &format!("content-length: {}", body.len()));
     let more = format!("content-type: {}\r\ncache-control: no-store\r\nx-request-id: ", problem::CONTENT_TYPE);
@@ -101,7 +103,7 @@ impl<T: Read + Write + Unpin> Write for ExplainedErrors<T> {
         cx: &mut Context<'_>,
         parts: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        // An answer without a body is one part.
+        // hyper's response to a parse error has no body, so it is written as a single slice.
         if let [bytes] = parts {
             return self.poll_write(cx, bytes);
         }
@@ -114,7 +116,7 @@ impl<T: Read + Write + Unpin> Write for ExplainedErrors<T> {
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        // With TLS the end of an answer waits here for a slow client.
+        // With TLS, the end of a response blocks in this flush while the client reads slowly.
         let outcome = Pin::new(&mut self.stream).poll_flush(cx);
         self.activity.flushed(outcome)
     }
@@ -124,7 +126,7 @@ impl<T: Read + Write + Unpin> Write for ExplainedErrors<T> {
         while self.refusal.is_some() && self.discarded < MAX_DISCARDED {
             let mut bytes = [0; 4096];
             let mut read = ReadBuf::new(&mut bytes);
-            // This fails when the client is gone.
+            // The read fails if the client has disconnected.
             let result = ready!(Pin::new(&mut self.stream).poll_read(cx, read.unfilled()));
             if result.is_err() || read.filled().is_empty() {
                 break;

@@ -16,7 +16,8 @@ use hyper::{
 };
 use tokio::time::timeout;
 
-/// A refusal in the form of the surface that `path` is on. `message` is what the compatible surface says.
+/// Builds an error response: `problem` as JSON for a path under `/v1/`, and otherwise `message` in the error format of
+/// the compatible routes.
 pub(super) fn answer(path: &str, problem: &Problem, message: &str) -> Response<Full<Bytes>> {
     let (content_type, body) = if path.starts_with("/v1/") {
         (problem::CONTENT_TYPE, problem.body())
@@ -31,8 +32,8 @@ pub(super) fn answer(path: &str, problem: &Problem, message: &str) -> Response<F
     answer
 }
 
-/// Reads and drops the request's body: a client that is cut off while it sends never reads the refusal. A client that sends
-/// `Expect` waits for permission to send, and gets none.
+/// Reads and discards a refused request's body, because a client that is disconnected while sending never reads the
+/// response. Does nothing if the client sent `Expect`, since that client waits for permission before it sends a body.
 pub(super) async fn read_body(request: Request<Incoming>, time_limit: Duration) {
     if !request.headers().contains_key(EXPECT) {
         let _ = timeout(time_limit, Limited::new(request.into_body(), MAX_BODY).collect()).await;

@@ -1,11 +1,11 @@
-//! Gives each response a request id, and logs one line for each request that was slow, failed, or was a refused order.
+//! Gives each response a request id, and logs one line for each slow request, failed request and refused order.
 //!
 //! # Invariants
 //!
-//! - A line has the route, but no path, query, body or problem detail: those may have customers and keys.
-//! - An order's id reads the order as its key does, so a line has only its last eight digits.
-//! - A fast request creates no span, unless all requests are logged.
-//! - A request is timed until the head of its response, so a stream is not slow because it stays open.
+//! - A log line has the route, but no path, query, body or error detail, which may contain customer ids and keys.
+//! - Anyone who knows an order's id can read the order, so a log line has only the id's last eight digits.
+//! - A fast request creates no tracing span, unless all requests are logged.
+//! - A request is timed until its response headers, so a stream does not count as slow because it stays open.
 
 mod rate;
 mod stages;
@@ -33,33 +33,33 @@ use super::{
     trace::{Trace, Write},
 };
 
-/// A request that takes so long is slow.
+/// A request that takes at least this long is logged as slow.
 const SLOW: Duration = Duration::from_millis(250);
-/// The same for the routes that carry whole files.
+/// A request on one of the `FILE_ROUTES`, which transfer whole files, is logged as slow from this duration on.
 const SLOW_FILE: Duration = Duration::from_secs(30);
 const FILE_ROUTES: [&str; 2] = ["/v1/items:preview", "/v1/items:export"];
-/// These are polled, and their 503 is a report rather than a failure.
+/// Routes that monitoring polls. They are never logged, because their 503 reports a state and is not a failure.
 const PROBE_ROUTES: [&str; 3] = ["/livez", "/readyz", "/metrics"];
-/// Its response has the status 200 even if orders in it have failed.
+/// The route for a batch of orders. It responds with status 200 even if some of the orders failed.
 const BATCH_ROUTE: &str = "/v1/orders:batch";
 const SERVER_TIMING: HeaderName = HeaderName::from_static("server-timing");
 
-/// What the connections of a server share.
+/// The settings and rate limits of the request log, shared by all connections of a server.
 #[derive(Debug, Default)]
 pub(super) struct RequestLog {
-    /// The layout's `log_requests`.
+    /// Whether every request is logged: the layout's `log_requests`.
     pub logs_all: bool,
-    /// The route of other servers, which do not read request ids.
+    /// The route that the store's other servers call. They do not read request ids, so successes get none.
     servers_route: Option<&'static str>,
     order_servers: Vec<String>,
-    /// Each kind of line has its own limit, so that none crowds out another.
+    /// Limits the log lines about failed orders. Each kind of line has its own limit, so that none crowds out another.
     failed_orders: RateLimit,
     slow_orders: RateLimit,
     refused_orders: RateLimit,
     others: RateLimit,
 }
 
-/// A request in progress. If it is dropped without a response, its client has hung up.
+/// A request in progress. If this value is dropped before there is a response, the client has disconnected.
 #[derive(Debug)]
 pub(super) struct OpenRequest<'a> {
     log: &'a RequestLog,
@@ -67,13 +67,13 @@ pub(super) struct OpenRequest<'a> {
     ids: Ids,
     method: Method,
     route: &'static str,
-    /// The key or id of the order or hold that the path names.
+    /// The idempotency key or id of the order or hold in the request's path, if any.
     in_path: Option<Box<str>>,
     began: Instant,
     has_response: bool,
 }
 
-/// What a line says of the response.
+/// The details of a response that go into the request's log line.
 #[derive(Debug, Default)]
 struct Ending {
     status: Option<StatusCode>,
@@ -103,12 +103,13 @@ impl RequestLog {
 }
 
 impl OpenRequest<'_> {
-    /// The span in which to handle the request.
+    /// The tracing span in which to handle the request. It is disabled unless all requests are logged.
     pub fn handler_span(&mut self) -> Span {
         if self.log.logs_all { self.span() } else { Span::none() }
     }
 
-    /// Adds the ids to the response, and logs it if it is remarkable. Returns how long the request took.
+    /// Adds the request's ids to the response, and logs the request if it was slow, failed or was a refused order.
+    /// Returns how long the request took.
     pub fn close<B>(&mut self, response: &mut Response<B>) -> Duration {
         self.has_response = true;
         let took = self.began.elapsed();
@@ -130,7 +131,7 @@ impl OpenRequest<'_> {
         took
     }
 
-    /// It has the highest level, so that no filter shows a line without it.
+    /// Creates the span that carries the request id. Its level is `ERROR`, so that no log filter hides the id.
     fn span(&mut self) -> Span {
         let request = self.ids.for_log(self.in_path.as_deref());
         tracing::error_span!(parent: None, "request", request, traceparent = self.ids.traceparent())
@@ -154,7 +155,7 @@ impl OpenRequest<'_> {
         }
         let is_order_id = match self.route {
             "/buy" | "/v1/orders" | "/v1/holds" | BATCH_ROUTE => true,
-            // Only its outcome tells the id of a channel's order.
+            // The id of a channel's order is known only from a successful outcome.
             route => route.starts_with("/v1/channels/") && ending.status.is_some_and(|status| status.is_success()),
         };
         write.filter(|write| write.commands == 1 && is_order_id).map(|write| write.id)
@@ -189,7 +190,7 @@ impl OpenRequest<'_> {
         };
         let order_server = timing.order_server.and_then(|index| self.log.order_servers.get(usize::from(index)));
         let _request = self.span().entered();
-        // The level of an event must be a constant.
+        // A macro, because `tracing` requires an event's level to be a constant.
         macro_rules! log_at {
             ($level:ident) => {
                 tracing::$level!(
@@ -235,14 +236,14 @@ impl OpenRequest<'_> {
 
 impl Drop for OpenRequest<'_> {
     fn drop(&mut self) {
-        // A front end hangs up whenever another order server has responded first.
+        // Front ends are not logged: they disconnect whenever another order server responds first.
         if !self.has_response && self.log.servers_route != Some(self.route) {
             self.log_line(&Ending::default(), self.began.elapsed());
         }
     }
 }
 
-/// A client can invent a method of any length.
+/// The HTTP method for the log. A client can send a method of any length, so long names are logged as `other`.
 fn shown_method(method: &Method) -> &str {
     if method.as_str().len() <= "OPTIONS".len() { method.as_str() } else { "other" }
 }

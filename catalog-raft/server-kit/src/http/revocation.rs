@@ -1,5 +1,5 @@
-//! Ends a stream of events when the token or certificate that opened it no longer counts. The client reconnects, and its rights
-//! are checked again.
+//! Ends an event stream when the token or certificate that opened it is revoked, changed or expired. The client then
+//! reconnects, and its rights are checked again.
 
 use futures::{FutureExt, future::BoxFuture};
 use hyper::HeaderMap;
@@ -9,13 +9,14 @@ use super::{
     rights::{Caller, Credential},
 };
 
-/// The routes whose responses may go on without end.
+/// The routes whose responses can be endless streams.
 const STREAMS: [&str; 3] = ["/v1/watch", "/v1/journal", "/v1/cluster"];
 
-/// Completes when the stream must end.
+/// A future that completes when a stream's credential is no longer valid, so that the stream must end.
 pub(super) type Revocation = BoxFuture<'static, ()>;
 
-/// Call this before the gate admits the request, so that no change in between is missed.
+/// For a streaming route, returns a future that completes when the request's credential is revoked. Call this before
+/// the gate admits the request, so that a revocation in between is not missed.
 pub(super) fn watch(gate: &Gate, caller: &Caller, route: &str, headers: &HeaderMap) -> Option<Revocation> {
     if !STREAMS.contains(&route) {
         return None;

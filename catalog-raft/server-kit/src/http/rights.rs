@@ -1,4 +1,4 @@
-//! Decides whether a request's token or certificate permits it. The same rules hold on every HTTP port.
+//! Decides whether a request's token or certificate permits the request. The same rules apply on every HTTP port.
 
 use std::{net::SocketAddr, sync::Arc};
 
@@ -18,28 +18,29 @@ use crate::security::{
     tokens::{KnownToken, Tokens},
 };
 
-/// The codes of the refusals.
+/// The error code for a request without a valid token.
 pub(super) const TOKEN_NEEDED: &str = "token-needed";
 pub(super) const NOT_PERMITTED: &str = "not-permitted";
 pub(super) const RATE_EXCEEDED: &str = "rate-exceeded";
 pub(super) const UNAVAILABLE: &str = "unavailable";
 
-/// The route that tells a client its rights.
+/// The route that returns the caller's own rights.
 pub(super) const ACCESS_PATH: &str = "/v1/access";
 
-/// Headers by which a proxy on this machine gives away that its client is elsewhere.
+/// Headers that a reverse proxy adds. A loopback connection with any of them does not count as a local client.
 const PROXIED: [&str; 3] = ["forwarded", "x-forwarded-for", "x-real-ip"];
 
-/// The other side of a connection.
+/// The client of an HTTP connection.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Caller {
     pub from: SocketAddr,
     pub is_plain: bool,
-    /// Whose certificate it has shown.
+    /// The holder of the client's certificate, if the client presented one.
     pub holder: Option<Principal>,
 }
 
-/// What a request has shown. A token counts before a certificate, so that an operator can try one.
+/// The credential that a request presents. A token takes precedence over a certificate, so that an operator can test a
+/// token.
 #[derive(Debug)]
 pub(super) enum Credential {
     None,
@@ -90,7 +91,7 @@ impl Credential {
         }
     }
 
-    /// Refuses a request that this does not permit, or that is beyond its rate.
+    /// Checks that this credential has the rights that `access` needs, and that the token's rate limit is not exceeded.
     pub fn check<B>(
         &self,
         tokens: &Tokens,
@@ -100,19 +101,17 @@ impl Credential {
     ) -> Result<(), Problem> {
         if let Self::Token(known) = self {
             known.count_request();
-            // Monitoring must work while no replica does.
+            // Monitoring is exempt from the check for removed tokens, because it must work while all replicas are down.
             let is_exempt =
                 access == Access::Monitor || (access == Access::Public && request.uri().path() != ACCESS_PATH);
-            // The removals may have arrived since the token was looked up.
+            // Check again: the server may have learned of the token's removal since the token was looked up.
             if !is_exempt && (!tokens.knows_removals() || known.is_removed()) {
                 let detail = format!("{}; {}", removed_tokens::UNKNOWN, nothing_done(may_have_key(request)));
                 return Err(Problem::new(503, UNAVAILABLE, detail));
             }
         }
         let path = request.uri().path();
-        let headers = request.headers();
-        let is_local =
-            || caller.from.ip().to_canonical().is_loopback() && !PROXIED.iter().any(|name| headers.contains_key(*name));
+        let is_proxied = || PROXIED.iter().any(|name| request.headers().contains_key(*name));
         let has = |right| self.may(right) || tokens.anyone_may(right);
         let right = match access {
             Access::Public if path == ACCESS_PATH && matches!(self, Self::UnknownToken) => {
@@ -120,7 +119,7 @@ impl Credential {
                 return Err(Problem::new(401, TOKEN_NEEDED, detail));
             }
             Access::Public => return Ok(()),
-            Access::Monitor if is_local() => return Ok(()),
+            Access::Monitor if caller.from.ip().to_canonical().is_loopback() && !is_proxied() => return Ok(()),
             Access::Monitor | Access::Operate => Right::Operate,
             Access::Webhooks if has(Right::Operate) => Right::Read,
             Access::Webhooks => Right::Operate,
@@ -135,7 +134,7 @@ impl Credential {
             Access::Report if has(Right::Buy) => Right::Stock,
             Access::Report => Right::Buy,
             Access::Stock if has(Right::Stock) => Right::Stock,
-            // Released programs expect a refusal to name `edit`.
+            // Released clients expect the refusal of a stock change to name the right `edit`.
             Access::Stock | Access::Edit => Right::Edit,
         };
         let refuse = |status, code, more: &str| {
@@ -163,17 +162,18 @@ impl Credential {
     }
 }
 
-fn may_have_key<B>(request: &Request<B>) -> bool {
+/// Whether a request may carry an idempotency key. A batch of orders has its keys in the body, not in a header.
+pub(super) fn may_have_key<B>(request: &Request<B>) -> bool {
     request.headers().contains_key("idempotency-key") || request.uri().path() == "/v1/orders:batch"
 }
 
-/// The token of a request. Other schemes are meant for a proxy.
+/// The bearer token in the `Authorization` header. Other schemes are ignored, because they are meant for a proxy.
 fn bearer(headers: &HeaderMap) -> Option<&[u8]> {
     let (scheme, token) = headers.get(AUTHORIZATION)?.as_bytes().split_at_checked("bearer ".len())?;
     scheme.eq_ignore_ascii_case(b"bearer ").then(|| token.trim_ascii())
 }
 
-/// A path without its arguments: `/buy`, `/v1/items`.
+/// The first segment of `path`, or the first two under `/v1/`, such as `/buy` or `/v1/items`.
 fn route(path: &str) -> &str {
     let depth = if path.starts_with("/v1/") { 2 } else { 1 };
     path.match_indices('/').nth(depth).map_or(path, |(end, _)| &path[..end])

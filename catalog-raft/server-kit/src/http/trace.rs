@@ -1,7 +1,7 @@
-//! Lets a handler say what became of its write, for the line of `request_log.rs`.
+//! Lets a handler record the timing and result of its write, for the request log in `request_log.rs`.
 //!
-//! A connection handles one request at a time, so its requests share one `Trace`, and a request that writes nothing
-//! never touches it.
+//! A connection handles one request at a time, so its requests share one `Trace`. A request that writes nothing never
+//! touches the `Trace`.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -15,7 +15,7 @@ tokio::task_local! {
     static CURRENT: Arc<Trace>;
 }
 
-/// The latest write of a connection.
+/// Records the latest write that was requested on a connection, for the request log.
 #[derive(Debug, Default)]
 pub(super) struct Trace {
     logs_commands: bool,
@@ -26,11 +26,11 @@ pub(super) struct Trace {
 pub(super) struct Write {
     pub began: Instant,
     pub commands: usize,
-    /// The id of the first command, or of the channel's order that it has reported.
+    /// The id of the write's first command. For a channel's report, the id of the reported order once that is known.
     pub id: CommandId,
-    /// `None` until it has ended.
+    /// How long each stage of the write took. `None` until the write has finished.
     pub timing: Option<Timing>,
-    /// Why the first command without an outcome has none.
+    /// The error of the first command that got no outcome, if any.
     pub failure: Option<NotPlaced>,
 }
 
@@ -39,7 +39,7 @@ impl Trace {
         Self { logs_commands, write: Mutex::default() }
     }
 
-    /// The write of the request that `began` then.
+    /// The write of the request that started at `began`. `None` if that request wrote nothing.
     pub fn write_since(&self, began: Instant) -> Option<Write> {
         self.write().as_ref().filter(|write| write.began >= began).cloned()
     }
@@ -53,25 +53,25 @@ impl Trace {
     }
 }
 
-/// Drives a connection whose handlers write to `trace`.
+/// Runs `connection` with `trace` as the task-local trace in which its handlers record their writes.
 pub(super) fn scope<F: Future>(trace: Arc<Trace>, connection: F) -> impl Future<Output = F::Output> {
     CURRENT.scope(trace, connection)
 }
 
-/// Keeps the trace and the span of the current request for a handler that moves to another task.
+/// Carries the current request's trace and span over to `handling`, a handler that will run on another task.
 pub(super) fn inherit<F: Future>(handling: F) -> impl Future<Output = F::Output> {
     scope(CURRENT.try_with(Arc::clone).unwrap_or_default(), handling.in_current_span())
 }
 
-/// With `log_requests`, logs that the current request sends this command. The order server and the leader log its id
-/// too: commands travel in batches, and headers do not.
+/// If the layout has `log_requests`, logs that the current request sends `command`. The order server and the leader log
+/// the same command id. It links their lines, because commands are forwarded in batches without the HTTP headers.
 pub fn note_command(command: CommandId) {
     if CURRENT.try_with(|trace| trace.logs_commands).unwrap_or(false) {
         tracing::info!(%command, "sending a command");
     }
 }
 
-/// Notes that the current request sends these commands. It includes [`note_command`].
+/// Records that the current request sends the commands `ids`, and calls [`note_command`] for each.
 pub fn begin_write(ids: impl ExactSizeIterator<Item = CommandId> + Clone) {
     let _outside_a_request = CURRENT.try_with(|trace| {
         let write = |id| Write { began: Instant::now(), commands: ids.len(), id, timing: None, failure: None };
@@ -82,7 +82,7 @@ pub fn begin_write(ids: impl ExactSizeIterator<Item = CommandId> + Clone) {
     });
 }
 
-/// Notes what became of the commands of [`begin_write`].
+/// Records the timing and results of the commands that were passed to [`begin_write`].
 pub fn end_write(timing: &Timing, results: &[Decided]) {
     let _outside_a_request = CURRENT.try_with(|trace| {
         let Some(write) = &mut *trace.write() else { return };

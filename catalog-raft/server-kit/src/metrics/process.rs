@@ -1,4 +1,4 @@
-//! The standard `process_*` metrics. Of `/proc` only `/proc/self` is read: the systemd units hide the rest.
+//! The standard `process_*` metrics. Only `/proc/self` is read, because the systemd units hide the rest of `/proc`.
 
 use std::{
     fs,
@@ -16,12 +16,12 @@ use rustix::{
 use super::{Exposition, gauge};
 use crate::memory::Usage;
 
-/// Computed once, because any change looks like a restart.
+/// The process's start time. Computed only once, because monitoring would take any change for a restart.
 static STARTED: OnceLock<Duration> = OnceLock::new();
 
 pub(crate) fn write(page: &mut Exposition<'_>) {
     let stat = fs::read_to_string("/proc/self/stat").unwrap_or_default();
-    // Numbered as in proc(5). The second field is the program's name, which may have spaces and parentheses.
+    // Fields are numbered as in proc(5). Field 2 is the program's name, which may contain spaces and parentheses.
     let field = |number: usize| stat.rsplit_once(')')?.1.split_whitespace().nth(number - 3)?.parse::<u64>().ok();
     let cpu = ConstCounter::new(clock(ClockId::ProcessCPUTime).as_secs_f64());
     page.single("process_cpu_seconds_total", "User and system CPU time.", Some(cpu));
@@ -32,7 +32,7 @@ pub(crate) fn write(page: &mut Exposition<'_>) {
     page.number("process_memory_limit_bytes", help, usage.map_or(f64::INFINITY, |usage| usage.limit as f64));
     let used = usage.map(|usage| usage.used).or(resident);
     for (name, help, value) in [
-        ("process_memory_used_bytes", "Memory that counts against that limit, without the page cache.", used),
+        ("process_memory_used_bytes", "Memory that counts against the cgroup's limit, without the page cache.", used),
         ("process_resident_memory_bytes", "Resident memory.", resident),
         ("process_virtual_memory_bytes", "Virtual memory.", field(23)),
         ("process_open_fds", "Open file descriptors.", open),

@@ -1,5 +1,5 @@
-//! Counts HTTP requests by route, method and status, and times them. After the first request of a route and method, that takes
-//! no lock and no allocation.
+//! Counts and times HTTP requests by route, method and status. After the first request for a route and method,
+//! recording needs no lock and no allocation.
 
 use std::{
     ops::Range,
@@ -15,13 +15,13 @@ use prometheus_client::metrics::counter::ConstCounter;
 
 use super::{Exposition, Histogram};
 
-/// The values of the label `method`. The last stands for all others.
+/// The values of the metric label `method`. `other` covers all methods that are not listed.
 const METHODS: [&str; 7] = ["GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "other"];
-/// Room for all values of [`http_api::routes::label`].
+/// The number of routes that can be recorded. Must cover all values of [`http_api::routes::label`].
 const MAX_ROUTES: usize = 64;
 const STATUSES: Range<u16> = 100..600;
 
-/// For each method, its routes in the order of their first request.
+/// The request metrics of a server: for each HTTP method, one series per route, in order of first use.
 #[derive(Debug)]
 pub(crate) struct Requests([[OnceLock<Box<Series>>; MAX_ROUTES]; METHODS.len()]);
 

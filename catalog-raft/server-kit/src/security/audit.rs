@@ -1,6 +1,6 @@
-//! The audit log: a line of JSON for each change of an item, each act of an operator, and each refusal for want of rights.
+//! The audit log: one JSON line for each change of an item, each operator action, and each request that lacked rights.
 //!
-//! Refusals have a file of their own, so that a stranger who causes millions of them pushes nothing else out.
+//! Refusals go to a separate file, so that an attacker who causes millions of them cannot rotate other lines away.
 
 mod change;
 mod file;
@@ -22,16 +22,16 @@ pub use self::change::{describe, note_answer, note_batch, note_batch_answers, no
 use self::file::AuditFile;
 use crate::text::shown_json;
 
-/// The most characters that a line repeats of what a stranger has sent.
+/// The maximum number of characters of client-supplied text in a field of an audit line.
 const MAX_QUOTED: usize = 300;
-/// The names of the two logs.
+/// The name of the audit log for permitted actions.
 const ACTS: &str = "audit";
 const REFUSALS: &str = "audit-refused";
 
-/// A setting of the process, as standard output is.
+/// Whether the audit log goes to standard output. Global, because standard output belongs to the whole process.
 static USES_STDOUT: AtomicBool = AtomicBool::new(false);
 
-/// Has the audit log that is started after this go to standard output.
+/// Sends the audit log to standard output instead of files. Call this before the audit log is started.
 pub(crate) fn use_stdout() {
     USES_STDOUT.store(true, Relaxed);
 }
@@ -44,17 +44,17 @@ pub(super) fn uses_stdout() -> bool {
 pub struct Actor {
     /// The name of a token, the holder of a certificate, or `anyone`.
     pub who: String,
-    /// Where the connection comes from.
+    /// The remote address of the actor's connection.
     pub from: SocketAddr,
 }
 
 impl Actor {
-    /// Somebody who has proven nothing.
+    /// An unauthenticated client.
     pub fn anyone(from: SocketAddr) -> Self {
         Self { who: "anyone".to_owned(), from }
     }
 
-    /// The line for something that this one does.
+    /// Starts an audit line which records that this actor does `what`.
     pub fn does(&self, what: &str) -> Line {
         Line {
             who: self.who.clone(),
@@ -65,25 +65,25 @@ impl Actor {
     }
 }
 
-/// What a line says, beside its time and its server.
+/// The fields of an audit line, apart from the time and the server's name.
 #[derive(Debug, Clone, Default, Serialize)]
 pub struct Line {
     pub who: String,
     pub from: Option<SocketAddr>,
-    /// The request or the act.
+    /// The HTTP method and path, or a description of the action.
     pub what: String,
-    /// What was to become of items.
+    /// The change that was requested, such as an item's new price.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub change: Option<Value>,
-    /// The status of an HTTP answer.
+    /// The status of the HTTP response.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub status: Option<u16>,
-    /// Whether it took effect, if that is known.
+    /// Whether the action took effect, if known.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub done: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub why: Option<String>,
-    /// The revision at which it was decided.
+    /// The revision at which the store accepted or refused the change.
     pub revision: Option<Revision>,
 }
 
@@ -91,14 +91,15 @@ pub struct Line {
 struct Stamped<'a> {
     time: String,
     server: &'a str,
-    /// Tells the two logs apart on standard output, and from other lines of a container.
+    /// The log's name, set only on standard output. It separates the two audit logs from each other and from other
+    /// output.
     #[serde(skip_serializing_if = "Option::is_none")]
     log: Option<&'a str>,
     #[serde(flatten)]
     line: Line,
 }
 
-/// The audit log of a server. The default writes nothing. No request ever waits for it.
+/// A server's audit log. The default value writes nothing. Writing never blocks a request.
 #[derive(Debug, Default)]
 pub struct Audit {
     server: String,
@@ -122,23 +123,23 @@ impl Audit {
         self.acts.is_some()
     }
 
-    /// Notes something that was permitted.
+    /// Records a permitted action.
     pub fn act(&self, line: Line) {
         self.write(self.acts.as_ref(), ACTS, line);
     }
 
-    /// Notes a refusal for want of rights.
+    /// Records that `actor` was refused because of missing rights.
     pub fn refusal(&self, actor: &Actor, what: &str, status: Option<u16>, why: &str) {
         let why = Some(why.chars().take(MAX_QUOTED).collect());
         self.write(self.refusals.as_ref(), REFUSALS, Line { status, done: Some(false), why, ..actor.does(what) });
     }
 
-    /// How many lines were lost.
+    /// How many audit lines could not be written.
     pub fn lost(&self) -> u64 {
         self.acts.iter().chain(&self.refusals).map(AuditFile::lost).sum()
     }
 
-    /// Gives the last lines a moment to be written, before the process ends.
+    /// Waits briefly for the queued audit lines to be written. Call this before the process exits.
     pub fn finish(&self) {
         self.acts.iter().chain(&self.refusals).for_each(AuditFile::finish);
     }
@@ -146,9 +147,8 @@ impl Audit {
     fn write(&self, file: Option<&AuditFile>, log: &str, line: Line) {
         let Some(file) = file else { return };
         let time = humantime::format_rfc3339_millis(SystemTime::now()).to_string();
-        let json =
-            serde_json::to_string(&Stamped { time, server: &self.server, log: uses_stdout().then_some(log), line })
-                .expect("text and numbers are JSON");
+        let stamped = Stamped { time, server: &self.server, log: uses_stdout().then_some(log), line };
+        let json = serde_json::to_string(&stamped).expect("text and numbers are JSON");
         file.append(format!("{}\n", shown_json(&json)));
     }
 }

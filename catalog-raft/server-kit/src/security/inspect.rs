@@ -1,4 +1,4 @@
-//! Asks running servers which certificates and tokens they use.
+//! Queries running servers for the certificates and tokens that they use.
 
 use std::time::Duration;
 
@@ -15,41 +15,40 @@ use super::{
 };
 use crate::http_client;
 
-/// How long a server may take.
+/// How long to wait for a server's report.
 const TIMEOUT: Duration = Duration::from_secs(2);
-/// How long it may take to check its peers, and the pause between two requests for the result.
+/// How long to wait for a server to check its connections to its peers, and the polling interval while waiting.
 const PEER_CHECK: (Duration, Duration) = (Duration::from_secs(8), Duration::from_millis(150));
 
 #[derive(Debug, Clone)]
 pub struct Presented {
-    /// Its certificate within the cluster.
+    /// The certificate that the server presents to other members of the cluster.
     pub certificate: Certificate,
     pub report: Report,
 }
 
-/// Asks every server of the layout. An answer also proves that it accepts the certificate of `transport`.
+/// Fetches the certificate and report of every server in the layout. A response also proves that the server accepts the
+/// certificate of `transport`.
 pub async fn presented<'a>(layout: &'a Layout, transport: &Transport) -> Vec<(&'a str, anyhow::Result<Presented>)> {
     let presented = |(certificate, report): Answer| {
         Ok(Presented { certificate: certificate.context("it runs without TLS")?, report })
     };
-    ask_all(layout, transport, None)
-        .await
-        .into_iter()
-        .map(|(node, answer)| (node, answer.and_then(presented)))
-        .collect()
+    let answers = ask_all(layout, transport, None).await;
+    answers.into_iter().map(|(node, answer)| (node, answer.and_then(presented))).collect()
 }
 
-/// Asks every server for its report, with or without TLS. `token` is sent only where there is no certificate to show.
+/// Fetches every server's report, with or without TLS. `token` is sent only if the layout has no TLS.
 pub async fn reports<'a>(
     layout: &'a Layout,
     transport: &Transport,
     token: Option<&str>,
 ) -> Vec<(&'a str, anyhow::Result<Report>)> {
-    let answers = ask_all(layout, transport, token.filter(|_| layout.tls.is_none())).await;
+    let answers = ask_all(layout, transport, if layout.tls.is_none() { token } else { None }).await;
     answers.into_iter().map(|(node, answer)| (node, answer.map(|(_, report)| report))).collect()
 }
 
-/// The report of each server, with a check of its peers that began after this call. Without such a check, `peers` is empty.
+/// Fetches every server's report, and waits for a check of peer connections that started after this call. If a server
+/// completes no such check in time, the `peers` of its report are empty.
 pub async fn fresh_reports<'a>(layout: &'a Layout, transport: &Transport) -> Vec<(&'a str, anyhow::Result<Report>)> {
     let began = Instant::now();
     let fresh = async |node, address| loop {
@@ -59,7 +58,7 @@ pub async fn fresh_reports<'a>(layout: &'a Layout, transport: &Transport) -> Vec
         if report.peer_check_age.is_some_and(|age| age <= waited) {
             return Ok(report);
         }
-        // Releases without `settings` check no peers.
+        // Older releases, which report no `settings`, do not check their peers.
         if report.settings.is_none() || layout.tls.is_none() || waited >= PEER_CHECK.0 {
             return Ok(Report { peers: Vec::new(), peer_check_age: None, ..report });
         }
@@ -68,17 +67,16 @@ pub async fn fresh_reports<'a>(layout: &'a Layout, transport: &Transport) -> Vec
     join_all(layout.http_addresses().map(async |(node, address)| (node, fresh(node, address).await))).await
 }
 
-/// The warnings about the servers that answer, and about this tool's certificate.
+/// Returns the security warnings about all servers that respond, and about this tool's own certificate.
 pub async fn warnings(layout: &Layout) -> Vec<String> {
-    let is_secured = layout.tls.is_some() || layout.roles.is_some();
-    let Some(transport) = transport::of_tool(layout).ok().filter(|_| is_secured) else { return Vec::new() };
+    if layout.tls.is_none() && layout.roles.is_none() {
+        return Vec::new();
+    }
+    let Ok(transport) = transport::of_tool(layout) else { return Vec::new() };
     let reports = reports(layout, &transport, None).await.into_iter();
     let reports: Vec<_> = reports.filter_map(|(node, report)| Some((node, report.ok()?))).collect();
-    report::warnings(Some(layout), &reports)
-        .into_iter()
-        .map(|warning| warning.text)
-        .chain(own_warning(layout))
-        .collect()
+    let warnings = report::warnings(Some(layout), &reports);
+    warnings.into_iter().map(|warning| warning.text).chain(own_warning(layout)).collect()
 }
 
 /// A warning if the certificate of this tool is due for renewal.
@@ -108,6 +106,6 @@ async fn ask(transport: &Transport, node: &str, address: &str, token: Option<&st
     match response.status.as_u16() {
         200 => Ok((peer.map(|peer| peer.certificate), Report::parse(&response.text))),
         401 | 403 => bail!("it needs the operator's certificate, or a token that may operate"),
-        status => bail!("it answers {status}"),
+        status => bail!("it answers {status} to GET /metrics: see its log"),
     }
 }

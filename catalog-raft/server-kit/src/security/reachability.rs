@@ -1,7 +1,8 @@
-//! Whether this server can open a connection to each server that it may need.
+//! Checks whether this server can open a new connection to each server that it may need.
 //!
-//! The connections in use do not show that: a firewall that drops only new ones leaves them open, and two followers need each other
-//! only after their leader is lost. Reading `/metrics` starts the next check, so an unwatched server does nothing.
+//! Existing connections do not prove that: a firewall may drop only new connections, and two followers need each other
+//! only after they lose their leader. Each request for `/metrics` starts the next check, so an unmonitored server runs
+//! no checks.
 
 use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -18,20 +19,21 @@ use tokio::{
 
 use crate::{firewall::Firewall, metrics::Exposition};
 
-/// It covers one lost packet.
+/// The timeout for connecting to a peer. Long enough for one retransmitted packet.
 const TIMEOUT: Duration = Duration::from_secs(2);
-/// The shortest time between the beginnings of two checks.
+/// The minimum time between the starts of two reachability checks.
 const MIN_INTERVAL: Duration = Duration::from_millis(250);
 
-/// The servers to which `node` connects, with their addresses.
+/// The names and addresses of the servers to which the server `node` connects.
 pub fn peers_of<'a>(layout: &'a Layout, node: &str) -> Vec<(&'a str, &'a str)> {
     let replicas = layout.catalogs.iter().map(|it| (it.name.as_str(), it.peer.as_str()));
     let is_frontend = layout.frontends.iter().any(|it| it.name == node);
-    let orders = layout.orders.iter().filter(|_| is_frontend).map(|it| (it.name.as_str(), it.address.as_str()));
+    let orders = if is_frontend { &layout.orders[..] } else { &[] };
+    let orders = orders.iter().map(|it| (it.name.as_str(), it.address.as_str()));
     replicas.chain(orders).filter(|(name, _)| *name != node).collect()
 }
 
-/// The default checks nothing.
+/// Checks whether a server can connect to its peers. The default value checks nothing.
 #[derive(Debug, Default)]
 pub(super) struct Reachability(Option<Arc<Checks>>);
 
@@ -56,15 +58,15 @@ impl Reachability {
         Self(layout.tls.is_some().then(checks).map(Arc::new))
     }
 
-    /// Writes the result of the last check, and begins the next.
+    /// Writes the metrics of the last reachability check, and starts the next check.
     pub fn write(&self, transport: &Transport, server: &str, page: &mut Exposition<'_>) {
         let (age, peers) = self.0.as_ref().map(|checks| checks.next(transport)).unwrap_or_default();
         let help = "1 if the last check could open a connection to this peer.";
         let peers = peers.iter().map(|(name, is_reached)| (name.as_str(), u64::from(*is_reached)));
         page.gauges(&format!("{server}_peer_reachable"), help, "peer", peers);
-        page.seconds(&format!("{server}_peer_check_age_seconds"), "Time since that check began.", age);
+        page.seconds(&format!("{server}_peer_check_age_seconds"), "Time since the last peer check began.", age);
         let firewall = self.0.as_ref().and_then(|checks| checks.last().firewall);
-        let help = "Whether that check found the tables of the machine's firewall.nft loaded.";
+        let help = "Whether the last peer check found the tables of the machine's firewall.nft loaded.";
         page.info(&format!("{server}_firewall_info"), help, firewall.map(|state| [("state", state.label())]));
     }
 }
@@ -86,14 +88,13 @@ impl Checks {
     async fn check(self: Arc<Self>, transport: Transport) {
         let began = Some(Instant::now());
         let file = self.layout.file.clone();
-        // Replicas come and go without a restart.
+        // Read the layout again, because replicas are added and removed without a restart of this server.
         let current = tokio::task::spawn_blocking(move || Layout::load(&file?.to_string_lossy()).ok()).await;
         let layout = current.ok().flatten().unwrap_or_else(|| self.layout.clone());
         let tried = peers_of(&layout, &self.node).into_iter().map(async |(name, address)| {
             (name.to_owned(), matches!(timeout(TIMEOUT, transport.connect(name, address)).await, Ok(Ok(_))))
         });
-        let tried = Vec::from_iter(tried);
-        let peers = join_all(tried).await;
+        let peers = join_all(Vec::from_iter(tried)).await;
         let file = self.layout.file.clone().unwrap_or_default();
         let firewall = tokio::task::spawn_blocking(move || Firewall::of_server(&file)).await.ok();
         *self.last() = Last { began, peers, firewall, is_checking: false };

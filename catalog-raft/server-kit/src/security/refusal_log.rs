@@ -1,4 +1,5 @@
-//! Decides which refused connections are logged. A refused replica comes back with each heartbeat, twenty times a second.
+//! Suppresses repeated log lines about refused connections. A refused replica retries with every heartbeat, twenty
+//! times a second.
 
 use std::{
     sync::{Mutex, PoisonError},
@@ -9,7 +10,7 @@ use tokio::time::Instant;
 
 /// The same refusal is logged again after this time.
 const REPEAT_AFTER: Duration = Duration::from_secs(10);
-/// Refusals that are remembered. A new one replaces the one logged longest ago.
+/// The number of recently logged refusals that are remembered. When the list is full, the oldest is dropped.
 const MAX_REMEMBERED: usize = 16;
 
 /// The refusals that were logged recently.
@@ -24,7 +25,7 @@ struct LoggedRefusal {
 }
 
 impl RefusalLog {
-    /// Whether to log this refusal now. If so, it counts as logged.
+    /// Returns true, and remembers the refusal, unless the same sender and reason were logged within `REPEAT_AFTER`.
     pub fn is_new(&self, sender: &str, reason: &str, now: Instant) -> bool {
         let mut logged = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         logged.retain(|refusal| now.saturating_duration_since(refusal.at) < REPEAT_AFTER);

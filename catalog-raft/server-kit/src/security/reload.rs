@@ -1,4 +1,4 @@
-//! Reloads a server's certificates, tokens and retired ids, each on its own, and records which of them fail.
+//! Reloads a server's certificates, tokens and retired replica ids independently of each other, and records failures.
 
 use std::{
     sync::{
@@ -17,10 +17,10 @@ use crate::metrics::Exposition;
 /// How often the log warns of a certificate's expiry.
 const WARN_EVERY: Duration = Duration::from_secs(86_400);
 
-/// Reloads a file, and says what is new, if anything.
+/// A function that reloads one file. It returns a description of the change, or `None` if nothing changed.
 type Reload = fn(&Security) -> anyhow::Result<Option<String>>;
 
-/// What is reloaded, by its label in metrics.
+/// The files that are reloaded: each file's label in the metrics, and its reload function.
 const FILES: [(&str, Reload); 4] = [
     ("certificate", certificate),
     ("public-certificate", public_certificate),
@@ -49,10 +49,10 @@ impl Reloads {
     }
 }
 
-/// Runs until `security` is dropped.
+/// Reloads the server's certificates, tokens and retired ids periodically, until `security` is dropped.
 pub(super) fn keep_current(security: &Weak<Security>, node: &str) {
     let mut next_warnings = [Instant::now(); 2];
-    // For each file: the last error, and how often in a row it was seen.
+    // For each file: the last reload error, and how many times in a row that error occurred.
     let mut errors = FILES.map(|_| (String::new(), 0_u64));
     while let Some(security) = security.upgrade() {
         for (((file, reload), failures), (last, times)) in FILES.iter().zip(&security.reloads.0).zip(&mut errors) {
@@ -70,7 +70,7 @@ pub(super) fn keep_current(security: &Weak<Security>, node: &str) {
                         security.audit.act(Line { who: "files".into(), what, ..Line::default() });
                     }
                 }
-                // The first time, the files may be half copied.
+                // Report an error only on its second occurrence, because the first may come from a half-copied file.
                 Err(_) if *times == 2 => {
                     failures.count.fetch_add(1, Relaxed);
                     failures.is_failing.store(true, Relaxed);
@@ -80,7 +80,9 @@ pub(super) fn keep_current(security: &Weak<Security>, node: &str) {
             }
         }
         for ((kind, validity), next) in security.validities().into_iter().zip(&mut next_warnings) {
-            if let Some(warning) = validity.warning(kind, node).filter(|_| Instant::now() >= *next) {
+            if Instant::now() >= *next
+                && let Some(warning) = validity.warning(kind, node)
+            {
                 tracing::warn!("{warning}");
                 *next = Instant::now() + WARN_EVERY;
             }
@@ -93,9 +95,8 @@ fn certificate(security: &Security) -> anyhow::Result<Option<String>> {
     let Some(credentials) = security.transport.credentials() else { return Ok(None) };
     Ok(credentials.reload()?.then(|| {
         let configs = credentials.configs();
-        let own = &configs.own;
         let until = day(configs.validity.ends);
-        format!("reloaded certificates: {:.16} of {}, until {until}", own.fingerprint, own.issuer)
+        format!("reloaded certificates: {:.16} of {}, until {until}", configs.own.fingerprint, configs.own.issuer)
     }))
 }
 

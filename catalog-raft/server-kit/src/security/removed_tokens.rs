@@ -1,11 +1,12 @@
-//! Exchanges removed tokens with the replicated data. Replicas record the removals of their file there, and every server learns
-//! those that its own file lacks, as after a restore with an older one.
+//! Synchronizes the list of removed tokens with the replicated data. Replicas record the removals from their token file
+//! in the data. Every server reads the removals that its own file lacks, for example after a restore with an older
+//! file.
 //!
 //! # Invariants
 //!
-//! - A removal in the file takes effect without the data, and so without a quorum.
-//! - A server accepts no token until it has read the removals of the group that it is connected to.
-//! - While the store is at rest, nothing is sent.
+//! - A removal in the token file takes effect without the replicated data, and so without a quorum.
+//! - A server accepts no token until it has read the removals of the Raft group that it is connected to.
+//! - While the store is idle, this module sends no requests.
 
 use std::{
     sync::{Arc, Weak},
@@ -27,25 +28,27 @@ use super::{
 };
 
 const TIMEOUT: Duration = Duration::from_secs(2);
-/// The pause between attempts while tokens wait for the first response.
+/// The pause between attempts to read the removed tokens, while the server still refuses all tokens for lack of that
+/// list.
 const RETRY: Duration = Duration::from_millis(50);
 
-/// Why a server does not accept tokens yet.
+/// The error message of a server that refuses all tokens because it has not yet read which are removed.
 pub(crate) const UNKNOWN: &str =
     "no replica with data has responded yet, so this server does not know which tokens are removed";
 
-/// What a replica has said.
+/// The removed tokens that a replica reported from the replicated data.
 #[derive(Debug)]
 pub struct Recorded {
     revision: Revision,
-    /// `None` below the level that records removals.
+    /// The hashes of the removed tokens. `None` if the store's feature level is too low to record removals.
     pub removals: Option<Removals>,
 }
 
-/// The removals in the data; without a quorum, those that any replica has. `None` if no replica with data responds.
+/// Reads the removed tokens from the replicated data. Without a quorum, accepts any replica's possibly stale list.
+/// Returns `None` if no replica with data responds.
 pub async fn read(catalog: &CatalogClient) -> Option<Recorded> {
     match read_at(catalog, 0, ReadAt::Linearizable).await {
-        // A replica at revision 0 may still be waiting for a restored state.
+        // Require revision 1 or later, because a replica at revision 0 may still be waiting for a restored state.
         None => read_at(catalog, 0, ReadAt::AtLeast(1)).await,
         recorded => recorded,
     }
@@ -63,12 +66,13 @@ async fn read_at(catalog: &CatalogClient, known: usize, at: ReadAt) -> Option<Re
 }
 
 impl Security {
-    /// Learns removed tokens from the data. Call it before the server accepts requests.
+    /// Starts a task that keeps reading removed tokens from the replicated data. Call this before accepting requests.
     pub fn follow_removed_tokens(self: &Arc<Self>, catalog: &CatalogClient) {
         start(self, catalog, false);
     }
 
-    /// As [`Security::follow_removed_tokens`], for a replica, which also records the removals that the data lacks.
+    /// Like [`Security::follow_removed_tokens`], but for a replica: the task also writes the token file's removals to
+    /// the replicated data.
     pub fn record_removed_tokens(self: &Arc<Self>, catalog: &CatalogClient) {
         start(self, catalog, true);
     }
@@ -96,13 +100,17 @@ async fn run(security: Weak<Security>, catalog: CatalogClient, mut may_record: b
         } else {
             None
         };
-        if let Some(response) = response.filter(|_| catalog.group() == group) {
+        if catalog.group() == group
+            && let Some(response) = response
+        {
             revision = response.revision;
             has_level = response.removals.is_some();
             tokens.learn(group, response.removals.unwrap_or_default());
         }
         if may_record && has_level && record(&catalog, &tokens.pending(), revision).await == Some(Outcome::Invalid) {
-            tracing::error!("the data has no room for more removed tokens: only the file of the tokens has the latest");
+            tracing::error!(
+                "the data has no room for more removed tokens: keep the token file, which alone has the latest"
+            );
             may_record = false;
         }
         tokio::select! {
@@ -112,13 +120,14 @@ async fn run(security: Weak<Security>, catalog: CatalogClient, mut may_record: b
     }
 }
 
-/// Judges by the statuses that the client receives anyway.
+/// Whether any live replica has applied more than `revision`. Uses the statuses that the client has already received.
 fn has_advanced(catalog: &CatalogClient, revision: Revision) -> bool {
     let live = catalog.replicas().filter(|replica| catalog.is_live(replica.id));
     live.filter_map(|replica| catalog.last_status(replica.id)).any(|status| status.applied > revision)
 }
 
-/// What is not recorded stays pending, and is submitted again.
+/// Submits the `pending` token removals to the store. Removals that are not recorded stay pending, and are retried
+/// later.
 async fn record(catalog: &CatalogClient, pending: &[String], revision: Revision) -> Option<Outcome> {
     if pending.is_empty() {
         return None;

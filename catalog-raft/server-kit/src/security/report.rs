@@ -1,5 +1,7 @@
-//! Which certificates, tokens and settings a running server uses, and whom it reaches. It writes that to `/metrics`, and tools read it from there.
+//! Reports which certificates, tokens and settings a running server uses, and which peers it can reach. The server
+//! writes the report to `/metrics`, and tools parse it from there.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, SystemTime};
 
 use cluster_config::{Layout, Right};
@@ -8,10 +10,10 @@ use cluster_tls::{Certificate, CertificateKind};
 use super::{Security, token_file, token_report, tokens::Tokens};
 use crate::{firewall::Firewall, metrics::Exposition};
 
-/// The warning about `anyone = ["read"]`.
+/// The warning for a layout whose `[roles]` has `anyone = ["read"]`.
 pub(super) const ORDERS_PUBLIC: &str = "anyone = [\"read\"] shows all orders and holds, with customers and notes, without a \
     token: write anyone = [\"browse\"] in the layout, and restart the servers";
-/// Earlier releases report only the time that is left, and warn so long before.
+/// How long before a certificate expires to warn, for servers of older releases that report only the time left.
 const EARLIER_NOTICE: Duration = Duration::from_secs(30 * 86_400);
 
 pub(super) fn write(security: &Security, server: &str, page: &mut Exposition<'_>) {
@@ -20,18 +22,12 @@ pub(super) fn write(security: &Security, server: &str, page: &mut Exposition<'_>
     let left = validities.iter().map(|(_, validity)| validity.ends.duration_since(now).unwrap_or_default()).min();
     page.seconds(&format!("{server}_certificate_left_seconds"), "Time until a certificate of this server ends.", left);
     let unix = |time: SystemTime| time.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs();
-    page.gauges(
-        &format!("{server}_certificate_expiry_timestamp_seconds"),
-        "When the first certificate of a chain ends, in Unix time.",
-        "certificate",
-        validities.iter().map(|(kind, validity)| (kind.label(), unix(validity.ends))),
-    );
-    page.gauges(
-        &format!("{server}_certificate_expiring"),
-        "1 if a certificate is due for renewal.",
-        "certificate",
-        validities.iter().map(|(kind, validity)| (kind.label(), validity.is_expiring(now).into())),
-    );
+    let help = "When the first certificate of a chain ends, in Unix time.";
+    let ends = validities.iter().map(|(kind, validity)| (kind.label(), unix(validity.ends)));
+    page.gauges(&format!("{server}_certificate_expiry_timestamp_seconds"), help, "certificate", ends);
+    let help = "1 if a certificate is due for renewal.";
+    let expiring = validities.iter().map(|(kind, validity)| (kind.label(), validity.is_expiring(now).into()));
+    page.gauges(&format!("{server}_certificate_expiring"), help, "certificate", expiring);
     let trusted = security.transport.credentials().map(|credentials| Trusted::all(&credentials.configs().authorities));
     let labels = trusted.iter().flatten().map(|one| [("authority", &*one.name), ("sha256", &*one.sha256)]);
     page.info(&format!("{server}_trusted_authority_info"), "The authorities that this server trusts.", labels);
@@ -42,17 +38,17 @@ pub(super) fn write(security: &Security, server: &str, page: &mut Exposition<'_>
     page.gauge(&format!("{server}_orders_public"), "1 if the roles let anyone read orders.", is_public.into());
 }
 
-/// An authority that a server trusts.
+/// A certificate authority that a server trusts.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
 pub struct Trusted {
-    /// Its name, without characters that a label cannot have.
+    /// The authority's name, with spaces in place of characters that a metric label cannot contain.
     pub name: String,
-    /// The fingerprint of its certificate.
+    /// The SHA-256 fingerprint of the authority's certificate.
     pub sha256: String,
 }
 
 impl Trusted {
-    /// The authorities with these certificates, sorted and each once.
+    /// Lists the authorities that these certificates belong to, sorted and without duplicates.
     pub fn all(certificates: &[Certificate]) -> Vec<Self> {
         let trusted = |one: &Certificate| Self {
             name: one.subject.replace(|c: char| c.is_control() || "\"\\,".contains(c), " "),
@@ -65,37 +61,37 @@ impl Trusted {
     }
 }
 
-/// What a server reports. What an earlier release does not report is empty.
+/// A server's security report, parsed from its `/metrics`. Fields that an older release does not report are empty.
 #[derive(Debug, Clone, Default)]
 pub struct Report {
-    /// The files that it cannot reload.
+    /// The labels of the files that the server cannot reload, such as `tokens`.
     pub failing: Vec<String>,
-    /// The [`token_file::digest`] of its tokens.
+    /// The [`token_file::digest`] of the server's tokens.
     pub tokens: Option<String>,
-    /// The authorities that it trusts.
+    /// The certificate authorities that the server trusts.
     pub authorities: Vec<Trusted>,
-    /// Its certificates that are due for renewal, and when they end.
+    /// The server's certificates that are due for renewal, with their expiry times.
     pub expiring: Vec<(CertificateKind, SystemTime)>,
-    /// The labels of its tokens that are due for rotation, and when they end.
+    /// The metric labels of the server's tokens that are due for rotation, with their expiry times.
     pub expiring_tokens: Vec<(String, SystemTime)>,
-    /// The names of the tokens in its file whose removal is recorded elsewhere.
+    /// The names of tokens that are still in the server's token file although they are known to be removed.
     pub removed_tokens: Vec<String>,
-    /// Whether the data has all removals that it knows of.
+    /// Whether the replicated data has recorded every token removal that the server knows of.
     pub has_recorded_removals: bool,
-    /// Whether anyone may read orders.
+    /// Whether orders can be read without a token.
     pub orders_public: bool,
     pub version: Option<String>,
-    /// The digest of the settings with which it has started.
+    /// The digest of the layout settings with which the server started.
     pub settings: Option<String>,
-    /// Whether it could connect to each of its peers, and how long ago that check began.
+    /// Each peer's name, and whether the server could connect to that peer in its last check.
     pub peers: Vec<(String, bool)>,
     pub peer_check_age: Option<Duration>,
     pub firewall: Option<Firewall>,
-    /// The id of a replica's group.
+    /// The id of the Raft group, if the server is a replica.
     pub group: Option<String>,
 }
 
-/// The labels and values of the metric whose name is a server's prefix and `name`.
+/// The labels and value of each sample in `metrics` whose metric is called `<server>_<name>`.
 fn samples<'a>(metrics: &'a str, name: &'a str) -> impl Iterator<Item = (&'a str, f64)> {
     metrics.lines().filter(|line| !line.starts_with('#')).filter_map(move |line| {
         let (labels, value) = line.split_once('_')?.1.strip_prefix(name)?.rsplit_once(' ')?;
@@ -110,10 +106,13 @@ fn label(labels: &str, name: &str) -> Option<String> {
 impl Report {
     pub fn parse(metrics: &str) -> Self {
         let raised = |name| samples(metrics, name).filter(|(_, value)| *value > 0.0).map(|(labels, _)| labels);
+        let time = |name, labels: &str| {
+            let (_, seconds) = samples(metrics, name).find(|(of, _)| *of == labels)?;
+            SystemTime::UNIX_EPOCH.checked_add(Duration::try_from_secs_f64(seconds).ok()?)
+        };
         let expiry = |kind: CertificateKind| {
             let labels = raised("certificate_expiring").find(|labels| labels.contains(kind.label()))?;
-            let (_, ends) = samples(metrics, "certificate_expiry_timestamp_seconds").find(|(of, _)| *of == labels)?;
-            Some((kind, SystemTime::UNIX_EPOCH.checked_add(Duration::try_from_secs_f64(ends).ok()?)?))
+            Some((kind, time("certificate_expiry_timestamp_seconds", labels)?))
         };
         let expiring = if samples(metrics, "certificate_expiring").next().is_some() {
             [CertificateKind::Cluster, CertificateKind::Public].into_iter().filter_map(expiry).collect()
@@ -123,13 +122,7 @@ impl Report {
                 .map(|left| (CertificateKind::Cluster, SystemTime::now() + left))
                 .collect()
         };
-        let expiring_token = |labels| {
-            let (_, ends) = samples(metrics, "token_expiry_timestamp_seconds").find(|(of, _)| *of == labels)?;
-            Some((
-                label(labels, "token")?,
-                SystemTime::UNIX_EPOCH.checked_add(Duration::try_from_secs_f64(ends).ok()?)?,
-            ))
-        };
+        let expiring_token = |labels| Some((label(labels, "token")?, time("token_expiry_timestamp_seconds", labels)?));
         let trusted = |labels| Some(Trusted { name: label(labels, "authority")?, sha256: label(labels, "sha256")? });
         Self {
             failing: raised("reload_failing").filter_map(|labels| label(labels, "file")).collect(),
@@ -155,7 +148,7 @@ impl Report {
     }
 }
 
-/// Something that an operator should mend.
+/// A security problem that an operator should fix.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Warning {
     pub nodes: Vec<String>,
@@ -163,15 +156,15 @@ pub struct Warning {
     pub text: String,
 }
 
-/// Compares the reports of servers with the files on this machine, or else with each other.
+/// Returns the warnings for the servers' reports. Tokens and authorities are compared with the files on this machine,
+/// or between the servers if this machine lacks the files.
 pub fn warnings(layout: Option<&Layout>, reports: &[(&str, Report)]) -> Vec<Warning> {
     let mut warnings = Vec::new();
     for (node, report) in reports {
         let texts = report.expiring.iter().map(|(kind, ends)| kind.expiry_warning(node, *ends));
         warnings.extend(texts.map(|text| Warning { nodes: vec![(*node).to_owned()], text }));
     }
-    let expiring: std::collections::BTreeSet<_> =
-        reports.iter().flat_map(|(_, report)| &report.expiring_tokens).collect();
+    let expiring: BTreeSet<_> = reports.iter().flat_map(|(_, report)| &report.expiring_tokens).collect();
     for token in expiring {
         let nodes = reports.iter().filter(|(_, report)| report.expiring_tokens.contains(token));
         let nodes = nodes.map(|(node, _)| (*node).to_owned()).collect();
@@ -184,13 +177,12 @@ pub fn warnings(layout: Option<&Layout>, reports: &[(&str, Report)]) -> Vec<Warn
             warnings.push(Warning { text: format!("{}: {text}", nodes.join(", ")), nodes });
         }
     };
-    let failing: std::collections::BTreeSet<_> = reports.iter().flat_map(|(_, report)| &report.failing).collect();
+    let failing: BTreeSet<_> = reports.iter().flat_map(|(_, report)| &report.failing).collect();
     for file in failing {
         let text = format!("the {file} file cannot be reloaded, so its earlier contents stay in use; the log says why");
         warn(&|report| report.failing.contains(file), &text);
     }
-    let removed: std::collections::BTreeSet<_> =
-        reports.iter().flat_map(|(_, report)| &report.removed_tokens).collect();
+    let removed: BTreeSet<_> = reports.iter().flat_map(|(_, report)| &report.removed_tokens).collect();
     for name in removed {
         let text =
             format!("the file of tokens is older than the data: {name} is refused; run catalogctl token remove {name}");
@@ -219,7 +211,7 @@ fn local_tokens(layout: &Layout) -> Option<(String, String)> {
     Some((path.display().to_string(), token_file::digest(&token_file::read(path).ok()?)))
 }
 
-/// The path of the layout's `ca.crt` on this machine, and its authorities.
+/// The path of the layout's `ca.crt` on this machine, and the certificate authorities in that file.
 pub fn local_authorities(layout: &Layout) -> Option<(String, Vec<Trusted>)> {
     let path = layout.tls.as_ref()?.folder.join(cluster_tls::AUTHORITIES);
     let certificates = Certificate::all_from_pem(&std::fs::read(&path).ok()?).ok().filter(|all| !all.is_empty())?;

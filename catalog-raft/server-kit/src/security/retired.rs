@@ -1,7 +1,9 @@
-//! The ids of replicas that have left the group. Their certificates are still valid, so every port must refuse them.
+//! Tracks the ids of replicas that were removed from the Raft group. Their certificates are still valid, so every port
+//! must refuse them.
 //!
-//! There are two sources. The layout's `retired` is complete, but may not have been copied to this machine. The group's members
-//! are always at hand, but cannot tell a removed replica with the highest id from one that is about to join.
+//! There are two sources. The layout's `retired` list is complete, but the layout on this machine may be outdated. The
+//! group's member list is always available, but cannot distinguish a removed replica with the highest id from a replica
+//! that is about to join.
 
 use std::{
     collections::BTreeSet,
@@ -16,7 +18,7 @@ use tokio::time::sleep;
 
 use super::RELOAD_EVERY;
 
-/// The retired ids, as this server knows them.
+/// The ids of the replicas that this server knows to be removed from the Raft group.
 #[derive(Debug, Default)]
 pub struct Retired {
     layout_file: Option<PathBuf>,
@@ -26,11 +28,11 @@ pub struct Retired {
 
 impl Retired {
     pub(super) fn of(layout: &Layout) -> Self {
-        let layout_file = layout.file.clone().filter(|_| layout.tls.is_some());
+        let layout_file = if layout.tls.is_some() { layout.file.clone() } else { None };
         Self { layout_file, listed: layout.retired.clone().into(), members: Arc::default() }
     }
 
-    /// Learns the group's members from the statuses that `catalog` receives anyway.
+    /// Starts a task that tracks the Raft group's members, using the statuses that `catalog` already receives.
     pub fn follow(&self, catalog: &CatalogClient) {
         if catalog.transport().credentials().is_none() {
             return;
@@ -39,13 +41,12 @@ impl Retired {
         let catalog = catalog.clone();
         tokio::spawn(async move {
             while let Some(members) = members.upgrade() {
-                // The union: a change that only some replicas have may still be undone.
-                let live: Vec<_> =
-                    catalog.replicas().map(|replica| replica.id).filter(|id| catalog.is_live(*id)).collect();
-                let mut ids = BTreeSet::new();
-                for status in live.into_iter().filter_map(|id| catalog.last_status(id)) {
-                    ids.extend(status.voters.into_iter().chain(status.learners));
-                }
+                // Take the union of all member lists: a membership change that only some replicas have may still be
+                // undone.
+                let live =
+                    Vec::from_iter(catalog.replicas().map(|replica| replica.id).filter(|id| catalog.is_live(*id)));
+                let statuses = live.into_iter().filter_map(|id| catalog.last_status(id));
+                let ids = BTreeSet::from_iter(statuses.flat_map(|it| it.voters.into_iter().chain(it.learners)));
                 if !ids.is_empty() {
                     *members.write().unwrap_or_else(PoisonError::into_inner) = ids;
                 }
@@ -58,7 +59,7 @@ impl Retired {
     pub fn check(&self, holder: Principal) -> Result<(), String> {
         let Principal::Catalog(id) = holder else { return Ok(()) };
         let members = self.members.read().unwrap_or_else(PoisonError::into_inner);
-        // A new member has a greater id than all before it.
+        // A new member always gets a higher id than all earlier members, so a missing lower id was removed.
         let has_left = !members.contains(&id) && members.last().is_some_and(|newest| *newest > id);
         if has_left || self.listed.read().unwrap_or_else(PoisonError::into_inner).contains(&id) {
             return Err(format!("{holder} is retired: it was removed from the group, and its certificate is refused"));
@@ -66,7 +67,8 @@ impl Retired {
         Ok(())
     }
 
-    /// Returns the reason once `holder` is retired.
+    /// Waits until `holder` is a retired replica, and returns the refusal's message. Never returns for any other
+    /// holder.
     pub async fn wait_for(&self, holder: Option<Principal>) -> String {
         let Some(holder @ Principal::Catalog(_)) = holder else { return std::future::pending().await };
         loop {
@@ -77,7 +79,7 @@ impl Retired {
         }
     }
 
-    /// Reads `retired` from the layout again, and says what is new, if anything.
+    /// Reloads `retired` from the layout file. Returns a description of the change, or `None` if nothing changed.
     pub(super) fn reload(&self) -> anyhow::Result<Option<String>> {
         let Some(file) = &self.layout_file else { return Ok(None) };
         let retired = Layout::load(&file.to_string_lossy())?.retired;

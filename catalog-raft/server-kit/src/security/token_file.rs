@@ -1,4 +1,5 @@
-//! The file of the tokens. It has their hashes only. A token has 256 random bits, so a fast hash is safe.
+//! Reads and edits the token file, which stores only the tokens' hashes. A token has 256 random bits, so a fast hash is
+//! safe.
 
 mod merge;
 mod removals;
@@ -27,38 +28,37 @@ use crate::text::shown;
 
 /// The longest name of a token, in characters.
 const MAX_NAME: usize = 64;
-/// Ends the name of a token that [`rotate`] has replaced.
+/// The suffix that [`rotate`] adds to the name of the token that it replaces.
 pub const OLD: &str = ".old";
-/// Stands in for the last token: servers take an empty file for an accident.
+/// The text that is left in a token file without tokens, because servers treat an empty file as an accident.
 const NO_TOKENS: &str = "# Tokens are added by catalogctl token add.";
 
-/// What the file says of one token.
+/// One token's entry in the token file.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Token {
-    /// Who has it, for the audit log.
+    /// The name of the token's owner, as shown in the audit log.
     pub name: String,
     pub sha256: String,
     pub can: BTreeSet<Right>,
-    /// The most requests a second at each server.
+    /// The token's rate limit, in requests per second at each server.
     pub rate: Option<NonZeroU32>,
-    /// When it stops being accepted.
+    /// When the token expires.
     #[serde(default, deserialize_with = "expiry")]
     pub expires: Option<SystemTime>,
 }
 
 impl Token {
-    /// Whether one of its rights includes `needed`.
+    /// Whether any of the token's rights includes the right `needed`.
     pub fn may(&self, needed: Right) -> bool {
         self.can.iter().any(|right| right.includes(needed))
     }
 
-    /// Whether its time is over.
     pub fn has_expired(&self) -> bool {
         self.expires.is_some_and(|expires| expires <= SystemTime::now())
     }
 
-    /// Its expiry in RFC 3339 form.
+    /// The token's expiry time in RFC 3339 format, if it has one.
     pub fn expiry(&self) -> Option<String> {
         self.expires.map(timestamp)
     }
@@ -77,20 +77,21 @@ fn expiry<'de, D: Deserializer<'de>>(from: D) -> Result<Option<SystemTime>, D::E
     time.map(Some).ok_or_else(|| D::Error::custom("write a time in UTC with quotes, as \"2030-01-31T18:00:00Z\""))
 }
 
-/// Parses the expiry of a new token: a duration from now, a last day, or a time, in UTC.
+/// Parses the expiry of a new token: a duration from now, the last valid day, or a time. Days and times are in UTC.
 pub fn parse_expiry(text: &str) -> Result<SystemTime, &'static str> {
     let now = SystemTime::now();
     let time = parse_time(text).or_else(|| now.checked_add(humantime::parse_duration(text).ok()?));
     let time =
         time.ok_or("write a duration (90d, 12h), a last day (2030-01-31) or a time in UTC (2030-01-31T18:00:00Z)")?;
     match time.duration_since(now).unwrap_or_default().as_secs() {
-        0 => Err("that is not in the future"),
+        0 => Err("that is not in the future: give a later expiry, such as 90d"),
         seconds if seconds > 100 * 366 * 86_400 => Err("that is more than 100 years away: leave it out instead"),
         _ => Ok(time),
     }
 }
 
-/// A short hash of a set of tokens, whatever their order and the file's comments. Different releases must agree on it.
+/// A short hash of a set of tokens, independent of their order and the file's comments. All releases must compute the
+/// same digest.
 pub fn digest<'a>(tokens: impl IntoIterator<Item = &'a Token>) -> String {
     let line = |token: &Token| {
         serde_json::json!([token.name, token.sha256, token.can, token.rate, token.expiry()]).to_string()
@@ -106,21 +107,21 @@ struct Tables {
     token: Vec<Token>,
 }
 
-/// All that the file says.
+/// The parsed contents of a token file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Contents {
-    /// Without those that are removed.
+    /// The file's tokens, excluding removed tokens.
     pub tokens: Vec<Token>,
     pub removed: Removals,
 }
 
 impl Contents {
-    /// A file that does not exist is empty.
+    /// Reads the token file at `path`. A missing file counts as empty.
     pub fn read(path: &Path) -> anyhow::Result<Self> {
         Self::parse(&text(path)?, path)
     }
 
-    /// `path` is for errors.
+    /// Parses the text of a token file. `path` is used only in error messages.
     pub fn parse(text: &str, path: &Path) -> anyhow::Result<Self> {
         let removed = removals::parse(text).with_context(|| format!("correct the tokens in {}", path.display()))?;
         let mut tokens = parse(text, path)?;
@@ -128,18 +129,19 @@ impl Contents {
         Ok(Self { tokens, removed })
     }
 
-    /// Whether it accepts the token with this hash.
+    /// Whether the file has a token with this hash that is not removed.
     pub fn has(&self, hash: &str) -> bool {
         self.tokens.iter().any(|token| token.sha256 == hash)
     }
 }
 
-/// All tokens. A file that does not exist has none.
+/// Reads the tokens in the file at `path`, excluding removed tokens. A missing file has no tokens.
 pub fn read(path: &Path) -> anyhow::Result<Vec<Token>> {
     Ok(Contents::read(path)?.tokens)
 }
 
-/// Makes a token, and returns it. Nobody can learn it later.
+/// Adds a new token to the file and returns its secret. Only the hash is stored, so the secret cannot be recovered
+/// later.
 pub fn add(
     path: &Path,
     name: &str,
@@ -180,11 +182,13 @@ fn table(
     table
 }
 
-/// Gives `name` a new secret with the same rights and rate. The old one stays as `NAME.old` for `overlap`, but no longer than it
-/// would have. Without an overlap it is removed. Returns the new secret, and when the old one expires.
+/// Gives the token `name` a new secret with the same rights and rate limit. The old secret stays valid as `NAME.old`
+/// for `overlap`, but not beyond its own expiry; with a zero overlap it is removed. Returns the new secret and the old
+/// secret's expiry time.
 ///
 /// # Errors
-/// If there is no such token, an earlier overlap has not ended, an expiry would be dropped, or the file cannot be changed.
+/// If there is no such token, an earlier overlap has not ended, the old token expires but `expires` is `None`, or the
+/// file cannot be changed.
 pub fn rotate(
     path: &Path,
     name: &str,
@@ -222,8 +226,8 @@ pub fn rotate(
     Ok((secret, timestamp(ends)))
 }
 
-/// Removes a token for good, and the one that it has replaced. Returns their names. `sha256:HASH` names a token by its hash, also
-/// one that the file lacks.
+/// Permanently removes the token `name` and its rotated predecessor `NAME.old`, and returns the removed names. A `name`
+/// of the form `sha256:HASH` removes a token by its hash, even if the file does not have that token.
 pub fn remove(path: &Path, name: &str) -> anyhow::Result<Vec<String>> {
     if let Some(hash) = name.strip_prefix("sha256:").filter(|hash| is_hash(hash)) {
         record(path, &[hash.to_ascii_lowercase()].into())?;
@@ -243,7 +247,7 @@ pub fn remove(path: &Path, name: &str) -> anyhow::Result<Vec<String>> {
     Ok(names)
 }
 
-/// Records removals, and drops their tokens.
+/// Adds `removals` to the token file, and deletes the tokens with those hashes.
 pub fn record(path: &Path, removals: &Removals) -> anyhow::Result<()> {
     change(path, |_, _, removed| {
         removed.extend(removals.iter().cloned());
@@ -256,20 +260,21 @@ fn position(tokens: &[Token], name: &str) -> anyhow::Result<usize> {
     at.with_context(|| format!("there is no token {name}: see catalogctl token list"))
 }
 
-/// Edits the file and keeps its comments.
+/// Applies `edit` to the token file under a lock, and keeps the file's comments.
 fn change(
     path: &Path,
     edit: impl FnOnce(&[Token], &mut ArrayOfTables, &mut Removals) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
     let unwritable = || format!("cannot write {}", path.display());
     let folder = follow_links(path)?.parent().with_context(unwritable)?.to_owned();
-    // Of two commands at once, one could otherwise bring back what the other has removed.
+    // Without the lock, a concurrent command could restore a token that this command removes.
     let lock = fs::create_dir_all(&folder).and_then(|()| File::open(&folder)).with_context(unwritable)?;
     flock(&lock, FlockOperation::LockExclusive)?;
     edit::save(path, &edited(&text(path)?, path, edit)?).with_context(unwritable)
 }
 
-/// `edit` gets the tokens, their tables in the same order, and the removals. A table goes only with its token's removal.
+/// Applies `edit` to the text of a token file, and returns the new text. `edit` receives the tokens, their TOML tables
+/// in the same order, and the removed hashes. To delete a token, `edit` adds its hash to the removed hashes.
 fn edited(
     text: &str,
     path: &Path,
@@ -311,7 +316,10 @@ fn parse(text: &str, path: &Path) -> anyhow::Result<Vec<Token>> {
             check_name(name)?;
             sha256.make_ascii_lowercase();
             ensure!(is_hash(sha256), "`sha256` of {name} must have 64 hexadecimal digits");
-            ensure!(seen.insert(name.clone()) && seen.insert(sha256.clone()), "{name} is there twice");
+            ensure!(
+                seen.insert(name.clone()) && seen.insert(sha256.clone()),
+                "{name} is there twice: each token needs its own name and hash"
+            );
         }
         Ok(tokens)
     };
@@ -325,7 +333,7 @@ fn check_name(name: &str) -> anyhow::Result<()> {
         fits,
         "{name:?} is not a valid token name: write 1 to {MAX_NAME} visible characters without spaces, as in till-3"
     );
-    // Files of 1.1.0 may have a token `archiver`, and must still be read.
+    // The name `archiver` is allowed, because token files of release 1.1.0 may use it and must stay readable.
     let is_taken = Principal::parse(name).is_some_and(|holder| holder != Principal::Archiver)
         || ["anyone", "files"].contains(&name);
     ensure!(!is_taken, "{name} means somebody else in the audit log: choose another name for the token");

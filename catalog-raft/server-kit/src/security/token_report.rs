@@ -1,4 +1,4 @@
-//! The metrics of each token: when it expires, whether somebody must act, and how often it is used.
+//! The metrics of each token: when it expires, whether it needs an operator's attention, and how often it is used.
 
 use std::time::{Duration, SystemTime};
 
@@ -19,38 +19,30 @@ pub(super) fn write(tokens: Option<&Tokens>, server: &str, page: &mut Exposition
     let all = || known.iter().map(|(name, one)| (name.as_str(), one));
     let now = SystemTime::now();
     let unix = |time: SystemTime| time.duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs();
-    page.gauges(
-        &format!("{server}_token_expiry_timestamp_seconds"),
-        "When a token expires, in Unix time.",
-        "token",
-        all().filter_map(|(name, one)| Some((name, unix(one.token.expires?)))),
-    );
-    page.gauges(
-        &format!("{server}_token_expiring"),
-        "1 if a token is due for rotation, or a rotated one is still in use.",
-        "token",
-        all().map(|(name, one)| (name, is_expiring(one, now).into())),
-    );
-    page.gauges(
-        &format!("{server}_token_removed"),
-        "1 if the file has a token whose removal is recorded elsewhere.",
-        "token",
-        all().map(|(name, one)| (name, one.is_removed().into())),
-    );
+    let help = "When a token expires, in Unix time.";
+    let ends = all().filter_map(|(name, one)| Some((name, unix(one.token.expires?))));
+    page.gauges(&format!("{server}_token_expiry_timestamp_seconds"), help, "token", ends);
+    let help = "1 if a token is due for rotation, or a rotated one is still in use.";
+    let expiring = all().map(|(name, one)| (name, is_expiring(one, now).into()));
+    page.gauges(&format!("{server}_token_expiring"), help, "token", expiring);
+    let help = "1 if the file has a token whose removal is recorded elsewhere.";
+    let removed = all().map(|(name, one)| (name, one.is_removed().into()));
+    page.gauges(&format!("{server}_token_removed"), help, "token", removed);
     let pending = tokens.map_or(0, |tokens| tokens.pending().len() as u64);
     page.gauge(&format!("{server}_token_removals_pending"), "Removed tokens that the data does not have yet.", pending);
     let requests = all().map(|(name, one)| (name, one.requests()));
     page.counters(&format!("{server}_token_requests_total"), "Requests that came with a token.", "token", requests);
 }
 
-/// A rotated token is meant to expire, so it needs attention only while clients still send it.
+/// Whether a token needs attention because it expires soon. A rotated token is meant to expire, so it needs attention
+/// only while clients still use it.
 fn is_expiring(known: &KnownToken, now: SystemTime) -> bool {
     known.token.expires.is_some_and(|ends| {
         if known.token.name.ends_with(OLD) { known.was_used_within(IN_USE) } else { ends <= now + NOTICE }
     })
 }
 
-/// A name without the characters that a label cannot have. Different names stay different.
+/// Percent-encodes the characters of a token's name that a metric label cannot contain. Distinct names stay distinct.
 fn label(name: &str) -> String {
     name.replace('%', "%25").replace('"', "%22").replace('\\', "%5C")
 }
@@ -59,7 +51,7 @@ pub(super) fn name_of(label: &str) -> String {
     label.replace("%5C", "\\").replace("%22", "\"").replace("%25", "%")
 }
 
-/// The line in `status` about a token whose `…_token_expiring` is 1.
+/// The warning that `status` prints for a token whose `…_token_expiring` metric is 1.
 pub(super) fn warning(label: &str, ends: SystemTime) -> String {
     let name = name_of(label);
     let verb = if ends <= SystemTime::now() { "expired" } else { "expires" };

@@ -1,4 +1,4 @@
-//! The tokens that a server knows now, and how much of its rate each has used.
+//! The tokens that a server currently accepts, and the state of each token's rate limit.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -25,45 +25,45 @@ use super::{
     token_file::{self, Contents, Removals, Token},
 };
 
-/// A token may use its rate for this long all at once.
+/// The burst size of a token's rate limit: the requests for this much time may be sent at once.
 const BURST: Duration = Duration::from_secs(1);
 
-/// By their hashes.
+/// Tokens by their SHA-256 hash.
 type Known = HashMap<String, Arc<KnownToken>>;
 
 #[derive(Debug)]
 pub(crate) struct Tokens {
     roles: Roles,
-    /// The file as it was last read.
+    /// The text of the token file when it was last loaded.
     text: Mutex<String>,
     known: RwLock<Known>,
-    /// Locked before `known`.
+    /// The removed tokens. Lock this before `known`.
     removed: Mutex<Removed>,
-    /// Counts the groups that the server has been connected to. Each restore begins one.
+    /// A counter of the Raft groups that the server has been connected to. Each restore starts a new group.
     groups: OnceLock<watch::Receiver<u64>>,
-    /// The group whose removals are known; `u64::MAX` for none.
+    /// The value of the `groups` counter for which the removed tokens have been read; `u64::MAX` before the first read.
     known_group: AtomicU64,
 }
 
 #[derive(Debug, Default)]
 struct Removed {
-    /// All that the file or any group has had since the start.
+    /// Every token removal seen since the server started, in the token file or in any Raft group's data.
     all: Removals,
-    /// Those that the current group has.
+    /// The token removals that the current Raft group's data has recorded.
     recorded: Removals,
 }
 
 #[derive(Debug)]
 pub(crate) struct KnownToken {
     pub token: Token,
-    /// Until when the requests so far would have taken at its rate.
+    /// The state of the rate limit: the time at which the admitted requests would be finished at the token's rate.
     used_until: Mutex<Instant>,
     requests: AtomicU64,
-    /// Kept only for a token that expires.
+    /// When the token was last used. Recorded only for tokens that expire.
     last_used: Mutex<Option<Instant>>,
-    /// Whether the file no longer has it, or has it with other settings.
+    /// Whether the token has disappeared from the token file, or its settings there have changed.
     is_replaced: AtomicBool,
-    /// Whether its removal is known, although the file has it.
+    /// Whether the token is known to be removed, although the token file still lists it.
     is_removed: AtomicBool,
 }
 
@@ -83,7 +83,8 @@ impl Tokens {
         Ok(tokens)
     }
 
-    /// Reads the file again, and says what is new, if anything. After an error the old tokens stay.
+    /// Reloads the token file. Returns a description of the change, or `None` if nothing changed. After an error, the
+    /// previous tokens stay in use.
     pub fn reload(&self) -> anyhow::Result<Option<String>> {
         let mut last_text = self.text.lock().unwrap_or_else(PoisonError::into_inner);
         let text = token_file::text(&self.roles.tokens)?;
@@ -124,7 +125,8 @@ impl Tokens {
         self.removed.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// From now on, [`Tokens::knows_removals`] needs a [`Tokens::learn`] for each group.
+    /// Makes [`Tokens::knows_removals`] false until [`Tokens::learn`] is called for the current Raft group, and again
+    /// whenever `groups` reports a new group.
     pub fn wait_for_removals_of(&self, groups: watch::Receiver<u64>) {
         self.groups.get_or_init(|| groups);
     }
@@ -133,7 +135,7 @@ impl Tokens {
         self.groups.get().is_none_or(|groups| *groups.borrow() == self.known_group.load(Acquire))
     }
 
-    /// Adds removals that the data of `group` has.
+    /// Adds the token removals that were read from the replicated data of `group`.
     pub fn learn(&self, group: u64, recorded: Removals) {
         let mut removed = self.removed();
         if self.known_group.load(Acquire) != group {
@@ -149,7 +151,7 @@ impl Tokens {
         self.removed().recorded.len()
     }
 
-    /// The removals that the data lacks.
+    /// The hashes of removed tokens that the replicated data has not recorded yet.
     pub fn pending(&self) -> Vec<String> {
         let removed = self.removed();
         if removed.all.len() == removed.recorded.len() {
@@ -170,7 +172,7 @@ impl Tokens {
         token_file::digest(self.known.read().unwrap_or_else(PoisonError::into_inner).values().map(|known| &known.token))
     }
 
-    /// Only hashes are compared, so the time that it takes says nothing of any token.
+    /// Looks up a valid token by its secret. Only hashes are compared, so the timing reveals nothing about any secret.
     pub fn find(&self, secret: &[u8]) -> Option<Arc<KnownToken>> {
         let known = self.known.read().unwrap_or_else(PoisonError::into_inner);
         known.get(&sha256(secret)).filter(|known| !known.is_removed() && !known.token.has_expired()).cloned()
@@ -197,7 +199,7 @@ impl KnownToken {
         }
     }
 
-    /// Counts a request, whether it is permitted or not.
+    /// Counts a request with this token for the metrics, whether or not the request is permitted.
     pub fn count_request(&self) {
         self.requests.fetch_add(1, Relaxed);
         if self.token.expires.is_some() {
@@ -217,14 +219,14 @@ impl KnownToken {
         self.last_used.lock().unwrap_or_else(PoisonError::into_inner).is_some_and(|at| at.elapsed() <= time)
     }
 
-    /// Returns once it was removed or changed, or has expired.
+    /// Waits until the token is removed, changed or expired.
     pub async fn revoked(&self) {
         while !self.is_replaced.load(Relaxed) && !self.is_removed() && !self.token.has_expired() {
             sleep(RELOAD_EVERY).await;
         }
     }
 
-    /// Counts a request unless it is beyond the rate.
+    /// Whether the token's rate limit allows another request now. If so, the request counts against the limit.
     pub fn admits(&self, now: Instant) -> bool {
         let Some(rate) = self.token.rate else { return true };
         let mut used_until = self.used_until.lock().unwrap_or_else(PoisonError::into_inner);

@@ -1,4 +1,4 @@
-//! Finds the certificates that a layout gives to a server or a tool.
+//! Builds the transport of a server or tool from the certificates that the layout configures.
 
 use anyhow::Context;
 use catalog_net::{
@@ -8,7 +8,7 @@ use catalog_net::{
 use cluster_config::{CatalogNode, Layout};
 use cluster_tls::{Credentials, Files, KeyFiles, Principal};
 
-/// How `holder`, a server of the layout, `operator` or `archiver`, connects.
+/// The transport for `holder`, which is a server's name, `operator` or `archiver`. Uses TLS if the layout has it.
 pub fn of(layout: &Layout, holder: &str) -> anyhow::Result<Transport> {
     let Some(tls) = &layout.tls else { return Ok(Transport::default()) };
     let front = layout.frontends.iter().find(|node| node.name == holder);
@@ -18,8 +18,9 @@ pub fn of(layout: &Layout, holder: &str) -> anyhow::Result<Transport> {
     Ok(Transport::tls(Credentials::load(files)?, tls.also_plain))
 }
 
-/// Whose certificate a tool on this machine shows: the operator's, or else that of a replica, so that a replica's machine can make
-/// backups, or else the archiver's, which permits least. `None` if this user can read none.
+/// Chooses the certificate that a tool on this machine presents: the operator's; or else a replica's, so that a
+/// replica's machine can make backups; or else the archiver's, which has the fewest rights. `None` if this user can
+/// read none.
 pub fn tool_holder(layout: &Layout) -> Option<String> {
     let folder = &layout.tls.as_ref()?.folder;
     let replicas = layout.catalogs.iter().map(|node| node.name.clone());
@@ -30,7 +31,7 @@ pub fn tool_holder(layout: &Layout) -> Option<String> {
         .find(|holder| KeyFiles::of(folder, holder).read().is_ok())
 }
 
-/// How a tool on this machine connects to servers.
+/// The transport with which a tool on this machine connects to the servers.
 pub fn of_tool(layout: &Layout) -> anyhow::Result<Transport> {
     let Some(tls) = &layout.tls else { return Ok(Transport::default()) };
     let holder = tool_holder(layout).with_context(|| {
@@ -43,7 +44,7 @@ pub fn of_tool(layout: &Layout) -> anyhow::Result<Transport> {
     of(layout, &holder)
 }
 
-/// A client of the layout's replicas. It calls itself `sender`, unless its certificate has a name.
+/// Creates a client for the layout's replicas. It identifies itself by its certificate's holder, or else as `sender`.
 pub fn catalog_client(layout: &Layout, sender: &str, transport: &Transport) -> CatalogClient {
     let holder = transport.credentials().and_then(|credentials| credentials.holder());
     let replica =

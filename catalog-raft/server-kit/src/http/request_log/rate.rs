@@ -1,4 +1,4 @@
-//! Limits the lines of one kind, as a token bucket does.
+//! A token-bucket rate limit for one kind of log line.
 
 use std::{
     mem,
@@ -8,9 +8,9 @@ use std::{
 
 use tokio::time::Instant;
 
-/// So many lines may come at once.
+/// The number of log lines that are allowed in a burst.
 pub(super) const BURST: u32 = 100;
-/// After those, one line may come in this time.
+/// After a burst is used up, one log line is allowed per this interval.
 pub(super) const INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Default)]
@@ -18,13 +18,13 @@ pub(super) struct RateLimit(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
-    /// When a whole burst is allowed again.
+    /// When the token bucket will be full again.
     refilled_at: Option<Instant>,
     suppressed: u64,
 }
 
 impl RateLimit {
-    /// If a line may be logged, returns how many were suppressed since the last one.
+    /// Returns `None` if the log line must be suppressed. Otherwise returns how many lines were suppressed before it.
     pub fn admit(&self, now: Instant) -> Option<u64> {
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let refilled_at = state.refilled_at.map_or(now, |at| at.max(now)) + INTERVAL;

@@ -1,4 +1,4 @@
-//! The names of stages and causes. docs/operations/slow-orders.md explains each.
+//! Names for the stages of a request and the causes of its delay. docs/operations/slow-orders.md explains them.
 
 use std::time::Duration;
 
@@ -45,7 +45,8 @@ pub(super) fn cause_of(stage: Stage) -> &'static str {
     }
 }
 
-/// The cause whose stages took longest. The times of a fast request explain nothing.
+/// The main cause of a request's delay: a full queue, or else the cause whose stages took longest. Returns `None` for a
+/// fast request that met no full queue.
 pub(super) fn cause(timing: &Timing, is_slow: bool) -> Option<&'static str> {
     if timing.full_queue.is_some() {
         return Some("queue-full");
@@ -56,7 +57,7 @@ pub(super) fn cause(timing: &Timing, is_slow: bool) -> Option<&'static str> {
     Stage::ALL.into_iter().map(cause_of).max_by_key(time).filter(|cause| is_slow && !time(cause).is_zero())
 }
 
-/// The value of the W3C's `Server-Timing` header.
+/// Formats the stages' durations as the value of a W3C `Server-Timing` header.
 pub(super) fn server_timing(timing: &Timing, total: Duration) -> HeaderValue {
     let stages = Stage::ALL.into_iter().map(|stage| (name(stage), timing.get(stage)));
     let times = stages.filter(|(_, time)| !time.is_zero()).chain([("total", total)]);

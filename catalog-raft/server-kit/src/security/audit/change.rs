@@ -1,6 +1,7 @@
-//! What an audit line says of a change of items, a return, a refund or a cancellation.
+//! Describes a change, such as an edit of items, a return, a refund or a cancellation, for the audit log.
 //!
-//! The gate knows who asks, but only the route parses the body and sees the outcome. It adds both to the line of its task.
+//! The HTTP gate knows who sent a request, but only the route parses the body and sees the outcome. The route therefore
+//! adds the change and its outcome to a task-local audit line.
 
 use std::cell::RefCell;
 
@@ -16,12 +17,13 @@ tokio::task_local! {
     static LINE: RefCell<Line>;
 }
 
-/// Answers a request, and returns `line` with what was noted meanwhile.
+/// Runs the handler `answering`, and returns its result together with `line`, completed by the handler's `note_*`
+/// calls.
 pub(crate) async fn collect<T>(line: Line, answering: impl Future<Output = T>) -> (T, Line) {
     LINE.scope(RefCell::new(line), async { (answering.await, LINE.with(RefCell::take)) }).await
 }
 
-/// Notes what the present request is about to submit, if it is audited.
+/// Records `action` in the current request's audit line. Does nothing if the request is not audited.
 pub fn note_change(action: &Action) {
     let _ = LINE.try_with(|line| {
         let mut line = line.borrow_mut();
@@ -31,7 +33,7 @@ pub fn note_change(action: &Action) {
     });
 }
 
-/// Notes what became of it.
+/// Records in the current request's audit line whether its change took effect, and at which revision.
 pub fn note_answer(answer: &Answer) {
     let _ = LINE.try_with(|line| {
         let mut line = line.borrow_mut();
@@ -40,7 +42,7 @@ pub fn note_answer(answer: &Answer) {
     });
 }
 
-/// As [`note_change`], for the returns and cancellations in a batch of orders.
+/// Records the returns and cancellations of a batch of orders in the current request's audit line.
 pub fn note_batch(commands: &[Command]) {
     let _ = LINE.try_with(|line| {
         let entry = |(index, command): (usize, &Command)| {
@@ -53,7 +55,7 @@ pub fn note_batch(commands: &[Command]) {
     });
 }
 
-/// Notes what became of each. `answer_at` has the answer for a position in the batch, if there is one.
+/// Records the outcome of each audited command of a batch. `answer_at` returns the answer for a position in the batch.
 pub fn note_batch_answers<'a>(answer_at: impl Fn(usize) -> Option<&'a Answer>) {
     let _ = LINE.try_with(|line| {
         let mut line = line.borrow_mut();
@@ -66,7 +68,8 @@ pub fn note_batch_answers<'a>(answer_at: impl Fn(usize) -> Option<&'a Answer>) {
     });
 }
 
-/// A command, with the names of the HTTP interface. `None` for sales and holds, which the ledger has.
+/// Describes `action` as JSON, with the field names of the HTTP API. Returns `None` for actions that are not audited,
+/// such as ordinary sales and holds.
 #[deny(clippy::wildcard_enum_match_arm)]
 pub fn describe(action: &Action) -> Option<Value> {
     let mut per_customer = None;
@@ -141,7 +144,7 @@ pub fn describe(action: &Action) -> Option<Value> {
             "location": change.code, "name": change.name, "priority": change.priority, "sells": change.sells.map(Sells::name),
             "removed": change.remove.then_some(true),
         }),
-        // The path and the query of a URL may be a credential.
+        // Log only the host, because a URL's path and query may contain a credential.
         Action::ChangeWebhook(change) => json!({
             "webhook": change.id.map(|id| id.to_string()), "host": change.url.as_deref().and_then(|url| url.split(['/', '?', '#']).nth(2)),
             "types": change.types, "batch": change.batch, "paused": change.paused, "after": change.position.map(|at| at.to_string()),
@@ -179,7 +182,7 @@ pub fn describe(action: &Action) -> Option<Value> {
     if let Some(sku) = action.item_sku() {
         change["item_number"] = format!("sku:{sku}").into();
     }
-    // Here null has a meaning: it removes the value.
+    // These fields are added after nulls were dropped, because for them null means that the value is removed.
     if let Some(reference) = reference {
         change["reference"] = json!(reference);
     }
@@ -192,7 +195,7 @@ pub fn describe(action: &Action) -> Option<Value> {
     Some(change)
 }
 
-/// Attributes are only named, because their texts can be long.
+/// Describes a change of an item's profile. Only the names of attributes are logged, because their values can be long.
 fn describe_profile(patch: &ProfilePatch) -> Value {
     let mut fields = json!(ItemChange::default().with_profile(patch));
     if !patch.attributes.is_empty() {
@@ -257,7 +260,7 @@ fn describe_count(row: &CountRow) -> Value {
     count
 }
 
-/// What a row of an import is matched by.
+/// The key by which an imported row is matched to an item: its item number, or else its source id, or else its SKU.
 fn key_of(row: &NewItem) -> Value {
     match (row.item_number, row.profile.as_deref()) {
         (None, Some(ProfilePatch { source_id: Some(Some(id)), .. })) => json!({"source_id": id}),

@@ -1,4 +1,5 @@
-//! Appends lines to a file or standard output on a thread of its own, and counts those that are lost. The writer of the ordinary log hides its errors.
+//! Appends audit lines to a file or standard output on a separate thread, and counts lost lines. The ordinary log's
+//! writer is not used because it hides its errors.
 
 use std::{
     io::{self, Write},
@@ -14,13 +15,13 @@ use std::{
 
 use crate::log_file::LogFile;
 
-/// Lines that may wait for the disk.
+/// The maximum number of audit lines waiting to be written. Further lines are lost.
 const QUEUE: usize = 8_192;
-/// Lines in one write.
+/// The maximum number of audit lines in one write.
 const TOGETHER: usize = 256;
-/// A file is rotated at this size.
+/// An audit file is rotated when it reaches this size.
 const FILE_BYTES: u64 = 20 << 20;
-/// How long the last lines may take, and the pause between two looks.
+/// How long to wait at exit for queued audit lines, and the polling interval while waiting.
 const FINISH: (Duration, Duration) = (Duration::from_secs(1), Duration::from_millis(5));
 
 #[derive(Debug)]
@@ -41,13 +42,15 @@ impl AuditFile {
         Self::writing_to(path.display().to_string(), LogFile::new(path, FILE_BYTES, 0o640))
     }
 
-    /// Lines of two logs do not mix: `write_all` holds the lock of standard output.
+    /// Writes to standard output. Lines of the two audit logs do not interleave, because `write_all` locks standard
+    /// output.
     pub fn stdout() -> io::Result<Self> {
         Self::writing_to("standard output".to_owned(), io::stdout())
     }
 
     fn writing_to(name: String, file: impl Write + Send + 'static) -> io::Result<Self> {
-        let ((queue, lines), counts) = (sync_channel(QUEUE), Arc::<Counts>::default());
+        let (queue, lines) = sync_channel(QUEUE);
+        let counts = Arc::<Counts>::default();
         let shared = counts.clone();
         thread::Builder::new().name("audit".to_owned()).spawn(move || write_all(&name, file, &lines, &shared))?;
         Ok(Self { queue, counts })

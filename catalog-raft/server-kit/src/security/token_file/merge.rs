@@ -1,4 +1,4 @@
-//! Merges copies of the file.
+//! Merges two copies of the token file.
 
 use std::path::Path;
 
@@ -7,10 +7,11 @@ use toml_edit::value;
 
 use super::{Contents, MAX_NAME, OLD, Token, edited, table};
 
-/// `text` with the removals of `other`, and with those of its tokens that neither has removed.
+/// Merges the token file `other` into the token file `text`. The result has the removals of both, and the tokens that
+/// neither has removed.
 ///
-/// A token that both have keeps the settings of `text`, unless only `other` has rotated it. One whose name is taken gets the
-/// beginning of its hash before that name.
+/// A token in both files keeps its settings from `text`, unless only `other` has rotated it. If the name of an added
+/// token is already taken, the start of the token's hash is prefixed to the name.
 pub fn merge(text: &str, other: &Contents, path: &Path) -> anyhow::Result<String> {
     let text = edited(text, path, |_, _, removed| {
         removed.extend(other.removed.iter().cloned());

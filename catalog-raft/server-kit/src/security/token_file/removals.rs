@@ -1,5 +1,5 @@
-//! The lines `# removed sha256 HASH` of the file. They are comments, because 1.3.0 refuses a file with an unknown key.
-//! They come last, where its commands leave them alone.
+//! The `# removed sha256 HASH` lines of the token file. They are comments because release 1.3.0 rejects unknown keys,
+//! and they come last because that release's commands preserve trailing comments.
 
 use std::collections::BTreeSet;
 
@@ -8,12 +8,12 @@ use catalog_model::v2::TokenHash;
 
 use super::is_hash;
 
-/// The hashes of removed tokens, in lower-case hexadecimal digits. Such sets only grow, and are merged by union.
+/// The hashes of removed tokens, in lower-case hexadecimal. A set of removals only grows, and sets are merged by union.
 pub type Removals = BTreeSet<String>;
 
 const PREFIX: &str = "# removed sha256 ";
 
-/// Converts hashes from the form that the data has.
+/// Converts binary token hashes, as the replicated data stores them, to hexadecimal.
 pub fn removals_of(hashes: &[TokenHash]) -> Removals {
     hashes.iter().map(hex::encode).collect()
 }
