@@ -3,7 +3,7 @@
 import { ask } from "./api.js";
 import { count, many } from "./dom.js";
 
-/** @typedef {{name?: string, currency?: string, decimals?: number, former_currencies?: Record<string, number>, shipments?: boolean, low_stock?: number, image_origins?: string[], hasExamples?: boolean}} Settings */
+/** @typedef {import("./admin/types.js").Shop & {hasExamples?: boolean}} Settings */
 
 const STORAGE_KEY = "shop";
 /** The stream has no event for settings, so they are read this long after any change in the store. */

@@ -1,21 +1,21 @@
-// Arguments as paths and queries; responses and events as JSON. No I/O.
+// Encodes arguments as URL paths, queries and bodies, and parses responses and events. No I/O.
+
+import { BODY_SELECTORS, FILTERS } from "./selectors.js";
 
 const MAX_SKUS = 200;
 const MAX_QUERY_BYTES = 7000; // Proxies such as nginx refuse a request line of more than 8 KiB.
-// These choose what is changed or read, so a missing value must not pass for an absent argument.
-const BODY_SELECTORS = ["from", "line", "lines", "location", "locations"];
-const FILTERS = ["barcode", "currency", "customer", "fulfilment", "id_suffix", "in_stock", "item", "kind", "max_quantity",
-  "numbers", "product", "q", "reference", "shipment_reference", "sku", "state", "to", "topic", "channel", "owed", "promised", "unmatched",
-  "ready"];
 
-/** Node 18 has no global `crypto`. The name is a variable, so that bundlers for other runtimes leave it alone. */
+/**
+ * Returns the Web Crypto API, which is not a global in Node 18. The module's name is a variable, so that bundlers for
+ * other runtimes do not try to resolve the import.
+ */
 export async function webCrypto(name = "node:crypto") {
   return globalThis.crypto ?? /** @type {Crypto} */ ((await import(name)).webcrypto);
 }
 
 /** @param {unknown} key */
 export function checkedKey(key) {
-  // URLs cannot have the segments "." and "..", so such an order could not be read or cancelled by its key.
+  // "." and ".." are not valid URL path segments, so an order with either key could not be read or cancelled.
   if (typeof key !== "string" || !/^[!-~]{1,255}$/.test(key) || key === "." || key === "..") {
     throw new TypeError(`a key or id must be text of 1 to 255 visible ASCII characters, not ${JSON.stringify(key)}`);
   }
@@ -26,7 +26,7 @@ export function checkedKey(key) {
 export const segment = (key) => encodeURIComponent(checkedKey(key));
 
 /**
- * A number is an item's number, and text is its SKU.
+ * Returns the URL path of an item, given its item number or, as a string, its SKU.
  * @param {number | string} item
  */
 export function itemPath(item) {
@@ -36,11 +36,13 @@ export function itemPath(item) {
 }
 
 /**
- * A channel chooses its numbers, so they can be any text that a URL can have as a segment.
- * @param {string} channel @param {string | number | bigint} number
+ * Returns the URL path of a sales channel's order. The channel assigns the order number, which can be any text that is
+ * valid as a path segment.
+ * @param {string} channel
+ * @param {string | number | bigint} number
  */
 export function channelOrderPath(channel, number) {
-  // A larger number has lost digits, and would name another order.
+  // A number beyond the safe integer range has lost precision, and could identify the wrong order.
   const text = typeof number === "bigint" || Number.isSafeInteger(number) ? String(number) : number;
   if ([channel, text].some((part) => typeof part !== "string" || ["", ".", ".."].includes(part))) {
     throw new TypeError(`a channel's order needs a code, and a number as text or a safe integer, not ${channel} and ${number}`);
@@ -49,7 +51,8 @@ export function channelOrderPath(channel, number) {
 }
 
 /**
- * A list or a number in place of the options would read as none, which means all lines or no filter.
+ * Throws unless `options` is an object with named fields. An array or a number would be treated as empty options, which
+ * means all lines or no filter.
  * @type {<T>(options: T) => T}
  */
 export function named(options) {
@@ -68,7 +71,8 @@ export function checked(options, selectors = BODY_SELECTORS) {
 }
 
 /**
- * Without its `line`, a return would take from any line, and without its part, whole kits.
+ * Rejects a return row with a null `line` or part. Treating the value as omitted would return units from any line, or
+ * whole kits instead of one part.
  * @param {Record<string, unknown>} row
  */
 function checkBasketLine(row) {
@@ -78,7 +82,7 @@ function checkBasketLine(row) {
 }
 
 /**
- * Leaves out what is null or undefined.
+ * Validates `options`, and returns a copy without the null and undefined values.
  * @param {object} options
  */
 export const members = (options) => Object.fromEntries(Object.entries(checked(options)).filter(([, value]) => value != null));
@@ -88,7 +92,8 @@ export const filtersOf = (query) => Object.fromEntries(Object.entries(members(ch
   .map(([name, value]) => [name, typeof value === "object" && Symbol.iterator in value ? [...value] : value]));
 
 /**
- * The store would take an empty list, or a search without a word, for no filter.
+ * Whether a filter is an empty list, or a search without any word. Callers must not send these filters, because the
+ * store would ignore them and return everything.
  * @param {Record<string, any>} filters
  */
 export const matchesNothing = (filters) =>
@@ -96,13 +101,13 @@ export const matchesNothing = (filters) =>
 
 /** @type {(value: unknown) => string} */
 function asText(value) {
-  if (value == null) throw new TypeError(`a list has the element ${value}`);
+  if (value == null) throw new TypeError(`a filter's list has the element ${value}: remove that element`);
   if (Array.isArray(value)) return value.map(asText).join();
   return value instanceof Date ? value.toISOString() : String(value);
 }
 
 /**
- * Repeats `sku`, and joins other lists by commas.
+ * Builds a query string. A list in `sku` or `product` repeats the parameter, and other lists are joined by commas.
  * @param {object} query
  */
 export function queryString(query) {
@@ -114,12 +119,13 @@ export function queryString(query) {
 }
 
 /**
- * The SKUs in as few requests as possible.
+ * Splits the SKUs into as few groups as possible, each small enough for one request.
  * @param {Iterable<string>} skus
  */
 export function* skuGroups(skus) {
   if (typeof skus === "string") throw new TypeError("bySku takes a list of SKUs: for one, use get");
-  let [group, size] = [/** @type {string[]} */ ([]), 0];
+  let group = /** @type {string[]} */ ([]);
+  let size = 0;
   for (const sku of new Set(skus)) {
     const length = queryString({ sku }).length;
     if (group.length > 0 && (group.length === MAX_SKUS || size + length > MAX_QUERY_BYTES)) {
@@ -143,12 +149,13 @@ export function jsonObject(text) {
 }
 
 /**
- * The store omits `tracked` and `on_sale` when they are true, and undefined would read as false.
+ * Adds `in_stock` and the defaults to an item. The store omits `tracked` and `on_sale` when they are true, and callers
+ * would mistake undefined for false.
  * @type {(item: any) => any}
  */
 export const itemOf = (item) => ({ tracked: true, on_sale: true, ...item, in_stock: item.tracked === false || item.quantity > 0 });
 
-/** Splits Server-Sent Events. One that is cut off never comes out. */
+/** Parses a byte stream into Server-Sent Events. An incomplete event is never returned. */
 export function eventParser() {
   const decoder = new TextDecoder();
   let [rest, fields] = ["", /** @type {Record<string, string>} */ ({})];

@@ -6,7 +6,7 @@
 import { getItems } from "./item-search.js";
 import { Problem, get } from "./requests.js";
 
-/** @typedef {import("./types.js").Entry & {revision: number}} Entry */
+/** @typedef {import("./types.js").JournalEntry & {revision: number}} Entry */
 /** @typedef {{cursor: string, units: number}} End An entry at the edge of the known ones, and the balance on its far side. */
 
 const FIRST_PAGE = 100;
@@ -53,7 +53,7 @@ export class Balances {
     return lines.reduce((sum, line) => sum + (line.item_number === this.number ? line.on_hand_change : 0), 0);
   }
 
-  /** @type {(query: import("./types.js").Query, signal: AbortSignal) => Promise<{entries: Entry[], next: string}>} */
+  /** @type {(query: import("./page-types.js").Query, signal: AbortSignal) => Promise<{entries: Entry[], next: string}>} */
   #read(query, signal) {
     return get("/v1/journal", { item: this.number, limit: PAGE, read: "linearizable", ...query }, signal);
   }

@@ -20,7 +20,7 @@ const FORMATS = {
 /** @type {(costs: number[]) => string} */
 const range = (costs) => [...new Set([Math.min(...costs), Math.max(...costs)])].map((cost) => money(cost)).join(" – ");
 
-/** @type {(rows: Row[]) => import("./types.js").Child[]} Covers the rows that are not listed too. */
+/** @type {(rows: Row[]) => import("./page-types.js").Child[]} Covers the rows that are not listed too. */
 function priceSummary(rows) {
   const free = rows.filter(({ to }) => to === 0).length;
   return [

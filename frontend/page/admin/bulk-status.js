@@ -83,7 +83,7 @@ function describe(job) {
     `${count(total - left - refused)} of ${many(total, "item")} done${refused ? `, ${count(refused)} left unchanged` : ""}.`);
 }
 
-/** @type {(job: BulkJob) => import("./types.js").Child[]} */
+/** @type {(job: BulkJob) => import("./page-types.js").Child[]} */
 const choices = (job) => [
   job.canContinue ? button("Continue", () => run(job), "primary") : !job.isStale && job.refusals().length > 0 && button("Details", () => run(job)),
   undoButton(job),

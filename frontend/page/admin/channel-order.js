@@ -10,10 +10,10 @@ import { amountOf, awaitsItem, awaitsItems } from "./reported.js";
 import { badge, link, muted, table, variantLink } from "./widgets.js";
 
 /** @typedef {import("./types.js").Order} Order */
-/** @typedef {import("./types.js").Report} Report */
+/** @typedef {import("./types.js").ReportedOrder} Report */
 /** @typedef {import("./types.js").ReportedLine} ReportedLine */
 /** @typedef {import("./types.js").Location} Location */
-/** @typedef {import("./types.js").Child} Child */
+/** @typedef {import("./page-types.js").Child} Child */
 
 const UNMATCHED = "An unmatched line has no item here, so it took no stock and is not in the total. "
   + "Add the item, and have the channel send the order again.";
@@ -101,7 +101,7 @@ export function reportedLines(order, report, locations) {
   ];
 }
 
-/** @type {(order: Order, mayList: boolean) => import("./types.js").Child[][]} For `facts`. */
+/** @type {(order: Order, mayList: boolean) => import("./page-types.js").Child[][]} For `facts`. */
 export const channelFacts = ({ channel, reference, reported }, mayList) => [
   ["Channel", channel && mayList ? link(channel, "orders", { channel }) : channel],
   [reported ? "Channel’s number" : "Your number", reference],

@@ -16,7 +16,7 @@ function ticksFor(amounts) {
   return Array.from({ length: top - bottom + 1 }, (_, index) => (top - index) * step);
 }
 
-/** @type {(days: import("./types.js").DaySales[], currency?: string) => HTMLElement} */
+/** @type {(days: import("./page-types.js").DaySales[], currency?: string) => HTMLElement} */
 export function salesChart(days, currency) {
   const ticks = ticksFor(days.map(({ net }) => net.amount));
   const range = ticks[0] - ticks[ticks.length - 1];

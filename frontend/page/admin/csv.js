@@ -58,7 +58,7 @@ function rowsOf(order) {
   ].join(",")}\r\n`);
 }
 
-/** @param {(signal: AbortSignal) => Promise<import("./types.js").Query>} selection the filters */
+/** @param {(signal: AbortSignal) => Promise<import("./page-types.js").Query>} selection the filters */
 export async function downloadOrders(selection) {
   const status = h("p", { role: "status" }, "Reading orders…");
   const progress = h("progress", { "aria-label": "Reading orders" });

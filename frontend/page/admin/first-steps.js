@@ -30,7 +30,7 @@ async function isEmpty(signal) {
   return !may("read") || (await getRows("orders", { limit: 1 }, signal)).rows.length === 0;
 }
 
-/** @type {(page: import("./types.js").Page, ...content: HTMLElement[]) => HTMLElement[]} */
+/** @type {(page: import("./page-types.js").Page, ...content: HTMLElement[]) => HTMLElement[]} */
 export function firstStepsOr(page, ...content) {
   if (!may("edit")) return content;
   const reports = h("div", { class: "stack", hidden: true }, content);

@@ -10,8 +10,8 @@ import { unitsIn } from "./purchases.js";
 import { getRows } from "./requests.js";
 import { card, link, muted, table } from "./widgets.js";
 
-/** @typedef {import("./types.js").Entry} Entry */
-/** @typedef {import("./types.js").Movement} Movement */
+/** @typedef {import("./types.js").JournalEntry} Entry */
+/** @typedef {import("./types.js").JournalLine & {currency?: string}} Movement */
 
 const ROWS = 20;
 const KINDS = [["", "Everything"], ["order", "Orders"], ["return,cancel", "Returns"], ["refund", "Refunds"], ["opening,added,adjustment,count", "Stock changes"], ["price", "Prices"],
@@ -48,10 +48,10 @@ const EVENTS = {
   "item-shipping": ({ requires_shipping }) => (requires_shipping ? "Needs shipping" : "Needs no shipping"),
 };
 
-/** @type {[keyof import("./types.js").Changes, string][]} */
+/** @type {["committed_change" | "owed_change" | "promised_change", string][]} */
 const CHANGES = [["committed_change", "to ship"], ["owed_change", "owed"], ["promised_change", "promised"]];
 
-/** @type {(entry: Entry, number: number) => import("./types.js").Child[]} That of the units on hand, and below it the others. */
+/** @type {(entry: Entry, number: number) => import("./page-types.js").Child[]} That of the units on hand, and below it the others. */
 function changes(entry, number) {
   const lines = entry.lines.filter((line) => line.item_number === number);
   return [signed(movementOf(entry, number).on_hand_change), ...CHANGES.map(([member, name]) => {
@@ -84,7 +84,7 @@ function movementOf(entry, number) {
 /** @type {(entry: Entry) => string | undefined} The event names the order already. */
 const reasonOf = ({ reason, reference, order_reference }) => reason ?? (reference === order_reference ? undefined : reference);
 
-/** @type {(page: import("./types.js").Page, number: number) => HTMLElement} */
+/** @type {(page: import("./page-types.js").Page, number: number) => HTMLElement} */
 export function historyCard(page, number) {
   const event = (/** @type {Entry} */ entry) => {
     const line = { ...movementOf(entry, number), currency: entry.currency };

@@ -10,7 +10,7 @@ import { Problem, get, retrying } from "./requests.js";
 import { button, card, link, muted, table } from "./widgets.js";
 import { attempt } from "./writes.js";
 
-/** @typedef {{by?: string, holds: number, units: number, places: number}} Holder */
+/** @typedef {import("./types.js").Holder} Holder */
 
 /** @type {(counts: {holds: number, places: number}) => string} */
 const holdsAndPlaces = ({ holds, places }) => `${many(holds, "hold")}${places ? ` and ${many(places, "waiting place")}` : ""}`;
@@ -66,7 +66,7 @@ async function readHolders(signal) {
   }
 }
 
-/** @param {import("./types.js").Page} page */
+/** @param {import("./page-types.js").Page} page */
 export function holdersPanel(page) {
   /** @type {Holder[]} A button outlives the figures that it was drawn with. */
   let holders = [];

@@ -31,7 +31,7 @@ const heldLines = (hold) => soldLines(hold).map((line) => h("div", {},
   `${count(line.quantity)} × `, variantLink(line), hold.basket && muted(` for ${money(line.total, hold.currency)}`),
   line.parts && h("div", { class: "kit-part hint" }, `Each: ${partsText(line.parts)}`)));
 
-/** @type {(hold: Hold) => import("./types.js").Child[]} */
+/** @type {(hold: Hold) => import("./page-types.js").Child[]} */
 const totalOf = ({ total, discount = 0, currency }) =>
   [money(total, currency), discount > 0 && h("div", { class: "hint" }, `after ${money(discount, currency)} discount`)];
 
@@ -53,7 +53,7 @@ function columns(areWaiting) {
   return may("buy") ? [...shown, ["Action", releaseButton, "number"]] : shown;
 }
 
-/** @param {import("./types.js").Page} page */
+/** @param {import("./page-types.js").Page} page */
 export function holdsPage(page) {
   const { query } = page;
   const areWaiting = () => query.state === "waiting";

@@ -3,7 +3,7 @@
 import { h } from "../dom.js";
 import { ITEM_FIELDS } from "./item-fields.js";
 
-/** @typedef {import("./types.js").Preview} Preview */
+/** @typedef {import("./types.js").ImportPreview} Preview */
 
 /** @type {Record<string, string>} The meanings that are always offered. */
 const COMMON = {

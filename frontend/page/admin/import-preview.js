@@ -8,8 +8,8 @@ import { inPageTerms } from "./import-options.js";
 import { editSettings } from "./settings.js";
 import { actions, badge, button, card, muted, stats, table } from "./widgets.js";
 
-/** @typedef {import("./types.js").Preview} Preview */
-/** @typedef {import("./types.js").Child} Child */
+/** @typedef {import("./types.js").ImportPreview} Preview */
+/** @typedef {import("./page-types.js").Child} Child */
 
 /** @type {Record<string, [string, string]>} */
 const ACTIONS = { add: ["New", "good"], update: ["Changed", "warn"], count: ["Stock", "info"], receive: ["Received", "good"] };

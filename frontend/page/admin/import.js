@@ -11,7 +11,7 @@ import { loadLocations, locationChoices } from "./locations.js";
 import { Problem, retrying } from "./requests.js";
 import { button, card, link } from "./widgets.js";
 
-/** @typedef {import("./types.js").Preview} Preview */
+/** @typedef {import("./types.js").ImportPreview} Preview */
 
 const MAX_FILE_MIB = 32;
 const RETRIES = 2;
@@ -83,7 +83,7 @@ function stillHolds(shown, now) {
   return now.errors.length + now.choices.length === 0 && shown.updated + shown.kept === now.updated + now.kept && before.others === after.others && [...before.counted].every(isSameItem);
 }
 
-/** @param {import("./types.js").Page} page */
+/** @param {import("./page-types.js").Page} page */
 export function importPage(page) {
   const status = h("p", { role: "status" });
   const result = h("div", { class: "stack" });

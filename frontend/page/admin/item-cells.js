@@ -18,7 +18,7 @@ export function thumbnail(item = {}) {
   return h("span", { class: "thumbnail", "data-key": pictureOf(item) }, icon("picture"), frame);
 }
 
-/** @type {(picture: HTMLElement, ...text: import("./types.js").Child[]) => HTMLElement} */
+/** @type {(picture: HTMLElement, ...text: import("./page-types.js").Child[]) => HTMLElement} */
 export const pictured = (picture, ...text) => h("div", { class: "pictured" }, picture, h("div", {}, text));
 
 /** @type {(items: Item[]) => HTMLElement} That of the variant which is easiest to buy. */

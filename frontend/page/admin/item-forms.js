@@ -26,7 +26,7 @@ export async function getItem(number, signal = undefined) {
   return { ...DEFAULTS, ...item, ...stock, parts: item.parts, quantity: stock.available };
 }
 
-/** @type {(product: string, query: import("./types.js").Query) => Promise<Item[]>} */
+/** @type {(product: string, query: import("./page-types.js").Query) => Promise<Item[]>} */
 export async function latestVariants(product, query) {
   const { rows } = await getItems({ ...query, product, read: "linearizable" });
   return rows.map((item) => ({ ...DEFAULTS, ...item }));

@@ -6,7 +6,7 @@ import { Problem, get, getRows } from "./requests.js";
 import { address } from "./widgets.js";
 
 /** @typedef {import("./types.js").Item} Item */
-/** @typedef {import("./types.js").Query} Query */
+/** @typedef {import("./page-types.js").Query} Query */
 /** @typedef {{rows: Item[], next: string | null, revision?: number, total?: number, exact?: Item[]}} Items */
 
 /** @type {(query: Query, signal?: AbortSignal) => Promise<Items>} */

@@ -40,12 +40,12 @@ function aboutCard(item) {
     image && !pictureOf(item) && h("p", { class: "hint" }, "The picture cannot be shown. Check its address under Edit, and that ", link("Settings", "settings"), " lists its site."));
 }
 
-/** @type {(item: Record<string, any>) => import("./types.js").Child[][]} The other switches show in the status and the stock. */
+/** @type {(item: Record<string, any>) => import("./page-types.js").Child[][]} The other switches show in the status and the stock. */
 const fieldFacts = (item) => ITEM_FIELDS
   .filter(({ form, isSwitch, isPlain, followsParts }) => form !== "Never" && (isPlain || !isSwitch) && !(followsParts && item.parts))
   .map(({ name, label, isSwitch }) => [label, isSwitch ? item[name] === false && "No" : item[name]]);
 
-/** @type {(item: Item) => import("./types.js").Child[]} */
+/** @type {(item: Item) => import("./page-types.js").Child[]} */
 function detailCards(item) {
   const others = Object.entries(item.attributes ?? {}).filter(([name, value]) => value && name !== "image" && name !== "description");
   return [
@@ -77,7 +77,7 @@ async function variantsCard({ product, item_number }, signal) {
 }
 
 /**
- * @param {import("./types.js").Page} page
+ * @param {import("./page-types.js").Page} page
  * @param {string} number
  */
 export function itemPage(page, number) {

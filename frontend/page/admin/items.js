@@ -39,7 +39,7 @@ function summary({ rows, total }) {
   return shown > rows.length ? `${many(rows.length, "product")} · ${items}` : items;
 }
 
-/** @param {import("./types.js").Page} page */
+/** @param {import("./page-types.js").Page} page */
 export function itemsPage(page) {
   const { query } = page;
   const views = VIEWS.filter(({ right }) => may(right));

@@ -24,7 +24,7 @@ export const RETRIES = 5;
  * @typedef {object} Report
  * @property {string} title
  * @property {string} noun what the work counts, in the plural
- * @property {() => import("./types.js").Child[]} remarks what else there is to say at the end
+ * @property {() => import("./page-types.js").Child[]} remarks what else there is to say at the end
  * @property {() => string} success
  * @property {() => void} [onClose]
  */
@@ -35,7 +35,7 @@ export const RETRIES = 5;
  * @property {() => Promise<void>} sendNext throws a `Problem` to stop
  * @property {string} [warning]
  * @property {() => string | false} [failure] replaces the result if what was done may no longer hold
- * @property {() => import("./types.js").Child} [otherAction] offered when the work has stopped or ended
+ * @property {() => import("./page-types.js").Child} [otherAction] offered when the work has stopped or ended
  * @property {() => void} [onRest] called then
  */
 
@@ -78,7 +78,7 @@ export function showProgress({ title, noun, measure, sendNext, warning, remarks,
     progress.value = isDone ? 1 : (total - left) / (total || 1);
     return !isDone;
   };
-  const offer = (/** @type {import("./types.js").Child[]} */ ...buttons) => {
+  const offer = (/** @type {import("./page-types.js").Child[]} */ ...buttons) => {
     foot.replaceChildren(actions(...buttons));
     foot.querySelector("button")?.focus();
   };

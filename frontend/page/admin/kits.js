@@ -18,7 +18,7 @@ import { address, badge, button, card, itemLink, muted, stats, table, variantLin
 
 const ABOUT = "A kit has no stock of its own: selling it takes its parts.";
 
-/** @type {(rows: import("./item-rows.js").ItemRow[]) => import("./types.js").Units[]} */
+/** @type {(rows: import("./item-rows.js").ItemRow[]) => import("./types.js").UnitsOfItem[]} */
 function partsIn(rows) {
   const kit = rows.find(({ item }) => item.parts)?.item;
   if (kit) invalid(`“${kit.title}” is a kit, so it cannot be a part. Enter its parts instead.`);

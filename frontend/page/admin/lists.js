@@ -6,7 +6,7 @@ import { Panel } from "./live.js";
 import { Problem } from "./requests.js";
 import { actions, address, blank, button, toast } from "./widgets.js";
 
-/** @typedef {import("./types.js").Page} Page */
+/** @typedef {import("./page-types.js").Page} Page */
 
 export const PAGE_SIZE = 50;
 const TYPING_PAUSE_MS = 250;
@@ -48,7 +48,7 @@ export class Filters {
     this.panels.forEach((panel) => panel.reload());
   }
 
-  /** @type {(...controls: import("./types.js").Child[]) => HTMLElement} On a phone, they fold away behind a button that counts the active ones. */
+  /** @type {(...controls: import("./page-types.js").Child[]) => HTMLElement} On a phone, they fold away behind a button that counts the active ones. */
   folded(...controls) {
     const all = h("div", { id: "admin-filters", class: "filters" }, controls);
     const active = h("span", { class: "count" });

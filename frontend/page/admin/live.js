@@ -6,7 +6,7 @@
 import { h, setAttr, setText } from "../dom.js";
 import { Problem } from "./requests.js";
 
-/** @typedef {import("./types.js").Child} Child */
+/** @typedef {import("./page-types.js").Child} Child */
 
 const INTERVAL_MS = 2000;
 /** A panel rests this many times as long as its last read took, so that slow searches do not keep the store busy. */
@@ -59,7 +59,7 @@ export class Panel {
   #timer = 0;
 
   /**
-   * @param {import("./types.js").Page} page
+   * @param {import("./page-types.js").Page} page
    * @param {(signal: AbortSignal) => Promise<Child[]>} render reads the data and returns the content
    * @param {number} [intervalMs]
    */

@@ -46,7 +46,7 @@ const removeLocation = ({ code, name }) => openForm({
   write: () => ({ method: "DELETE", path: `/v1/locations/${code}`, done: `Removed “${name}”.` }),
 });
 
-/** @type {(page: import("./types.js").Page) => HTMLElement} */
+/** @type {(page: import("./page-types.js").Page) => HTMLElement} */
 export function locationsCard(page) {
   /** @type {Location[]} */
   let all;

@@ -24,8 +24,8 @@ import { webhooksPage } from "./webhooks.js";
 import { address, blank, link, toast, toasts } from "./widgets.js";
 import { unconfirmedNotices } from "./writes.js";
 
-/** @typedef {import("./types.js").Page} Page */
-/** @typedef {(page: Page, id: string) => import("./types.js").Child[]} Render */
+/** @typedef {import("./page-types.js").Page} Page */
+/** @typedef {(page: Page, id: string) => import("./page-types.js").Child[]} Render */
 
 /** @type {{path: string, name: string, symbol: import("./icons.js").Icon, rights: string[], list: Render, detail?: Render, isOffered?: () => boolean}[]} One of the rights is enough. */
 const SECTIONS = [

@@ -61,7 +61,7 @@ function openOrderForm(locations) {
   dialog.addEventListener("input", () => setText(question, ""));
 }
 
-/** @param {import("./types.js").Page} page */
+/** @param {import("./page-types.js").Page} page */
 export async function newOrder({ signal }) {
   try {
     openOrderForm(await loadLocations(true, signal));

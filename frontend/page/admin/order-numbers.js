@@ -3,7 +3,7 @@
 import { orderName, shortId } from "./purchases.js";
 import { Problem, getRows } from "./requests.js";
 
-/** @typedef {import("./types.js").Query} Query */
+/** @typedef {import("./page-types.js").Query} Query */
 /** @typedef {import("./types.js").Order} Order */
 
 /** A reference need not be unique. */

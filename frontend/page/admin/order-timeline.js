@@ -11,7 +11,7 @@ import { Problem, get } from "./requests.js";
 import { card } from "./widgets.js";
 
 /** @typedef {import("./types.js").Order} Order */
-/** @typedef {import("./types.js").Entry} Entry */
+/** @typedef {import("./types.js").JournalEntry} Entry */
 
 const MAX_PAGES_PER_ITEM = 20;
 /** A return can have an earlier time than its order, if another leader recorded it. */

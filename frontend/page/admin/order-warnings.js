@@ -9,8 +9,8 @@ import { orderName } from "./purchases.js";
 import { card, variantLink } from "./widgets.js";
 
 /** @typedef {import("./types.js").Order} Order */
-/** @typedef {import("./types.js").Warning} Warning */
-/** @typedef {import("./types.js").Child} Child */
+/** @typedef {import("./types.js").StockWarning} Warning */
+/** @typedef {import("./page-types.js").Child} Child */
 
 /** @type {Record<string, (units: string, at: string) => string>} */
 const TEXTS = {
@@ -34,7 +34,7 @@ const TEXTS = {
 const warningText = ({ code, detail, quantity = 0 }, place) =>
   TEXTS[code]?.(many(quantity, "unit"), place ? ` at ${isolated(place)}` : "") ?? detail;
 
-/** @type {(line: import("./types.js").Movement) => string} For a line of a journal entry. */
+/** @type {(line: import("./types.js").JournalLine) => string} For a line of a journal entry. */
 export const journalWarningText = ({ warning, quantity, locations }) =>
   (warning ? warningText({ ...warning, quantity }, locations?.[0]?.location) : "");
 
@@ -53,7 +53,7 @@ export function warningsCard(order, locations) {
   return rows.length > 0 && card("Warnings", null, h("ul", { class: "messages warn" }, rows.reverse()));
 }
 
-/** @type {(before: Order, after: import("./types.js").Alerts) => string} For the end of a write's confirmation. */
+/** @type {(before: Order, after: import("./page-types.js").Alerts) => string} For the end of a write's confirmation. */
 export function newWarningRemark(before, after) {
   const isNew = (/** @type {Warning} */ { time }) => time && !before.warnings?.some((old) => old.time === time);
   return after.warnings?.some(isNew) ? " The order has a new warning." : "";

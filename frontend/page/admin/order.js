@@ -91,7 +91,7 @@ async function cancelOrder(order) {
     isDestructive: true,
     write: () => ({ method: "POST", path: `/v1/orders/${order.id}/cancel`, body: { ...valuesOf([reason]), ...(out && answer()) }, done: `Cancelled order ${orderName(order)}.` }),
     explain: ({ code }) => (code === "cancellation-unclear" ? "Not saved: units were shipped in the meantime. Close this form and check the order." : undefined),
-    onDone: (/** @type {import("./types.js").Alerts} */ after) => {
+    onDone: (/** @type {import("./page-types.js").Alerts} */ after) => {
       const wasShipped = !out && after.warnings?.some(({ code }) => code === "cancellation-unclear");
       const but = wasShipped ? ", but units were shipped in the meantime, and count as back in stock. Count them" : "";
       toast(`Cancelled order ${orderName(order)}${but}.${newWarningRemark(order, after)}`);
@@ -111,7 +111,7 @@ const eraseOrder = (order) => openForm({
 });
 
 /**
- * @param {import("./types.js").Page} page
+ * @param {import("./page-types.js").Page} page
  * @param {string} id as it is in the address
  */
 export function orderPage(page, id) {

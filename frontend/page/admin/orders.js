@@ -29,14 +29,14 @@ const columnsOf = (location) => [
 
 /**
  * The newest order that ends in a short id. There is no index for that, so the scan stops at the first.
- * @type {(query: import("./types.js").Query, text: string, signal?: AbortSignal) => ReturnType<typeof getRows>}
+ * @type {(query: import("./page-types.js").Query, text: string, signal?: AbortSignal) => ReturnType<typeof getRows>}
  */
 const byShortId = (query, text, signal) => getRows("orders", { order: "newest", ...query, customer: undefined, id_suffix: suffixIn(text), limit: 1 }, signal);
 
 /** @type {(customer: string, signal?: AbortSignal) => Promise<boolean>} Ids and numbers work even while the index of customers does not. */
 const isCustomer = (customer, signal = undefined) => getRows("orders", { customer, limit: 1 }, signal).then(({ rows }) => rows.length > 0, () => false);
 
-/** @type {(text: string | undefined, signal: AbortSignal) => Promise<import("./types.js").Query>} A customer's orders, or else those with that number. */
+/** @type {(text: string | undefined, signal: AbortSignal) => Promise<import("./page-types.js").Query>} A customer's orders, or else those with that number. */
 const searchFilter = async (text, signal) =>
   (text && !(await isCustomer(text, signal)) && (await byNumber(text, signal).catch(() => null))?.filter) || { customer: text };
 
@@ -44,7 +44,7 @@ const searchFilter = async (text, signal) =>
 export const orderSearch = (filters) => filters.search(may("read") ? "Search by number or customer" : "Open an order by its id", async (text) => {
   const path = `orders/${encodeURIComponent(text)}`;
   if (!may("read")) return address(path);
-  const open = (/** @type {{id: string}[]} */ rows, /** @type {import("./types.js").Query} */ filter) => (rows.length === 1 ? address(`orders/${rows[0].id}`) : address("orders", filter));
+  const open = (/** @type {{id: string}[]} */ rows, /** @type {import("./page-types.js").Query} */ filter) => (rows.length === 1 ? address(`orders/${rows[0].id}`) : address("orders", filter));
   const [numbered, hasCustomer] = await Promise.all([byNumber(text).catch(() => null), isCustomer(text)]);
   if (numbered) return open(numbered.rows, hasCustomer ? numbered.filter : { q: text });
   if (!hasCustomer) {
@@ -58,7 +58,7 @@ export const orderSearch = (filters) => filters.search(may("read") ? "Search by 
   return filters.page.path === "orders" ? null : address("orders", { q: text });
 });
 
-/** @param {import("./types.js").Page} page */
+/** @param {import("./page-types.js").Page} page */
 export function ordersPage(page) {
   if (!may("read")) return [orderSearch(new Filters(page)), titleBar(page.title("Orders")), locked("read", "all orders")];
   const { query } = page;

@@ -15,7 +15,7 @@ import { get, getRows } from "./requests.js";
 import { toDoCard } from "./to-do.js";
 import { badge, blank, card, link, muted, stats, table, titleBar, variantLink } from "./widgets.js";
 
-/** @typedef {import("./types.js").Page} Page */
+/** @typedef {import("./page-types.js").Page} Page */
 
 const PERIODS = [["1", "Today"], ["7", "Last 7 days"], ["", "Last 30 days"], ["90", "Last 90 days"]];
 const ROWS = 8;
@@ -36,9 +36,9 @@ function otherCurrencies({ query }, currency, others) {
   return links ? [h("p", { class: "muted" }, `These are the sales in ${currency ?? "no currency"}. There are others in this period.`, links)] : [];
 }
 
-/** @typedef {import("./widgets.js").Column<import("./types.js").DaySales>} DayColumn */
+/** @typedef {import("./widgets.js").Column<import("./page-types.js").DaySales>} DayColumn */
 
-/** @type {(total: import("./types.js").Sales, currency?: string, channel?: string) => DayColumn[]} */
+/** @type {(total: import("./types.js").SalesTotals, currency?: string, channel?: string) => DayColumn[]} */
 function dayColumns(total, currency, channel) {
   /** @type {DayColumn} */
   const refunds = ["Refunded", ({ refunded }) => money(refunded?.amount ?? 0, currency), "number"];
@@ -70,11 +70,11 @@ const salesByDay = (page) => new Panel(page, async (signal) => {
 
 /** @type {(page: Page) => Panel} */
 const bestSellers = (page) => new Panel(page, async (signal) => {
-  /** @type {{rows: import("./types.js").ItemSales[], currency?: string}} */
+  /** @type {{rows: import("./page-types.js").ItemSales[], currency?: string}} */
   const { rows, currency } = await get("/v1/sales", { ...period(page), by: "item", kits: page.query.kits, limit: ROWS }, signal);
   const sellers = rows.filter(({ net }) => net.units > 0);
   if (!sellers.length) return [blank("No sales in this period.")];
-  /** @type {import("./widgets.js").Column<import("./types.js").ItemSales>[]} */
+  /** @type {import("./widgets.js").Column<import("./page-types.js").ItemSales>[]} */
   const columns = [
     ["Item", withSku, "text"],
     ["Units", ({ net }) => count(net.units), "number"],

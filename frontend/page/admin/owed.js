@@ -26,7 +26,7 @@ function unlessRefused(error) {
 export const waitingOrdersLink = (text, { item_number }) =>
   link(text, "orders", { item: `#${item_number}`, fulfilment: hasShipments() && "unshipped" });
 
-/** @type {(page: import("./types.js").Page) => HTMLElement} For the overview. It is hidden while nothing is owed. */
+/** @type {(page: import("./page-types.js").Page) => HTMLElement} For the overview. It is hidden while nothing is owed. */
 export function owedItems(page) {
   const frame = h("div", { hidden: true });
   const panel = new Panel({ ...page, onState: () => {} }, async (signal) => {

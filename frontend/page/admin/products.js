@@ -6,7 +6,7 @@ import { Problem, withQuery } from "./requests.js";
 
 /** @typedef {import("./types.js").Item} Item */
 /** @typedef {import("./item-search.js").Items} Items */
-/** @typedef {import("./types.js").Query} Query */
+/** @typedef {import("./page-types.js").Query} Query */
 
 /**
  * @typedef {object} Product

@@ -6,8 +6,8 @@ import { fullTitle, lineTitle } from "../variants.js";
 import { awaitsItems } from "./reported.js";
 import { badge, link, muted } from "./widgets.js";
 
-/** @typedef {import("./types.js").Purchase} Purchase */
-/** @typedef {import("./types.js").Line & {returned: number}} OrderLine */
+/** @typedef {import("./page-types.js").Purchase} Purchase */
+/** @typedef {import("./types.js").OrderLine & {returned: number}} OrderLine */
 
 /** @type {Record<string, {label: string, tone?: string}>} */
 export const ORDER_STATES = {
@@ -17,7 +17,7 @@ export const ORDER_STATES = {
   cancelled: { label: "Cancelled", tone: "bad" },
 };
 
-/** @type {(order: import("./types.js").Order) => import("./types.js").Child} */
+/** @type {(order: import("./types.js").Order) => import("./page-types.js").Child} */
 function shippingStatus({ to_ship, fulfilment }) {
   if (to_ship?.length) return badge(fulfilment === "partly-shipped" ? "Partly shipped" : "To ship", "info");
   return fulfilment === "shipped" ? badge("Shipped") : null;
@@ -25,7 +25,7 @@ function shippingStatus({ to_ship, fulfilment }) {
 
 /**
  * Leaves out the units that count as shipped only because they need no shipping, such as postage.
- * @type {(order: import("./types.js").Order, units?: import("./types.js").Units[]) => import("./types.js").Units[]}
+ * @type {(order: import("./types.js").Order, units?: import("./types.js").UnitsOfItem[]) => import("./types.js").UnitsOfItem[]}
  */
 export const goodsOf = ({ without_shipping }, units = []) =>
   units.filter(({ item_number }) => unitsIn(without_shipping, item_number) === 0);
@@ -38,7 +38,7 @@ export const goodsOf = ({ without_shipping }, units = []) =>
 export const waitingAt = ({ waiting_for = [] }, only = undefined) =>
   waiting_for.filter(({ location }) => !only || location === only);
 
-/** @type {(order: import("./types.js").Order, location?: string) => import("./types.js").Child[]} */
+/** @type {(order: import("./types.js").Order, location?: string) => import("./page-types.js").Child[]} */
 export const orderAlerts = (order, location = undefined) => [
   waitingAt(order, location).length > 0 && "Waiting",
   awaitsItems(order) && "Unmatched",
@@ -52,7 +52,7 @@ export const orderStatus = (order, location = undefined) => h("span", { class: "
   Boolean(order.refunded) && [" ", badge("Refund", "warn")],
   orderAlerts(order, location));
 
-/** @type {(lines: import("./types.js").Units[] | undefined, number?: number) => number} Those of one item, or of all. */
+/** @type {(lines: import("./types.js").UnitsOfItem[] | undefined, number?: number) => number} Those of one item, or of all. */
 export const unitsIn = (lines = [], number = undefined) =>
   lines.reduce((sum, line) => sum + (number === undefined || line.item_number === number ? line.quantity : 0), 0);
 
@@ -62,7 +62,7 @@ export const shortId = (id) => `…${id.slice(-8)}`;
 /** @type {(order: import("./types.js").Order) => string} The shop's own number, or a channel's. Only an order with neither goes by its id. */
 export const orderName = ({ id, channel, reference, reported }) => (reference?.trim() ? `${reported ? `${channel} ` : ""}${isolated(reference)}` : shortId(id));
 
-/** @type {(order: import("./types.js").Order, query?: import("./types.js").Query, section?: string) => HTMLElement} */
+/** @type {(order: import("./types.js").Order, query?: import("./page-types.js").Query, section?: string) => HTMLElement} */
 export const orderLink = (order, query, section = "orders") => link(order.reference ? orderName(order) : h("code", {}, orderName(order)), `${section}/${order.id}`, query);
 
 /** @type {(purchase: Purchase) => string | HTMLElement} */
@@ -72,7 +72,7 @@ export const customerOf = ({ customer, erased }) => customer ?? muted(erased ? "
 
 /**
  * "2 × Shirt and 3 more"
- * @type {(purchase: {lines: NamedUnits[], basket?: NamedUnits[], reported?: import("./types.js").Report}) => string}
+ * @type {(purchase: {lines: NamedUnits[], basket?: NamedUnits[], reported?: import("./types.js").ReportedOrder}) => string}
  */
 export function contents({ lines, basket, reported }) {
   const [first, ...others] = basket ?? lines;

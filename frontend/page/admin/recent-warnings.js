@@ -9,7 +9,7 @@ import { shortId } from "./purchases.js";
 import { getRows } from "./requests.js";
 import { card, link, variantLink } from "./widgets.js";
 
-/** @typedef {import("./types.js").Entry} Entry */
+/** @typedef {import("./types.js").JournalEntry} Entry */
 
 const DAYS = 7;
 const ENTRIES = 4;
@@ -22,7 +22,7 @@ const rowsOf = ({ order = "", channel, order_reference, time, lines }, items) =>
   return warningRow([item, " · ", link(`Order ${name}`, `orders/${order}`)], journalWarningText(line), time);
 });
 
-/** @type {(page: import("./types.js").Page) => HTMLElement} Hidden until one is read: an older store refuses that. */
+/** @type {(page: import("./page-types.js").Page) => HTMLElement} Hidden until one is read: an older store refuses that. */
 export function recentWarnings(page) {
   const frame = h("div", { hidden: true });
   const list = pagedList({ ...page, onState: () => {} }, {

@@ -2,7 +2,7 @@
 
 import { ask } from "../api.js";
 
-/** @typedef {import("./types.js").Query} Query */
+/** @typedef {import("./page-types.js").Query} Query */
 
 /** Behind a load balancer, another front end may lack a write for a moment. */
 const READ_OWN_WRITE_MS = 5000;

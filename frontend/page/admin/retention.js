@@ -9,9 +9,9 @@ import { Panel } from "./live.js";
 import { Problem, get } from "./requests.js";
 import { actions, button, card, facts, muted } from "./widgets.js";
 
-/** @typedef {{orders: number, waiting: number, before: string, scanned: number, next: string | null}} Preview */
-/** @typedef {{started_at: string, finished_at?: string, due: number, orders: number, waiting: number}} Run */
-/** @typedef {{erase_after_days?: number, run?: Run, next_run_at?: string, behind_seconds?: number}} Status */
+/** @typedef {import("./types.js").ErasurePreview} Preview */
+/** @typedef {import("./types.js").ErasureRun} Run */
+/** @typedef {import("./types.js").Retention} Status */
 
 const MAX_DAYS = 36_500;
 const DAY_MS = 86_400_000;
@@ -82,7 +82,7 @@ const runFacts = ({ finished_at, due, orders, waiting }) => [
   ["Waiting", waiting ? `${many(waiting, "order")} with units left to ship` : ""],
 ];
 
-/** @param {import("./types.js").Page} page */
+/** @param {import("./page-types.js").Page} page */
 export function retentionCard(page) {
   /** @type {Status} */
   let status = {};

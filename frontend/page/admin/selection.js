@@ -29,7 +29,7 @@ export class Selection {
     type: "checkbox", value: item_number, "aria-label": `Select ${title}`, checked: this.#items.has(item_number), onchange: () => this.#toggle(item_number),
   }), "pick"];
 
-  /** @param {() => import("./types.js").Query} filter that of the list */
+  /** @param {() => import("./page-types.js").Query} filter that of the list */
   constructor(filter) {
     this.#filter = filter;
   }

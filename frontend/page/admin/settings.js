@@ -72,7 +72,7 @@ export async function editSettings(onDone, suggested) {
   });
 }
 
-/** @param {import("./types.js").Page} page */
+/** @param {import("./page-types.js").Page} page */
 export function settingsPage(page) {
   const panel = new Panel(page, async (signal) => {
     const shop = await get("/v1/shop", {}, signal);

@@ -22,7 +22,7 @@ const selectAtEnter = ({ key, target }) => key === "Enter" && target.select();
 export const referenceField = (value) =>
   textField("reference", "Reference", value, { maxlength: 255, "data-scanned": true, onkeydown: selectAtEnter, hint: "Optional, such as a tracking number. It stays for good, so leave out customers’ names." });
 
-/** @type {(order: Order, locations: Location[], verb: string) => {fields: Field[], read: () => import("./types.js").Units[], limitTo: (code?: string) => void}} */
+/** @type {(order: Order, locations: Location[], verb: string) => {fields: Field[], read: () => import("./types.js").UnitsOfItem[], limitTo: (code?: string) => void}} */
 function quantities(order, locations, verb) {
   const toShip = order.to_ship ?? [];
   const open = linesOf(order).filter((line) => unitsIn(toShip, line.item_number) > 0);
@@ -56,7 +56,7 @@ const ALL_PARTS = "*";
 
 /**
  * @param {Order} order
- * @param {{lines: import("./types.js").Units[], reference?: string, location?: string}} body
+ * @param {{lines: import("./types.js").UnitsOfItem[], reference?: string, location?: string}} body
  * @param {string} [from] ships only the units that are committed at this location
  * @returns {import("./writes.js").Write}
  */

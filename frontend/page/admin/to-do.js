@@ -13,7 +13,7 @@ import { unlessReadyIsUnknown } from "./waiting-orders.js";
 import { countStoppedWebhooks } from "./webhooks.js";
 import { address, card, link } from "./widgets.js";
 
-/** @typedef {import("./types.js").Query} Query */
+/** @typedef {import("./page-types.js").Query} Query */
 /** @typedef {{size: number, hasMore: boolean}} Size */
 /** @typedef {Size & {noun: string, label: string, href: string, tone: string}} Task */
 
@@ -76,7 +76,7 @@ async function ordersToday(signal) {
 const tile = (task) => h("li", { "data-key": task.label }, h("a", { href: task.href, "data-tone": task.tone },
   h("b", {}, figure(task)), ` ${task.noun}${task.size === 1 ? "" : "s"} ${task.label}`));
 
-/** @type {(page: import("./types.js").Page) => HTMLElement} */
+/** @type {(page: import("./page-types.js").Page) => HTMLElement} */
 export const toDoCard = (page) => card("To do", null, new Panel(page, async (signal) => {
   // One at a time: in a large store these are scans, and the overview's sales wait in the same queue as they do.
   const found = [];

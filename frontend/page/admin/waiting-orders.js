@@ -26,7 +26,7 @@ export const missingUnits = (order, locations, only = undefined) => waitingAt(or
   return `${count(units.quantity)} × ${isolated(fullTitle(lineOf(order, units.item_number)))}${where}`;
 }).join(", ");
 
-/** @type {(order: Order, locations: Location[], only?: string) => import("./types.js").Child} */
+/** @type {(order: Order, locations: Location[], only?: string) => import("./page-types.js").Child} */
 export function waitingNotice(order, locations, only = undefined) {
   const missing = missingUnits(order, locations, only);
   return Boolean(missing) && h("p", { class: "notice" },

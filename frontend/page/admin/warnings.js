@@ -4,7 +4,7 @@ import { byId, count, h, many } from "../dom.js";
 import { patch } from "./live.js";
 import { button } from "./widgets.js";
 
-/** @typedef {import("./types.js").Warning} Warning */
+/** @typedef {import("./types.js").StockWarning} Warning */
 
 /** An import can have one for each row. */
 const MAX_SHOWN = 5;

@@ -10,21 +10,8 @@ import { Problem, get } from "./requests.js";
 import { actions, badge, blank, button, facts, muted, titleBar, toast } from "./widgets.js";
 import { send } from "./writes.js";
 
-/** @typedef {{time: string, status?: number, error?: string}} Attempt */
-/**
- * @typedef {object} Webhook
- * @property {string} id
- * @property {string} url
- * @property {string[]} types
- * @property {number} batch
- * @property {string} state
- * @property {string} [paused_by]
- * @property {string} cursor
- * @property {number} lag_seconds
- * @property {string} [failing_since]
- * @property {Attempt} [last_failure]
- * @property {string} [secret]
- */
+/** @typedef {import("./types.js").WebhookAttempt} Attempt */
+/** @typedef {import("./types.js").Webhook} Webhook */
 
 /** @type {Record<string, string>} */
 const PAUSES = { receiver: "Its receiver answered 410.", restore: "The store was restored from a backup." };
@@ -147,7 +134,7 @@ export async function countStoppedWebhooks(signal) {
   return webhooks.filter(needsAttention).length;
 }
 
-/** @param {import("./types.js").Page} page */
+/** @param {import("./page-types.js").Page} page */
 export function webhooksPage(page) {
   if (!may("read")) return [page.title("Webhooks"), locked("read", "webhooks")];
   const list = new Panel(page, async (signal) => {

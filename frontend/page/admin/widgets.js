@@ -6,14 +6,14 @@ import { isolateQuoted } from "./format.js";
 import { icon } from "./icons.js";
 import { withQuery } from "./requests.js";
 
-/** @typedef {import("./types.js").Child} Child */
+/** @typedef {import("./page-types.js").Child} Child */
 
 const TOAST_MS = 6000;
 
-/** @type {(path: string, query?: import("./types.js").Query) => string} */
+/** @type {(path: string, query?: import("./page-types.js").Query) => string} */
 export const address = (path, query = {}) => withQuery(path ? `#admin/${path}` : "#admin", query);
 
-/** @type {(text: Child, path: string, query?: import("./types.js").Query) => HTMLElement} */
+/** @type {(text: Child, path: string, query?: import("./page-types.js").Query) => HTMLElement} */
 export const link = (text, path, query) => h("a", { href: address(path, query), dir: "auto" }, text);
 
 /** @type {(item: {item_number: number, title?: string}) => HTMLElement} */

@@ -1,4 +1,4 @@
-"""Arguments as paths, queries and bodies; responses and events as JSON. No I/O."""
+"""Encodes arguments as URL paths, queries and bodies, and parses responses and events. No I/O."""
 
 import json
 import re
@@ -9,22 +9,19 @@ from typing import Any
 from urllib.parse import quote, urlencode
 from uuid import UUID
 
+from ._selectors import BODY_SELECTORS, FILTERS
+
 Json = dict[str, Any]
 Key = str | UUID
 
 MAX_SKUS = 200
-# Proxies such as nginx refuse a request line of more than 8 KiB.
+# Limits the length of a query, because proxies such as nginx reject a request line of more than 8 KiB.
 MAX_QUERY_BYTES = 7000
-# These choose what is changed or read, so a missing value must not pass for an absent argument.
-BODY_SELECTORS = {"from", "line", "lines", "location", "locations"}
-FILTERS = {"barcode", "currency", "customer", "fulfilment", "id_suffix", "in_stock", "item", "kind", "max_quantity"}
-FILTERS |= {"numbers", "product", "q", "reference", "shipment_reference", "sku", "state", "to", "topic"}
-FILTERS |= {"channel", "owed", "promised", "ready", "unmatched"}
 
 
 def checked_key(key: Key) -> str:
     key = str(key) if isinstance(key, UUID) else key
-    # URLs cannot have the segments "." and "..", so such an order could not be read or cancelled by its key.
+    # "." and ".." are not valid URL path segments, so an order with either key could not be read or cancelled.
     if not isinstance(key, str) or not re.fullmatch(r"[!-~]{1,255}", key) or key in (".", ".."):
         raise ValueError(f"a key or id must be text of 1 to 255 visible ASCII characters, not {key!r}")
     return key
@@ -35,12 +32,15 @@ def segment(key: Key) -> str:
 
 
 def item_path(item: int | str) -> str:
-    """A number is an item's number, and text is its SKU."""
+    """Returns the URL path of an item, given its item number or, as a string, its SKU."""
     return f"/items/sku:{quote(item, safe='')}" if isinstance(item, str) else f"/items/{item:d}"
 
 
 def channel_order_path(channel: str, number: str | int) -> str:
-    """A channel chooses its numbers, so they can be any text that a URL can have as a segment."""
+    """Returns the URL path of a sales channel's order.
+
+    The channel assigns the order number, which can be any text that is valid as a path segment.
+    """
     parts = [channel, str(number) if type(number) is int else number]
     if not all(isinstance(part, str) and part not in ("", ".", "..") for part in parts):
         raise ValueError(f"a channel's order needs a code and a number, not {channel!r} and {number!r}")
@@ -61,14 +61,17 @@ def checked(options: Mapping[str, Any], selectors: set[str] = BODY_SELECTORS) ->
 
 
 def _check_basket_line(row: object) -> None:
-    """Without its `line`, a return would take from any line, and without its part, whole kits."""
+    """Rejects a return row with a None `line` or part.
+
+    Treating the value as omitted would return units from any line, or whole kits instead of one part.
+    """
     if isinstance(row, Mapping) and "line" in row:
         names_part = row.get("sku") is not None or row.get("item_number") is not None
         checked(row, {"line"} if names_part else {"line", "sku", "item_number"})
 
 
 def members(options: Mapping[str, Any], **more: Any) -> Json:
-    """Leaves out what is None, and turns `from_` into `from`."""
+    """Validates the options, and returns a copy without None values and with `from_` renamed to `from`."""
     return {name.removesuffix("_"): value for name, value in checked({**options, **more}).items() if value is not None}
 
 
@@ -80,19 +83,22 @@ def filters_of(query: Mapping[str, Any]) -> Json:
 
 
 def matches_nothing(filters: Mapping[str, Any]) -> bool:
-    """The store would take an empty list, or a search without a word, for no filter."""
+    """Whether a filter is an empty list, or a search without any word.
+
+    Callers must not send these filters, because the store would ignore them and return everything.
+    """
     return [] in filters.values() or not any(map(str.isalnum, str(filters.get("q", "any"))))
 
 
 def as_text(value: object) -> str:
-    """For the values that JSON lacks."""
+    """Converts a date, a time or a UUID to text, and raises for any other value that JSON cannot represent."""
     if isinstance(value, datetime) and value.utcoffset() is None:
         raise ValueError(f"{value} has no time zone: give it one, as with astimezone()")
     if isinstance(value, date | UUID):
         return value.isoformat() if isinstance(value, date) else str(value)
     if isinstance(value, Decimal):
         raise TypeError(f"{value!r} is not an int: prices are in minor units, as in int(price.scaleb(shop.decimals))")
-    raise TypeError(f"a value of the type {type(value).__name__} cannot be sent")
+    raise TypeError(f"a value of the type {type(value).__name__} cannot be sent: convert it to a JSON type")
 
 
 def query_string(query: Mapping[str, Any]) -> str:
@@ -114,7 +120,7 @@ def query_string(query: Mapping[str, Any]) -> str:
 
 
 def sku_groups(skus: Iterable[str]) -> Iterator[list[str]]:
-    """The SKUs in as few requests as possible."""
+    """Splits the SKUs into as few groups as possible, each small enough for one request."""
     if isinstance(skus, str):
         raise TypeError("by_sku takes a list of SKUs: for one, use get")
     group: list[str] = []
@@ -139,14 +145,14 @@ def json_object(content: bytes | str) -> Json | None:
 
 
 class EventParser:
-    """Splits Server-Sent Events. One that is cut off never comes out."""
+    """Parses a byte stream into Server-Sent Events. An incomplete event is never returned."""
 
     def __init__(self) -> None:
         self._rest = b""
         self._fields: dict[str, str] = {}
 
     def feed(self, chunk: bytes) -> Iterator[dict[str, str]]:
-        # Not `iter_lines` of httpx, which also splits at the U+2028 in a title.
+        # httpx's `iter_lines` is not used, because it also splits at U+2028, which an item's title may contain.
         *lines, self._rest = (self._rest + chunk).split(b"\n")
         for line in lines:
             name, colon, value = line.removesuffix(b"\r").decode(errors="replace").partition(":")

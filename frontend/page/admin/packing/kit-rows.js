@@ -10,7 +10,7 @@ import { goodsOf, unitsIn } from "../purchases.js";
 import { byItem, dueAt, sourcesOf, without } from "./parcels.js";
 
 /** @typedef {import("../types.js").Order} Order */
-/** @typedef {import("../types.js").Units} Units */
+/** @typedef {import("../types.js").UnitsOfItem} Units */
 /** @typedef {import("../../sold.js").SoldLine} SoldLine */
 /** @typedef {{item_number: number, each: number, left: number}} Need `each`: units in one kit */
 /** @typedef {{line: SoldLine, needs: Need[]}} OpenLine */

@@ -6,7 +6,7 @@ import { Problem } from "../requests.js";
 import { actions, blank, button, titleBar } from "../widgets.js";
 import { kitHeading } from "./kit-rows.js";
 
-/** @typedef {import("../types.js").Child} Child */
+/** @typedef {import("../page-types.js").Child} Child */
 
 /** @type {(line: import("../../variants.js").Named) => Child[]} The title, and below it the options. */
 export const itemCell = (line) => [
@@ -42,7 +42,7 @@ export const paperTable = (title, columns, rows) => rows.length > 0 && h("table"
 
 /**
  * A page of sheets. It is read once and not kept current, so that what is printed is what was checked.
- * @param {import("../types.js").Page} page
+ * @param {import("../page-types.js").Page} page
  * @param {string} title
  * @param {HTMLElement} back
  * @param {() => Promise<{sheets: HTMLElement[], remarks: Child[]}>} load the remarks are for the screen only

@@ -14,7 +14,7 @@ import { Shelves, byItem, dueAt, lineOf, sourcesOf, unmatchedOf, without } from 
 import { Ticks } from "./ticks.js";
 import { guardQuantity } from "./tracking.js";
 
-/** @typedef {import("../types.js").Units} Units */
+/** @typedef {import("../types.js").UnitsOfItem} Units */
 /** @typedef {import("./kit-rows.js").Row & {input?: HTMLInputElement, missing?: number, tally?: HTMLElement}} Row */
 
 export class ParcelForm {

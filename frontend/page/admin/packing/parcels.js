@@ -5,7 +5,7 @@ import { hasIdentifier } from "../reported.js";
 
 /** @typedef {import("../types.js").Order} Order */
 /** @typedef {import("../types.js").Item} Item */
-/** @typedef {import("../types.js").Units} Units */
+/** @typedef {import("../types.js").UnitsOfItem} Units */
 
 /**
  * @typedef {object} Parcel The part of an order that leaves one location.
@@ -31,7 +31,7 @@ export function dueAt({ to_ship = [] }, location = undefined) {
 export const without = (lines, taken) =>
   lines.map(({ item_number, quantity }) => ({ item_number, quantity: quantity - unitsIn(taken, item_number) })).filter(({ quantity }) => quantity > 0);
 
-/** @type {(order: Order, number: number) => Pick<import("../types.js").Line, "title" | "sku" | "options">} A channel can have dropped the line since it was shipped. */
+/** @type {(order: Order, number: number) => Pick<import("../types.js").OrderLine, "title" | "sku" | "options">} A channel can have dropped the line since it was shipped. */
 export const lineOf = (order, number) => order.lines.find((line) => line.item_number === number) ?? { title: `Item #${number}` };
 
 /**

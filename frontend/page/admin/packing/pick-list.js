@@ -80,7 +80,7 @@ const COLUMNS = [
   ["Done", tickBox, "box"],
 ];
 
-/** @type {(page: import("../types.js").Page) => import("../types.js").Child[]} */
+/** @type {(page: import("../page-types.js").Page) => import("../page-types.js").Child[]} */
 export function pickListPage(page) {
   const { signal } = page;
   const scope = scopeOf(page.query);

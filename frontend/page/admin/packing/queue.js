@@ -9,7 +9,7 @@ import { unlessReadyIsUnknown } from "../waiting-orders.js";
 import { dueAt, unmatchedOf } from "./parcels.js";
 
 /** @typedef {import("../types.js").Order} Order */
-/** @typedef {import("../types.js").Query} Query */
+/** @typedef {import("../page-types.js").Query} Query */
 /** @typedef {{location?: string, channel?: string, item?: string, ready?: string}} Scope All packing pages keep it. */
 
 const PAGE_SIZE = 1000;

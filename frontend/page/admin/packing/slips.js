@@ -15,7 +15,7 @@ import { describeScope, itemsOf, oldestToShip, scopeOf, withRetries } from "./qu
 
 /** @typedef {import("../types.js").Order} Order */
 /** @typedef {import("../types.js").Location} Location */
-/** @typedef {import("../types.js").Units} Units */
+/** @typedef {import("../types.js").UnitsOfItem} Units */
 /** @typedef {import("./parcels.js").Parcel} Parcel */
 
 /** A ream of paper. */
@@ -34,7 +34,7 @@ function orderBarcode(order) {
 /** @type {(parcel: Parcel, locations: Location[]) => HTMLElement} */
 export function slip({ order, location, lines, shipment }, locations) {
   const name = orderName(order);
-  /** @type {(title: string, units: Units[], earlier: Units[][]) => import("../types.js").Child} */
+  /** @type {(title: string, units: Units[], earlier: Units[][]) => import("../page-types.js").Child} */
   const section = (title, units, earlier) => paperTable(title, UNIT_COLUMNS,
     rowsUnderKits(order, units, earlier).map((row) => ({ ...lineOf(order, row.item_number), ...row })));
   const details = [
@@ -79,7 +79,7 @@ async function parcelsOf(order, query, signal) {
 /** @type {(parcel: Parcel) => boolean} */
 const hasContent = ({ order, lines }) => lines.length > 0 || (order.lines.length === 0 && unmatchedOf(order).length > 0);
 
-/** @type {(page: import("../types.js").Page) => import("../types.js").Child[]} Those of `order`, or of all orders to ship. */
+/** @type {(page: import("../page-types.js").Page) => import("../page-types.js").Child[]} Those of `order`, or of all orders to ship. */
 export function slipsPage(page) {
   const { query, signal } = page;
   const scope = scopeOf(query);

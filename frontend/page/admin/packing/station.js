@@ -24,7 +24,7 @@ import { identify } from "./scans.js";
 import { slip } from "./slips.js";
 
 /** @typedef {import("../types.js").Order} Order */
-/** @typedef {import("../types.js").Child} Child */
+/** @typedef {import("../page-types.js").Child} Child */
 /** @typedef {import("./parcels.js").Parcel} Parcel */
 /** @typedef {{form: ParcelForm | null, parcel: Parcel | Invalid}} Screen What the packer saw when they scanned or pressed. */
 
@@ -61,7 +61,7 @@ export class Station {
   #watcher;
 
   /**
-   * @param {import("../types.js").Page} page
+   * @param {import("../page-types.js").Page} page
    * @param {string} id that of an order, or "next"
    */
   constructor(page, id) {

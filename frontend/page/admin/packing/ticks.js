@@ -7,7 +7,7 @@ import { unitsIn } from "../purchases.js";
 import { byItem, lineOf, without } from "./parcels.js";
 
 /** @typedef {import("../types.js").Item} Item */
-/** @typedef {import("../types.js").Units} Units */
+/** @typedef {import("../types.js").UnitsOfItem} Units */
 /** @typedef {import("./kit-rows.js").Row} Row */
 
 export class Ticks {

@@ -17,9 +17,9 @@ import { scopeOf, toShipFilter, withUnmatchedLines } from "./queue.js";
 import { slipsPage } from "./slips.js";
 import { Station } from "./station.js";
 
-/** @typedef {import("../types.js").Page} Page */
+/** @typedef {import("../page-types.js").Page} Page */
 /** @typedef {import("../types.js").Order} Order */
-/** @typedef {import("../types.js").Child} Child */
+/** @typedef {import("../page-types.js").Child} Child */
 
 const UNMATCHED_INTERVAL_MS = 30_000;
 

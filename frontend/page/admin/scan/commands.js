@@ -24,7 +24,7 @@ const group = (title, commands) => h("section", { class: "card", "data-key": tit
     return h("li", { "data-key": code }, h("b", { dir: "auto" }, label), barcode(code), h("code", {}, code));
   })));
 
-/** @param {import("../types.js").Page} page */
+/** @param {import("../page-types.js").Page} page */
 export function commandSheet(page) {
   const panel = new Panel(page, async (signal) => {
     const locations = await loadLocations(true, signal);

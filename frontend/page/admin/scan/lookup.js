@@ -16,7 +16,7 @@ const NUMBERS_PER_READ = 200;
 /** A stock that is a second old could lack a sale. */
 const LATEST = { read: "linearizable", attributes: "false", limit: NUMBERS_PER_READ };
 
-/** @type {(query: import("../types.js").Query) => Promise<Found>} */
+/** @type {(query: import("../page-types.js").Query) => Promise<Found>} */
 async function list(query) {
   const { rows, revision = 0 } = await retrying(RETRIES, () => getItems({ ...LATEST, ...query }));
   return { items: rows, revision };

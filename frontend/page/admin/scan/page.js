@@ -69,7 +69,7 @@ class ScanScreen {
   #discard = button("Discard", () => confirmDiscard(this.#place().mode));
   #feedback = feedback(() => this.#place().mode);
 
-  /** @param {import("../types.js").Page} page */
+  /** @param {import("../page-types.js").Page} page */
   constructor(page) {
     this.page = page;
     this.items = itemList(page, () => this.#place(), (...parts) => this.#totalField(...parts));
@@ -244,7 +244,7 @@ class ScanScreen {
   }
 }
 
-/** @param {import("../types.js").Page} page */
+/** @param {import("../page-types.js").Page} page */
 export function scanPage(page) {
   if (!may("browse")) return [page.title("Stockroom"), locked("browse", "the items to count")];
   return page.query.sheet ? commandSheet(page) : [new ScanScreen(page).element];

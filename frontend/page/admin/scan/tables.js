@@ -72,7 +72,7 @@ export function parkedTable(mode) {
 
 export const nothingScanned = () => blank("Scan an item, or type its units in the list of items.");
 
-/** @type {(page: import("../types.js").Page, place: () => Place, field: TotalField) => {list: import("../live.js").Panel, forget: () => void}} */
+/** @type {(page: import("../page-types.js").Page, place: () => Place, field: TotalField) => {list: import("../live.js").Panel, forget: () => void}} */
 export function itemList(page, place, field) {
   /** @type {Map<string, Seen>} In a count, a row keeps the stock with which it appeared, so that a sale during the count is noticed. */
   let shown = new Map();
