@@ -1,60 +1,70 @@
-"""Oscar's lines and prices as the store takes them."""
+"""Converts Oscar's basket lines and prices to the format of the store's API."""
 
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from decimal import ROUND_HALF_UP, Decimal
 from itertools import accumulate, pairwise
-from typing import TYPE_CHECKING, TypeVar
+from typing import TypeVar
 
 from catalog_store import Refused, UpgradeRequired, params
 
 from .conf import store
 
-if TYPE_CHECKING:
-    from .sales import Line
-
 Result = TypeVar("Result")
+# The SKU, the quantity and the price of all units of a basket line, such as a `sales.Line`.
+Line = tuple[str, int, Decimal]
 
-# The store's limit for one order or shipment.
+# The maximum number of lines that the store accepts in one order or shipment.
 MAX_LINES = 100
 
 
 def decimals_of(currency: str) -> int | None:
-    """None unless it is the store's currency. Other amounts would be wrong in its sales, so it keeps its own prices."""
+    """Returns the number of decimals of `currency`, or None if the store uses another currency.
+
+    Amounts in another currency would falsify the store's sales reports, so callers then send no prices.
+    """
     shop = store().shop.get()
     return shop.decimals if shop.currency == currency else None
 
 
 def minor_units(amounts: Iterable[Decimal], decimals: int) -> list[int]:
-    """Rounds the running sum, so that the results add up to the rounded total."""
+    """Converts amounts to minor units, such as cents.
+
+    The running sum is rounded, so that the results add up to the rounded total.
+    """
     sums = accumulate(amounts, initial=Decimal())
     rounded = [int(amount.scaleb(decimals).to_integral_value(ROUND_HALF_UP)) for amount in sums]
     return [after - before for before, after in pairwise(rounded)]
 
 
-def exact_lines(lines: list["Line"], decimals: int | None) -> list[params.NewLine]:
-    """The ids are positions, because the hold is made before Oscar's order and its lines exist."""
+def exact_lines(lines: Sequence[Line], decimals: int | None) -> list[params.NewLine]:
+    """Converts basket lines to request lines, with exact totals if `decimals` is known.
+
+    Each line's id is its position, because the hold is created before Oscar's order lines exist.
+    """
     if len(lines) > MAX_LINES:
         lines = list(_merged(lines).values())
     wanted: list[params.NewLine] = [
-        {"id": str(position), "sku": line.sku, "quantity": line.quantity} for position, line in enumerate(lines, 1)
+        {"id": str(position), "sku": sku, "quantity": quantity} for position, (sku, quantity, _) in enumerate(lines, 1)
     ]
     if decimals is not None:
-        for line, total in zip(wanted, minor_units((line.price for line in lines), decimals), strict=True):
+        for line, total in zip(wanted, minor_units((price for _, _, price in lines), decimals), strict=True):
             line["total"] = total
     return wanted
 
 
 def submit(
-    send: Callable[[list[params.NewLine]], Result], lines: list["Line"], units: Mapping[str, int], currency: str
+    send: Callable[[list[params.NewLine]], Result], lines: Sequence[Line], units: Mapping[str, int], currency: str
 ) -> Result:
-    """Holds or orders `units`, with the totals of `lines`.
+    """Calls `send` to hold or order `units`, with the line totals of `lines`.
 
-    Each SKU gets one rounded unit price instead if the store is below level 10, or the lines have other quantities.
+    Falls back to one rounded unit price per SKU if the store is below feature level 10, or if the quantities of `lines`
+    differ from `units`.
     """
     decimals = decimals_of(currency)
     merged = _merged(lines)
-    if {sku: line.quantity for sku, line in merged.items()} == dict(units):
-        # Neither refusal uses up the key. The second comes from a front end of an earlier release.
+    if {sku: quantity for sku, quantity, _ in merged.values()} == dict(units):
+        # The fallback can reuse the idempotency key, because neither of the errors caught here consumes the key.
+        # "unknown field" comes from a front end of an earlier release.
         try:
             return send(exact_lines(lines, decimals))
         except UpgradeRequired:
@@ -64,15 +74,15 @@ def submit(
                 raise
     wanted: list[params.NewLine] = [{"sku": sku, "quantity": quantity} for sku, quantity in sorted(units.items())]
     for line in wanted:
-        if decimals is not None and (paid := merged.get(line["sku"])):
-            [line["unit_cost"]] = minor_units([Decimal(paid.price) / paid.quantity], decimals)
+        if decimals is not None and line["sku"] in merged:
+            _, quantity, price = merged[line["sku"]]
+            [line["unit_cost"]] = minor_units([Decimal(price) / quantity], decimals)
     return send(wanted)
 
 
-def _merged(lines: list["Line"]) -> dict[str, "Line"]:
+def _merged(lines: Sequence[Line]) -> dict[str, Line]:
     merged: dict[str, Line] = {}
-    for line in lines:
-        if earlier := merged.get(line.sku):
-            line = line._replace(quantity=earlier.quantity + line.quantity, price=earlier.price + line.price)
-        merged[line.sku] = line
+    for sku, quantity, price in lines:
+        _, earlier_quantity, earlier_price = merged.get(sku, (sku, 0, 0))
+        merged[sku] = (sku, earlier_quantity + quantity, earlier_price + price)
     return merged
