@@ -11,7 +11,8 @@ export class DevStoreError extends Error {
 }
 
 /**
- * Resolves with the first `count` lines of its output. If they do not come, it is ended.
+ * Starts `cluster-config dev`, and resolves with the first `count` lines of its output. If the lines do not arrive
+ * within `timeout`, kills the process and throws `DevStoreError`.
  * @param {string | undefined} programs
  * @param {string[]} flags
  * @param {number} count
@@ -34,7 +35,10 @@ export async function runDev(programs, flags, count, timeout) {
   }
 
   let timer = 0;
-  /** @type {string[] | string} The lines, or why there are none. */
+  /**
+   * The output lines, or an error message.
+   * @type {string[] | string}
+   */
   const result = await new Promise((resolve) => {
     let output = "";
     child.stdout.setEncoding("utf8").on("data", (text) => {
@@ -55,7 +59,7 @@ export async function runDev(programs, flags, count, timeout) {
     if (child.pid !== undefined) await end();
     throw new DevStoreError(result);
   }
-  // A store that nobody closes must not keep the test process alive. It ends with that process.
+  // A dev store that is never closed must not keep the test process alive. The store exits with the test process.
   handles.forEach((handle) => handle.unref());
   async function close() {
     await end();

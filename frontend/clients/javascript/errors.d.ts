@@ -4,11 +4,14 @@ import type { Problem } from "./types.js";
 export class StoreError extends Error {
   /** The `X-Request-Id` of the call, which servers log. */
   requestId?: string;
-  /** Those of the last response, with names in lower case. */
+  /** The headers of the call's last response, with names in lower case. */
   headers?: Record<string, string>;
 }
 
-/** The store has refused the request, and nothing was done. It has the members of its problem. */
+/**
+ * The store refused the request, and nothing was done. The fields of the error response, `problem`, are also available
+ * directly on the error.
+ */
 export class Refused extends StoreError {
   constructor(problem: Problem);
   /** The problem's `type` without `/problems/`. */
@@ -17,20 +20,23 @@ export class Refused extends StoreError {
 }
 export interface Refused extends Problem {}
 
-/** There was no final response in time, and no attempt did anything. */
+/** The call got no final response before its timeout, and none of its attempts took effect. */
 export class Unavailable extends StoreError {}
 
-/** The write may have taken effect, or may still. Repeat the call with `key`, or cancel the order by it. */
+/**
+ * The write may have taken effect, or may still take effect. Retry the call with the idempotency key `key`, or use the
+ * key to cancel the order.
+ */
 export class OutcomeUnknown extends StoreError {
   constructor(why: string, key: string, options?: { cause?: Error });
   key: string;
 }
 
-/** A delivery is not signed with the secret, or is too old. Respond with 400, and do not act on it. */
+/** A webhook delivery has no valid signature, or is too old. Respond with 400, and ignore the delivery. */
 export class InvalidWebhook extends StoreError {}
 
-/** Makes the subclass for a code. */
+/** Creates and registers the subclass of `Refused` for a problem code. */
 export function refusalClass(name: string, code: string): typeof Refused;
 
-/** The error for a problem: a plain `Refused` if its type is newer than this library. */
+/** Returns the error for an error response: the subclass for its type, or `Refused` if the type is unknown. */
 export function refusalOf(problem: Problem): Refused;

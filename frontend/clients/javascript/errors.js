@@ -1,4 +1,4 @@
-// What a call can throw. errors.d.ts describes them.
+// The library's error classes. They are documented in errors.d.ts.
 
 /** @typedef {import("./types.js").Problem} Problem */
 
@@ -25,7 +25,7 @@ export class Refused extends StoreError {
   }
 }
 
-// As text, because minifiers rename classes.
+// The class names are set from strings, because minifiers rename classes.
 for (const [name, kind] of Object.entries({ StoreError, Unavailable, InvalidWebhook, OutcomeUnknown, Refused })) {
   kind.prototype.name = name;
 }

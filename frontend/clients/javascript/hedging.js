@@ -1,17 +1,19 @@
-// Decides whether a call may hedge: send another attempt while an earlier one still runs. No I/O, and no clock. Times are in seconds.
+// Decides whether a call may hedge, that is, send another attempt while an earlier attempt is still running. This
+// module does no I/O and reads no clock. Times are in seconds.
 
 const [TOKENS, CALLS_PER_TOKEN] = [5, 10];
 const [PROBE_INTERVAL, QUIET] = [1, 5];
 const LATENCY_DECAY = 0.9;
-/** These are slow on a healthy store too, and expensive to do twice. */
+/** Matches the routes that are slow even on a healthy store, and expensive to run twice. */
 export const HEAVY = /^[^?]*(\/v1\/sales|\/preview|:(batch|erase|export|import)|\/webhooks\/[^/]+\/test)(\?|$)/;
 
 /**
- * `index` is that of its front end. At `halfway`, it has used half of the time that its call had left.
+ * One attempt of a call, sent to the front end at `index`. `halfway` is the time at which the attempt has used half of
+ * the time that the call had left.
  * @typedef {{index: number, began: number, halfway: number}} Attempt
  */
 
-/** The budget of a client. */
+/** Limits how many hedged (parallel duplicate) requests a client sends. */
 export class Hedging {
   /** @param {number} delay */
   constructor(delay) {
@@ -42,12 +44,15 @@ export class Hedging {
   }
 
   /**
-   * Whether to hedge `attempt` now. With `hasLeft`, the client has since moved to another front end.
-   * @param {Attempt} attempt @param {number} now
+   * Whether to send a parallel duplicate of `attempt` now. `hasLeft` means that the client has switched to another
+   * front end since the call began.
+   * @param {Attempt} attempt
+   * @param {number} now
    */
   grants(attempt, now, { isHeavy = false, hasLeft = false } = {}) {
     if (now < Math.max(this.overdueAt(attempt), this.quietUntil)) return false;
-    // An overloaded front end still serves some calls, so only silence justifies a hedge without a token.
+    // An overloaded front end still answers some calls, and hedging would add to the load. So a hedge that exceeds the
+    // token budget is allowed only if the front end has sent no responses at all for a while.
     const silence = now - Math.max(attempt.began, this.heard.get(attempt.index) ?? -Infinity);
     if (silence >= attempt.halfway - attempt.began || (hasLeft && silence >= this.delay)) return true;
     if (isHeavy && this.heard.has(attempt.index)) return false;

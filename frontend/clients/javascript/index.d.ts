@@ -7,27 +7,33 @@ export type { T as Types };
 
 export interface StoreOptions {
   token?: string | null;
-  /** Seconds for a call with all its attempts. 20 by default. */
+  /** The timeout for a whole call, including its retries, in seconds. The default is 20. */
   timeout?: number;
-  /** Seconds for one attempt. 6 by default. */
+  /** The timeout for one attempt of a call, in seconds. The default is 6. */
   attemptTimeout?: number;
-  /** Seconds without a response until a call tries the next front end too. 0.25 by default; `Infinity` turns it off. */
+  /**
+   * How many seconds a call waits for a response before it also sends the request to the next front end. The default is
+   * 0.25. `Infinity` disables these parallel requests.
+   */
   hedgeAfter?: number;
-  /** In place of the global one. It must honour the request's `signal`. */
+  /** Replaces the global `fetch`. The function must honour the request's `signal`. */
   fetch?: (url: string, request: RequestInit) => Promise<Response>;
 }
 
 export const VERSION: string;
 
-/** Every method takes these in its last argument. */
+/** Options that every method accepts in its last argument. */
 export interface CallOptions {
-  /** In place of the client's. */
+  /** Overrides the client's `timeout` for this call, in seconds. */
   timeout?: number;
-  /** Throws its reason, or `OutcomeUnknown` if a write may have been sent. */
+  /** Aborts the call. The call then throws the signal's reason, or `OutcomeUnknown` if a write may have been sent. */
   signal?: AbortSignal;
 }
 
-/** A page of a list. For the following one, pass `next` as `after`, with the same filters. null ends the list. */
+/**
+ * One page of a list. To get the next page, pass `next` as `after` with the same filters. On the last page, `next` is
+ * null.
+ */
 export interface Page<Entry> {
   data: Entry[];
   next: string | null;
@@ -35,102 +41,132 @@ export interface Page<Entry> {
 
 /** An item's number, or its SKU as text. */
 export type ItemId = number | string;
-/** The idempotency key. Without one, the library makes one for this call. */
+/** `key` is the idempotency key. If it is omitted, the library generates a key for this call. */
 type Key = { key?: string } & CallOptions;
 type NeedsKey = { key: string } & CallOptions;
 type Read = { read?: "linearizable"; min_revision?: number | null } & CallOptions;
-/** Aborting ends the loop over a stream. */
+/** The options for a stream. Aborting `signal` ends the loop that reads the stream. */
 type Abortable = { signal?: AbortSignal; timeout?: number };
 type List<Entry> = AsyncGenerator<Entry, void>;
 
-/** A page of the feed of changed items. Save `next` together with what you have copied. */
+/** One page of the feed of changed items. Save the cursor `next` together with the data that you have copied. */
 export interface Changes {
   items: T.Item[];
   withdrawn: number[];
   next: string;
 }
 
-/** A client of one store. Make one and share it. An `id` is an id, or the key that the order or hold was made with. */
+/**
+ * A client for one store. Create a single instance and share it. An `id` argument is the id of an order or hold, or the
+ * idempotency key that created it.
+ */
 export class Store {
   /** @param urls the front ends */
   constructor(urls: string | string[], options?: StoreOptions);
 
   items: {
     get(item: ItemId, options?: Read): Promise<T.Item>;
-    /** Up to 200 SKUs take one request. Unknown ones are left out, and by default those that are not on sale. */
+    /**
+     * Looks up items by SKU, with one request per 200 SKUs. The result omits unknown SKUs and, by default, items that
+     * are not on sale.
+     */
     bySku(skus: Iterable<string>, filters?: T.ItemFilter & CallOptions): Promise<Map<string, T.Item>>;
     list(filters?: T.ItemFilter & CallOptions): List<T.Item>;
     page(filters?: T.ItemFilter & CallOptions): Promise<Page<T.Item>>;
-    /** How many items match, in all and for each topic. */
+    /** Counts the items that match the filters, in total and per topic (category). */
     summary(filters?: T.SummaryFilter & CallOptions): Promise<T.ItemSummary>;
     create(item: T.NewItem & Key): Promise<T.Item>;
-    /** null removes a member. */
+    /** Changes the given fields of an item. null removes a field. */
     update(item: ItemId, change: T.ItemChange & Key): Promise<T.Item>;
     withdraw(item: ItemId, options?: { end_holds?: boolean } & Key): Promise<void>;
     /** Adds or updates up to 1,000 items, all or none. */
     batch(items: T.ImportRow[], options?: T.ImportOptions & Key): Promise<T.Imported>;
-    /** Pages of the items that have changed since a cursor, or of all. After the last, a copy equals the store. */
+    /**
+     * Yields pages of the items that changed since the cursor `after`, or of all items without a cursor. A copy that
+     * has applied the last page equals the store.
+     */
     changes(options?: { after?: string | null; limit?: number } & CallOptions): List<Changes>;
-    /** Each revision that changes items, live and without end. Throws `Compacted` rather than skip one. */
+    /**
+     * Streams item changes live and indefinitely, one revision at a time. Throws `Compacted` if the store no longer has
+     * the next revision, so no change is skipped silently.
+     */
     watch(options?: { after?: number | null } & Abortable): List<T.WatchChange>;
     waitingList(item: ItemId, options?: CallOptions): Promise<T.WaitingList>;
-    /** Opens a limited sale now. */
+    /** Opens the item's limited sale now, so that its waiting list starts being served. */
     open(item: ItemId, options?: CallOptions): Promise<T.WaitingList>;
   };
 
   stock: {
     get(item: ItemId, options?: Read): Promise<T.Stock>;
     count(item: ItemId, count: T.StockCount & Key): Promise<T.Stock>;
-    /** Counts, or a delivery as rows with `add_quantity`: all or none. */
+    /**
+     * Sets the stock of several items, or adds delivered units for rows with `add_quantity`. Either all rows are
+     * applied or none.
+     */
     batch(counts: T.StockRow[], options?: T.StockOptions & Key): Promise<T.Counted>;
     transfer(lines: T.ReturnLine[], options: T.TransferOptions & Key): Promise<T.Transfer>;
   };
 
   orders: {
-    /** Buys all lines or none, once for each `key`. Throws `Cancelled` if that order was cancelled. */
+    /**
+     * Places an order for all lines or none, at most once per idempotency `key`. Throws `Cancelled` if the order with
+     * this key was cancelled.
+     */
     create(lines: T.NewLine[], options: T.OrderOptions & NeedsKey & { ahead?: boolean }): Promise<T.Order>;
-    /** Places independent orders. Returns for each what `create` would return or throw. */
+    /**
+     * Places several independent orders. For each order, the result has the order or the error that `create` would have
+     * produced.
+     */
     batch(orders: T.OrderBatchEntry[], options: NeedsKey): Promise<Array<T.Order | StoreError>>;
     get(id: string, options?: Read): Promise<T.Order>;
     list(filters?: T.OrderFilter & CallOptions): List<T.Order>;
     page(filters?: T.OrderFilter & CallOptions): Promise<Page<T.Order>>;
-    /** Takes everything back. An order or hold with this key that has not arrived yet will be refused. */
+    /**
+     * Cancels an order, and takes all its units back. If the order or hold with this key has not reached the store yet,
+     * the store will refuse it on arrival.
+     */
     cancel(id: string, options?: T.Cancellation & CallOptions): Promise<T.CancelResult>;
-    /** A return of `lines`, or of all that is left. */
+    /** Records a return of `lines`, or by default of all units that have not been returned yet. */
     takeBack(id: string, options: T.NewReturn & NeedsKey): Promise<T.Order>;
     /** Records an `amount` that was paid back without goods, for one `line` or the whole order. */
     refund(id: string, options: T.NewRefund & NeedsKey): Promise<T.Order>;
-    /** A shipment of `lines`, or of all that is left. */
+    /** Records a shipment of `lines`, or by default of all units that have not been shipped yet. */
     ship(id: string, options?: T.NewShipment & Key): Promise<T.Order>;
-    /** Oldest first, with those that were cancelled. */
+    /** Returns the order's shipments, oldest first, including cancelled shipments. */
     shipments(id: string, options?: Read): Promise<T.Shipment[]>;
-    /** null removes the reference. */
+    /** Changes a shipment's reference (tracking number). null removes the reference. */
     updateShipment(id: string, shipment: number, change: { reference: string | null; reason?: string } & Key): Promise<T.Order>;
-    /** Its units are on the shelf, and left to ship again. */
+    /** Cancels a shipment. The shipment's units count as on the shelf and unshipped again. */
     cancelShipment(id: string, shipment: number, options?: { reason?: string } & Key): Promise<T.Order>;
-    /** Has the location `to` ship `lines`, or all that is left. */
+    /** Reassigns `lines`, or by default all unshipped units, so that they ship from the location `to`. */
     reallocate(id: string, options: T.NewReallocation & Key): Promise<T.Order>;
     /** Removes `customer` and `note` from one order or hold. Safe to repeat. */
     erase(id: string, options?: CallOptions): Promise<void>;
   };
 
   channels: {
-    /** Says how a channel's order looks now, and returns its newest version. Safe to repeat, in any order. */
+    /**
+     * Reports the current state of an order from a sales channel, and returns the order's newest version. Reports are
+     * safe to repeat, and may arrive out of order.
+     */
     report(channel: string, number: string | number | bigint, lines: T.ReportLine[], options: T.ReportOptions & CallOptions): Promise<T.Order>;
     get(channel: string, number: string | number | bigint, options?: Read): Promise<T.Order>;
   };
 
   holds: {
-    /** Reserves all lines or none, once for each `key`. A repeated call returns the hold in its present `state`. */
+    /**
+     * Reserves all lines or none, at most once per idempotency `key`. A repeated call returns the existing hold with
+     * its current `state`.
+     */
     create(lines: T.NewLine[], options: T.HoldOptions & NeedsKey): Promise<T.Hold>;
-    /** Safe to repeat. Throws `Cancelled` if the order was cancelled since. */
+    /** Turns a hold into an order. Safe to repeat. Throws `Cancelled` if the order has since been cancelled. */
     buy(id: string, options?: { ahead?: boolean; shipped?: boolean } & CallOptions): Promise<T.Order>;
     extend(id: string, options: { seconds: number } & Key): Promise<T.Hold>;
-    /** Safe to repeat. */
+    /** Releases a hold, which frees its units. Safe to repeat. */
     release(id: string, options?: CallOptions): Promise<void>;
-    /** Releases all holds and waiting places of the token with this name. Safe to repeat. */
+    /** Releases all holds and waiting-list entries created with the access token `name`. Safe to repeat. */
     releaseBy(name: string, options?: CallOptions): Promise<T.HoldsReleased>;
-    /** What each token holds, the most units first. */
+    /** Counts the holds and held units per access token. The token with the most units comes first. */
     summary(options?: Read): Promise<T.HoldSummary>;
     get(id: string, options?: Read): Promise<T.Hold>;
     list(filters?: T.HoldFilter & CallOptions): List<T.Hold>;
@@ -138,10 +174,10 @@ export class Store {
   };
 
   journal: {
-    /** The entries up to now. To continue later, pass the last `cursor` as `after`. */
+    /** Yields the journal entries that exist now. To continue later, pass the last entry's `cursor` as `after`. */
     list(filters?: T.JournalFilter & CallOptions): List<T.JournalEntry>;
     page(filters?: T.JournalFilter & CallOptions): Promise<Page<T.JournalEntry>>;
-    /** As `list`, and then live and without end. */
+    /** Yields the existing journal entries, and then streams new entries indefinitely. */
     follow(filters?: T.JournalFilter & Abortable): List<T.JournalEntry>;
   };
 
@@ -151,17 +187,20 @@ export class Store {
     list(options?: CallOptions): List<T.Location>;
     put(code: string, change?: T.LocationChange & Key): Promise<T.Location>;
     remove(code: string, options?: Key): Promise<void>;
-    /** CSV that an import reads back as the count of this location. */
+    /** Returns a location's stock as CSV. Importing the file sets the stock of that location to the file's counts. */
     countSheet(code: string, options?: CallOptions): Promise<string>;
   };
 
   shop: {
     get(options?: CallOptions): Promise<T.Shop>;
-    /** null removes a member. Without `confirm_erasure`, `erase_after_days` throws `ErasureUnconfirmed`. */
+    /**
+     * Changes the shop's settings. null removes a setting. Setting `erase_after_days` without `confirm_erasure` throws
+     * `ErasureUnconfirmed`.
+     */
     update(change: T.ShopChange & Key): Promise<T.Shop>;
     /** Counts the orders that this `erase_after_days` would erase now. It changes nothing. */
     previewErasure(days: number, options?: CallOptions): Promise<T.ErasurePreview>;
-    /** How far erasure by age has come. */
+    /** Returns the progress of the automatic erasure of personal data from old orders. */
     retention(options?: Read): Promise<T.Retention>;
   };
 
@@ -171,28 +210,37 @@ export class Store {
   };
 
   webhooks: {
-    /** As `verifyWebhook`, with `data` typed by `type`. A later store can send types that are not listed. */
+    /**
+     * Verifies a webhook delivery like `verifyWebhook`, and types each event's `data` by its `type`. A newer store can
+     * send event types that are not listed.
+     */
     verify(...delivery: Parameters<typeof verifyWebhook>): Promise<T.Event[]>;
-    /** Only this and `rotate` return the `secret`. */
+    /** Creates a webhook. Only `create` and `rotate` return the webhook's signing `secret`. */
     create(webhook: T.NewWebhook & Key): Promise<T.Webhook>;
     get(id: string, options?: CallOptions): Promise<T.Webhook>;
     list(options?: CallOptions): List<T.Webhook>;
     update(id: string, change: T.WebhookChange & Key): Promise<T.Webhook>;
     seek(id: string, options: { after: string } & Key): Promise<T.Webhook>;
     rotate(id: string, options?: Key): Promise<T.Webhook>;
-    /** Sends one event, and waits at least 45 s for the result, whatever the `timeout`. */
+    /** Sends a test event to the webhook. Waits at least 45 s for the result, even if `timeout` is shorter. */
     test(id: string, options?: Key): Promise<T.WebhookAttempt>;
     remove(id: string, options?: Key): Promise<void>;
   };
 
-  /** Any other route, such as `/v1/cluster`, with the same retries and errors. */
+  /** Calls any `/v1` route, such as `/v1/cluster`, with the same retries and errors as the other methods. */
   request(method: string, path: string, body?: unknown, options?: Key): Promise<any>;
 }
 
-/** What a new customer could buy, or `unlimited` if the item never runs out. Throws if the figure was not fetched. */
+/**
+ * Returns how many units a new customer could buy, or `unlimited` if the item never runs out. `item` is an `Item` or a
+ * `Stock`. Throws if the field `sellable` was not fetched.
+ */
 export function sellableUnits(item: T.Item | T.Stock, options: { unlimited: number }): number;
 
-/** An event of a delivery. `id` is the same if it is sent again. `data` is a journal entry, or an item. */
+/**
+ * One event of a webhook delivery. `id` stays the same when the event is delivered again. `data` is a journal entry or
+ * an item.
+ */
 export interface WebhookEvent {
   id: string;
   type: string;
@@ -201,7 +249,9 @@ export interface WebhookEvent {
   data: Record<string, any>;
 }
 
-/** Returns the events of a delivery, one or a batch, or throws `InvalidWebhook`. `body` must be as it arrived. */
+/**
+ * Verifies a webhook delivery and returns its events, or throws `InvalidWebhook`. `body` must be the raw request body.
+ */
 export function verifyWebhook(
   body: string | Uint8Array | ArrayBuffer,
   headers: Headers | Record<string, string | string[] | undefined>,
@@ -209,7 +259,7 @@ export function verifyWebhook(
   options?: { now?: number },
 ): Promise<WebhookEvent[]>;
 
-/** The headers with which the store would send `body`, for the tests of a receiver. */
+/** Returns the signature headers that the store would send with `body`, for testing a webhook receiver. */
 export function signWebhook(
   body: string | Uint8Array | ArrayBuffer,
   secret: string,

@@ -1,4 +1,4 @@
-// The client of catalog-store. index.d.ts describes it.
+// The client library for catalog-store. The API is documented in index.d.ts.
 
 import { resources } from "./resources.js";
 import { FrontEnds } from "./retries.js";

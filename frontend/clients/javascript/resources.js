@@ -1,4 +1,4 @@
-// The routes of `/v1`, by subject. index.d.ts describes them.
+// The methods for the `/v1` routes, grouped by resource. They are documented in index.d.ts.
 
 import { OutcomeUnknown, refusalOf } from "./errors.js";
 import { BadRequest, NoSuchHold } from "./refusals.js";
@@ -9,14 +9,17 @@ import { channelOrderPath, checked, checkedKey, itemOf, itemPath, matchesNothing
 /** @typedef {import("./index.js").Store} Declared */
 /** @typedef {import("./types.js").Order} Order */
 
-/** A front end waits up to 35 s for the receiver of a test event. */
+/** The minimum timeout for testing a webhook, because a front end waits up to 35 s for the webhook's receiver. */
 const TEST_SECONDS = 45;
 
 /** @param {import("./transport.js").Transport} http */
 export function resources(http) {
   /**
-   * Skips the empty pages that a filter can cause.
-   * @param {string} path @param {string} member @param {object} query @param {(entry: any) => any} [convert]
+   * Returns the first page that has entries. A filter can make the server return empty pages, which are skipped.
+   * @param {string} path
+   * @param {string} member
+   * @param {object} query
+   * @param {(entry: any) => any} [convert]
    */
   async function firstPage(path, member, query, convert = (entry) => entry) {
     for await (const page of http.pages(path, query)) {
@@ -65,7 +68,7 @@ export function resources(http) {
     async get(item, query = {}) {
       const path = `${itemPath(item)}/stock`;
       return http.read(path, query).catch((error) => {
-        // Front ends up to 1.3.0 always read the latest stock.
+        // Front ends up to release 1.3.0 reject the parameter `read` on this route, and always return the latest stock.
         if (error instanceof BadRequest && error.message.includes('no argument "read"')) return http.read(path);
         throw error;
       });
@@ -215,7 +218,8 @@ function cancelled({ id }) {
 }
 
 /**
- * A repeated order gets 201 even if it was cancelled since, and a caller would take that for a sale.
+ * Returns the order, or throws `Cancelled` if the order was cancelled. A retried order request gets status 201 even
+ * after a cancellation, which a caller would mistake for a sale.
  * @param {Order} order
  */
 function placed(order) {

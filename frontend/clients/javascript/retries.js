@@ -1,4 +1,5 @@
-// Decides where each attempt goes, how long it may take, and what its result means. No I/O. Times are in seconds.
+// Retry logic: chooses the front end and the timeout for each attempt of a call, and interprets the response. This
+// module does no I/O. Times are in seconds.
 
 import { OutcomeUnknown, refusalOf, Unavailable } from "./errors.js";
 import { HEAVY, Hedging } from "./hedging.js";
@@ -6,18 +7,24 @@ import { jsonObject } from "./wire.js";
 
 /** @typedef {import("./hedging.js").Attempt} Attempt */
 
-/** Front ends show every write within a second. After a wipe, an older revision would fail all reads, so it is dropped. */
+/**
+ * For how many seconds reads demand the newest revision that the client has seen. Front ends catch up within a second.
+ * The revision must expire, because after the store is wiped it would make every read fail.
+ */
 const SESSION = 5;
 const [FIRST_PAUSE, LONGEST_PAUSE] = [0.05, 1];
-/** How often a call that was denied a hedge asks again. */
+/** Seconds until a call that was not allowed to hedge (send a parallel attempt) checks again. */
 const RECHECK = 0.05;
-/** The codes of Node.js for a connection or a handshake that has failed. */
+/** Node.js error codes for a failed connection or TLS handshake, which prove that the request was never sent. */
 const NEVER_SENT = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|UND_ERR_CONNECT_TIMEOUT)$|CERT|UNABLE_TO_VERIFY|SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG)/;
 const NEVER_SENT_TEXT = /^bad port$|before secure TLS connection/;
 
 export const now = () => performance.now() / 1000;
 
-/** When this process last verified a webhook. Its revision is of no use here: it may be another store's. */
+/**
+ * When this process last verified a webhook delivery. The delivery's revision cannot be used for reads, because the
+ * delivery may come from a different store.
+ */
 let deliveredAt = -Infinity;
 export const noteDelivery = () => void (deliveredAt = now());
 
@@ -30,7 +37,7 @@ function isUrl(url) {
   }
 }
 
-/** What all calls of a client share. */
+/** The state that all calls of a client share: the URLs, the preferred front end and the newest revision seen. */
 export class FrontEnds {
   /** @param {string | string[]} urls @param {number} hedgeAfter */
   constructor(urls, hedgeAfter) {
@@ -53,7 +60,7 @@ export class FrontEnds {
     return now() - this.seen.at <= SESSION && this.seen.revision > atLeast ? this.seen.revision : atLeast;
   }
 
-  /** Whether the next read must be linearizable to include what a webhook has told of. */
+  /** Whether the next read must be linearizable, so that it includes the changes that a recent webhook announced. */
   mayLagDelivery() {
     return deliveredAt >= Math.max(this.caughtUpAt, now() - SESSION);
   }
@@ -61,18 +68,26 @@ export class FrontEnds {
 
 /** @typedef {{timeout: number, attemptTimeout: number, signal?: AbortSignal}} Limits */
 
-/** The attempts of one call, at most one at a time for each front end. */
+/** Tracks the attempts (first request, retries and hedges) of one call. At most one attempt runs per front end. */
 export class Attempts {
-  /** @param {FrontEnds} frontEnds @param {Limits} limits @param {string} what @param {string} [key] absent for a read */
+  /**
+   * @param {FrontEnds} frontEnds
+   * @param {Limits} limits
+   * @param {string} what
+   * @param {string} [key] the idempotency key of a write; absent for a read
+   */
   constructor(frontEnds, limits, what, key) {
     this.frontEnds = frontEnds;
     this.limits = limits;
     this.what = what;
     this.key = key;
-    /** What its errors carry. */
+    /** The request id and the last response's headers, which are copied onto every error of this call. */
     this.trace = { requestId: Date.now().toString(36) + Math.random().toString(36).slice(2), headers: {} };
     this.first = this.index = frontEnds.current;
-    /** @type {number | null} When the attempt at `index` is to begin. Null if there is none to make. */
+    /**
+     * When the next attempt should start, or null if no attempt is scheduled.
+     * @type {number | null}
+     */
     this.due = -Infinity;
     this.notBefore = -Infinity;
     /** @type {Attempt[]} */
@@ -87,7 +102,7 @@ export class Attempts {
     this.restart();
   }
 
-  /** An abort must not hide that a write may have happened. */
+  /** Throws if the caller has aborted the call. The error is `OutcomeUnknown` if a write may have taken effect. */
   throwIfAborted() {
     const { signal } = this.limits;
     if (!signal?.aborted) return;
@@ -95,14 +110,14 @@ export class Attempts {
     throw this.mayHaveHappened ? this.error("it was aborted", signal.reason) : signal.reason;
   }
 
-  /** Starts the deadline, which a stream does again after each event. */
+  /** Resets the call's deadline and backoff. A stream calls this method again after each event. */
   restart() {
     this.end = now() + this.limits.timeout;
     this.failures.clear();
     this.backoff = FIRST_PAUSE;
   }
 
-  /** Whether to `begin` an attempt now: the first, a retry or a hedge. */
+  /** Whether an attempt should start now: the first attempt, a retry, or a hedge (a parallel duplicate). */
   isDue() {
     if (this.due !== null) return now() >= this.due;
     if (!this.wantsHedge()) return false;
@@ -113,7 +128,7 @@ export class Attempts {
     return true;
   }
 
-  /** How long to wait for a response before asking `isDue` again. */
+  /** Returns how many seconds to wait for a response before calling `isDue` again. */
   pause() {
     if (this.due !== null) return Math.max(this.due - now(), 0);
     if (!this.wantsHedge()) return LONGEST_PAUSE;
@@ -136,12 +151,15 @@ export class Attempts {
     return this.frontEnds.urls[index];
   }
 
-  /** How long the next attempt may take. */
+  /** Returns the timeout for the next attempt, in seconds. */
   seconds() {
     return Math.max(Math.min(this.limits.attemptTimeout, this.end - now()), 0.001);
   }
 
-  /** A stream is not hedged. In the first round, it gives up early on each front end but the last. */
+  /**
+   * Returns the timeout for opening a stream, in seconds. Streams are never opened twice in parallel. Instead, the
+   * first pass over the front ends uses a short timeout for each front end except the last.
+   */
   secondsToOpen() {
     const isEarly = this.mayHedge && this.backoff === FIRST_PAUSE && this.failures.size + 1 < this.frontEnds.urls.length;
     return isEarly ? Math.min(2 * this.frontEnds.hedging.delay, (this.end - now()) / 2, this.seconds()) : this.seconds();
@@ -149,7 +167,8 @@ export class Attempts {
 
   /** @param {Attempt} attempt @param {any} error from `fetch` */
   broke(attempt, error) {
-    // Next.js throws such errors to leave prerendering, and must get them back. But they must not hide that a write may have happened.
+    // Next.js throws errors with a `digest` to stop prerendering, and needs them rethrown unchanged. But if a write may
+    // have taken effect, the caller must get `OutcomeUnknown` instead.
     if (error.digest !== undefined) {
       if (this.key && this.running.length > 1) this.mayHaveHappened = true;
       throw this.mayHaveHappened ? this.error("fetch has ended the call", error) : error;
@@ -160,8 +179,12 @@ export class Attempts {
   }
 
   /**
-   * Returns the result, or nothing if the call goes on, or throws.
-   * @param {Attempt} attempt @param {Response} response @param {string} text @returns {object | void}
+   * Interprets a response. Returns the call's result, returns nothing if the call continues with other attempts, or
+   * throws the call's error.
+   * @param {Attempt} attempt
+   * @param {Response} response
+   * @param {string} text
+   * @returns {object | void}
    */
   judge(attempt, { status, ok, headers }, text) {
     if (status === 200 && headers.get("Content-Type")?.startsWith("text/csv")) return this.won(attempt, { csv: text });
@@ -181,8 +204,13 @@ export class Attempts {
   }
 
   /**
-   * Plans a retry at the next front end, unless this one has asked to wait. Throws if the call is over.
-   * @param {Attempt} attempt @param {string} why @param {boolean} didNothing @param {number} [wait] @param {Error} [cause]
+   * Records a failed attempt, and schedules a retry. The retry goes to the next front end, or to the same front end
+   * after `wait` seconds if `wait` is given. Throws if the call cannot continue.
+   * @param {Attempt} attempt
+   * @param {string} why
+   * @param {boolean} didNothing
+   * @param {number} [wait]
+   * @param {Error} [cause]
    */
   failed(attempt, why, didNothing, wait, cause) {
     const { frontEnds, failures } = this;
@@ -206,7 +234,8 @@ export class Attempts {
       this.notBefore = now() + wait + Math.random() * FIRST_PAUSE;
     }
     this.due = Math.max(now() + pause, this.notBefore);
-    // An attempt without time to finish could only turn "nothing was done" into "unknown".
+    // Do not start an attempt just before the deadline: it would time out, and turn "nothing was done" into "outcome
+    // unknown".
     if (this.refusal || this.due + FIRST_PAUSE >= this.end) this.giveUp(`${this.url(attempt)}: ${why}`, cause);
   }
 
@@ -217,7 +246,7 @@ export class Attempts {
   }
 
   /**
-   * The next idle front end, preferably one that has not failed in this round.
+   * Returns the next front end without a running attempt, preferring front ends that have not failed recently.
    * @param {Attempt} attempt
    */
   after(attempt) {
@@ -232,23 +261,27 @@ export class Attempts {
   /** @param {Attempt} attempt @param {object} result */
   won(attempt, result) {
     this.frontEnds.hedging.served(attempt, now());
-    // A late response must not bring the client back to a front end that it has left.
+    // A late response from the call's first front end must not undo the client's switch to another front end.
     if (attempt.index !== this.first) this.frontEnds.current = attempt.index;
     return result;
   }
 
   /** @param {number} status @param {string} code */
   bindsAllAttempts(status, code) {
-    // A hold that could not be bought can be bought later, and so by an attempt that is still on its way.
+    // A refusal to buy a hold is not final unless the hold was cancelled: another attempt that is still in flight may
+    // succeed.
     if (status === 409 && /^POST \/v1\/holds\/[^/]+\/order/.test(this.what)) return code === "cancelled";
-    // Only these come from the replicas, which know what became of an earlier attempt.
+    // A refusal is final for all attempts only if it comes from the replicas, which detect duplicate requests. The
+    // codes listed here describe only the one attempt.
     const isAboutAttempt = ["not-found", "upgrade-required", "expired", "request-blocked"].includes(code);
     return [404, 409, 412, 422].includes(status) && !isAboutAttempt;
   }
 
   /**
-   * Begins no more attempts. Throws once none is running, because until then one can still succeed.
-   * @param {string} why @param {Error} [cause]
+   * Stops scheduling attempts. Throws the call's error only if no attempt is running, because a running attempt can
+   * still succeed.
+   * @param {string} why
+   * @param {Error} [cause]
    */
   giveUp(why, cause) {
     this.due = null;

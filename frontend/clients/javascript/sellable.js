@@ -1,4 +1,4 @@
-// Reads `sellable`, where null means unlimited and undefined means not fetched. index.d.ts describes it.
+// Reads an item's `sellable` field, in which null means unlimited and undefined means not fetched. See index.d.ts.
 
 /** @type {typeof import("./index.js").sellableUnits} */
 export function sellableUnits({ sellable }, options) {

@@ -3,18 +3,18 @@
 import type { Store } from "./index.js";
 
 export interface DevStoreOptions {
-  /** An item file to start with. */
+  /** A file of items, such as a CSV file, that the store imports at its start. */
   items?: string | URL;
   currency?: string;
   /** The rights of each token to make, such as `{ shop: "read,buy" }`. The store then requires tokens. */
   tokens?: Record<string, string>;
-  /** The `host:port` of each receiver that webhooks may call. */
+  /** The `host:port` of each server that webhooks may be sent to. */
   allowWebhooks?: string[];
   /** The origins of web pages that may use the store. */
   allowOrigins?: string[];
-  /** The folder of the store's programs. By default that in `CATALOG_STORE_BIN`, or else they are looked for in `PATH`. */
+  /** The folder of the store's programs. The default is `CATALOG_STORE_BIN` if it is set, and otherwise `PATH`. */
   programs?: string;
-  /** Seconds for the start. The default is 60. */
+  /** How many seconds to wait for the store to start. The default is 60. */
   timeout?: number;
 }
 
@@ -27,7 +27,10 @@ export interface Span {
 
 /** The store's clock. It keeps running, and can only be moved ahead. */
 export interface Clock {
-  /** Returns the new time, once all that the time causes has happened. A number is in seconds. */
+  /**
+   * Moves the store's clock forward, waits for the effects (such as expired holds), and returns the new time. A number
+   * is in seconds.
+   */
   advance(span: number | Span): Promise<Date>;
   now(): Promise<Date>;
 }
@@ -41,13 +44,13 @@ export interface DevStore {
   clock: Clock;
   /** The next `count` writes of any client take effect, but their connections close without a response. */
   loseNextResponse(count?: number): Promise<void>;
-  /** How many responses were lost so far. */
+  /** Returns how many responses `loseNextResponse` has dropped so far. */
   lostResponses(): Promise<number>;
   /** Ends the store, and deletes its data. */
   close(): Promise<void>;
 }
 
-/** What a test gets from `node:test`, Vitest or AVA. */
+/** The context object that `node:test`, Vitest or AVA passes to a test. */
 export interface TestContext {
   after?(cleanUp: () => Promise<void>): unknown;
   onTestFinished?(cleanUp: () => Promise<void>): unknown;

@@ -1,4 +1,4 @@
-// A throw-away store for your tests. testing.d.ts describes it.
+// Starts a temporary store for your tests. The API is documented in testing.d.ts.
 
 import { fileURLToPath } from "node:url";
 
@@ -27,7 +27,7 @@ export async function startDevStore(options = {}) {
   for (const name in unknown) {
     throw new TypeError(`there is no option ${name}: known are items, currency, tokens, allowWebhooks, allowOrigins, programs and timeout`);
   }
-  if (ADMIN in tokens) throw new TypeError(`the token ${ADMIN} is that of client, and has all rights: choose another name`);
+  if (ADMIN in tokens) throw new TypeError(`the token name ${ADMIN} is reserved for the dev store's client: choose another name`);
   const rights = Object.entries(tokens);
   if (rights.length > 0) rights.push([ADMIN, ALL_RIGHTS]);
   const flags = [

@@ -1,4 +1,4 @@
-// Sends requests and follows streams, as `Attempts` decides.
+// Sends HTTP requests and reads event streams. The class `Attempts` decides when and where to retry.
 
 import { refusalOf } from "./errors.js";
 import { NoSuchItem } from "./refusals.js";
@@ -7,7 +7,10 @@ import { checkedKey, eventParser, filtersOf, itemPath, matchesNothing, queryStri
 
 /** @typedef {(url: string, request: RequestInit) => Promise<Response>} Fetch */
 
-/** @param {number} seconds @param {AbortSignal} [signal] ends it early */
+/**
+ * @param {number} seconds
+ * @param {AbortSignal} [signal] ends the sleep early
+ */
 async function sleep(seconds, signal) {
   const alarm = new Alarm(seconds, signal);
   await new Promise((resolve) => alarm.signal.addEventListener("abort", resolve));
@@ -17,16 +20,19 @@ async function sleep(seconds, signal) {
 export const hasMore = (page) => page.more ?? page.next != null;
 
 /**
- * The token stays in a closure, so that printing a client does not show it.
- * @param {string | null} [token] @param {Fetch} [own] @returns {Fetch}
+ * Returns a `fetch` function that adds the access token. The token is kept in a closure, so that printing a client does
+ * not reveal the token.
+ * @param {string | null} [token]
+ * @param {Fetch} [own]
+ * @returns {Fetch}
  */
 export function fetchWith(token, own) {
-  // Checked here because the error of `fetch` would quote it.
-  if (token && !/^[!-~]+$/.test(token.trim())) throw new TypeError("the token has characters that no token has");
+  // Validate the token here, because the error from `fetch` for an invalid header would reveal the token.
+  if (token && !/^[!-~]+$/.test(token.trim())) throw new TypeError("the token has invalid characters: pass only its secret, in ASCII without spaces");
   if (own != null && typeof own !== "function") throw new TypeError("fetch must be a function");
   return async (url, request) => {
     const headers = { ...request.headers, ...(token ? { Authorization: `Bearer ${token.trim()}` } : {}) };
-    // Frameworks such as Next.js would otherwise cache stock.
+    // Without `no-store`, frameworks such as Next.js would cache responses and show outdated stock.
     return (own ?? fetch)(url, { ...request, headers, redirect: "manual", cache: "no-store" });
   };
 }
@@ -46,7 +52,10 @@ export class Transport {
     return new Transport(this.frontEnds, this.fetch, limits);
   }
 
-  /** @param {string} path @param {object} [query] without it, the route may not know the parameter `read` */
+  /**
+   * @param {string} path
+   * @param {object} [query] omit the query for a route that may not accept the parameter `read`
+   */
   async read(path, query) {
     const [began, catchesUp] = [now(), query && this.frontEnds.mayLagDelivery()];
     const { min_revision = 0, ...filters } = filtersOf(query ?? {});
@@ -58,8 +67,12 @@ export class Transport {
   }
 
   /**
-   * @param {string} method @param {string} path @param {unknown} [body] @param {string | null} [key]
-   * @param {string} [id] names the order or hold of a write that is safe to repeat without a key
+   * @param {string} method
+   * @param {string} path
+   * @param {unknown} [body]
+   * @param {string | null} [key]
+   * @param {string} [id] identifies the order or hold of a write that is safe to repeat without a key; `OutcomeUnknown`
+   *   reports `id` as its key
    */
   async write(method, path, body, key, id) {
     key = key == null ? (await webCrypto()).randomUUID() : checkedKey(key);
@@ -72,7 +85,11 @@ export class Transport {
   async send(attempts, path, request, atLeast = 0n) {
     /** @type {Set<Alarm>} */
     const running = new Set();
-    /** @type {(() => object | void)[]} Judged only in the loop, so that an attempt that has lost changes nothing. */
+    /**
+     * Callbacks that interpret finished attempts. Only the main loop runs the callbacks, so an attempt that finishes
+     * after the call has returned changes no state.
+     * @type {(() => object | void)[]}
+     */
     const ended = [];
     let wake = () => {};
     const begin = async () => {
@@ -96,7 +113,8 @@ export class Transport {
       for (;;) {
         attempts.throwIfAborted();
         if (attempts.isDue()) begin();
-        // A running attempt reports an abort itself, and knows whether it was sent.
+        // While an attempt runs, the pause ignores the caller's abort signal: the attempt reports the abort, together
+        // with whether the request was sent.
         const pause = new Alarm(attempts.pause(), running.size > 0 ? undefined : this.limits.signal);
         await new Promise((resolve) => pause.signal.addEventListener("abort", (wake = () => resolve(null))));
         pause.release();
@@ -111,7 +129,8 @@ export class Transport {
   }
 
   /**
-   * The filter `item` takes only a number. Digits that are no SKU stand for one.
+   * Replaces a SKU in the filter `item` with the item's number, because the server accepts only numbers. A string of
+   * digits that matches no SKU is used as an item number.
    * @param {object} query
    */
   async resolved(query) {
@@ -137,12 +156,16 @@ export class Transport {
   }
 
   /**
-   * The data of the events named `wanted`, each once, from whichever front end works.
-   * @param {string} path @param {object} filters @param {string} wanted @returns {AsyncGenerator<any, void>}
+   * Yields the data of each server-sent event named `wanted`, exactly once. After a failure, the stream resumes at any
+   * working front end.
+   * @param {string} path
+   * @param {object} filters
+   * @param {string} wanted
+   * @returns {AsyncGenerator<any, void>}
    */
   async *events(path, filters, wanted) {
     const { signal, ...limits } = this.limits;
-    // A stream reaches every revision by itself.
+    // A stream needs no `min_revision`, because it eventually delivers every revision.
     const query = queryString({ ...(await this.resolved(filters)), min_revision: null });
     const attempts = new Attempts(this.frontEnds, limits, `GET /v1${path}`);
     /** @type {Record<string, string>} */
@@ -152,7 +175,7 @@ export class Transport {
       /** @type {unknown} */
       let failure = new Error("the stream has ended");
       /**
-       * Only failures of the connection are caught, and not those of the caller's loop.
+       * Records a connection error. Errors from the caller's loop body are deliberately not caught.
        * @param {unknown} error
        */
       const note = (error) => void (failure = error);
@@ -164,7 +187,8 @@ export class Transport {
           alarm.start(attempts.seconds());
           const reader = response.body.getReader();
           for (let chunk; (chunk = (await reader.read().catch(note))?.value); ) {
-            // Comments do not count: a front end without replicas sends them in place of its bookmarks.
+            // Only real events restart the timeout. A front end that cannot reach the replicas still sends SSE
+            // comments.
             for (const event of parse(chunk)) {
               alarm.stop();
               if (event.event === wanted) {
@@ -193,7 +217,7 @@ export class Transport {
   }
 }
 
-/** Aborts an attempt when its time is over, or when the caller does. */
+/** An `AbortController` that aborts after a timeout, or when the caller's signal aborts. */
 class Alarm extends AbortController {
   /** @param {number} seconds @param {AbortSignal} [caller] */
   constructor(seconds, caller) {
@@ -219,8 +243,11 @@ class Alarm extends AbortController {
 }
 
 /**
- * JSON would turn NaN into null, which switches a guard such as `max_unit_cost` off.
- * @this {any} @param {string} name @param {unknown} value
+ * A replacer for `JSON.stringify` that rejects NaN, infinity and invalid dates. JSON would turn these values into null,
+ * which disables a check such as `max_unit_cost`.
+ * @this {any}
+ * @param {string} name
+ * @param {unknown} value
  */
 function refuseNaN(name, value) {
   if (value === null && this[name] instanceof Date) throw new TypeError(`${name} is an invalid Date`);

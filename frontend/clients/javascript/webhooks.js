@@ -1,4 +1,4 @@
-// Verifies deliveries in the format of Standard Webhooks.
+// Signs and verifies webhook deliveries in the Standard Webhooks format.
 
 import { InvalidWebhook } from "./errors.js";
 import { noteDelivery } from "./retries.js";
@@ -38,7 +38,7 @@ export async function verifyWebhook(body, headers, secret, { now = Date.now() / 
     throw new InvalidWebhook("webhook-id, webhook-timestamp or webhook-signature is missing or malformed");
   }
   const signed = new TextEncoder().encode(`${id}.${timestamp}.${text}`);
-  // There are two for a day after the secret was rotated.
+  // For a day after the secret is rotated, the header has two signatures. One match is enough.
   const candidates = signatures.split(" ").filter((signature) => /^v1,[A-Za-z0-9+/]{43}=$/.test(signature));
   const matches = await Promise.all(candidates.map((signature) => subtle.verify("HMAC", key, decode(signature.slice(3)), signed)));
   if (!matches.includes(true)) throw new InvalidWebhook("the signature does not match: check the secret, and pass the body as it arrived");

@@ -1,4 +1,4 @@
-"""Connects the app when Django starts."""
+"""Checks the app's settings and connects its signal handlers when Django starts."""
 
 from django.apps import AppConfig
 from django.conf import settings
@@ -16,13 +16,13 @@ class CatalogStoreConfig(AppConfig):
     verbose_name = "catalog-store"
 
     def ready(self) -> None:
-        # Models cannot be imported before this point.
+        # These imports load models, which Django does not allow before `ready` is called.
         from oscar.apps.order.signals import order_status_changed
 
         from . import page_products
         from .orders import on_status_change
 
-        # Without the loader Oscar would go on selling its own stock, and nothing would say so.
+        # Without this app's class loader, Oscar would silently keep selling from its own stock figures.
         if settings.OSCAR_DYNAMIC_CLASS_LOADER != LOADER:
             raise ImproperlyConfigured(f'catalog_store_oscar needs OSCAR_DYNAMIC_CLASS_LOADER = "{LOADER}"')
         store()

@@ -36,10 +36,10 @@ def lines_of(basket: Any) -> list[sales.Line]:
 
 
 def explain(refusal: Refused, basket: Any) -> str:
-    """A sentence for the customer."""
+    """Returns a message that tells the customer why the store refused the basket."""
     skus = {line.sku for line in refusal.problem.lines or []} or {refusal.problem.sku}
     if refusal.problem.kit is not None:
-        # The refusal names a part, which Oscar may not know.
+        # The error names a part of a kit (bundle). Oscar may know only the kit, so look up the kit's SKU.
         with suppress(StoreError):
             skus.add(store("PAGE_TIMEOUT").items.get(refusal.problem.kit).sku)
     titles = [line.product.get_title() for line in basket.all_lines() if line.stockrecord.partner_sku in skus]
@@ -65,7 +65,7 @@ class PaymentDetailsMixin(Base):
             self._hold(order_number, total, user, basket)
             return pay(order_number, total, **payment)
 
-        # On the instance, because the view of a payment plugin overrides the method and does not call this class's.
+        # Wrap the method on the instance, because payment plugins override `handle_payment` without calling `super`.
         self.handle_payment = hold_and_pay
         return super().submit(user, basket, *args, **kwargs)
 
@@ -91,7 +91,10 @@ class PaymentDetailsMixin(Base):
 
 
 class OrderCreatorMixin(Base):
-    """Also covers orders that do not come through the checkout's view, such as those of a payment's callback."""
+    """Ensures that every placed order has a hold in the store.
+
+    This includes orders that bypass the checkout view, such as orders placed by a payment provider's callback.
+    """
 
     def place_order(
         self, basket: Any, total: Any, shipping_method: Any, shipping_charge: Any, user: Any = None, **kwargs: Any
@@ -114,14 +117,14 @@ class OrderCreatorMixin(Base):
                 arguments = basket, total, shipping_method, shipping_charge, user
                 return super().place_order(*arguments, order_number=number, **kwargs)
         except Exception as error:
-            # The transaction includes the receivers of `order_placed`.
+            # The transaction includes the receivers of `order_placed`, so their errors also roll the order back.
             if not is_repeated and not get_model("order", "Order").objects.filter(number=number).exists():
                 log.error("order %s was rolled back; refund any payment for it: %r", number, error)
             sales.abandon(number)
             raise
 
     def update_stock_records(self, line: Any) -> None:
-        """The store has the stock, so Oscar allocates none."""
+        """Does nothing: the store manages the stock, so Oscar must not allocate any."""
 
 
 def _not_placed() -> str:
@@ -129,7 +132,7 @@ def _not_placed() -> str:
 
 
 def _held(order_number: object, lines: list[sales.Line], currency: str, user: Any) -> Attempt | None:
-    """The attempt that still holds these lines."""
+    """Extends the order's hold and returns its payment attempt, or returns None if no hold has these lines."""
     attempt: Attempt | None = Attempt.objects.filter(order_number=str(order_number), is_placed=False).last()
     if attempt is None or attempt.units != sales.units_of(lines):
         return None
@@ -140,10 +143,10 @@ def _held(order_number: object, lines: list[sales.Line], currency: str, user: An
     except NoSuchHold:
         return None
     except StoreError:
-        # The customer has paid. An outage must not cost them the order while their hold lasts.
+        # The customer has paid. If the store is unreachable, accept the order as long as the hold cannot have expired.
         if timezone.now() - attempt.created >= timedelta(seconds=seconds):
             raise
         return attempt
-    # A payment's callback applies the offers again, and they may have changed since the hold.
+    # A payment provider's callback applies Oscar's offers again, so the prices may differ from the hold's prices.
     is_current = all(line.items() <= held.items() for line, held in zip(wanted, hold.basket or [], strict=False))
     return attempt if is_current else sales.reprice(attempt, lines, currency, user)

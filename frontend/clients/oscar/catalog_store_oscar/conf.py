@@ -1,4 +1,4 @@
-"""The setting `CATALOG_STORE`, and the clients that it describes."""
+"""Reads the Django setting `CATALOG_STORE`, and creates the store clients from it."""
 
 from functools import cache
 from typing import Any
@@ -17,7 +17,7 @@ DEFAULTS: dict[str, Any] = {
     "HOLD_SECONDS": 2100,
     "CANCELLED_STATUSES": ["Cancelled", "Canceled"],
     "SHIPPED_EVENTS": ["shipped", "dispatched"],
-    # Empty, because a shop that sends its returns itself would have them counted twice.
+    # Empty by default, because a shop that already sends returns to the store would have them counted twice.
     "RETURNED_EVENTS": [],
     "REFUND_EVENTS": [],
 }

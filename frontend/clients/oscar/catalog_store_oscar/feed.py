@@ -25,7 +25,11 @@ def is_restored() -> bool:
 
 
 def _for_sale(item: types.Item) -> int:
-    """`quantity` includes units that another location owes. A store of an earlier release has only that."""
+    """Returns the units that can be sold.
+
+    `sellable` is preferred, because `quantity` includes units needed to cover another location's shortage. Stores of
+    earlier releases return only `quantity`.
+    """
     sellable: int | None = item.get("sellable")
     return item.quantity if sellable is None else sellable
 
@@ -35,11 +39,12 @@ def copy(pages: Iterable[Changes]) -> None:
     for page in pages:
         available = {item.sku: _for_sale(item) for item in page.items if item.sku and item.tracked}
         for record in records.filter(partner_sku__in=list(available)):
-            # Oscar subtracts what it has allocated to orders from before the app. A database may ignore case.
+            # Add `num_allocated`, because Oscar subtracts the units allocated to orders that predate this app. The
+            # lookup can miss, because the database may have matched the SKU case-insensitively.
             quantity = available.get(record.partner_sku)
             figure = None if quantity is None else min(quantity + max(record.num_allocated or 0, 0), 2**31 - 1)
             if figure not in (None, record.num_in_stock) and record.can_track_allocations:
                 record.num_in_stock = figure
-                # Not `update`: Oscar's alerts listen for the signal.
+                # Use `save` rather than `update`, because Oscar's stock alerts depend on the `post_save` signal.
                 record.save(update_fields=["num_in_stock", "date_updated"])
         FeedPosition.objects.update_or_create(id=1, defaults={"cursor": page.next})

@@ -1,4 +1,4 @@
-"""Pairs the lines of Oscar's order with those of the store's."""
+"""Matches the lines of an Oscar order with the lines of the same order in the store."""
 
 from collections import Counter
 from collections.abc import Iterable
@@ -11,24 +11,24 @@ from catalog_store import types
 
 from .conf import setting
 
-# By item number, because a kit's part need not have a SKU.
+# Quantities by item number. SKUs cannot be the keys, because a part of a kit (bundle) may have no SKU.
 Units = Counter[int]
 
 
 @dataclass
 class Match:
-    """A line of the store's order, and what Oscar says has become of it."""
+    """A line of the store's order, with the quantities that Oscar has recorded as shipped and returned."""
 
     id: str | None
-    """None if the order has no basket. It has one line for each SKU then."""
+    """The line's id in the store, or None if the order has no `basket` and therefore one line per SKU."""
     sku: str | None
     quantity: int
     parts: Units
-    """What one unit takes from the stock: a kit's parts, or the item itself."""
+    """The stock that one unit of this line uses: the parts of a kit (bundle), or else the item itself."""
     taken_back: Units
-    """What the store has as returned."""
+    """The units that the store has recorded as returned."""
     oscar_line: int | None = None
-    """The primary key, if exactly one of Oscar's lines corresponds to it."""
+    """The primary key of the matching Oscar line, or None unless exactly one Oscar line matches."""
     shipped: int = 0
     returned: int = 0
 
@@ -44,13 +44,20 @@ def by_item(rows: Iterable[types.UnitsOfItem | types.UnitsToShip | types.OrderLi
 
 
 def passed(line: Any, events_setting: str) -> int:
-    """The units of Oscar's line that have passed these shipping events. They count once, even after several."""
+    """Returns how many units of an Oscar line have had a shipping event listed in the setting `events_setting`.
+
+    A unit with several such events counts once.
+    """
     events = get_model("order", "ShippingEventType").objects.filter(code__in=setting(events_setting))
     return max((int(line.shipping_event_quantity(event)) for event in events), default=0)
 
 
 def matches(order: Any, sold: types.Order) -> list[Match]:
-    """Both systems keep the lines of one SKU in the order of the customer's basket."""
+    """Matches the store's order lines with Oscar's lines.
+
+    Lines with the same SKU are paired by position, because both systems keep them in the order of the customer's
+    basket.
+    """
     found = _store_lines(sold)
     oscar_lines = list(order.lines.order_by("pk"))
     for sku in {match.sku for match in found}:
@@ -61,13 +68,13 @@ def matches(order: Any, sold: types.Order) -> list[Match]:
                 match.oscar_line = line.pk
                 _count_events([match], [line])
         else:
-            # They were sent as one line, or the shop has edited the order since.
+            # The numbers of lines differ: Oscar's lines were merged when sent, or the shop has edited the order.
             _count_events(in_store, in_oscar)
     return found
 
 
 def unsent_parcel(order: Any, sold: types.Order) -> Units:
-    """What Oscar has shipped, and the store has not."""
+    """Returns the units that are recorded as shipped in Oscar, but not yet in the store."""
     shipped = sum((match.units(match.shipped) for match in matches(order, sold)), Units())
     return shipped - by_item(sold.shipped)
 

@@ -1,4 +1,4 @@
-"""What Oscar's database knows of the store."""
+"""The Django models that track holds, orders and the change feed of the store."""
 
 import uuid
 
@@ -6,7 +6,10 @@ from django.db import models
 
 
 class Attempt(models.Model):
-    """One attempt to pay for a basket. Oscar keeps its order number after a declined card, so that is not the key."""
+    """One attempt to pay for a basket.
+
+    Each attempt has its own idempotency key, because Oscar reuses the order number after a declined card.
+    """
 
     key = models.UUIDField(primary_key=True, default=uuid.uuid4)
     """The id of the hold, and then of the store's order."""
@@ -15,15 +18,21 @@ class Attempt(models.Model):
     """The quantity of each SKU, once the store has confirmed the hold."""
     created = models.DateTimeField(auto_now_add=True)
     is_placed = models.BooleanField(default=False)
-    """Whether Oscar has the order."""
+    """Whether Oscar has saved the order for this payment attempt."""
     is_pending = models.BooleanField(default=False, db_index=True)
     """Whether Oscar's order has a change that the store lacks."""
     former_keys = models.JSONField(default=list)
-    """The store's orders that were cancelled before this one reopened them. A restore can bring them back."""
+    """The keys of the store's cancelled orders that this reopened order replaces.
+
+    Restoring the store from a backup can undo their cancellation.
+    """
 
 
 class FeedPosition(models.Model):
-    """One row: how far the changed items have been copied. The store refuses the cursor after a restore."""
+    """A single row with the cursor up to which the store's changed items have been copied.
+
+    The store rejects the cursor after a restore from a backup.
+    """
 
     id = models.PositiveSmallIntegerField(primary_key=True, default=1)
     cursor = models.TextField()

@@ -20,11 +20,17 @@ SHIPPED = "some of this order was shipped: place a new order for the rest"
 
 
 class CannotReopen(PaymentError):
-    """A `PaymentError`, because that is what all of the dashboard's views show to the staff."""
+    """A cancelled order cannot be reopened.
+
+    This is a `PaymentError`, because all of Oscar's dashboard views show that type of error to the staff.
+    """
 
 
 def on_status_change(order: Any, old_status: str, new_status: str, **_: Any) -> None:
-    """A signal, because payment plugins call `set_status` without an `EventHandler`."""
+    """Marks an order for sending to the store when it is cancelled or reopened.
+
+    This is a signal handler, because payment plugins call `set_status` without going through `EventHandler`.
+    """
     if {old_status, new_status} & set(setting("CANCELLED_STATUSES")):
         sales.mark_changed(order.number)
 
@@ -51,13 +57,13 @@ class EventHandlerMixin(Base):
         try:
             with transaction.atomic():
                 if new and not (Attempt.objects.filter(key=old.key).delete()[0] and sales.mark_placed(new)):
-                    raise CannotReopen("somebody else is reopening this order")
+                    raise CannotReopen("somebody else is reopening this order: reload the page to see its status")
                 return super().handle_order_status_change(order, new_status, *args, **kwargs)
         except Exception:
             sales.abandon(order.number)
             raise
 
-    # Oscar has allocated nothing, so a shop's own handler has nothing to check, consume or cancel.
+    # The store manages the stock, so Oscar has no allocations to check, consume or cancel.
     def are_stock_allocations_available(self, *args: Any, **kwargs: Any) -> bool:
         return True
 
@@ -69,7 +75,10 @@ class EventHandlerMixin(Base):
 
 
 def _hold_again(order: Any, old: Attempt) -> Attempt:
-    """A cancelled key stays cancelled, and its units may have been sold since."""
+    """Creates a new hold for a cancelled order that is being reopened.
+
+    The old idempotency key stays cancelled in the store, and the order's units may have been sold since.
+    """
     if sales.shipped_units(order):
         raise CannotReopen(SHIPPED)
     if why := sales.sync(order.number):

@@ -1,4 +1,7 @@
-"""The products that this request has loaded. A template loads a list before it shows the first of them."""
+"""Tracks the products that the current request has loaded, so that their stock can be fetched in one call.
+
+This works because a template loads a whole list of products before it renders the first product.
+"""
 
 import threading
 from collections import deque
@@ -12,7 +15,7 @@ if TYPE_CHECKING:
 else:
     Base = object
 
-# As many as one request to the store takes.
+# The maximum number of SKUs that one request to the store can look up.
 MAX_SKUS = 200
 
 
@@ -33,7 +36,7 @@ def forget(**_: Any) -> None:
 
 
 class SearchViewMixin(Base):
-    """The catalogue's pages have search results, each of which loads its product only when it is shown."""
+    """Records the products of a page of search results, which Oscar otherwise loads one by one while rendering."""
 
     def get_context_data(self, *args: Any, **kwargs: Any) -> Any:
         context = super().get_context_data(*args, **kwargs)
@@ -42,10 +45,10 @@ class SearchViewMixin(Base):
 
 
 def take_skus() -> list[str]:
-    """Those of the products and their variants."""
+    """Returns the SKUs of the products that this request has loaded, and of their variants, and clears the list."""
     ids = set(_loaded.ids)
     forget()
     records = get_model("partner", "StockRecord").objects.filter(Q(product__in=ids) | Q(product__parent__in=ids))
-    # One that the store refuses would fail the request for all.
+    # Drop empty and overlong SKUs, because one invalid SKU would make the store reject the whole request.
     skus = records.values_list("partner_sku", flat=True)[: 5 * MAX_SKUS]
     return [sku for sku in skus if 0 < len(sku.encode()) < 256]

@@ -1,4 +1,4 @@
-"""Finds the refunds without goods that the store lacks."""
+"""Finds the refunds (money paid back without a return) that Oscar has recorded and the store has not."""
 
 import logging
 from collections import Counter
@@ -56,7 +56,10 @@ def _refunded(order: Any, sold: types.Order) -> Counter[str | None]:
 
 
 def _shares(order: Any, event: Any) -> dict[Any, Decimal]:
-    """Spreads the amount over what it was paid back for, and leaves out tax and shipping, as the sale did."""
+    """Splits a refund among the order lines that it covers.
+
+    Tax and shipping are excluded, as they were from the sale that the store recorded.
+    """
     fractions = {row.line: Decimal(row.quantity) / row.line.quantity for row in event.line_quantities.order_by("pk")}
     paid = sum(line.line_price_incl_tax * fraction for line, fraction in fractions.items())
     if not fractions:

@@ -1,4 +1,4 @@
-"""Finds what a restored store has lost of Oscar's orders."""
+"""Finds the Oscar orders whose changes the store lost when it was restored from a backup."""
 
 from collections.abc import Callable
 
@@ -14,7 +14,10 @@ PROGRESS_EVERY = 1000
 
 
 def mark_lost(say: Callable[[str], object]) -> None:
-    """An old order can have a lost shipment, return or refund, so all are compared."""
+    """Marks each order that is outdated in the store for sending again.
+
+    All orders are compared, because even an old order can have lost a recent shipment, return or refund.
+    """
     attempts = list(Attempt.objects.filter(is_placed=True))
     for count, attempt in enumerate(attempts, 1):
         for key in attempt.former_keys:
@@ -26,7 +29,10 @@ def mark_lost(say: Callable[[str], object]) -> None:
 
 
 def _is_behind(attempt: Attempt) -> bool:
-    """What staff have cancelled in the store is not lost."""
+    """Whether the store lacks this order or a change to it.
+
+    Orders and shipments that staff have cancelled in the store do not count as missing.
+    """
     try:
         sold = store().orders.get(attempt.key)
     except NoSuchOrder as absent:

@@ -9,7 +9,10 @@ from .matching import Match, Units, by_item, matches
 
 
 def next_return(order: Any, sold: types.Order) -> params.NewReturn | None:
-    """Each names its line, because one SKU can have been sold at several prices."""
+    """Returns the next return that the store lacks, or None.
+
+    A return identifies its order line, because one SKU may have been sold at several prices.
+    """
     lines = matches(order, sold)
     for line in lines:
         if units := line.units(line.returned) - line.taken_back:
@@ -26,7 +29,7 @@ def next_return(order: Any, sold: types.Order) -> params.NewReturn | None:
     for line in lines:
         units = _not_with_customer(line)
         if sold.fulfilment:
-            # The store's packers may have shipped more than Oscar knows of.
+            # Staff may have recorded shipments in the store that Oscar does not have, so take back only real returns.
             units &= line.units(line.returned) & _came_back_unreported(lines, sold)
         if units:
             return _request(line, units)
@@ -34,7 +37,7 @@ def next_return(order: Any, sold: types.Order) -> params.NewReturn | None:
 
 
 def unshipped_lines(order: Any, sold: types.Order) -> list[params.ReturnLine]:
-    """What Oscar has not shipped, whatever the store has taken back."""
+    """Returns the units that Oscar has not shipped, regardless of the returns that the store has recorded."""
     rest: list[params.ReturnLine] = []
     for line in sorted(matches(order, sold), key=lambda line: str(line.sku)):
         if units := line.quantity - line.shipped:
@@ -49,14 +52,20 @@ def _not_with_customer(line: Match) -> Units:
 
 
 def _came_back_unreported(lines: list[Match], sold: types.Order) -> Units:
-    """For an order with nothing left to ship, whose `returned` includes all units that never left."""
+    """Returns the units that customers sent back according to Oscar, and that the store has not recorded.
+
+    The order must have nothing left to ship, so that its `returned` includes all units that were never shipped.
+    """
     never_left = by_item(sold.lines) - by_item(sold.shipped)
     came_back = sum((line.units(line.returned) for line in lines), Units())
     return came_back + never_left - by_item(sold.returned)
 
 
 def _request(line: Match, units: Units) -> params.NewReturn:
-    """Names a kit's parts, because the store may have shipped or taken back only some of them."""
+    """Builds the request for a return of `units`.
+
+    A kit (bundle) is listed by its parts, because the store may have shipped or taken back only some parts.
+    """
     rows: list[params.ReturnLine] = [{"item_number": item, "quantity": units[item]} for item in sorted(units)]
     if line.id:
         for row in rows:

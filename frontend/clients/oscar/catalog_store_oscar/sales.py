@@ -39,7 +39,7 @@ log = logging.getLogger(__name__)
 
 
 class Line(NamedTuple):
-    """`price` is that of all units, after discounts and without tax."""
+    """A basket line. `price` is the total for all its units, after discounts and without tax."""
 
     sku: str
     quantity: int
@@ -47,7 +47,7 @@ class Line(NamedTuple):
 
 
 def units_of(lines: Iterable[Line]) -> Counter[str]:
-    """A SKU can be in several lines, with different options."""
+    """Sums the quantities per SKU. One SKU can appear in several lines with different options."""
     units: Counter[str] = Counter()
     for line in lines:
         units[line.sku] += line.quantity
@@ -64,10 +64,10 @@ def _customer(user: Any) -> str | None:
 
 
 def hold(order_number: object, lines: list[Line], currency: str, user: Any) -> Attempt:
-    """Begins a new attempt, in place of any earlier one."""
+    """Holds the lines in the store under a new payment attempt, and abandons the order's earlier attempts."""
     abandon(order_number)
     if feed.is_restored():
-        raise StoreError("it was restored, and may offer sold units until manage.py sync_store has run")
+        raise StoreError("the store was restored, and may offer sold units until you run manage.py sync_store")
     return _begin(str(order_number), lines, currency, user)
 
 
@@ -86,7 +86,7 @@ def _begin(order_number: str, lines: list[Line], currency: str, user: Any, repla
 
 
 def reprice(attempt: Attempt, lines: list[Line], currency: str, user: Any) -> Attempt:
-    """Replaces a hold by one with other amounts, without freeing its units in between."""
+    """Replaces a hold with a new hold at the current prices, without freeing the units in between."""
     try:
         new = _begin(attempt.order_number, lines, currency, user, replaces=str(attempt.key))
     except (Refused, Unavailable) as error:
@@ -97,20 +97,23 @@ def reprice(attempt: Attempt, lines: list[Line], currency: str, user: Any) -> At
 
 
 def abandon(order_number: object) -> None:
-    """Frees the units of attempts that have not become an order."""
+    """Cancels the holds of this order number's payment attempts that have not become an order."""
     unplaced = Attempt.objects.filter(order_number=str(order_number), is_placed=False)
     for key in list(unplaced.values_list("key", flat=True)):
-        # Of this and a request that places the order, only one gets the row.
+        # If a concurrent request is placing the order, either that request's update or this delete wins the row.
         if unplaced.filter(key=key).delete()[0]:
             try:
-                # Unlike a release, this also refuses a hold that is still on its way.
+                # Cancel rather than release: a cancellation also blocks a hold request that is still in flight.
                 store().orders.cancel(str(key), unless_bought=True)
             except StoreError as error:
                 log.warning("order %s: the hold %s is left to end by itself: %s", order_number, key, error)
 
 
 def mark_placed(attempt: Attempt) -> bool:
-    """Call it in the transaction that writes the order. False if the attempt was abandoned meanwhile."""
+    """Marks a payment attempt as placed, or returns False if the attempt has been abandoned.
+
+    Call this function inside the transaction that saves the order.
+    """
     is_ours = bool(Attempt.objects.filter(key=attempt.key, is_placed=False).update(is_placed=True))
     if is_ours:
         mark_changed(attempt.order_number)
@@ -118,13 +121,16 @@ def mark_placed(attempt: Attempt) -> bool:
 
 
 def mark_changed(order_number: object) -> None:
-    """Call it in the transaction that changes the order."""
+    """Schedules sending an order's changes to the store.
+
+    Call this function inside the transaction that changes the order.
+    """
     if Attempt.objects.filter(order_number=str(order_number), is_placed=True).update(is_pending=True):
         transaction.on_commit(lambda: sync(order_number), robust=True)
 
 
 def sync(order_number: object) -> str | None:
-    """Sends the pending changes of an order. Returns why that has failed, if it has."""
+    """Sends an order's pending changes to the store. Returns the error message, or None on success."""
     with transaction.atomic():
         for attempt in Attempt.objects.select_for_update().filter(order_number=str(order_number), is_pending=True):
             order = get_model("order", "Order").objects.filter(number=attempt.order_number).first()
@@ -141,7 +147,7 @@ def sync(order_number: object) -> str | None:
 
 
 def shipped_units(order: Any) -> Counter[str]:
-    """A line counts once, even if it has passed several of the events."""
+    """Returns the units per SKU that Oscar has shipped. A unit with several shipping events counts once."""
     units: Counter[str] = Counter()
     for line in order.lines.all():
         units[line.partner_sku] += matching.passed(line, "SHIPPED_EVENTS")
@@ -149,7 +155,10 @@ def shipped_units(order: Any) -> Counter[str]:
 
 
 def has_parcels(attempt: Attempt) -> bool:
-    """Whether the store has a shipment of an order that stands. Its packers do not tell Oscar."""
+    """Whether the order has a shipment in the store, ignoring cancelled orders and shipments.
+
+    Oscar is not notified of shipments that staff record directly in the store.
+    """
     try:
         sold = store().orders.get(attempt.key, read="linearizable")
     except NoSuchOrder:
@@ -164,7 +173,7 @@ def _buy(attempt: Attempt, order: Any) -> types.Order:
     except NoSuchHold as absent:
         if absent.released or absent.cancelled:
             raise
-    # It may have been placed again already, in a form that a repeated request would not match.
+    # An earlier run may already have placed the order again, with a body that a retry would not match.
     with suppress(NoSuchOrder):
         sold = store().orders.get(attempt.key, read="linearizable")
         if sold.state == "cancelled":
@@ -176,50 +185,51 @@ def _buy(attempt: Attempt, order: Any) -> types.Order:
         try:
             return store().orders.create(wanted, key=attempt.key, ahead=True, **options)
         except NotPermitted:
-            # Going ahead needs the right `edit`, and matters only in a limited sale.
+            # `ahead` skips a limited sale's waiting list, and needs the right `edit`. Other orders work without it.
             return store().orders.create(wanted, key=attempt.key, **options)
 
     try:
-        # The quantities are those of the hold: a shop that edits orders sends the edits itself.
+        # Use the hold's quantities, because a shop that edits orders sends the edits to the store itself.
         return amounts.submit(place, ordered_lines(order, attempt), attempt.units, order.currency)
     except Refused as refusal:
-        # A refused key stays refused, also after a delivery.
+        # The store repeats a refusal for the same idempotency key even after a restock, so the retry needs a new key.
         if refusal.problem.status in (404, 409) and not isinstance(refusal, Cancelled):
             Attempt.objects.filter(key=attempt.key).update(key=uuid.uuid4())
         raise
 
 
 def _send(attempt: Attempt, order: Any) -> None:
-    """Compares states, and so can be repeated from any point."""
+    """Sends whatever the store's order lacks compared with Oscar's order. Safe to repeat after any failure."""
     key, units = str(attempt.key), Counter[str](attempt.units)
     shipped, is_cancelled = shipped_units(order) & units, order.status in setting("CANCELLED_STATUSES")
     if is_cancelled and not shipped and not has_parcels(attempt):
         store().orders.cancel(key)
         return
     sold = _buy(attempt, order)
-    # The same state gives the same key, so a request that is still on its way counts once.
+    # Idempotency keys are derived from the order's state, so a duplicate of a request in flight takes effect once.
     unsent = sorted(matching.unsent_parcel(order, sold).items()) if sold.to_ship else []
     for start in range(0, len(unsent), amounts.MAX_LINES):
         parcel = matching.Units(dict(unsent[start : start + amounts.MAX_LINES]))
-        # A shipment that was cancelled in the store has used its key.
+        # A cancelled shipment has consumed its idempotency key, so the new key includes the cancelled shipment's id.
         undone = [one.id for one in sold.shipments or [] if one.cancelled][-1:]
         sold = _ship(key, parcel, f"{key}.shipment.{_digest([sold.shipped, undone])}")
-    # A cancellation would put the shipped units back into stock too, so the rest is a return.
+    # For a partly shipped order, send the unshipped rest as a return: a cancellation would restock shipped units too.
     while back := returns.next_return(order, sold):
         state = _digest([sold.to_ship, sold.returned])
         sold = _changed(sold, store().orders.take_back(key, key=f"{key}.return.{state}", **back))
-    # Without shipments and without events, the store's returns do not show whether they are the shop's own or the rest.
+    # If the store tracks no shipments and `RETURNED_EVENTS` is empty, the store's returns do not show whether the
+    # unshipped rest was already taken back. A fixed idempotency key makes this return happen once.
     if is_cancelled and not sold.fulfilment and not setting("RETURNED_EVENTS"):
         if rest := returns.unshipped_lines(order, sold):
             sold = store().orders.take_back(key, lines=rest, key=f"{key}.rest")
-    # Last, so that a store below level 10, which refuses refunds, has the right stock.
+    # Refunds are sent last, so that the stock is correct even in a store below feature level 10, which rejects refunds.
     while refund := refunds.next_refund(order, sold):
         state = f"{sold.refunded or 0}.{sold.returned_total or 0}"
         sold = _changed(sold, store().orders.refund(key, key=f"{key}.refund.{state}", **refund))
 
 
 def _changed(before: types.Order, after: types.Order) -> types.Order:
-    """Ends a loop that would otherwise repeat one request for ever."""
+    """Returns `after`, or raises if a return or refund changed nothing, so that the caller cannot loop for ever."""
     if (before.returned, before.refunded) == (after.returned, after.refunded):
         raise StoreError(f"a return or refund has not changed {after.id}: compare it with Oscar's order")
     return after
@@ -229,7 +239,8 @@ def _ship(order: str, parcel: matching.Units, key: str) -> types.Order:
     try:
         return store().orders.ship(order, lines=_lines(parcel), key=key)
     except NotOnShelf:
-        # A refused key stays refused, so each delivery of promised or owed units gives a new one.
+        # The store repeats a refusal for the same idempotency key. So derive a new key from the missing (owed or
+        # promised) quantities, which change with each restock.
         stocks = [store().stock.get(item, read="linearizable") for item in sorted(parcel)]
         missing = [(stock.owed, stock.promised) for stock in stocks]
         return store().orders.ship(order, lines=_lines(parcel), key=f"{key}.{_digest(missing)}")

@@ -1,4 +1,7 @@
-"""Availability comes from the store. It only advises: the hold at the checkout decides."""
+"""Reads product availability from the store.
+
+The figures are only advisory: the hold at checkout decides whether the customer gets the units.
+"""
 
 import logging
 from collections import Counter
@@ -26,14 +29,14 @@ SESSION_KEY = "catalog_store_hold"
 
 class SelectorMixin(Base):
     def strategy(self, *args: Any, **kwargs: Any) -> Any:
-        # The shop's selector chooses the class, with its prices and taxes.
+        # Keep the strategy class that the shop chose, with its prices and taxes, and add only availability to it.
         strategy = super().strategy(*args, **kwargs)
         strategy.__class__ = mixed(AvailabilityMixin, strategy.__class__)
         return strategy
 
 
 class AvailabilityMixin(Base):
-    """A strategy lasts for one request, and so does what it has read."""
+    """Reads availability from the store, and caches the results for the strategy's lifetime, which is one request."""
 
     _has_failed = False
 
@@ -43,7 +46,10 @@ class AvailabilityMixin(Base):
 
     @cached_property
     def _own_units(self) -> dict[str | None, int]:
-        """A customer who comes back from a payment page must not be refused because of their own hold."""
+        """The units per SKU that this session holds.
+
+        They count as available, so that a customer who returns from a payment page is not blocked by their own hold.
+        """
         key = getattr(self.request, "session", {}).get(SESSION_KEY)
         try:
             hold = store("PAGE_TIMEOUT").holds.get(key) if key else None
@@ -63,13 +69,13 @@ class AvailabilityMixin(Base):
         return units
 
     def prefetch(self, skus: Iterable[str]) -> None:
-        """Reads the SKUs of a page in one request."""
+        """Fetches and caches the items with these SKUs in one call to the store."""
         missing = dict.fromkeys(sku for sku in skus if sku not in self._items)
         try:
             found = {} if self._has_failed else store("PAGE_TIMEOUT").items.by_sku(missing, attributes=False)
         except StoreError as error:
             log.error("products are shown as unavailable: %s", error)
-            # A page waits for the timeout once, and not for each product.
+            # Remember the failure, so that a page waits for the timeout once rather than once per product.
             found, self._has_failed = {}, True
         self._items.update({**missing, **found})
 

@@ -1,4 +1,4 @@
-"""Wakes the thread of an attempt that waits for a socket, once its call has ended."""
+"""Interrupts a request thread that is blocked on a socket, once the call that started the thread has ended."""
 
 import socket
 from collections.abc import Iterator
@@ -9,7 +9,7 @@ from threading import Lock
 
 class Cancellation:
     def __init__(self) -> None:
-        # Without it, `cancel` could shut down a file descriptor that has been closed and reused.
+        # Without this lock, `cancel` could shut down a file descriptor that has been closed and reused.
         self._lock = Lock()
         self._wait: tuple[socket.socket, int] | None = None
         self._is_cancelled = False
@@ -19,7 +19,7 @@ class Cancellation:
             self._is_cancelled = True
             if self._wait is not None:
                 with suppress(OSError):
-                    # The method of SSLSocket would also drop the TLS state, which the other thread is using.
+                    # Bypass `SSLSocket.shutdown`, which would also drop the TLS state that the other thread is using.
                     socket.socket.shutdown(*self._wait)
 
     @contextmanager
@@ -36,5 +36,5 @@ class Cancellation:
                 self._wait = None
 
 
-# None in the caller's own thread, which nothing cancels.
+# The cancellation for the current request thread. None in the caller's own thread, which is never cancelled.
 current_cancellation: ContextVar[Cancellation | None] = ContextVar("catalog_store_cancellation", default=None)

@@ -24,13 +24,14 @@ class DevProcess:
         program = shutil.which("cluster-config", path=folder or None)
         if program is None:
             raise DevStoreError(f"the program cluster-config is not in {folder or 'PATH'}. {HOW_TO_INSTALL}")
-        # A pipe that nobody reads would fill up.
+        # Standard error goes to a file, because an unread pipe would fill up and block the child process.
         self._errors = tempfile.TemporaryFile()
         command = [program, "dev", *arguments]
         self._child = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=self._errors)
 
     def read_lines(self, count: int, timeout: float) -> list[str]:
-        """The first lines of its output. If they do not come, it is ended."""
+        """Returns the first `count` lines of the process's output, or stops the process and raises if they do not come.
+        """
         try:
             output = self._read(count, timeout)
         except BaseException:
@@ -45,11 +46,11 @@ class DevProcess:
         raise DevStoreError(f"the dev store {what}: {errors}")
 
     def close(self) -> None:
-        """Passes the servers' warnings on, which a test runner shows if the test has failed."""
+        """Stops the process, and copies its warnings to standard error, which test runners show for a failed test."""
         sys.stderr.write(self._end())
 
     def _read(self, count: int, timeout: float) -> bytes | None:
-        """None after the timeout."""
+        """Reads standard output until it has `count` lines or ends. Returns None on timeout."""
         assert self._child.stdout is not None
         end = time.monotonic() + timeout
         output = b""
@@ -65,7 +66,7 @@ class DevProcess:
         return output
 
     def _end(self) -> str:
-        """Returns what it has written to standard error."""
+        """Stops the process, and returns what the process wrote to standard error."""
         if self._errors.closed:
             return ""
         self._child.terminate()

@@ -1,4 +1,4 @@
-"""JSON objects whose members are attributes too."""
+"""Dictionaries for JSON responses, whose fields can also be read as attributes."""
 
 import warnings
 from collections.abc import Iterable, Mapping
@@ -9,23 +9,24 @@ NOT_FETCHED = "sellable was not fetched: use stock.get, items.changes, or a list
 
 
 class Document(dict[str, Any]):
-    """A JSON object of the store. It keeps members that this version does not know.
+    """A JSON object from the store, including any fields that this version of the library does not know.
 
-    As an attribute, an absent optional member is None. A name that Python or `dict` uses gets an underscore: `from_`.
+    Fields can be read as attributes, and an absent optional field reads as None. A name that Python or `dict` reserves
+    gets a trailing underscore, as in `from_`.
     """
 
     def __init__(self, members: Mapping[str, Any] | Iterable[tuple[str, Any]]) -> None:
         hints = _hints(type(self))
         super().__init__({name: _convert(hints.get(name), value) for name, value in dict(members).items()})
 
-    # Hidden from type checkers, so that they report a misspelt member.
+    # The dynamic attribute methods are hidden from type checkers, so that misspelt field names are still reported.
     if not TYPE_CHECKING:
 
         def __getattr__(self, name: str) -> Any:
             member = name.removesuffix("_")
             if member in self or member in _hints(type(self)):
                 if member == "sellable" and member not in self:
-                    # Not an error, because released programs test it for None and then fall back to `quantity`.
+                    # Warn rather than raise: existing programs test `sellable` for None and fall back to `quantity`.
                     warnings.warn(f"{NOT_FETCHED}. This None does not mean unlimited", RuntimeWarning, stacklevel=2)
                 return self.get(member)
             raise AttributeError(f"{type(self).__name__} has no member {name!r}")
@@ -39,12 +40,15 @@ class Document(dict[str, Any]):
 
     @classmethod
     def __get_pydantic_core_schema__(cls, _source: Any, handler: Any) -> Any:
-        """Lets a route of FastAPI return it."""
+        """Makes Pydantic treat a document as a plain dict, so that a FastAPI route can return a document."""
         return handler(dict[str, Any])
 
 
 class WebhookEvent(Document):
-    """An event of a delivery. `id` is the same if it is sent again. `data` is a journal entry, or an item."""
+    """One event of a webhook delivery.
+
+    `id` stays the same when the event is delivered again. `data` is a journal entry or an item.
+    """
 
     id: str
     type: str
@@ -66,7 +70,7 @@ def _convert(hint: Any, value: Any) -> Any:
             return [_convert(get_args(option)[0], element) for element in value]
         is_class = isinstance(option, type) and get_origin(option) is None
         if isinstance(value, dict) and is_class and issubclass(option, Document):
-            # The kinds of a union differ in a literal `type`.
+            # The classes of a union are distinguished by the literal value of their `type` field.
             tags = get_args(_hints(option).get("type"))
             if not tags or value.get("type") in tags:
                 return option(value)

@@ -1,4 +1,4 @@
-"""What a call can raise. The subclasses of `Refused` are in `_refusals`."""
+"""The library's exceptions. The subclasses of `Refused` are in `_refusals`."""
 
 from collections.abc import Mapping
 from typing import Any, ClassVar
@@ -12,11 +12,14 @@ class StoreError(Exception):
     request_id: str | None = None
     """The `X-Request-Id` of the call, which servers log."""
     headers: Mapping[str, str] = {}
-    """Those of the last response, with names in lower case."""
+    """The headers of the call's last response, with names in lower case."""
 
 
 class Refused(StoreError):
-    """The store has refused the request, and nothing was done. The members of `problem` are attributes too."""
+    """The store refused the request, and nothing was done.
+
+    The fields of the error response, `problem`, are also available directly on the error.
+    """
 
     _by_code: ClassVar[dict[str, type["Refused"]]] = {}
 
@@ -39,16 +42,19 @@ class Refused(StoreError):
 
     @staticmethod
     def of(problem: Mapping[str, Any]) -> "Refused":
-        """The error for a problem document: a plain `Refused` if its type is newer than this library."""
+        """Returns the error for an error response: the subclass for its type, or `Refused` if the type is unknown."""
         return Refused._by_code.get(problem["type"].removeprefix("/problems/"), Refused)(problem)
 
 
 class Unavailable(StoreError):
-    """There was no final response in time, and no attempt did anything."""
+    """The call got no final response before its timeout, and none of its attempts took effect."""
 
 
 class OutcomeUnknown(StoreError):
-    """The write may have taken effect, or may still. Repeat the call with `key`, or cancel the order by it."""
+    """The write may have taken effect, or may still take effect.
+
+    Retry the call with the idempotency key `key`, or use the key to cancel the order.
+    """
 
     def __init__(self, why: str, key: str) -> None:
         super().__init__(why, key)
@@ -59,4 +65,4 @@ class OutcomeUnknown(StoreError):
 
 
 class InvalidWebhook(StoreError):
-    """A delivery is not signed with the secret, or is too old. Respond with 400, and do not act on it."""
+    """A webhook delivery has no valid signature, or is too old. Respond with 400, and ignore the delivery."""

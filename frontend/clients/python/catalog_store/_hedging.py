@@ -1,4 +1,7 @@
-"""Decides whether a call may hedge: send another attempt while an earlier one still runs. No I/O, and no clock."""
+"""Decides whether a call may hedge, that is, send another attempt while an earlier attempt is still running.
+
+This module does no I/O and reads no clock. Times are in seconds.
+"""
 
 import itertools
 import math
@@ -9,13 +12,16 @@ from dataclasses import dataclass
 TOKENS, CALLS_PER_TOKEN = 5, 10
 PROBE_INTERVAL, QUIET_SECONDS = 1, 5
 LATENCY_DECAY = 0.9
-# These are slow on a healthy store too, and expensive to do twice.
+# Matches the routes that are slow even on a healthy store, and expensive to run twice.
 HEAVY = re.compile(r"[^?]*(/v1/sales|/preview|:(batch|erase|export|import)|/webhooks/[^/]+/test)(\?|$)")
 
 
 @dataclass(frozen=True)
 class Attempt:
-    """`index` is that of its front end. At `halfway`, it has used half of the time that its call had left."""
+    """One attempt of a call, sent to the front end at `index`.
+
+    `halfway` is the time at which the attempt has used half of the time that the call had left.
+    """
 
     index: int
     began: float
@@ -23,7 +29,10 @@ class Attempt:
 
 
 class Hedging:
-    """The budget of a client. It has no lock, which `fork` could copy while held: a race costs one more probe."""
+    """Limits how many hedged (parallel duplicate) requests a client sends.
+
+    There is no lock, because `fork` could copy a held lock. A data race costs at most one extra request.
+    """
 
     def __init__(self, delay: float) -> None:
         if not delay > 0:
@@ -48,10 +57,14 @@ class Hedging:
         return min(attempt.began + self.delay, attempt.halfway)
 
     def grants(self, attempt: Attempt, now: float, *, is_heavy: bool = False, has_left: bool = False) -> bool:
-        """Whether to hedge `attempt` now. With `has_left`, the client has since moved to another front end."""
+        """Whether to send a parallel duplicate of `attempt` now.
+
+        `has_left` means that the client has switched to another front end since the call began.
+        """
         if now < max(self.overdue_at(attempt), self._quiet_until):
             return False
-        # An overloaded front end still serves some calls, so only silence justifies a hedge without a token.
+        # An overloaded front end still answers some calls, and hedging would add to the load. So a hedge that exceeds
+        # the token budget is allowed only if the front end has sent no responses at all for a while.
         silence = now - max(attempt.began, self._heard.get(attempt.index, -math.inf))
         if silence >= attempt.halfway - attempt.began or (has_left and silence >= self.delay):
             return True

@@ -1,4 +1,4 @@
-"""Runs the attempts of one call side by side: as tasks for asyncio, and in threads for the blocking client."""
+"""Runs the attempts of one call concurrently: as tasks for asyncio, and in threads for the blocking client."""
 
 import asyncio
 import queue
@@ -19,7 +19,7 @@ class AsyncRace(Generic[T]):
         self._tasks.append(asyncio.create_task(work()))
 
     async def next(self, seconds: float) -> T | None:
-        """The next result, or None if there is none in this time."""
+        """Returns the result of the next attempt that finishes, or None if no attempt finishes within `seconds`."""
         if not self._tasks:
             await asyncio.sleep(seconds)
             return None
@@ -51,13 +51,13 @@ class Race(Generic[T]):
         try:
             thread.start()
         except RuntimeError:
-            # The interpreter is exiting, or the process is at its limit of threads.
+            # No thread can start (the interpreter is exiting, or the thread limit is reached), so do the work here.
             self._results.put(work())
         else:
             self._threads.append(thread)
 
     def next(self, seconds: float) -> T | None:
-        """The next result, or None if there is none in this time."""
+        """Returns the result of the next attempt that finishes, or None if no attempt finishes within `seconds`."""
         result = None
         with suppress(queue.Empty):
             result = self._results.get(timeout=seconds)

@@ -1,4 +1,4 @@
-"""Results that are more than the store's document."""
+"""Result types and conversions that the library adds to the store's JSON responses."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -13,7 +13,7 @@ Entry = TypeVar("Entry")
 
 @dataclass(frozen=True)
 class Changes:
-    """A page of the feed of changed items. Save `next` together with what you have copied."""
+    """One page of the feed of changed items. Save the cursor `next` together with the data that you have copied."""
 
     items: list[Item]
     withdrawn: list[int]
@@ -22,22 +22,25 @@ class Changes:
 
 @dataclass(frozen=True)
 class Page(Generic[Entry]):
-    """A page of a list. For the following one, pass `next` as `after`, with the same filters. None ends the list."""
+    """One page of a list.
+
+    To get the next page, pass `next` as `after` with the same filters. On the last page, `next` is None.
+    """
 
     data: list[Entry]
     next: str | None
 
 
 def item_of(members: Mapping[str, Any]) -> Item:
-    # The store omits these two when they are true, and None would read as false.
+    # The store omits `tracked` and `on_sale` when they are true, and callers would mistake None for false.
     item = {"tracked": True, "on_sale": True, **members}
     return Item({**item, "in_stock": not item["tracked"] or item["quantity"] > 0})
 
 
 def sellable_units(item: Mapping[str, Any], *, unlimited: int) -> int:
-    """What a new customer could buy, or `unlimited` if the item never runs out. Takes an `Item` or a `Stock`.
+    """Returns how many units a new customer could buy, or `unlimited` if the item never runs out.
 
-    Raises `ValueError` if the figure was not fetched.
+    `item` is an `Item` or a `Stock`. Raises `ValueError` if the field `sellable` was not fetched.
     """
     if "sellable" not in item:
         raise ValueError(NOT_FETCHED)
@@ -50,7 +53,10 @@ def changes_of(page: Mapping[str, Any]) -> Changes:
 
 
 def placed(members: Mapping[str, Any]) -> Order:
-    """A repeated order gets 201 even if it was cancelled since, and a caller would take that for a sale."""
+    """Returns the order, or raises `Cancelled` if the order was cancelled.
+
+    A retried order request gets status 201 even after a cancellation, which a caller would mistake for a sale.
+    """
     order = Order(members)
     if order.state == "cancelled":
         detail = "the order was placed and then cancelled: to order again, use a new key"

@@ -1,4 +1,7 @@
-"""Decides where each attempt goes, how long it may take, and what its result means. No I/O."""
+"""Retry logic: chooses the front end and the timeout for each attempt of a call, and interprets the response.
+
+This module does no I/O. Times are in seconds.
+"""
 
 import logging
 import math
@@ -17,18 +20,23 @@ from ._wire import Json, json_object
 
 log = logging.getLogger("catalog_store")
 
-# Front ends show every write within a second. After a wipe, an older revision would fail all reads, so it is dropped.
+# For how many seconds reads demand the newest revision that the client has seen. Front ends catch up within a second.
+# The revision must expire, because after the store is wiped it would make every read fail.
 SESSION_SECONDS = 5
 FIRST_PAUSE, LONGEST_PAUSE = 0.05, 1.0
-# How often a call that was denied a hedge asks again.
+# Seconds until a call that was not allowed to hedge (send a parallel attempt) checks again.
 RECHECK = 0.05
 NEVER_SENT = (httpx.ConnectError, httpx.ConnectTimeout, httpx.PoolTimeout)
 
 
 class FrontEnds:
-    """What all calls of a client share. Each update is one assignment, so threads and `fork` need no lock."""
+    """The state that all calls of a client share: the URLs, the preferred front end and the newest revision seen.
 
-    # When this process last verified a webhook. Its revision is of no use here: it may be another store's.
+    Each update is a single assignment, so threads and `fork` need no lock.
+    """
+
+    # When this process last verified a webhook delivery. The delivery's revision cannot be used for reads, because the
+    # delivery may come from a different store.
     delivered_at = float("-inf")
 
     def __init__(self, urls: str | Sequence[str], hedge_after: float = 0.25) -> None:
@@ -47,7 +55,7 @@ class FrontEnds:
         self._seen: dict[int, float] = {}
 
     def saw(self, revision: int) -> None:
-        # An entry for each revision, so that a slower thread cannot overwrite a newer one.
+        # Keep one entry per revision, so that a slow thread cannot overwrite a newer revision with an older revision.
         now = time.monotonic()
         self._seen[revision] = now
         known = self._seen.copy()
@@ -57,7 +65,8 @@ class FrontEnds:
                 self._seen.pop(other, None)
 
     def may_lag_delivery(self) -> bool:
-        """Whether the next read must be linearizable to include what a webhook has told of."""
+        """Whether the next read must be linearizable, so that it includes the changes that a recent webhook announced.
+        """
         return FrontEnds.delivered_at >= max(self.caught_up_at, time.monotonic() - SESSION_SECONDS)
 
     def min_revision(self) -> int | None:
@@ -66,7 +75,9 @@ class FrontEnds:
 
 
 class Timeouts(dict[str, Any]):
-    """Timeouts for httpx. It starts one for each phase of a request, so each gets only the time that is left."""
+    """Timeouts for httpx that enforce one deadline for a whole request. httpx starts a new timeout for each phase
+    (connect, write, read), so each phase is given only the remaining time.
+    """
 
     def __init__(self, seconds: float) -> None:
         super().__init__(httpx.Timeout(seconds).as_dict())
@@ -80,11 +91,11 @@ class Timeouts(dict[str, Any]):
         return self._each_read or max(self._end - time.monotonic(), 0.001)
 
     def follow(self, seconds: float) -> None:
-        """Lifts the deadline for a body without end, and limits each read of it."""
+        """Replaces the deadline with a timeout of `seconds` for each read, for an endless response such as a stream."""
         self._each_read = seconds
 
     def abandon(self) -> None:
-        """Ends the attempt at its next phase, so that a connection that comes up late carries no request."""
+        """Makes the request fail at its next phase, so that nothing is sent on a connection that opens late."""
         self._is_abandoned = True
 
     def check(self) -> None:
@@ -93,7 +104,10 @@ class Timeouts(dict[str, Any]):
 
 
 class Attempts:
-    """The attempts of one call, at most one at a time for each front end. `key` is None for a read."""
+    """Tracks the attempts (first request, retries and hedges) of one call.
+
+    At most one attempt runs per front end. `key` is the idempotency key, or None for a read.
+    """
 
     def __init__(self, front_ends: FrontEnds, limits: tuple[float, float], what: str, key: str | None = None) -> None:
         self._timeout, self._attempt_timeout = limits
@@ -101,7 +115,7 @@ class Attempts:
         self._headers: dict[str, str] = {}
         self._front_ends, self._what, self._key = front_ends, what, key
         self._first = self._index = front_ends.current
-        # When the attempt at `_index` is to begin. None if there is none to make.
+        # When the next attempt should start, or None if no attempt is scheduled.
         self._due: float | None = -math.inf
         self._not_before = -math.inf
         self._running: list[Attempt] = []
@@ -111,13 +125,13 @@ class Attempts:
         self.restart()
 
     def restart(self) -> None:
-        """Starts the deadline, which a stream does again after each event."""
+        """Resets the call's deadline and backoff. A stream calls this method again after each event."""
         self._end = time.monotonic() + self._timeout
         self._failed: set[int] = set()
         self._pause = FIRST_PAUSE
 
     def is_due(self) -> bool:
-        """Whether to `begin` an attempt now: the first, a retry or a hedge."""
+        """Whether an attempt should start now: the first attempt, a retry, or a hedge (a parallel duplicate)."""
         now, current = time.monotonic(), self._front_ends.current
         if self._due is not None:
             return now >= self._due
@@ -132,7 +146,7 @@ class Attempts:
         return True
 
     def pause(self) -> float:
-        """How long to wait for a response before asking `is_due` again."""
+        """Returns how many seconds to wait for a response before calling `is_due` again."""
         if self._due is not None:
             return max(self._due - time.monotonic(), 0)
         if not self._wants_hedge():
@@ -149,11 +163,15 @@ class Attempts:
         return self._front_ends.urls[attempt.index]
 
     def seconds(self) -> float:
-        """How long the next attempt may take."""
+        """Returns the timeout for the next attempt, in seconds."""
         return max(min(self._attempt_timeout, self._end - time.monotonic()), 0.001)
 
     def seconds_to_open(self) -> float:
-        """A stream is not hedged. In the first round, it gives up early on each front end but the last."""
+        """Returns the timeout for opening a stream, in seconds.
+
+        Streams are never opened twice in parallel. Instead, the first pass over the front ends uses a short timeout for
+        each front end except the last.
+        """
         if self._may_hedge and self._pause == FIRST_PAUSE and len(self._failed) + 1 < len(self._front_ends.urls):
             return min(2 * self._front_ends.hedging.delay, (self._end - time.monotonic()) / 2, self.seconds())
         return self.seconds()
@@ -162,7 +180,10 @@ class Attempts:
         self.failed(attempt, f"{type(error).__name__}: {error}", did_nothing=isinstance(error, NEVER_SENT))
 
     def judge(self, attempt: Attempt, response: httpx.Response, content: bytes) -> Json | None:
-        """Returns the result, or None if the call goes on, or raises."""
+        """Interprets a response.
+
+        Returns the call's result, returns None if the call continues with other attempts, or raises the call's error.
+        """
         status, self._headers = response.status_code, dict(response.headers)
         if status == 200 and response.headers.get("Content-Type", "").startswith("text/csv"):
             self._won(attempt)
@@ -193,7 +214,11 @@ class Attempts:
         return None
 
     def failed(self, attempt: Attempt, why: str, *, did_nothing: bool, wait: float | None = None) -> None:
-        """Plans a retry at the next front end, unless this one has asked to `wait`. Raises if the call is over."""
+        """Records a failed attempt, and schedules a retry.
+
+        The retry goes to the next front end, or to the same front end after `wait` seconds if `wait` is given. Raises
+        if the call cannot continue.
+        """
         why, now = f"{self.url(attempt)}: {why}", time.monotonic()
         log.info("%s: %s", self._what, why)
         self._running.remove(attempt)
@@ -213,7 +238,8 @@ class Attempts:
             self._index, self._may_hedge = attempt.index, False
             self._not_before = now + wait + random.uniform(0, FIRST_PAUSE)
         self._due = max(now + pause, self._not_before)
-        # An attempt without time to finish could only turn "nothing was done" into "unknown".
+        # Do not start an attempt just before the deadline: it would time out, and turn "nothing was done" into "outcome
+        # unknown".
         if self._refusal or self._due + FIRST_PAUSE >= self._end:
             self._give_up(why)
 
@@ -221,7 +247,7 @@ class Attempts:
         return {attempt.index for attempt in self._running}
 
     def _after(self, attempt: Attempt) -> int:
-        """The next idle front end, preferably one that has not failed in this round."""
+        """Returns the next front end without a running attempt, preferring front ends that have not failed recently."""
         count = len(self._front_ends.urls)
         idle = set(range(count)) - self._busy()
         return min(idle - self._failed or idle, key=lambda index: (index - attempt.index - 1) % count)
@@ -232,20 +258,25 @@ class Attempts:
 
     def _won(self, attempt: Attempt) -> None:
         self._front_ends.hedging.served(attempt, time.monotonic())
-        # A late response must not bring the client back to a front end that it has left.
+        # A late response from the call's first front end must not undo the client's switch to another front end.
         if attempt.index != self._first:
             self._front_ends.current = attempt.index
 
     def _binds_all_attempts(self, status: int, code: str) -> bool:
-        # A hold that could not be bought can be bought later, and so by an attempt that is still on its way.
+        # A refusal to buy a hold is not final unless the hold was cancelled: another attempt that is still in flight
+        # may succeed.
         if status == 409 and re.match(r"POST /v1/holds/[^/]+/order", self._what):
             return code == "cancelled"
-        # Only these come from the replicas, which know what became of an earlier attempt.
+        # A refusal is final for all attempts only if it comes from the replicas, which detect duplicate requests. The
+        # codes listed here describe only the one attempt.
         is_about_attempt = code in ("not-found", "upgrade-required", "expired", "request-blocked")
         return status in (404, 409, 412, 422) and not is_about_attempt
 
     def _give_up(self, why: str) -> None:
-        """Begins no more attempts. Raises once none is running, because until then one can still succeed."""
+        """Stops scheduling attempts.
+
+        Raises the call's error only if no attempt is running, because a running attempt can still succeed.
+        """
         self._due, self._may_hedge = None, False
         if self._running:
             return

@@ -1,4 +1,6 @@
-"""An httpx transport whose waits can be cancelled. httpcore's own hides a socket until it is connected and secured."""
+"""An httpx transport whose blocking socket operations can be cancelled from another thread. httpcore's default backend
+cannot do this, because it exposes a socket only after the connection and the TLS handshake.
+"""
 
 import selectors
 import socket
@@ -12,14 +14,15 @@ import httpx
 
 from ._cancellation import current_cancellation
 
-# A task is cancelled by its event loop.
+# asyncio needs no special transport, because the event loop can cancel a task at any time.
 AsyncCancellableTransport = httpx.AsyncHTTPTransport
 
 
 class CancellableTransport(httpx.HTTPTransport):
     def __init__(self, *, verify: ssl.SSLContext, limits: httpx.Limits) -> None:
         super().__init__(verify=verify, limits=limits)
-        # httpx has no parameter for the backend. Tracing libraries patch this base class, so it has to stay.
+        # Replace the pool, because httpx has no parameter for the network backend. The class must still derive from
+        # `httpx.HTTPTransport`, because tracing libraries patch that class.
         self._pool = httpcore.ConnectionPool(
             ssl_context=verify,
             max_connections=limits.max_connections,
@@ -87,7 +90,8 @@ class _Stream(httpcore.NetworkStream):
 
     def _is_readable(self) -> bool:
         """The pool drops an idle connection that is readable, because the server has closed it."""
-        # Unlike `select`, `poll` takes file descriptors above 1023. Windows has neither it nor that limit.
+        # Prefer `poll`, because `select` fails for file descriptors above 1023. Windows has no `poll`, and no such
+        # limit.
         with getattr(selectors, "PollSelector", selectors.SelectSelector)() as selector:
             try:
                 selector.register(self._socket, selectors.EVENT_READ)
@@ -99,7 +103,11 @@ class _Stream(httpcore.NetworkStream):
 
 @contextmanager
 def _waiting(connection: socket.socket, timeout: float | None, direction: int = socket.SHUT_RD) -> Iterator[None]:
-    """Readers keep their other direction, or the alert that OpenSSL sends at the end of input would raise SIGPIPE."""
+    """Sets the socket's timeout, and lets a cancellation shut down `direction` while the block runs.
+
+    A read shuts down only the read direction, because OpenSSL sends an alert at the end of input, which would otherwise
+    cause SIGPIPE.
+    """
     connection.settimeout(timeout)
     cancellation = current_cancellation.get()
     with cancellation.interrupts(connection, direction) if cancellation else nullcontext():

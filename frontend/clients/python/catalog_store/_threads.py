@@ -1,7 +1,8 @@
-"""The threads of the blocking client's attempts. None that belongs to an ended call is left when the process forks.
+"""The threads that run the blocking client's requests.
 
-A child has a copy of every lock, but not the thread that would release it. Such locks are in OpenSSL, the resolver,
-Python's imports and the caller's hooks. So a fork waits for these threads, which is short because they are cancelled.
+Before a fork, the process waits until the threads of finished calls have exited. A child process gets a copy of every
+lock, but not the thread that would release the lock. OpenSSL, the DNS resolver, Python's import system and the caller's
+hooks all have such locks. The wait is short, because the threads have been cancelled.
 """
 
 import contextvars
@@ -13,7 +14,7 @@ from collections.abc import Callable
 
 from ._cancellation import Cancellation, current_cancellation
 
-# After this time, a thread with the id of one that has returned is taken for another thread.
+# A thread is assumed to have exited this long after it returned, because its id may be reused by a new thread.
 EXIT_SECONDS = 10
 POLL_SECONDS = 0.001
 
@@ -24,7 +25,7 @@ class AttemptThread(threading.Thread):
     def __init__(self, work: Callable[[], None]) -> None:
         super().__init__(name="catalog-store", daemon=True)
         self._work: Callable[[], None] | None = work
-        # Tracing finds the caller's span in the context.
+        # Run in a copy of the caller's context, so that tracing libraries find the caller's span.
         self._callers_context = contextvars.copy_context()
         self._callers_id = threading.get_native_id()
         self._returned_at = math.inf
@@ -32,7 +33,7 @@ class AttemptThread(threading.Thread):
 
     def run(self) -> None:
         work = self._work
-        # This object outlives its call, and must not keep the response or the client.
+        # Drop the closure: this thread object outlives the call, and must not keep the response or the client alive.
         self._work = None
         assert work is not None
         try:
@@ -43,33 +44,41 @@ class AttemptThread(threading.Thread):
             self._returned_at = time.monotonic()
 
     def abandon(self) -> None:
-        """For every thread of a call that ends, also the one that has won."""
+        """Cancels this thread, and makes the next fork wait for its exit.
+
+        Call this method for every thread of a finished call, including the thread that produced the result.
+        """
         self._cancellation.cancel()
         _abandoned.difference_update([thread for thread in _abandoned.copy() if thread.is_gone()])
         _abandoned.add(self)
 
     def is_gone(self) -> bool:
-        """Before Python 3.13, even `join` returns before a thread's destructors run. OpenSSL's takes a global lock."""
+        """Whether the operating system's thread has exited.
+
+        Before Python 3.13, even `join` returns before the thread's destructors have run, and OpenSSL's destructor takes
+        a global lock.
+        """
         if self.is_alive():
             return False
-        # The threads of gevent are greenlets within the caller's thread.
+        # With gevent, a "thread" is a greenlet in the caller's thread, so there is no separate thread to wait for.
         if self.native_id == self._callers_id or time.monotonic() > self._returned_at + EXIT_SECONDS:
             return True
         return not os.path.exists(f"/proc/self/task/{self.native_id}")
 
     def wait_until_gone(self) -> None:
         while not self.is_gone():
-            # A socket ignores a shutdown just before it begins to connect.
+            # Cancel repeatedly, because a shutdown has no effect on a socket that has not started to connect.
             self._cancellation.cancel()
             time.sleep(POLL_SECONDS)
 
 
-# It has no lock, which `fork` could copy while held. Each change is one call of a built-in method.
+# The threads of finished calls that may still be running. The set has no lock, because `fork` could copy a held lock.
+# Each change is a single, atomic call of a built-in method.
 _abandoned: set[AttemptThread] = set()
 
 
 def _wait_for_abandoned_threads() -> None:
-    # A hook of the caller's HTTP client may itself fork.
+    # A hook of the caller's HTTP client may fork inside a request thread, which must not wait for itself.
     if not isinstance(threading.current_thread(), AttemptThread):
         for thread in _abandoned.copy():
             thread.wait_until_gone()

@@ -1,4 +1,4 @@
-"""Verifies deliveries in the format of Standard Webhooks."""
+"""Signs and verifies webhook deliveries in the Standard Webhooks format."""
 
 import base64
 import hmac
@@ -43,21 +43,24 @@ def _signature(key: bytes, id: str, timestamp: str, body: bytes) -> str:
 
 
 def sign_webhook(body: Body, secret: str, *, id: str = "evt_test", now: float | None = None) -> dict[str, str]:
-    """The headers with which the store would send `body`, for the tests of a receiver."""
+    """Returns the signature headers that the store would send with `body`, for testing a webhook receiver."""
     timestamp = str(int(time.time() if now is None else now))
     signature = _signature(_key(secret), id, timestamp, _bytes(body))
     return {"webhook-id": id, "webhook-timestamp": timestamp, "webhook-signature": signature}
 
 
 def verify_webhook(body: Body, headers: Headers, secret: str, *, now: float | None = None) -> list[WebhookEvent]:
-    """Returns the events of a delivery, one or a batch, or raises `InvalidWebhook`. `body` must be as it arrived."""
+    """Verifies a webhook delivery and returns its events, or raises `InvalidWebhook`.
+
+    `body` must be the raw request body.
+    """
     body, key = _bytes(body), _key(secret)
     named = {name.lower(): str(value) for name, value in headers.items()}
     id, timestamp, signatures = (named.get(f"webhook-{name}", "") for name in ("id", "timestamp", "signature"))
     if not (id and signatures and (id + signatures).isascii() and re.fullmatch(r"[0-9]{1,15}", timestamp)):
         raise InvalidWebhook("webhook-id, webhook-timestamp or webhook-signature is missing or malformed")
     expected = _signature(key, id, timestamp, body)
-    # There are two for a day after the secret was rotated.
+    # For a day after the secret is rotated, the header has two signatures. One match is enough.
     if not any(hmac.compare_digest(expected, signature) for signature in signatures.split()):
         raise InvalidWebhook("the signature does not match: check the secret, and pass the body as it arrived")
     if abs((time.time() if now is None else now) - int(timestamp)) > TOLERANCE_SECONDS:

@@ -20,7 +20,7 @@ def dev_store(dev_store_options: dict[str, Any]) -> Iterator[DevStore]:
     try:
         store = DevStore(**dev_store_options)
     except DevStoreError as error:
-        # The message says what to do, and a traceback would bury it.
+        # Fail without a traceback, which would bury the instructions in the error message.
         raise pytest.fail.Exception(str(error), pytrace=False) from None
     with store:
         yield store

@@ -22,7 +22,10 @@ class Clock:
         self._client = client
 
     def advance(self, seconds: float | timedelta = 0, *, minutes: int = 0, hours: int = 0, days: int = 0) -> datetime:
-        """Returns the new time, once all that the time causes has happened. The sum must be whole seconds."""
+        """Moves the store's clock forward, waits for the effects (such as expired holds), and returns the new time.
+
+        The arguments must add up to whole seconds.
+        """
         first = seconds if isinstance(seconds, timedelta) else timedelta(seconds=seconds)
         span = first + timedelta(minutes=minutes, hours=hours, days=days)
         clock = self._client.request("POST", "/v1/test/clock", {"advance_seconds": span.total_seconds()})
@@ -54,7 +57,7 @@ class DevStore:
         timeout: float = 60,
     ) -> None:
         if tokens and ADMIN in tokens:
-            raise ValueError(f"the token {ADMIN} is that of `client`, and has all rights: choose another name")
+            raise ValueError(f"the token name {ADMIN} is reserved for the dev store's `client`: choose another name")
         rights = {ADMIN: ALL_RIGHTS, **tokens} if tokens else {}
         arguments = [f"--token={name}={can}" for name, can in rights.items()]
         arguments += [f"--allow-webhook={receiver}" for receiver in allow_webhooks]
@@ -75,7 +78,7 @@ class DevStore:
         self.client.request("POST", "/v1/test/lose-response", {"count": count})
 
     def lost_responses(self) -> int:
-        """How many responses were lost so far."""
+        """Returns how many responses `lose_next_response` has dropped so far."""
         return int(self.client.request("GET", "/v1/test/lose-response")["lost"])
 
     def close(self) -> None:

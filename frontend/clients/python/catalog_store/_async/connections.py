@@ -1,4 +1,4 @@
-"""The HTTP client, and the headers of all requests."""
+"""Manages the httpx client, and the headers that every request carries."""
 
 import asyncio
 import os
@@ -16,9 +16,9 @@ class Connections:
     def __init__(self, token: str | None, ca: str | os.PathLike[str] | None, own: httpx.AsyncClient | None) -> None:
         self.headers = {"User-Agent": "catalog-store-python"}
         if token:
-            # Checked here because the error of httpx would quote it.
+            # Validate the token here, because the error from httpx for an invalid header would reveal the token.
             if not re.fullmatch(r"[!-~]+", token.strip()):
-                raise ValueError("the token has characters that no token has")
+                raise ValueError("the token has invalid characters: pass only its secret, in ASCII without spaces")
             self.headers["Authorization"] = f"Bearer {token.strip()}"
         if own is not None and (ca or not isinstance(own, httpx.AsyncClient)):
             raise TypeError("http_client must be an httpx.AsyncClient, and its `verify` takes the place of `ca`")
@@ -30,7 +30,7 @@ class Connections:
     def client(self) -> httpx.AsyncClient:
         if self._own is not None:
             return self._own
-        # Connections that were inherited are still their owner's: using them would mix up responses.
+        # Never reuse the connections of another process (after `fork`) or event loop: responses would get mixed up.
         owner = (os.getpid(), asyncio.get_running_loop())
         pool = self._pool
         if pool is None or pool[0] != owner:
@@ -41,7 +41,10 @@ class Connections:
 
     @asynccontextmanager
     async def using(self, client: httpx.AsyncClient) -> AsyncIterator[None]:
-        """Defers `close`. An abandoned attempt could otherwise read from a file descriptor that has been reused."""
+        """Delays closing `client` until the block ends.
+
+        Otherwise an abandoned attempt could read from a file descriptor that has been closed and reused.
+        """
         self._in_use.append(client)
         try:
             yield

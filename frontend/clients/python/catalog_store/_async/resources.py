@@ -1,4 +1,8 @@
-"""The routes of `/v1`, by subject. An `item` is a number or a SKU, and an `id` is an id or the key it was made with."""
+"""The methods for the `/v1` routes, grouped by resource.
+
+An `item` argument is an item number or a SKU. An `id` argument is the id of an order or hold, or the idempotency key
+that created it.
+"""
 
 from collections.abc import AsyncGenerator, Iterable, Sequence
 from contextlib import aclosing
@@ -40,7 +44,10 @@ class Items(Resource):
         return item_of(await self._http.read(item_path(item), recency))
 
     async def by_sku(self, skus: Iterable[str], **filters: Unpack[params.ItemFilter]) -> dict[str, types.Item]:
-        """Up to 200 SKUs take one request. Unknown ones are left out, and by default those that are not on sale."""
+        """Looks up items by SKU, with one request per 200 SKUs.
+
+        The result omits unknown SKUs and, by default, items that are not on sale.
+        """
         found = {}
         for group in sku_groups(skus):
             async for page in self._http.pages("/items", {**filters, "sku": group}):
@@ -56,7 +63,7 @@ class Items(Resource):
                 yield item_of(item)
 
     async def summary(self, **filters: Unpack[params.SummaryFilter]) -> types.ItemSummary:
-        """How many items match, in all and for each topic."""
+        """Counts the items that match the filters, in total and per topic (category)."""
         if matches_nothing(filters):
             return types.ItemSummary({**await self._http.read("/items:summary", {}), "total": 0, "topics": []})
         return types.ItemSummary(await self._http.read("/items:summary", filters))
@@ -67,7 +74,7 @@ class Items(Resource):
     async def update(
         self, item: int | str, *, key: Key | None = None, **change: Unpack[params.ItemChange]
     ) -> types.Item:
-        """None removes a member."""
+        """Changes the given fields of an item. None removes a field."""
         return item_of(await self._http.write("PATCH", item_path(item), checked(change), key))
 
     async def withdraw(self, item: int | str, *, key: Key | None = None, end_holds: bool | None = None) -> None:
@@ -80,12 +87,18 @@ class Items(Resource):
         return types.Imported(await self._http.write("POST", "/items:batch", members(options, items=items), key))
 
     async def changes(self, *, after: str | None = None, limit: int | None = None) -> AsyncGenerator[Changes, None]:
-        """Pages of the items that have changed since a cursor, or of all. After the last, a copy equals the store."""
+        """Yields pages of the items that changed since the cursor `after`, or of all items without a cursor.
+
+        A copy that has applied the last page equals the store.
+        """
         async for page in self._http.pages("/items:changes", {"after": after, "limit": limit}):
             yield changes_of(page)
 
     async def watch(self, *, after: int | None = None) -> AsyncGenerator[types.WatchChange, None]:
-        """Each revision that changes items, live and without end. Raises `Compacted` rather than skip one."""
+        """Streams item changes live and indefinitely, one revision at a time.
+
+        Raises `Compacted` if the store no longer has the next revision, so no change is skipped silently.
+        """
         async with aclosing(self._http.events("/watch", {"after": after}, "change")) as events:
             async for event in events:
                 yield types.WatchChange(event)
@@ -94,7 +107,7 @@ class Items(Resource):
         return types.WaitingList(await self._http.read(f"{item_path(item)}/waiting-list", {}))
 
     async def open(self, item: int | str) -> types.WaitingList:
-        """Opens a limited sale now."""
+        """Opens the item's limited sale now, so that its waiting list starts being served."""
         return types.WaitingList(await self._http.write("POST", f"{item_path(item)}/open"))
 
 
@@ -106,7 +119,7 @@ class Stock(Resource):
         except BadRequest as refusal:
             if 'no argument "read"' not in str(refusal):
                 raise
-        # Front ends up to 1.3.0 always read the latest stock.
+        # Front ends up to release 1.3.0 reject the parameter `read` on this route, and always return the latest stock.
         return types.Stock(await self._http.read(path))
 
     async def count(
@@ -117,7 +130,10 @@ class Stock(Resource):
     async def batch(
         self, counts: Sequence[params.StockRow], *, key: Key | None = None, **options: Unpack[params.StockOptions]
     ) -> types.Counted:
-        """Counts, or a delivery as rows with `add_quantity`: all or none."""
+        """Sets the stock of several items, or adds delivered units for rows with `add_quantity`.
+
+        Either all rows are applied or none.
+        """
         return types.Counted(await self._http.write("POST", "/stock:batch", members(options, counts=counts), key))
 
     async def transfer(
@@ -135,12 +151,18 @@ class Orders(Resource):
         ahead: bool | None = None,
         **options: Unpack[params.OrderOptions],
     ) -> types.Order:
-        """Buys all lines or none, once for each `key`. Raises `Cancelled` if that order was cancelled."""
+        """Places an order for all lines or none, at most once per idempotency `key`.
+
+        Raises `Cancelled` if the order with this key was cancelled.
+        """
         path = "/orders" + query_string({"ahead": ahead})
         return placed(await self._http.write("POST", path, members(options, lines=lines), checked_key(key)))
 
     async def batch(self, orders: Sequence[params.OrderBatchEntry], *, key: Key) -> Sequence[types.Order | StoreError]:
-        """Places independent orders. Returns for each what `create` would return or raise."""
+        """Places several independent orders.
+
+        For each order, the result has the order or the error that `create` would have produced.
+        """
         response = await self._http.write("POST", "/orders:batch", checked({"orders": orders}), checked_key(key))
         return [batch_outcome(entry) for entry in response["orders"]]
 
@@ -156,12 +178,15 @@ class Orders(Resource):
                 yield types.Order(order)
 
     async def cancel(self, id: Key, **options: Unpack[params.Cancellation]) -> types.CancelResult:
-        """Takes everything back. An order or hold with this key that has not arrived yet will be refused."""
+        """Cancels an order, and takes all its units back.
+
+        If the order or hold with this key has not reached the store yet, the store will refuse it on arrival.
+        """
         path = f"/orders/{segment(id)}/cancel"
         return types.CancelResult(await self._http.write("POST", path, members(options), id=id))
 
     async def take_back(self, id: Key, *, key: Key, **options: Unpack[params.NewReturn]) -> types.Order:
-        """A return of `lines`, or of all that is left."""
+        """Records a return of `lines`, or by default of all units that have not been returned yet."""
         path = f"/orders/{segment(id)}/returns"
         return types.Order(await self._http.write("POST", path, members(options), checked_key(key)))
 
@@ -171,32 +196,32 @@ class Orders(Resource):
         return types.Order(await self._http.write("POST", path, members(options), checked_key(key)))
 
     async def ship(self, id: Key, *, key: Key | None = None, **options: Unpack[params.NewShipment]) -> types.Order:
-        """A shipment of `lines`, or of all that is left."""
+        """Records a shipment of `lines`, or by default of all units that have not been shipped yet."""
         return types.Order(await self._http.write("POST", f"/orders/{segment(id)}/shipments", members(options), key))
 
     async def shipments(self, id: Key, **recency: Unpack[Recency]) -> Sequence[types.Shipment]:
-        """Oldest first, with those that were cancelled."""
+        """Returns the order's shipments, oldest first, including cancelled shipments."""
         found = await self._http.read(f"/orders/{segment(id)}/shipments", recency)
         return [types.Shipment(shipment) for shipment in found["shipments"]]
 
     async def update_shipment(
         self, id: Key, shipment: int, *, reference: str | None, reason: str | None = None, key: Key | None = None
     ) -> types.Order:
-        """None removes the reference."""
+        """Changes a shipment's reference (tracking number). None removes the reference."""
         path = f"/orders/{segment(id)}/shipments/{shipment:d}"
         return types.Order(await self._http.write("PATCH", path, {"reference": reference, "reason": reason}, key))
 
     async def cancel_shipment(
         self, id: Key, shipment: int, *, reason: str | None = None, key: Key | None = None
     ) -> types.Order:
-        """Its units are on the shelf, and left to ship again."""
+        """Cancels a shipment. The shipment's units count as on the shelf and unshipped again."""
         path = f"/orders/{segment(id)}/shipments/{shipment:d}/cancel"
         return types.Order(await self._http.write("POST", path, {"reason": reason}, key))
 
     async def reallocate(
         self, id: Key, *, key: Key | None = None, **options: Unpack[params.NewReallocation]
     ) -> types.Order:
-        """Has the location `to` ship `lines`, or all that is left."""
+        """Reassigns `lines`, or by default all unshipped units, so that they ship from the location `to`."""
         path = f"/orders/{segment(id)}/reallocations"
         return types.Order(await self._http.write("POST", path, members(options), key))
 
@@ -213,7 +238,10 @@ class Channels(Resource):
         lines: Sequence[params.ReportLine],
         **options: Unpack[params.ReportOptions],
     ) -> types.Order:
-        """Says how a channel's order looks now, and returns its newest version. Safe to repeat, in any order."""
+        """Reports the current state of an order from a sales channel, and returns the order's newest version.
+
+        Reports are safe to repeat, and may arrive out of order.
+        """
         path, body = channel_order_path(channel, number), members(options, lines=lines)
         return types.Order(await self._http.write("PUT", path, body, id=f"{channel}/{number}"))
 
@@ -225,11 +253,14 @@ class Holds(Resource):
     async def create(
         self, lines: Sequence[params.NewLine], *, key: Key, **options: Unpack[params.HoldOptions]
     ) -> types.Hold:
-        """Reserves all lines or none, once for each `key`. A repeated call returns the hold in its present `state`."""
+        """Reserves all lines or none, at most once per idempotency `key`.
+
+        A repeated call returns the existing hold with its current `state`.
+        """
         return types.Hold(await self._http.write("POST", "/holds", members(options, lines=lines), checked_key(key)))
 
     async def buy(self, id: Key, *, ahead: bool | None = None, shipped: bool | None = None) -> types.Order:
-        """Safe to repeat. Raises `Cancelled` if the order was cancelled since."""
+        """Turns a hold into an order. Safe to repeat, and raises `Cancelled` if the order has since been cancelled."""
         path = f"/holds/{segment(id)}/order" + query_string({"ahead": ahead})
         return placed(await self._http.write("POST", path, {"shipped": True} if shipped else None, id=id))
 
@@ -237,7 +268,7 @@ class Holds(Resource):
         return types.Hold(await self._http.write("PATCH", f"/holds/{segment(id)}", {"seconds": seconds}, key))
 
     async def release(self, id: Key) -> None:
-        """Safe to repeat."""
+        """Releases a hold, which frees its units. Safe to repeat."""
         try:
             await self._http.write("DELETE", f"/holds/{segment(id)}", id=id)
         except NoSuchHold as error:
@@ -245,7 +276,7 @@ class Holds(Resource):
                 raise
 
     async def release_by(self, name: str) -> types.HoldsReleased:
-        """Releases all holds and waiting places of the token with this name. Safe to repeat."""
+        """Releases all holds and waiting-list entries created with the access token `name`. Safe to repeat."""
         holds = places = 0
         after = None
         while True:
@@ -257,7 +288,7 @@ class Holds(Resource):
                 return types.HoldsReleased({**step, "holds": holds, "places": places})
 
     async def summary(self, **recency: Unpack[Recency]) -> types.HoldSummary:
-        """What each token holds, the most units first."""
+        """Counts the holds and held units per access token. The token with the most units comes first."""
         return types.HoldSummary(await self._http.read("/holds:summary", recency))
 
     async def get(self, id: Key, **recency: Unpack[Recency]) -> types.Hold:
@@ -277,13 +308,13 @@ class Journal(Resource):
         return await self._http.page("/journal", "entries", filters, types.JournalEntry)
 
     async def list(self, **filters: Unpack[params.JournalFilter]) -> AsyncGenerator[types.JournalEntry, None]:
-        """The entries up to now. To continue later, pass the last `cursor` as `after`."""
+        """Yields the journal entries that exist now. To continue later, pass the last entry's `cursor` as `after`."""
         async for page in self._http.pages("/journal", filters):
             for entry in page["entries"]:
                 yield types.JournalEntry(entry)
 
     async def follow(self, **filters: Unpack[params.JournalFilter]) -> AsyncGenerator[types.JournalEntry, None]:
-        """As `list`, and then live and without end."""
+        """Yields the existing journal entries, and then streams new entries indefinitely."""
         async with aclosing(self._http.events("/journal", filters, "entry")) as events:
             async for event in events:
                 yield types.JournalEntry(event)
@@ -308,7 +339,10 @@ class Locations(Resource):
         await self._http.write("DELETE", f"/locations/{segment(code)}", None, key)
 
     async def count_sheet(self, code: str) -> str:
-        """CSV that an import reads back as the count of this location."""
+        """Returns a location's stock as CSV.
+
+        Importing the file sets the stock of that location to the file's counts.
+        """
         return str((await self._http.read(f"/items:export?location={segment(code)}"))["csv"])
 
 
@@ -317,7 +351,10 @@ class Shop(Resource):
         return types.Shop(await self._http.read("/shop", {}))
 
     async def update(self, *, key: Key | None = None, **change: Unpack[params.ShopChange]) -> types.Shop:
-        """None removes a member. Without `confirm_erasure`, `erase_after_days` raises `ErasureUnconfirmed`."""
+        """Changes the shop's settings.
+
+        None removes a setting. Setting `erase_after_days` without `confirm_erasure` raises `ErasureUnconfirmed`.
+        """
         return types.Shop(await self._http.write("PATCH", "/shop", change, key))
 
     async def preview_erasure(self, days: int) -> types.ErasurePreview:
@@ -326,7 +363,7 @@ class Shop(Resource):
         return types.ErasurePreview(counts[-1])
 
     async def retention(self, **recency: Unpack[Recency]) -> types.Retention:
-        """How far erasure by age has come."""
+        """Returns the progress of the automatic erasure of personal data from old orders."""
         return types.Retention(await self._http.read("/retention", recency))
 
 

@@ -1,4 +1,4 @@
-"""The client."""
+"""The client class, which has one attribute for each resource of the API."""
 
 import copy
 import os
@@ -18,12 +18,13 @@ from .webhooks import Webhooks
 
 
 class AsyncStore:
-    """A client of one store. Make one and share it.
+    """A client for one store: create a single instance and share it.
 
-    `urls` are the front ends. `ca` is the file of the store's authority, if the system does not trust it. `timeout`
-    limits a call with all its attempts, and `attempt_timeout` each of them, in seconds. After `hedge_after` seconds
-    without a response, a call tries the next front end too; `math.inf` turns that off. An `http_client` is used as it
-    is, and not closed.
+    `urls` are the URLs of the front ends. `ca` is the certificate file of the store's certificate authority, needed if
+    the system does not trust that authority. `timeout` limits a whole call including retries, and `attempt_timeout`
+    limits each attempt, in seconds. After `hedge_after` seconds without a response, a call also sends the request to
+    the next front end; `math.inf` disables these parallel requests. If you pass an `http_client`, the library uses it
+    unchanged and never closes it.
     """
 
     def __init__(
@@ -41,7 +42,7 @@ class AsyncStore:
         self._use(Transport(front_ends, Connections(token, ca, http_client), timeout, attempt_timeout))
 
     def with_timeout(self, seconds: float) -> Self:
-        """This client with another `timeout`, for one call or many. They share their connections."""
+        """Returns a copy of this client with a different `timeout`. Both clients share their connections."""
         other = copy.copy(self)
         other._use(replace(self._http, timeout=seconds))
         return other
@@ -61,7 +62,7 @@ class AsyncStore:
         self.webhooks = Webhooks(self._http)
 
     async def request(self, method: str, path: str, body: object = None, *, key: Key | None = None) -> dict[str, Any]:
-        """Any other route, such as `/v1/cluster`, with the same retries and errors."""
+        """Calls any `/v1` route, such as `/v1/cluster`, with the same retries and errors as the other methods."""
         if not path.startswith("/v1/"):
             raise ValueError(f"the path must begin with /v1/, and is {path!r}")
         method, path = method.upper(), path.removeprefix("/v1")

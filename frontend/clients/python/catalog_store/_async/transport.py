@@ -1,4 +1,4 @@
-"""Sends requests and follows streams, as `Attempts` decides."""
+"""Sends HTTP requests and reads event streams. The class `Attempts` decides when and where to retry."""
 
 import asyncio
 import json
@@ -58,7 +58,7 @@ class Transport:
         }
 
     async def read(self, path: str, query: Mapping[str, Any] | None = None) -> Json:
-        """Without `query`, the route may not know the parameter `read`."""
+        """Sends a GET request. Omit `query` for a route that may not accept the parameter `read`."""
         began, catches_up = time.monotonic(), query is not None and self.front_ends.may_lag_delivery()
         filters = {**filters_of(query or {}), **({"read": "linearizable"} if catches_up else {})}
         at_least = int(filters.pop("min_revision", 0))
@@ -70,7 +70,11 @@ class Transport:
     async def write(
         self, method: str, path: str, body: object = None, key: Key | None = None, *, id: Key | None = None
     ) -> Json:
-        """`id` names the order or hold of a write that is safe to repeat without a key."""
+        """Sends a write, with the idempotency key `key` or a random key.
+
+        For a write that is safe to repeat without a key, `id` identifies the order or hold, and `OutcomeUnknown`
+        reports `id` as its key.
+        """
         key = checked_key(uuid.uuid4() if key is None else key)
         headers = {"Idempotency-Key": key}
         content = None
@@ -124,7 +128,10 @@ class Transport:
         return b"".join(chunks)
 
     async def _resolved(self, query: Mapping[str, Any]) -> Json:
-        """The filter `item` takes only a number. Digits that are no SKU stand for one."""
+        """Replaces a SKU in the filter `item` with the item's number, because the server accepts only numbers.
+
+        A string of digits that matches no SKU is used as an item number.
+        """
         filters = filters_of(query)
         if isinstance(sku := filters.get("item"), str):
             try:
@@ -135,7 +142,10 @@ class Transport:
         return filters
 
     async def page(self, path: str, field: str, query: Mapping[str, Any], kind: Callable[[Any], Entry]) -> Page[Entry]:
-        """Skips the empty pages that a filter can cause."""
+        """Returns the first page that has entries.
+
+        A filter can make the server return empty pages, which are skipped.
+        """
         async with aclosing(self.pages(path, query)) as pages:
             async for page in pages:
                 if page[field]:
@@ -152,9 +162,12 @@ class Transport:
             query = {**query, "after": page["next"]}
 
     async def events(self, path: str, query: Mapping[str, Any], wanted: str) -> AsyncGenerator[Json, None]:
-        """The data of the events named `wanted`, each once, from whichever front end works."""
+        """Yields the data of each server-sent event named `wanted`, exactly once.
+
+        After a failure, the stream resumes at any working front end.
+        """
         filters = await self._resolved(query)
-        # A stream reaches every revision by itself.
+        # A stream needs no `min_revision`, because it eventually delivers every revision.
         attempts, path = self._attempts("GET", path), path + query_string({**filters, "min_revision": None})
         headers = {"Accept": "text/event-stream"}
         while True:
@@ -179,7 +192,8 @@ class Transport:
                                     headers["Last-Event-ID"] = event["id"]
                                 heard = time.monotonic()
                                 attempts.restart()
-                            # A front end without replicas sends comments in place of its bookmarks.
+                            # Only real events count as progress. A front end that cannot reach the replicas still sends
+                            # SSE comments.
                             if time.monotonic() - heard > self.attempt_timeout:
                                 break
                 if not is_judged:

@@ -1,4 +1,4 @@
-"""Subscriptions, and their deliveries."""
+"""The methods that manage webhooks and verify their deliveries."""
 
 from collections.abc import AsyncGenerator, Sequence
 from dataclasses import replace
@@ -11,17 +11,20 @@ from .._webhooks import Body, Headers, verify_webhook
 from .._wire import Key, members, segment
 from .resources import Resource
 
-# A front end waits up to 35 s for the receiver.
+# The minimum timeout for testing a webhook, because a front end waits up to 35 s for the webhook's receiver.
 TEST_SECONDS = 45
 
 
 class Webhooks(Resource):
     def verify(self, body: Body, headers: Headers, secret: str, *, now: float | None = None) -> Sequence[types.Event]:
-        """As `verify_webhook`, with `data` typed by `type`. A later store can send types that are not listed."""
+        """Verifies a webhook delivery like `verify_webhook`, and types each event's `data` by its `type`.
+
+        A newer store can send event types that are not listed.
+        """
         return cast(Sequence[types.Event], verify_webhook(body, headers, secret, now=now))
 
     async def create(self, *, key: Key | None = None, **webhook: Unpack[params.NewWebhook]) -> types.Webhook:
-        """Only this and `rotate` return the `secret`."""
+        """Creates a webhook. Only `create` and `rotate` return the webhook's signing `secret`."""
         return types.Webhook(await self._http.write("POST", "/webhooks", members(webhook), key))
 
     async def get(self, id: Key) -> types.Webhook:
@@ -41,7 +44,7 @@ class Webhooks(Resource):
         return types.Webhook(await self._http.write("POST", f"/webhooks/{segment(id)}/rotate", None, key))
 
     async def test(self, id: Key, *, key: Key | None = None) -> types.WebhookAttempt:
-        """Sends one event, and waits at least 45 s for the result, whatever the `timeout`."""
+        """Sends a test event to the webhook. Waits at least 45 s for the result, even if `timeout` is shorter."""
         patient = replace(self._http, timeout=max(self._http.timeout, TEST_SECONDS))
         return types.WebhookAttempt(await patient.write("POST", f"/webhooks/{segment(id)}/test", None, key))
 

@@ -1,4 +1,4 @@
-"""manage.py sync_store"""
+"""The command `manage.py sync_store`, which brings the store and Oscar up to date with each other."""
 
 from datetime import timedelta
 from typing import Any
@@ -13,7 +13,7 @@ from ... import feed, restore, sales
 from ...conf import setting, store
 from ...models import Attempt
 
-# No hold lasts longer than a day.
+# Payment attempts without an order are deleted after this time. Their holds last at most a day.
 FORGET_AFTER = timedelta(days=2)
 
 
@@ -23,9 +23,9 @@ class Command(BaseCommand):
     def handle(self, *args: Any, **options: Any) -> None:
         Attempt.objects.filter(is_placed=False, created__lt=timezone.now() - FORGET_AFTER).delete()
         try:
-            # Without a cursor, nothing shows that there was no restore.
+            # Without a saved feed cursor, a restore of the store from a backup cannot be ruled out.
             is_in_doubt = feed.cursor() is None or feed.is_restored()
-            # Taken first, so that a second restore during the comparison is noticed.
+            # Fetch a new cursor before comparing orders, so that another restore during the comparison is detected.
             first_page = [next(store().items.changes(limit=1))] if is_in_doubt else []
             if is_in_doubt:
                 self.stdout.write("the store was restored, or this is the first run: comparing all orders")
@@ -43,7 +43,7 @@ class Command(BaseCommand):
         pending = Attempt.objects.filter(is_pending=True).order_by("created").values_list("order_number", flat=True)
         orders = get_model("order", "Order").objects.filter(status__in=setting("CANCELLED_STATUSES"))
         cancelled, failed = set(orders.filter(number__in=pending).values_list("number", flat=True)), []
-        # Other orders may need the units of the cancelled ones.
+        # Send cancelled orders first, because other orders may need the units that the cancellations free.
         for number in sorted(pending, key=lambda number: number not in cancelled):
             why = sales.sync(number)
             failed += [number] if why else []
