@@ -15,7 +15,7 @@ pub(crate) mod selection;
 
 use catalog_model::v2::{BasketFault, BasketRefusal, Outcome};
 
-/// A refusal, with the details that `describe` adds.
+/// Builds a basket refusal for `fault`. `describe` fills in the refusal's details.
 pub(crate) fn refusal(fault: BasketFault, describe: impl FnOnce(&mut BasketRefusal)) -> Outcome {
     let mut refusal = BasketRefusal::new(fault);
     describe(&mut refusal);

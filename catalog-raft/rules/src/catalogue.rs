@@ -14,7 +14,7 @@
 //! - Entries are applied in order, each once.
 //! - A command takes effect at most once while its id is remembered. A retry gets the first answer.
 //! - No right is checked here. Only `http/rights.rs` of server-kit and `serve/peers/rights.rs` of a replica do that.
-//! - The rules of a level never change: see [`Level`].
+//! - The rules of a feature level never change: see [`Level`].
 
 use std::{hint::black_box, io, sync::Arc};
 
@@ -47,32 +47,34 @@ use crate::{
 
 const HAS_ROW: &str = "a touched item has a row, and rows are never removed";
 
-/// Everything that follows from one entry.
+/// The results of applying one log entry: answers, events and the rows to store.
 #[derive(Debug)]
 pub struct Applied {
     /// One answer for each command, in order.
     pub answers: Vec<Answer>,
-    /// The notes of those answers that have any, each with its position.
+    /// The non-empty notes that accompany the answers, each with the index of its answer in `answers`.
     pub notes: Vec<(usize, Notes)>,
     /// The event for watchers, or `None` if no item changed.
     pub event: Option<EncodedEvent>,
-    /// For caches: the changes of stock that `event` lacks.
+    /// The stock changes that `event` does not contain. Caches use them for invalidation.
     pub stock: Option<StockEvent>,
-    /// The orders that the entry placed, in order. They are also in `rows`. The [`Ledger`] must return them from now on.
+    /// The orders that the log entry placed, in order. `rows` contains them too. The [`Ledger`] must return these
+    /// orders when later entries are applied.
     pub placed: Vec<Arc<Order>>,
     /// The rows to write, in this order and atomically with [`Catalogue::meta`] and the applied log id. No key comes twice.
     pub rows: Vec<RowWrite>,
-    /// How many holds ended because their time was over.
+    /// The number of holds that expired in this log entry.
     pub ended_holds: u64,
-    /// What became of places.
+    /// How many waiting-list entries had each outcome in this log entry.
     pub waiting: WaitingCounts,
-    /// The customer and the version of each order that was erased, so that an index can drop them.
+    /// The customer id and the version of each order whose customer was erased, so that the customer index can drop the
+    /// order.
     pub erased: Vec<(Arc<str>, Version)>,
     /// The items whose sale was paused because the store was restored.
     pub paused: Vec<ItemNumber>,
 }
 
-/// The catalogue at one revision.
+/// The replicated state machine: the state of the catalogue at one revision.
 #[derive(Debug)]
 pub struct Catalogue {
     pub(super) limits: Limits,
@@ -101,28 +103,26 @@ impl Catalogue {
     }
 
     pub(super) fn with_limits(limits: Limits) -> Self {
-        let view = View::default();
         let window = Window::new(limits);
-        let idempotency_keys = IdempotencyKeys::default();
         let selling = Selling {
             max_holds: limits.holds,
             max_places: limits.places,
             max_steps: limits.steps,
             ..Selling::default()
         };
-        let (write_back, orders, hashes, level, group, parent_group) = Default::default();
+        let (view, idempotency_keys, write_back, orders, hashes, level, group, parent_group) = Default::default();
         Self { limits, view, window, idempotency_keys, write_back, selling, orders, hashes, level, group, parent_group }
     }
 
-    /// Applies the entry at `index` by the rules of its `level`. Its leader proposed it at `time_ms`, in milliseconds since the
-    /// Unix epoch. Call this for every entry of the log, in order, with no commands and no time (0) for those that Raft itself
-    /// made.
+    /// Applies the log entry at `index` by the rules of feature level `level`. `time_ms` is when the leader proposed
+    /// the entry, in milliseconds since the Unix epoch. Call this for every log entry, in order. For Raft's internal
+    /// entries, pass no commands and a `time_ms` of 0.
     ///
     /// # Errors
-    /// Those of the ledger. The catalogue must not be used after one.
+    /// If reading from `ledger` fails. The catalogue must not be used afterwards.
     ///
     /// # Panics
-    /// If `index` is not above the last one applied: applying an entry twice would sell twice.
+    /// If `index` is not above the last applied index: applying an entry twice would sell twice.
     pub fn apply(
         &mut self,
         index: Revision,
@@ -134,7 +134,7 @@ impl Catalogue {
         self.apply_observed(index, time_ms, level, commands, ledger, &mut |_| ())
     }
 
-    /// As [`Catalogue::apply`], and tells `observe` of each part of the work before it begins.
+    /// Like [`Catalogue::apply`], but calls `observe` before each phase of the work to report progress.
     pub fn apply_observed(
         &mut self,
         index: Revision,
@@ -145,13 +145,14 @@ impl Catalogue {
         observe: &mut dyn FnMut(Progress),
     ) -> io::Result<Applied> {
         observe(Progress::BeforeCommands);
-        // The first entry of a group is at index 0 and has no commands. The revision is 0 before and after it.
+        // The first log entry of a Raft group is at index 0 and has no commands. The revision is 0 before and after it.
         let is_first = index == 0 && self.applied() == 0 && commands.is_empty();
         assert!(is_first || index > self.applied(), "entry {index} after entry {} was applied", self.applied());
         if commands.len() > 1 {
             self.prefetch(commands);
         }
-        // A new leader may not know yet that the level has risen. An entry never lowers the level: use the higher of the two.
+        // A new leader may propose entries with an outdated feature level. An entry never lowers the level, so use the
+        // higher of the entry's level and the current level.
         let level = level.max(self.level);
         self.level = level;
         if level.has(Feature::GroupId) && self.group == 0 {
@@ -165,9 +166,7 @@ impl Catalogue {
         }
         let mut changes = EntryChanges::new(index, time_ms, level);
         if self.selling.must_pause_sales && time_ms > 0 {
-            let view = &mut self.view;
-            let selling = &mut self.selling;
-            let mut context = Context { view, selling, changes: &mut changes, ledger };
+            let mut context = self.context(&mut changes, ledger);
             pause_sales(&mut context);
             webhooks::pause_after_restore(&mut context);
         }
@@ -186,14 +185,13 @@ impl Catalogue {
             answers.push(answer);
         }
         observe(Progress::AfterCommands);
-        // Raft's own entries have no time to give to a hold or to the journal.
+        // Skip Raft's internal entries: they have no timestamp, which new holds and journal entries need.
         if level.has(Feature::Journal) && (time_ms > 0 || !commands.is_empty()) {
             changes.version.n = first_n + commands.len() as u32;
             self.take_steps(&mut changes, ledger)?;
         }
         if self.selling.erased_at > 0 {
-            let mut context =
-                Context { view: &mut self.view, selling: &mut self.selling, changes: &mut changes, ledger };
+            let mut context = self.context(&mut changes, ledger);
             for (command, answer) in commands.iter().zip(&answers) {
                 erasure::note_retry(&mut context, command, &answer.outcome)?;
             }
@@ -219,22 +217,23 @@ impl Catalogue {
         self.view.applied
     }
 
-    /// A view of the items that later entries do not change.
+    /// A snapshot of the items that later log entries do not change.
     pub fn view(&self) -> View {
         self.view.clone()
     }
 
-    /// The items, to read while no entry is applied.
+    /// Borrows the current items without taking a snapshot.
     pub fn items(&self) -> &View {
         &self.view
     }
 
-    /// The level by whose rules the next entry is applied, unless that names a higher one.
+    /// The current feature level. The next log entry is applied by its rules, unless the entry specifies a higher
+    /// level.
     pub fn level(&self) -> Level {
         self.level
     }
 
-    /// The id of the group, see [`Meta::group`].
+    /// The id of the Raft group: see [`Meta::group`].
     pub fn group(&self) -> u128 {
         self.group
     }
@@ -244,58 +243,53 @@ impl Catalogue {
         self.orders
     }
 
-    /// The number of commands in the dedup window.
+    /// The number of recent commands that are remembered for duplicate detection.
     pub fn remembered(&self) -> usize {
         self.window.len()
     }
 
-    /// The counts of what is remembered for a day.
+    /// The counters of the idempotency keys, which are stored for a day.
     pub fn idempotency_keys(&self) -> IdempotencyKeys {
         self.idempotency_keys
     }
 
-    /// The hash over items, orders and what is remembered.
+    /// The state hash, which replicas compare. It covers the items, the orders and the records for duplicate detection.
     pub fn hash(&self) -> u128 {
         self.hashes.sum()
     }
 
-    /// The same hash as 32 hexadecimal digits.
+    /// The state hash ([`Catalogue::hash`]) as 32 hexadecimal digits.
     pub fn state_hash(&self) -> String {
         self.hashes.state_hash()
     }
 
-    /// The counts and hashes to store beside the rows.
+    /// The counters and hashes that must be stored together with the rows.
     pub fn meta(&self) -> Meta {
         let remembered = self.window.len() as u64;
         let horizon = self.window.horizon();
-        let idempotency_keys = self.idempotency_keys;
-        let clock = self.selling.clock;
-        let orders = self.orders;
-        let hashes = self.hashes;
-        let level = self.level;
-        let group = self.group;
-        let (Selling { journal, erased_at, must_pause_sales, .. }, parent_group) = (&self.selling, self.parent_group);
+        let Self { idempotency_keys, orders, hashes, level, group, .. } = *self;
         Meta {
-            journal: *journal,
-            erased_at: *erased_at,
+            journal: self.selling.journal,
+            erased_at: self.selling.erased_at,
             retention: self.selling.retention,
             shelves_since: self.selling.shelves_since,
             shipments_since: self.selling.shipments_since,
-            must_pause_sales: *must_pause_sales,
-            parent_group,
-            ..Meta::new(horizon, orders, hashes, remembered, idempotency_keys, clock, level, group)
+            must_pause_sales: self.selling.must_pause_sales,
+            parent_group: self.parent_group,
+            ..Meta::new(horizon, orders, hashes, remembered, idempotency_keys, self.selling.clock, level, group)
         }
     }
 
-    /// Moves a finished index into the catalogue, so that items can be listed by topic and words. If the catalogue has an index
-    /// already, this leaves the new one in the builder, for the caller to drop, which takes a while.
+    /// Moves a finished index from `builder` into the catalogue, so that items can be listed by topic and searched. If
+    /// the catalogue already has an index, the new index stays in `builder` for the caller to drop, because dropping is
+    /// slow.
     pub fn set_index(&mut self, builder: &mut IndexBuilder) {
         builder.install(&mut self.view);
     }
 
-    /// Reads the memory that the commands will need. The items of a shop of 100,000 do not fit into the processor's cache, and
-    /// neither does the window. Commands that are executed one by one wait for one cache miss after another; here the misses
-    /// overlap.
+    /// Loads the memory that `commands` will need into the CPU cache. Neither 100,000 items nor the deduplication
+    /// window fit into that cache. Executing commands one by one would wait for each cache miss in turn; here the
+    /// misses overlap.
     fn prefetch(&self, commands: &[Command]) {
         let lines = commands.iter().filter_map(|command| match &command.action {
             Action::Buy(purchase) => Some(&purchase.lines),
@@ -306,15 +300,17 @@ impl Catalogue {
         black_box((items, known, self.window.prefetch(commands.len())));
     }
 
-    /// Moves the store's time on and ends the holds that are due.
+    /// Advances the store's clock and ends the holds that have expired.
     fn pass_time(&mut self, changes: &mut EntryChanges, ledger: &dyn Ledger) -> io::Result<()> {
         self.selling.clock.advance(changes.time_ms);
-        let view = &mut self.view;
-        let selling = &mut self.selling;
-        holds::rules::end_due(&mut Context { view, selling, changes, ledger })
+        holds::rules::end_due(&mut self.context(changes, ledger))
     }
 
-    /// Does a bounded part of the work that needs no command.
+    pub(super) fn context<'a>(&'a mut self, changes: &'a mut EntryChanges, ledger: &'a dyn Ledger) -> Context<'a> {
+        Context { view: &mut self.view, selling: &mut self.selling, changes, ledger }
+    }
+
+    /// Does a bounded amount of background work that no command triggers, such as serving waiting lists.
     fn take_steps(&mut self, changes: &mut EntryChanges, ledger: &dyn Ledger) -> io::Result<()> {
         let mut context = Context { view: &mut self.view, selling: &mut self.selling, changes, ledger };
         context.sweep_openings(self.limits.steps);
@@ -325,7 +321,8 @@ impl Catalogue {
         Ok(())
     }
 
-    /// Ends the entry: makes its event and its rows, updates the hashes, and forgets what the horizon has passed.
+    /// Finishes the log entry: builds its event and its rows, updates the hashes, and drops the deduplication records
+    /// that have expired.
     fn finish(&mut self, mut changes: EntryChanges, answers: Vec<Answer>) -> Applied {
         let index = changes.version.revision;
         let event = self.finish_items(&mut changes);
@@ -363,7 +360,7 @@ impl Catalogue {
         }
         self.selling.voided.forget(self.window.horizon());
         while let Some((since, item_number)) = self.write_back.next_before(self.window.horizon()) {
-            // `kept` first, because `kept_mut` copies the item's page if a reader has a view.
+            // Check with `kept` first, because `kept_mut` copies the item's page if a reader holds a snapshot.
             if self.view.kept(item_number).is_some_and(|kept| kept.dirty_since == since) {
                 let kept = self.view.kept_mut(item_number).expect(HAS_ROW);
                 kept.dirty_since = 0;
@@ -379,7 +376,8 @@ impl Catalogue {
         Applied { answers, notes, event, stock, placed, rows, ended_holds, waiting, erased, paused }
     }
 
-    /// Updates the hash of each item that the entry touched, and writes the rows of those that did more than sell.
+    /// Updates the hash of each item that the log entry changed, and builds the event for watchers. An item's row is
+    /// written at once unless the only change was a sale; those rows are written back later.
     fn finish_items(&mut self, changes: &mut EntryChanges) -> Option<EncodedEvent> {
         let index = changes.version.revision;
         let (touched, rewritten) = changes.take_touched();
@@ -408,7 +406,8 @@ impl Catalogue {
     }
 }
 
-/// An id that no other group has: ids of commands are unique, and two groups hardly ever get the same index at the same time.
+/// Derives a unique id for the Raft group. Command ids are unique, and two groups are very unlikely to reach the same
+/// log index at the same time.
 fn group_id(index: Revision, time_ms: u64, commands: &[Command]) -> u128 {
     let ids: Vec<u8> = commands.iter().flat_map(|command| command.id.0.to_be_bytes()).collect();
     let hash = rows::row_hash(rows::Table::Items, &index.to_be_bytes(), &[&time_ms.to_be_bytes()[..], &ids].concat());

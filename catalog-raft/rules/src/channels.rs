@@ -1,14 +1,16 @@
-//! Orders that another channel has taken. It reports how each looks now, in any order and any number of times.
+//! Orders that were placed on an external sales channel, such as a marketplace. The channel reports complete versions
+//! of each order, in any order and any number of times.
 //!
-//! The ledger's orders never change, so there a channel's order has no lines. They are in its extras, and what each version sells or
-//! takes back is a stored entry of the journal. Everything that ships an order finds its sources as usual.
+//! Orders in the ledger never change, so a channel order is stored there without lines. Its lines are in its
+//! `OrderExtras`, and a stored journal entry records what each version sells or takes back. The code that ships orders
+//! finds a channel order's sources as it does for any other order.
 //!
 //! # Invariants
 //!
-//! - A unit that has left comes back only when the channel says so: as returned, or with a lower figure of its own.
-//! - Apart from that, and from the store's own shipments, the units that are out of stock follow the newest version.
-//! - Where a version has two readings, the order gets a warning that names the item.
-//! - A report is never refused for lack of stock, for a limit or for a waiting list.
+//! - A shipped unit returns to stock only if the channel reports it as returned, or lowers its shipped quantity.
+//! - Apart from that rule and the store's own shipments, the units taken from stock match the newest version.
+//! - If a version is ambiguous, the order gets a warning that names the item.
+//! - A report is never refused because of missing stock, a purchase limit or a waiting list.
 
 mod booking;
 mod entries;
@@ -52,7 +54,8 @@ pub(crate) fn report(context: &mut Context<'_>, report: &ChannelReport) -> Resul
     let id = channel_order_id(&report.channel, &report.number);
     let (order, before) = match find(context, id)? {
         Some((order, extras)) if extras.report.is_some() => (Some(order), extras),
-        // Only a client that has made this id on purpose, below level 9, can have taken it.
+        // The id belongs to an order that is not from a channel. That only happens if a client deliberately used this
+        // id below feature level 9.
         _ if context.order(id)?.is_some() => return Err(Outcome::KeyReused.into()),
         _ => (None, unreported(context, report)),
     };
@@ -60,7 +63,9 @@ pub(crate) fn report(context: &mut Context<'_>, report: &ChannelReport) -> Resul
     let current = |context: &Context<'_>, extras: OrderExtras, order| {
         Outcome::Reported(extras.into_details(order, &context.selling.shop))
     };
-    if let Some(order) = order.clone().filter(|_| report.version <= known.version) {
+    if report.version <= known.version
+        && let Some(order) = order.clone()
+    {
         let is_same_version = report.version == known.version;
         if is_same_version && !is_repeat(context, report, &before) {
             return Err(conflict(WarehouseFault::VersionConflict, known.version).into());
@@ -103,7 +108,8 @@ pub(crate) fn report(context: &mut Context<'_>, report: &ChannelReport) -> Resul
     Ok(current(context, now, order))
 }
 
-/// Brings the stock in line with the newest version again, after the store has cancelled a shipment of its own.
+/// Adjusts the stock to the newest version of a channel order again, after the store has cancelled one of its own
+/// shipments of that order.
 pub(crate) fn reconcile(context: &mut Context<'_>, id: OrderId, extras: &mut OrderExtras) {
     let mut now = extras.clone();
     let plan = stock::plan(context, extras, &mut now);
@@ -113,7 +119,7 @@ pub(crate) fn reconcile(context: &mut Context<'_>, id: OrderId, extras: &mut Ord
     }
 }
 
-/// An order before its first version.
+/// The initial state of a channel order, before its first reported version is applied.
 fn unreported(context: &Context<'_>, report: &ChannelReport) -> OrderExtras {
     let mut terms = Terms::new();
     terms.reference = Some(report.number.clone());
@@ -134,13 +140,14 @@ fn conflict(fault: WarehouseFault, version: u64) -> Outcome {
     Outcome::WarehouseRefused(refusal)
 }
 
-/// Whether a repeated version gives a line its item or its id.
+/// Whether a repeated report of the stored version changes the matched item or the id of any line.
 fn has_new_matches(context: &Context<'_>, report: &ChannelReport, known: &ChannelOrder) -> bool {
     let differ = |(new, old): (&MatchedLine, &MatchedLine)| new.item != old.item || new.reported.id != old.reported.id;
     matched(context.view, &report.lines, known).iter().zip(&known.lines).any(differ)
 }
 
-/// Whether a report says what the stored one has said. It may add ids, as a connector does after its upgrade.
+/// Whether `report` has the same content as the stored version of the order. The report may add line ids, as a
+/// connector does after it is upgraded.
 fn is_repeat(context: &Context<'_>, report: &ChannelReport, extras: &OrderExtras) -> bool {
     let shop = &context.selling.shop;
     let order = &extras.stored_report().order;
@@ -160,7 +167,8 @@ fn is_repeat(context: &Context<'_>, report: &ChannelReport, extras: &OrderExtras
         && (report.currency.is_none() || report.currency == extras.currency_era.and_then(|era| code_of(shop, era)))
 }
 
-/// The order with this version, and still with the sources of the last. Adds its currency to `shop` if that is new.
+/// Builds the order's state for the reported version. The stock sources are still those of the previous version. Adds
+/// the report's currency to `shop` if the currency is new.
 fn next_version(
     context: &Context<'_>,
     shop: &mut Shop,
@@ -170,7 +178,8 @@ fn next_version(
     let mut now = before.clone();
     let stored = now.report.as_deref_mut().expect("it has a report");
     let other_currency = conflict(WarehouseFault::OtherCurrency, stored.order.version);
-    let era = match (&report.currency, before.currency_era.filter(|_| stored.has_sales)) {
+    let fixed_era = if stored.has_sales { before.currency_era } else { None };
+    let era = match (&report.currency, fixed_era) {
         (Some(code), Some(era)) if code_of(shop, era).is_some_and(|known| known != *code) => {
             return Err(other_currency);
         }
@@ -178,10 +187,10 @@ fn next_version(
         (Some(code), None) => era_for(shop, code).ok_or(Outcome::TooLarge)?,
         (None, None) => present_era(shop),
     };
-    // A cancellation takes back what earlier versions have sold, so its own amounts need not make sense.
+    // A cancellation takes back what earlier versions have sold, so the amounts in the cancellation are not validated.
     let is_cancellation = report.cancelled && context.has(Feature::UnpricedCancellations);
     let lacks_prices = report.lines.iter().any(|line| !has_price(line)) && !(is_cancellation && stored.has_sales);
-    // The items' own prices are in the shop's currency.
+    // A line without a price uses the item's price, which is only valid in the shop's currency.
     if lacks_prices && code_of(shop, era) != shop.currency {
         return Err(other_currency);
     }
@@ -207,26 +216,23 @@ fn next_version(
     now.currency_era = Some(era);
     now.cancelled = report.cancelled;
     money::update_basket(context.view, &mut now)?;
-    // The first name of an item stays, as in any order. Those of removed lines go, unless the store has shipped them.
+    // An item keeps the SKU and options that were first recorded, as in any order. They are dropped when the item's
+    // line is removed, unless the order still has a stock source for the item, such as a shipment by the store.
     let is_kept = |item_number: ItemNumber| {
         items.iter().any(|line| line.item_number == item_number)
             || before.sources.iter().any(|one| one.item_number == item_number)
     };
-    now.skus = BTreeMap::from_iter(context.skus_of(&items).into_iter().chain(now.skus))
-        .into_iter()
-        .filter(|(item, _)| is_kept(*item))
-        .collect();
-    now.options = BTreeMap::from_iter(context.options_of(&items).into_iter().chain(now.options))
-        .into_iter()
-        .filter(|(item, _)| is_kept(*item))
-        .collect();
+    let skus = BTreeMap::from_iter(context.skus_of(&items).into_iter().chain(now.skus));
+    now.skus = skus.into_iter().filter(|(item, _)| is_kept(*item)).collect();
+    let options = BTreeMap::from_iter(context.options_of(&items).into_iter().chain(now.options));
+    now.options = options.into_iter().filter(|(item, _)| is_kept(*item)).collect();
     if !now.erased && report.customer.is_some() {
         now.buyer.customer.clone_from(&report.customer);
     }
     Ok(now)
 }
 
-/// No limit refuses the order, but its units count towards its customer's.
+/// Updates the units that count towards the customer's purchase limits. A limit never refuses a channel order.
 fn count_for_limits(
     context: &mut Context<'_>,
     version: Version,
@@ -239,8 +245,8 @@ fn count_for_limits(
     let counted: Units = lines::limited_units(now).iter().copied().filter(is_counted).collect();
     context.add_units(now.buyer.customer.as_deref(), &counted)?;
     context.note_overtaking(now.buyer.customer.as_deref(), &counted)?;
-    if let Some(former) = before.buyer.customer.clone().filter(|_| before.buyer != now.buyer) {
-        context.changes.erased.push((former, version));
+    if before.buyer != now.buyer {
+        context.changes.erased.extend(before.buyer.customer.clone().map(|former| (former, version)));
     }
     Ok(())
 }

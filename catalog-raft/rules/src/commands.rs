@@ -1,4 +1,4 @@
-//! Which rule executes which command.
+//! Dispatches each command to the rule that executes it.
 
 use std::{io, sync::Arc};
 
@@ -22,13 +22,14 @@ use crate::{
     webhooks,
 };
 
-/// Executes a command that was not executed before. `body` is the command's.
+/// Executes a command that is not a duplicate. `body` must be the canonical form of the command's action.
 pub(super) fn execute(context: &mut Context<'_>, command: &Command, body: &Body) -> io::Result<Outcome> {
     let reason = reason_of(&command.action);
     if reason.is_some_and(|reason| !(1..=MAX_REASON).contains(&reason.chars().count())) {
         return Ok(Outcome::Invalid);
     }
-    // No token has a longer name, and pages of the journal must fit into a frame.
+    // Drop an overlong token name: no real token has such a name, and a page of the journal must fit into a network
+    // frame.
     context.changes.by = command.by.clone().filter(|by| by.chars().count() <= MAX_REASON);
     context.changes.reason = reason.cloned();
     let decided = decide(context, command, body);
@@ -53,7 +54,7 @@ fn reason_of(action: &Action) -> Option<&Arc<str>> {
     }
 }
 
-/// The same action by number, if it names its item by SKU.
+/// If `action` identifies its item by SKU, returns a copy that uses the item number instead.
 fn with_item_number(context: &Context<'_>, action: &Action) -> Result<Option<Action>, Outcome> {
     let Some(sku) = action.item_sku() else { return Ok(None) };
     let mut action = action.clone();

@@ -1,4 +1,4 @@
-//! What the rules of the commands work on.
+//! The state that the rules read and change while a command is executed.
 
 use std::{io, sync::Arc};
 
@@ -16,7 +16,7 @@ use crate::{
     selling::Selling,
 };
 
-/// The catalogue while a command is executed.
+/// Mutable access to the catalogue while a command is executed.
 pub(super) struct Context<'a> {
     pub view: &'a mut View,
     pub selling: &'a mut Selling,
@@ -24,13 +24,13 @@ pub(super) struct Context<'a> {
     pub ledger: &'a dyn Ledger,
 }
 
-/// Why a rule ends early.
+/// Why a rule returns early: a refusal, or a storage error.
 #[derive(Debug)]
 #[allow(clippy::large_enum_variant, reason = "nearly every value is the large one")]
 pub(super) enum Stop {
-    /// The command is refused. It must not have changed anything.
+    /// The command is refused. The rule must not have changed any state.
     Refused(Outcome),
-    /// The disk cannot be read.
+    /// Reading from the disk failed.
     Disk(io::Error),
 }
 
@@ -47,26 +47,28 @@ impl From<io::Error> for Stop {
 }
 
 impl Context<'_> {
-    /// Whether the level of the entry has a feature.
+    /// Whether the feature level of the current log entry includes `feature`.
     #[inline(always)]
     pub fn has(&self, feature: Feature) -> bool {
         self.changes.level.has(feature)
     }
 
-    /// Gives a live item the version of the present change, which writes its row and tells watchers.
+    /// Sets a live item's version to that of the current command, so that the item's row is written and watchers are
+    /// notified.
     pub fn renew_version(&mut self, item_number: ItemNumber) {
         if let Some(item) = self.view.set_version(item_number, self.changes.version) {
             self.changes.note_change(item);
         }
     }
 
-    /// The same, for an item that may still lack its opening entry in the journal.
+    /// Like [`Context::renew_version`], but first writes the item's opening balance to the journal if that is still
+    /// missing.
     pub fn touch(&mut self, item_number: ItemNumber) {
         self.ensure_opening(item_number);
         self.renew_version(item_number);
     }
 
-    /// The order with this id, also one that this entry has placed.
+    /// Looks up an order by id, including the orders that the current log entry has placed.
     pub fn order(&self, id: OrderId) -> io::Result<Option<Arc<Order>>> {
         match self.changes.placed.iter().rev().find(|order| order.id == id) {
             Some(order) => Ok(Some(order.clone())),
@@ -74,13 +76,13 @@ impl Context<'_> {
         }
     }
 
-    /// What is known of an order besides its lines.
+    /// The order's stored data other than its lines, such as its buyer and its returns.
     pub fn extras(&self, order: &Order) -> io::Result<OrderExtras> {
         let extras = self.changes.selling.read(Table::OrderExtras, &version_key(order.version), self.ledger)?;
         Ok(extras.unwrap_or_default())
     }
 
-    /// The order that a hold has become.
+    /// The order that was created by buying the hold with this id, if any.
     pub fn order_of_hold(&self, hold: OrderId) -> io::Result<Option<OrderDetails>> {
         let Some(order) = self.order(hold)? else { return Ok(None) };
         let extras = self.extras(&order)?;

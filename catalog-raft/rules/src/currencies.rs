@@ -1,9 +1,9 @@
-//! Which currency a price is in.
+//! Determines the currency of a price.
 //!
-//! The shop keeps the changes that ended its earlier currencies. They cut the log into eras, so an order needs no mark of its own:
-//! its version tells its era. Only an order or a hold whose prices are from an earlier era stores that. An era without a currency
-//! lasts until the next one ends, so what was priced in it takes that one. Each other currency of a channel's orders has an era
-//! of its own, which no version belongs to.
+//! The shop records the version at which each of its former currencies ended. These versions divide the log into eras,
+//! so an order's version identifies its currency. An order or hold stores an era explicitly (a "mark") only if its
+//! prices come from an earlier era. Prices set while the shop had no currency take the first currency that was set
+//! afterwards. Each foreign currency of channel orders has its own era, to which no version belongs.
 
 use std::sync::Arc;
 
@@ -12,18 +12,20 @@ use catalog_model::{
     v2::{MAX_FOREIGN_CURRENCIES, Shop},
 };
 
-/// A position in [`Shop::former_currencies`], or their number for the present currency.
+/// Identifies a currency of the shop: an index into [`Shop::former_currencies`], or the length of that list for the
+/// current currency. Foreign currencies start at `FIRST_FOREIGN`.
 pub type Era = u16;
 
-/// The era of the first of [`Shop::foreign_currencies`].
+/// The `Era` value of the first entry in [`Shop::foreign_currencies`].
 const FIRST_FOREIGN: Era = 1 << 15;
 
-/// The shop's own eras, oldest first, after those of other currencies.
+/// All currency eras: first those of foreign currencies, then the shop's own from the oldest to the current.
 pub(crate) fn all_eras(shop: &Shop) -> impl Iterator<Item = Era> + use<> {
     (FIRST_FOREIGN..FIRST_FOREIGN + shop.foreign_currencies.len() as Era).chain(0..=present_era(shop))
 }
 
-/// The era of a price in this currency now. Adds the currency to `shop` if it is new. `None` if there is no room for it.
+/// The era for a new price in the currency `code`. Adds an unknown currency to the shop's foreign currencies. Returns
+/// `None` if that list is full.
 pub(crate) fn era_for(shop: &mut Shop, code: &Arc<str>) -> Option<Era> {
     if shop.currency.as_ref() == Some(code) {
         return Some(present_era(shop));
@@ -35,7 +37,7 @@ pub(crate) fn era_for(shop: &mut Shop, code: &Arc<str>) -> Option<Era> {
     foreign.iter().position(|other| other == code).map(|at| FIRST_FOREIGN + at as Era)
 }
 
-/// The era of a change.
+/// The currency era that was current at `version`.
 pub(crate) fn era_at(shop: &Shop, version: Version) -> Era {
     shop.former_currencies.partition_point(|(until, _)| *until < version) as Era
 }
@@ -44,7 +46,7 @@ pub(crate) fn present_era(shop: &Shop) -> Era {
     shop.former_currencies.len() as Era
 }
 
-/// The currency of an era.
+/// The currency code of `era`, or `None` if the shop has no currency.
 pub(crate) fn code_of(shop: &Shop, era: Era) -> Option<Arc<str>> {
     if let Some(at) = era.checked_sub(FIRST_FOREIGN) {
         return shop.foreign_currencies.get(usize::from(at)).cloned();
@@ -52,12 +54,14 @@ pub(crate) fn code_of(shop: &Shop, era: Era) -> Option<Arc<str>> {
     shop.former_currencies.get(usize::from(era)).map(|(_, code)| code).or(shop.currency.as_ref()).cloned()
 }
 
-/// The currency of what was made at `version`, with its mark if it has one.
+/// The currency of an order or hold that was created at `version`. `mark` is its explicitly stored era, which takes
+/// precedence.
 pub(crate) fn currency_of(shop: &Shop, version: Version, mark: Option<Era>) -> Option<Arc<str>> {
     code_of(shop, mark.unwrap_or_else(|| era_at(shop, version)))
 }
 
-/// The mark for what takes over, now, the prices of something that was made at `version` with `mark`.
+/// The era to store with a new record that inherits the prices of an older record, which has `version` and the stored
+/// era `mark`. Returns `None` if those prices are in the current currency.
 pub(crate) fn inherited_mark(shop: &Shop, version: Version, mark: Option<Era>) -> Option<Era> {
     Some(mark.unwrap_or_else(|| era_at(shop, version))).filter(|era| *era != present_era(shop))
 }

@@ -1,22 +1,24 @@
-//! A sorted map for many small entries, whose clones take constant time.
+//! A sorted map for many small entries that can be cloned in constant time.
 //!
-//! The nodes of an [`imbl::OrdMap`] have a fixed size, and keys that arrive in order, as in an import, leave each half empty.
-//! This is a B+ tree whose nodes are no larger than their entries. So small nodes need not be merged, and only empty ones are
-//! removed. A change copies the nodes on its path that a clone shares.
+//! The nodes of an [`imbl::OrdMap`] have a fixed size, and keys that arrive in order, as in an import, leave each node
+//! half empty. This map is a B+ tree whose nodes allocate only as much as their entries need. Small nodes therefore
+//! need not be merged, and only empty nodes are removed. A change copies the nodes on its path that are shared with a
+//! clone.
 
 use std::{borrow::Borrow, slice, sync::Arc};
 
-/// The most entries of a node. Tests have few entries, and need several levels.
+/// The maximum number of entries in a node. It is small in tests, so that few entries make a tree of several levels.
 const MAX_NODE: usize = if cfg!(test) { 4 } else { 64 };
 
 #[derive(Debug, Clone)]
 pub(crate) struct DenseMap<K, V>(Arc<Node<K, V>>);
 
-/// Only a leaf that is the root can be empty.
+/// A node of the B+ tree. No node is empty, except for a root that is a leaf.
 #[derive(Debug, Clone)]
 enum Node<K, V> {
     Leaf(Vec<(K, V)>),
-    /// Each child has the keys from its own up to that of the next. The first has all smaller keys too.
+    /// Each child holds the keys from its own key up to the next child's key. The first child also holds all smaller
+    /// keys.
     Branch(Vec<(K, DenseMap<K, V>)>),
 }
 
@@ -27,7 +29,7 @@ impl<K, V> Default for DenseMap<K, V> {
 }
 
 impl<K: Ord + Clone, V: Clone> DenseMap<K, V> {
-    /// The map of entries with distinct keys.
+    /// Builds a map from `entries`, whose keys must be distinct.
     pub fn of(entries: &[(K, V)]) -> Self {
         let mut map = Self::default();
         entries.iter().cloned().for_each(|(key, value)| map.insert(key, value));
@@ -91,13 +93,14 @@ impl<K: Ord + Clone, V: Clone> DenseMap<K, V> {
     /// Adds an entry whose key is not in the map.
     pub fn insert(&mut self, key: K, value: V) {
         if let Some(upper) = self.insert_below(key, value) {
-            // The key of a first child is never read.
+            // The key stored with a branch's first child is never read, so any key will do.
             let lower = (upper.0.clone(), self.clone());
             self.0 = Arc::new(Node::Branch(vec![lower, upper]));
         }
     }
 
-    /// Returns the upper half of this node, if it had to be split.
+    /// Inserts an entry into this subtree. If this node had to be split, returns its upper half and that half's first
+    /// key.
     fn insert_below(&mut self, key: K, value: V) -> Option<(K, Self)> {
         match Arc::make_mut(&mut self.0) {
             Node::Leaf(entries) => {
@@ -147,7 +150,7 @@ fn child_of<K: Borrow<Q>, V, Q: Ord + ?Sized>(children: &[(K, V)], key: &Q) -> u
     children[1..].partition_point(|(start, _)| start.borrow() <= key)
 }
 
-/// Inserts an entry, and takes out the upper half if there are too many then.
+/// Inserts `entry` at index `at`. If that makes more than `MAX_NODE` entries, splits off and returns the upper half.
 fn insert_or_split<T>(entries: &mut Vec<T>, at: usize, entry: T) -> Option<Vec<T>> {
     entries.reserve_exact(1);
     entries.insert(at, entry);

@@ -1,4 +1,4 @@
-//! What the entry being applied has done so far: one change for each item, even if several commands touched it.
+//! Collects the changes made by the log entry being applied. Several changes to one item are merged into one.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -17,44 +17,44 @@ pub(super) struct EntryChanges {
     pub version: Version,
     pub time_ms: u64,
     pub level: Level,
-    /// Items whose first change in this entry was a sale. Most entries change no others.
+    /// The items whose first change in this log entry was a sale. Most log entries change no other items.
     sold: Vec<ItemNumber>,
-    /// Items that were changed by something else than an order.
+    /// The items that were changed by anything other than a sale, each with its earlier state.
     rewritten: Vec<(ItemNumber, Before)>,
     pub placed: Vec<Arc<Order>>,
     pub notes: Vec<(usize, Notes)>,
-    /// Records for the dedup window of commands that placed no order, each with its `n`.
+    /// The deduplication records of commands that placed no order, each with the `n` of the command's version.
     pub others: Vec<(u32, DedupRecord)>,
-    /// Records to keep for a day, each with its `n`.
+    /// The deduplication records to store for a day, each with the `n` of the command's version.
     pub idempotency_keys: Vec<(u32, DedupRecord)>,
     pub rows: Vec<RowWrite>,
-    /// Rows of holds, limits and the like.
+    /// The changed rows of holds, purchase limits, waiting lists and other selling state.
     pub selling: SellingRows,
-    /// The items of the live holds and of the places among them, before or after the change.
+    /// The items that occur in a changed live hold or waiting-list entry, before or after the change.
     pub reserved: Vec<ItemNumber>,
-    /// Holds that ended because their time was over.
+    /// The number of holds that expired in this log entry.
     pub ended_holds: u64,
-    /// The token's name and the reason of the command being executed.
+    /// The name of the token that sent the current command.
     pub by: Option<Arc<str>>,
     pub reason: Option<Arc<str>>,
-    /// What its rule has noted for the sender.
+    /// The notes that the current command's rule has collected for the response.
     pub noted: Notes,
     pub unsettled: Unsettled,
-    /// How many of `placed` are channels' orders, which have no lines there.
+    /// The number of channel orders in `placed`, where they are stored without lines.
     pub channel_orders: u64,
     pub journal: BTreeMap<Version, JournalRow>,
-    /// The lists that have changed, as they were before the entry.
+    /// The changed waiting lists, each in its state before this log entry.
     pub lists: BTreeMap<ItemNumber, StoredList>,
     pub waiting: WaitingCounts,
     pub erased: Vec<(Arc<str>, Version)>,
     pub paused: Vec<ItemNumber>,
-    /// The orders that have begun, or ceased, to have units left to ship.
+    /// The orders that gained (true) or lost (false) the status of having unshipped units.
     pub unshipped: BTreeMap<Version, bool>,
 }
 
-/// The state of an item before the entry, and how it was withdrawn if it was.
+/// An item's state before the current log entry, and its withdrawal if the entry withdrew the item.
 pub(super) struct Before {
-    /// `None` if the item did not exist.
+    /// The item's topic before the log entry, or `None` if the item did not exist.
     pub topic: Option<Arc<str>>,
     /// The version of the withdrawal, and the item's topic just before it.
     pub withdrawn: Option<(Version, Arc<str>)>,
@@ -62,82 +62,81 @@ pub(super) struct Before {
 
 impl EntryChanges {
     pub fn new(index: Revision, time_ms: u64, level: Level) -> Self {
-        let version = Version { revision: index, n: 0 };
-        let (sold, rewritten, placed, others, idempotency_keys, rows, selling) = Default::default();
-        let (by, reason, journal, lists, waiting, erased, paused, unshipped) = Default::default();
         Self {
-            version,
+            version: Version { revision: index, n: 0 },
             time_ms,
             level,
-            sold,
-            rewritten,
-            placed,
+            sold: Vec::new(),
+            rewritten: Vec::new(),
+            placed: Vec::new(),
             notes: Vec::new(),
             noted: Notes::default(),
             unsettled: Unsettled::default(),
             channel_orders: 0,
-            others,
-            idempotency_keys,
-            rows,
-            selling,
+            others: Vec::new(),
+            idempotency_keys: Vec::new(),
+            rows: Vec::new(),
+            selling: SellingRows::default(),
             reserved: Vec::new(),
             ended_holds: 0,
-            by,
-            reason,
-            journal,
-            lists,
-            waiting,
-            erased,
-            paused,
-            unshipped,
+            by: None,
+            reason: None,
+            journal: BTreeMap::new(),
+            lists: BTreeMap::new(),
+            waiting: WaitingCounts::default(),
+            erased: Vec::new(),
+            paused: Vec::new(),
+            unshipped: BTreeMap::new(),
         }
     }
 
-    /// Tells the sender of the present command of committed units, if there are any.
+    /// Adds a note to the current command's response that `quantity` units of the item are committed (sold but not
+    /// shipped). Does nothing if `quantity` is 0.
     pub fn note_committed(&mut self, item_number: ItemNumber, quantity: u64) {
         self.noted.committed.extend((quantity > 0).then_some(Line { item_number, quantity }));
     }
 
-    /// Notes that an item was added.
+    /// Records that an item was added.
     pub fn added(&mut self, item_number: ItemNumber) {
         self.rewritten.push((item_number, Before { topic: None, withdrawn: None }));
     }
 
-    /// Notes that `item` is about to be changed by something else than an order.
+    /// Records that `item` is about to be changed by anything other than a sale.
     pub fn note_change(&mut self, item: &Item) {
         self.rewritten.push((item.item_number, Before { topic: Some(item.topic.clone()), withdrawn: None }));
     }
 
-    /// Notes that an order is about to take stock of `item`.
+    /// Records that an order is about to take stock of `item`.
     pub fn sells(&mut self, item: &Item) {
-        // An item that this entry has already changed is already noted.
+        // Skip an item that this log entry has already changed: it is already recorded.
         if item.version.revision != self.version.revision {
             self.sold.push(item.item_number);
         }
     }
 
-    /// Notes that `item` is about to be withdrawn.
+    /// Records that `item` is about to be withdrawn.
     pub fn withdraws(&mut self, item: &Item) {
         let withdrawn = Some((self.version, item.topic.clone()));
         self.rewritten.push((item.item_number, Before { topic: Some(item.topic.clone()), withdrawn }));
     }
 
-    /// The items whose first change so far was a sale.
+    /// The items whose first change in this log entry was a sale.
     pub fn sold(&self) -> impl Iterator<Item = ItemNumber> {
         self.sold.iter().copied()
     }
 
-    /// The items that were changed by something else than an order so far, some of them more than once.
+    /// The items that this log entry has changed by anything other than a sale. May contain duplicates.
     pub fn rewritten(&self) -> impl Iterator<Item = ItemNumber> {
         self.rewritten.iter().map(|(item_number, _)| *item_number)
     }
 
-    /// All items that were changed, and those of them that were changed by something else than orders. Both lists are sorted
-    /// by number and have each item once.
+    /// Takes the list of all changed items, and the list of the items that were changed by anything other than a sale.
+    /// Both lists are sorted by item number and have no duplicates.
     pub fn take_touched(&mut self) -> (Vec<ItemNumber>, Vec<(ItemNumber, Before)>) {
         let mut rewritten = std::mem::take(&mut self.rewritten);
         rewritten.sort_by_key(|(item_number, _)| *item_number);
-        // The first note has the topic before the entry, since orders change no topic. A withdrawal can only be the last.
+        // Merge each item's records. The first record has the topic from before the log entry, because sales change no
+        // topic. Only the last record can be a withdrawal.
         rewritten.dedup_by(|(item_number, later), (same, first)| {
             let is_same = item_number == same;
             if is_same {

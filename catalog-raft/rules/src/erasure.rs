@@ -1,4 +1,4 @@
-//! Removes customers and notes from orders, holds and places. Amounts stay.
+//! Erases customer ids and notes from orders, holds and waiting-list entries. Amounts are kept.
 
 use std::io;
 
@@ -13,7 +13,8 @@ use crate::{
     rows::{OrderExtras, StoredHold, StoredPlace, Table, version_key},
 };
 
-/// Erases whatever has each id now: since the sender looked, a place may have become a hold, and a hold an order.
+/// Erases the personal data of whichever order, hold or waiting-list entry has each id. The kind may have changed since
+/// the sender looked it up: a waiting-list entry can become a hold, and a hold an order.
 pub(crate) fn erase(context: &mut Context<'_>, erasure: &Erasure) -> Result<Outcome, Stop> {
     if erasure.ids.len() > MAX_ERASED_IDS {
         return Err(Outcome::Invalid.into());
@@ -28,7 +29,8 @@ pub(crate) fn erase(context: &mut Context<'_>, erasure: &Erasure) -> Result<Outc
     Ok(Outcome::Erased { orders, holds })
 }
 
-/// Has replicas rewrite their files again if a retry has brought an erased name back into the log.
+/// Requests another scrub, in which replicas rewrite their files, if a retried command has brought erased personal data
+/// back into the log.
 pub(crate) fn note_retry(context: &mut Context<'_>, command: &Command, outcome: &Outcome) -> io::Result<()> {
     let is_erased = match (&command.action, outcome) {
         (Action::Buy(_), Outcome::Placed(order)) => order.erased,
@@ -51,7 +53,7 @@ pub(crate) fn note_retry(context: &mut Context<'_>, command: &Command, outcome: 
     Ok(())
 }
 
-/// Returns whether there was anything to erase.
+/// Erases the buyer of the hold or waiting-list entry with this id. Returns whether there was anything to erase.
 pub(crate) fn erase_hold_or_place(context: &mut Context<'_>, id: OrderId) -> io::Result<bool> {
     Ok(erase_place(context, id) || erase_hold(context, id)?)
 }
@@ -61,7 +63,8 @@ fn erase_place(context: &mut Context<'_>, id: OrderId) -> bool {
     let Some(place) = place.cloned() else { return false };
     let erased = context.has(Feature::ErasureEndsPlaces);
     context.put_place(id, Some(StoredPlace { buyer: Buyer::default(), erased, ..place }));
-    // Without its name the place would not keep its customer from joining again, and from getting twice the limit.
+    // End the waiting-list entry. Without its customer id, it would not stop the customer from joining again and
+    // getting twice the purchase limit.
     if erased && place.state == HoldState::Waiting {
         context.leave(id);
     }
@@ -72,7 +75,8 @@ fn erase_hold(context: &mut Context<'_>, id: OrderId) -> io::Result<bool> {
     let hold = context.selling.holds.get(id).filter(|hold| hold.buyer != Buyer::default());
     let Some(hold) = hold.cloned() else { return Ok(false) };
     if !hold.has_ended {
-        // Without the name, its end could not give the units back to the customer's limit.
+        // Remove the held units from the customer's purchase limit now. Without the customer id, that cannot be done
+        // when the hold ends.
         context.remove_held_units(&hold)?;
     }
     context.put_hold(id, Some(StoredHold { buyer: Buyer::default(), erased: true, ..hold }));
@@ -85,16 +89,20 @@ fn erase_order(context: &mut Context<'_>, id: OrderId) -> io::Result<bool> {
     Ok(erase_extras(context, order.version, extras))
 }
 
-/// Erases the order that has these extras. Returns whether there was anything to erase.
+/// Erases the personal data in `before`, the extras of the order at version `order`. Returns whether there was anything
+/// to erase.
 pub(crate) fn erase_extras(context: &mut Context<'_>, order: Version, before: OrderExtras) -> bool {
     let mut now = OrderExtras { buyer: Buyer::default(), ..before.clone() };
-    if let Some(report) = now.report.as_deref_mut().filter(|_| context.has(Feature::ErasedTitles)) {
+    if context.has(Feature::ErasedTitles)
+        && let Some(report) = &mut now.report
+    {
         report.order.erase_titles();
     }
     if now == before {
         return false;
     }
-    // The fingerprint is a hash of the name. The mark also keeps the row from being the default, which is never stored.
+    // The fingerprint is a hash that covers the customer id, so erase it too. Setting `erased` also keeps the row from
+    // equalling the default value, which is never stored.
     now.fingerprint = None;
     now.erased = true;
     context.changes.selling.change(Table::OrderExtras, &version_key(order), Some(&before), Some(&now));

@@ -1,4 +1,4 @@
-//! Holds: units that are kept for a customer who is about to pay.
+//! Holds: units that are reserved for a customer who is about to pay.
 
 pub(crate) mod by_token;
 pub(crate) mod held_stock;

@@ -1,4 +1,4 @@
-//! Makes a repeated command take effect once.
+//! Ensures that a repeated command takes effect only once.
 
 mod answer;
 pub(crate) mod body;

@@ -1,4 +1,4 @@
-//! Items: their rules, their stock, and how they are kept in memory.
+//! Items: their rules, their stock, and their representation in memory.
 
 mod changes;
 pub(crate) mod count;

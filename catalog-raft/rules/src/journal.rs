@@ -1,7 +1,9 @@
-//! Writes the journal, so that the `on_hand_change`s of each item add up to its units on hand, in all and at each location.
+//! Writes the journal, so that each item's `on_hand_change` values add up to its units on hand, in total and per
+//! location.
 //!
-//! An item that is older than the journal gets one opening entry: before its first change, or when a sweep over all items reaches
-//! it. No mark is stored for it. An item has its opening if the sweep has passed it, or if its version is from the journal's time.
+//! An item that is older than the journal gets one opening entry with its balance: before its first change, or when a
+//! background sweep over all items reaches it. No flag is stored for this. An item has its opening entry if the sweep
+//! has passed it, or if it has changed since the journal began.
 
 use catalog_model::{
     Item, ItemNumber, OrderId,
@@ -21,7 +23,7 @@ impl JournalStart {
     }
 }
 
-/// Adds a change at a location to a line.
+/// Adds a change of the units on hand at the location `code` to a journal line.
 pub(crate) fn add_change(line: &mut JournalLine, code: &LocationCode, change: i64) {
     line.on_hand_change += change;
     match line.locations.iter_mut().find(|(other, _)| other == code) {
@@ -30,18 +32,18 @@ pub(crate) fn add_change(line: &mut JournalLine, code: &LocationCode, change: i6
     }
 }
 
-/// Makes a line concern a location, even if the units on hand there stay the same.
+/// Lists the location `code` on a journal line, even if the units on hand there do not change.
 pub(crate) fn name_location(line: &mut JournalLine, code: &LocationCode) {
     add_change(line, code, 0);
 }
 
-/// Whether the lines of such an entry can stand for movements.
+/// Whether the lines of a journal entry of this kind can record stock movements.
 pub(crate) fn changes_stock(kind: EntryKind) -> bool {
     use EntryKind::{Correction, ItemShipping, Opening, Price, Refund, Warning};
     !matches!(kind, Opening | Price | ItemShipping | Refund | Correction | Warning)
 }
 
-/// Divides the changes of an item's stock among its rows, none of which gets more than its units.
+/// Distributes the stock changes in `whole` over one item's journal `rows`. No row gets more than its own quantity.
 pub(crate) fn share_changes(whole: &JournalLine, rows: &mut [JournalLine]) {
     let take = |left: &mut i64, most: i64| {
         let taken = (*left).clamp(-most, most);
@@ -60,21 +62,24 @@ pub(crate) fn share_changes(whole: &JournalLine, rows: &mut [JournalLine]) {
                 add_change(row, code, change);
             }
         }
-        // A row without a location would be read as one at main.
-        if let Some((code, _)) = whole.locations.last().filter(|_| row.locations.is_empty()) {
+        // Give every row a location, or readers would attribute the row to `main`.
+        if row.locations.is_empty()
+            && let Some((code, _)) = whole.locations.last()
+        {
             name_location(row, code);
         }
     }
 }
 
 impl Context<'_> {
-    /// Adds an entry for the present command.
+    /// Adds a journal entry for the current command. Does nothing at feature levels without a journal.
     pub fn journal(&mut self, kind: EntryKind, order: Option<OrderId>, mut lines: Vec<JournalLine>) {
         let changes = &mut *self.changes;
         if !changes.level.has(Feature::Journal) {
             return;
         }
-        // Main alone is not stored, so a shop without locations has the rows of earlier levels.
+        // Omit the locations if there is only `main`, so that a shop without locations writes the same rows as at
+        // earlier feature levels.
         let of_stock = lines.iter_mut().filter(|line| line.warning.is_none());
         for line in of_stock.filter(|line| line.locations.iter().all(|(code, _)| **code == *MAIN)) {
             line.locations = Vec::new();
@@ -88,7 +93,7 @@ impl Context<'_> {
         row.entries.push(StoredEntry { kind, order, lines });
     }
 
-    /// Adds an entry if a live item no longer costs `previous`.
+    /// Adds a price entry to the journal if the live item's price differs from `previous`.
     pub fn journal_price(&mut self, item_number: ItemNumber, previous: u64) {
         let mut line = self.journal_line(item_number);
         if line.unit_cost != previous {
@@ -97,18 +102,18 @@ impl Context<'_> {
         }
     }
 
-    /// Adds the title and the options of an item to the entry of its withdrawal, for reports.
+    /// Adds an item's title and options to the journal entry of its withdrawal, so that reports can still name the
+    /// item.
     pub fn journal_last_name(&mut self, item: &Item) {
         let options = self.view.profiles.get(item.item_number).map(|profile| profile.options.unpack());
-        let changes = &mut *self.changes;
-        if let Some(row) =
-            changes.journal.get_mut(&changes.version).filter(|_| changes.level.has(Feature::WithdrawalDetails))
+        if self.has(Feature::WithdrawalDetails)
+            && let Some(row) = self.changes.journal.get_mut(&self.changes.version)
         {
             row.withdrawn = Some((item.title.clone(), options.unwrap_or_default()));
         }
     }
 
-    /// Adds an entry about a shipment.
+    /// Adds a journal entry for a shipment, with the shipment's id, reference and quantities by location.
     pub fn journal_shipment(
         &mut self,
         kind: EntryKind,
@@ -117,9 +122,10 @@ impl Context<'_> {
         mut lines: Vec<JournalLine>,
     ) {
         let has_records = self.has(Feature::ShipmentRecords);
-        for line in lines.iter_mut().filter(|_| has_records) {
+        let shipped = if has_records { &record.lines[..] } else { &[] };
+        for line in &mut lines {
             let item_number = line.item_number;
-            for units in record.lines.iter().filter(|units| units.item_number == item_number) {
+            for units in shipped.iter().filter(|units| units.item_number == item_number) {
                 name_location(line, &units.location);
                 line.quantities.push((units.location.clone(), units.quantity));
             }
@@ -131,7 +137,7 @@ impl Context<'_> {
         }
     }
 
-    /// A line about a live item, without a change.
+    /// A journal line for a live item, with its units on hand, price and SKU, and no stock change.
     pub fn journal_line(&self, item_number: ItemNumber) -> JournalLine {
         let cost = self.view.item(item_number).expect("the item is live").cost;
         let mut line = JournalLine::new(item_number, self.on_hand(item_number), 0, cost);
@@ -139,14 +145,14 @@ impl Context<'_> {
         line
     }
 
-    /// The free and the held units of an item, at all locations.
+    /// The sum of an item's free and held units over all locations. 0 for a kit.
     pub fn on_hand(&self, item_number: ItemNumber) -> u64 {
-        stock_of(self.view, self.selling, item_number)
-            .filter(|_| !self.view.is_kit(item_number))
-            .map_or(0, |stock| stock.available + stock.held + self.view.shelves.set_aside(item_number))
+        let stock = if self.view.is_kit(item_number) { None } else { stock_of(self.view, self.selling, item_number) };
+        stock.map_or(0, |stock| stock.available + stock.held + self.view.shelves.set_aside(item_number))
     }
 
-    /// Writes the item's opening entry if it lacks one. This must precede each change of an item or of its units on hand.
+    /// Writes the item's opening balance to the journal if that is still missing. Must be called before each change of
+    /// an item or of its units on hand.
     pub fn ensure_opening(&mut self, item_number: ItemNumber) {
         let start = &self.selling.journal;
         if start.opened_to.is_some() && self.view.item(item_number).is_some_and(|item| start.lacks_opening(item)) {
@@ -155,7 +161,7 @@ impl Context<'_> {
         }
     }
 
-    /// Moves the sweep on by at most `count` items.
+    /// Continues the background sweep that writes missing opening balances to the journal, for at most `count` items.
     pub fn sweep_openings(&mut self, count: usize) {
         let start = self.selling.journal;
         let Some(after) = start.opened_to else { return };

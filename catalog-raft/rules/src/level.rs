@@ -1,9 +1,9 @@
-//! The version of the rules by which an entry is applied.
+//! Feature levels: the versions of the rules by which log entries are applied.
 //!
-//! Each entry in the log names its level, and the rules and stored formats of a level never change: a new rule gets a
-//! new level. So a replica that applies an entry after an upgrade decides like those that applied it before. The group
-//! reaches a level only when all members know it. Until then a program of before the upgrade can read what is stored,
-//! so a replica can go back.
+//! Each log entry specifies its level, and the rules and stored formats of a level never change: a new rule gets a new
+//! level. So a replica that applies an entry after an upgrade decides like the replicas that applied it before. The
+//! group moves to a level only when all members support it. Until then the previous release can read the stored data,
+//! so a replica can be rolled back.
 
 mod features;
 
@@ -12,42 +12,49 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use self::features::Feature;
 
-/// The rules of an entry, by the number that is in the log. Append-only.
+/// A feature level: the version of the rules by which a log entry is applied. Levels are stored in the log, so variants
+/// may only be appended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Serialize, Deserialize)]
 #[repr(u8)]
 pub enum Level {
-    /// The commands of an entry are numbered from 0. An item without a number gets the greatest number plus one, and is
-    /// refused once the greatest possible number is taken.
+    /// The commands of a log entry are numbered from 0. An item added without a number gets the greatest number plus
+    /// one, and is refused once the greatest possible number is used.
     #[default]
     One = 1,
-    /// The commands of an entry are numbered from a value that its time determines. An item without a number gets one as long
-    /// as any is free.
+    /// The commands of a log entry are numbered from a value derived from the entry's time. An item added without a
+    /// number gets a number as long as any is free.
     Two = 2,
-    /// Outcomes of commands with client-chosen keys are remembered for a day, see `idempotency/keys.rs`.
+    /// The outcomes of commands with client-chosen idempotency keys are stored for a day: see `idempotency/keys.rs`.
     Three = 3,
-    /// Entries without commands may have a time, and each entry with one ends holds that are due, see `holds/rules.rs`.
+    /// Log entries without commands may have a timestamp, and every entry with a timestamp ends expired holds: see
+    /// `holds/rules.rs`.
     Four = 4,
-    /// The group has an id, which tells its replicas from those of before a restore.
+    /// The Raft group has an id, which distinguishes its replicas from replicas that predate a restore.
     Five = 5,
-    /// Entries have [`catalog_model::v2`] commands, and rows may have optional fields. Cancelled orders and released holds are
-    /// marked, ended holds are kept for three days, live holds count towards a new limit, and the store's time runs while it is idle.
+    /// Log entries contain [`catalog_model::v2`] commands, and rows may have optional fields. Cancelled orders and
+    /// released holds are marked as such. Ended holds are kept for three days. Live holds count towards a new purchase
+    /// limit. The store's time advances while the store is idle.
     Six = 6,
-    /// A pause keeps a waiting list and its opening, and a restore pauses sales. Orders keep their currency and options, and can go
-    /// ahead of a list. Erasure ends places. Versions tell which group made them. Shipments and locations. Subscriptions,
-    /// references, and prices of lines. A withdrawn item keeps its revision.
+    /// Pausing a sale preserves its waiting list and opening time, and a restore pauses sales. Orders store their
+    /// currency and options, and can bypass a waiting list. Erasure ends waiting-list entries. Versions identify the
+    /// Raft group that created them. A withdrawn item keeps its revision. Adds shipments, locations, webhooks, order
+    /// references and line prices.
     Seven = 7,
-    /// Shipments are records that can be corrected. Units that were sold untracked are ordinary ones once tracking starts. A return
-    /// leaves unshipped units where they are. A stocked location can stop selling.
+    /// Shipments are stored as records that can be corrected. Units sold while an item was untracked become ordinary
+    /// units once tracking starts. A return leaves unshipped units at their location. A location with stock can stop
+    /// selling.
     Eight = 8,
-    /// Owed and promised units, and orders of other channels. The shelf stays right while an item is untracked. A hold can shrink
-    /// while others wait, and a place outlasts the closing of the location that holds its units.
+    /// Adds owed and promised units, and orders from external channels. Shelf quantities stay correct while an item is
+    /// untracked. A hold can shrink while others wait. A waiting-list entry survives when the location that holds its
+    /// units stops selling.
     Nine = 9,
-    /// Baskets with exact amounts, returns by line, refunds, and kits. A channel's order keeps the units that have left,
-    /// and has corrections and warnings. Tracking an item accounts for all its shelves. Erasure by age. Holds and
-    /// places keep the name of their token.
+    /// Adds baskets with exact amounts, returns by line, refunds, kits and erasure by age. A channel order keeps its
+    /// shipped units, and can have corrections and warnings. Tracking an item accounts for all its shelves. Holds and
+    /// waiting-list entries store the name of their token.
     Ten = 10,
-    /// The journal has each location's shelf. Orders stay right when the tracking, the shipping or the parts of their
-    /// items change, and when an item is withdrawn. A return moves the share of an earlier refund.
+    /// The journal records each location's shelf quantity. Orders stay correct when the tracking, shipping or parts of
+    /// their items change, and when an item is withdrawn. A return moves its items' share of an earlier refund to the
+    /// other items.
     Eleven = 11,
 }
 
@@ -55,29 +62,18 @@ const _: () = assert!(Level::NEWEST as u8 == catalog_model::wire::NEWEST_LEVEL);
 
 impl Level {
     pub const NEWEST: Self = Self::Eleven;
-    /// The lowest level of new entries. All programs that can share a group know it.
+    /// The lowest feature level at which new log entries are written. Every release that can join the same Raft group
+    /// supports it.
     pub const LOWEST_WRITTEN: Self = Self::Four;
 
-    /// The level with this number, if this program knows it.
+    /// The feature level with this number, or `None` if this release does not support it.
     pub fn of(number: u8) -> Option<Self> {
-        [
-            Self::One,
-            Self::Two,
-            Self::Three,
-            Self::Four,
-            Self::Five,
-            Self::Six,
-            Self::Seven,
-            Self::Eight,
-            Self::Nine,
-            Self::Ten,
-            Self::Eleven,
-        ]
-        .into_iter()
-        .find(|level| *level as u8 == number)
+        use Level::{Eight, Eleven, Five, Four, Nine, One, Seven, Six, Ten, Three, Two};
+        let all = [One, Two, Three, Four, Five, Six, Seven, Eight, Nine, Ten, Eleven];
+        all.into_iter().find(|level| *level as u8 == number)
     }
 
-    /// The version of the storage format in which the state of a group of this level is kept.
+    /// The version of the storage format that a store at this feature level uses.
     pub const fn format(self) -> u32 {
         match self {
             Self::One | Self::Two | Self::Three | Self::Four => 5,
@@ -91,14 +87,15 @@ impl Level {
         }
     }
 
-    /// The `n` of the first command of an entry that was proposed at `time_ms` in `group`.
+    /// The `n` in the version of the first command of a log entry that was proposed at `time_ms` in the Raft group
+    /// `group`.
     ///
-    /// An entity tag consists of a revision and an `n`. In a store that is set up again, revisions start again at 1. Since `n`
-    /// depends on the group, or below level 7 on the time, no tag of the old store is valid in the new one.
+    /// An entity tag consists of a revision and an `n`. In a store that is set up again, revisions restart at 1. Since
+    /// `n` depends on the group (or, below level 7, on the time), no tag of the old store is valid in the new store.
     pub(super) fn first_n(self, time_ms: u64, group: u128) -> u32 {
         /// 2^64 divided by the golden ratio, which maps times close together to values far apart.
         const SPREAD: u64 = 0x9E37_79B9_7F4A_7C15;
-        // 31 bits, so that adding the number of commands cannot overflow.
+        // The result has 31 bits, so that adding the number of commands cannot overflow a `u32`.
         match self {
             Self::One => 0,
             Self::Two | Self::Three | Self::Four | Self::Five | Self::Six => {
@@ -109,9 +106,10 @@ impl Level {
     }
 }
 
-/// Whether `group` has made a version, at level 7 or later. Of two unrelated groups, one pair in 65,536 is mistaken.
+/// Whether the Raft group `group` created `version`. Valid from feature level 7. One in 65,536 pairs of unrelated
+/// groups gives a false positive.
 pub(crate) fn is_of_group(version: Version, group: u128) -> bool {
-    /// More than the commands and steps of any entry.
+    /// An upper bound on the number of commands and background steps in one log entry.
     const MAX_CHANGES: u32 = 1 << 15;
     group != 0 && version.n.wrapping_sub(Level::Seven.first_n(0, group)) < MAX_CHANGES
 }

@@ -1,13 +1,13 @@
-//! The pure state machine of the catalog: items, stock, orders, remembered commands, and search.
+//! The pure state machine of the catalog: items, stock, orders, duplicate detection, and search.
 //!
-//! [`Catalogue::apply`] executes the commands of one log entry and returns everything that follows from them as data: answers,
-//! rows to write, and an event for watchers. Nothing here knows tokio, openraft or RocksDB, reads a clock, or depends on
-//! chance. So replicas that apply the same log give the same answers, rows and hashes.
+//! [`Catalogue::apply`] executes the commands of one log entry and returns the results as data: answers, rows to write,
+//! and an event for watchers. This crate does not use tokio, openraft or RocksDB, reads no clock, and uses no
+//! randomness in its results. So replicas that apply the same log produce the same answers, rows and hashes.
 //!
-//! [`Restore`] makes a catalogue from stored rows. The rules are grouped by subject, in `items`, `orders`, `holds`, `waiting`,
-//! `sale`, `baskets`, `kits`, `warehouse`, `channels`, `webhooks`, `journal`, `retention` and `idempotency`.
-//! `commands` picks the rule, each rule works on a `Context`, `stock` alone moves units, and
-//! [`rows`] knows how its results are stored.
+//! [`Restore`] builds a catalogue from stored rows. The rules are grouped by subject, in `items`, `orders`, `holds`,
+//! `waiting`, `sale`, `baskets`, `kits`, `warehouse`, `channels`, `webhooks`, `journal`, `retention` and `idempotency`.
+//! `commands` dispatches each command to its rule, and each rule works on a `Context`. Only `stock` moves units.
+//! [`rows`] defines how the results are stored.
 
 // libFuzzer brings its own `main`.
 #![cfg_attr(all(test, feature = "libfuzzer"), no_main)]

@@ -43,9 +43,9 @@ impl MemoryStore {
         Self::at_level(Level::NEWEST)
     }
 
-    /// An empty store whose upgrade is not finished.
+    /// An empty store at an older feature level, as if its upgrade were not finished.
     pub fn at_level(level: Level) -> Self {
-        // With this id, the commands of an entry are numbered from 0, so tests can name versions.
+        // With group id 1, the commands of a log entry are numbered from 0, so tests can predict versions.
         Self { catalogue: Catalogue { group: 1, ..Catalogue::new() }, ledger: MemoryLedger::default(), level }
     }
 
@@ -53,7 +53,7 @@ impl MemoryStore {
         &self.catalogue
     }
 
-    /// Applies commands as the next entry, and refuses those above its level as a leader does.
+    /// Applies `commands` as the next log entry. Like a leader, refuses commands that need a higher feature level.
     pub fn submit(&mut self, time_ms: u64, commands: Vec<Command>) -> Applied {
         let applied = self.apply(time_ms, commands);
         while let Some(batch) = self.reports().next_batch().expect(INTACT) {
@@ -62,7 +62,8 @@ impl MemoryStore {
         applied
     }
 
-    /// Takes all steps of erasure by age that are due at `time_ms`, as a leader does. Returns what each entry did.
+    /// Runs all steps of erasure by age that are due at `time_ms`, as a leader does. Returns the result of each log
+    /// entry.
     pub fn erase_aged(&mut self, time_ms: u64) -> Vec<Applied> {
         let mut entries = Vec::new();
         while self.catalogue.is_erasure_due(time_ms) {
@@ -98,7 +99,7 @@ impl MemoryStore {
         Applied { answers: downgrade.complete(applied.answers, index), ..applied }
     }
 
-    /// Reads as a replica does, but in one part.
+    /// Answers a read as a replica does, but without splitting the response into chunks.
     #[deny(clippy::wildcard_enum_match_arm)]
     pub fn read(&self, scope: &ReadScope) -> Data {
         let Self { catalogue, ledger, .. } = self;
@@ -155,9 +156,8 @@ impl Tables for MemoryLedger {
         let from = (table, key.to_vec());
         let rows: Box<dyn Iterator<Item = _>> =
             if backwards { Box::new(self.rows.range(..=from).rev()) } else { Box::new(self.rows.range(from..)) };
-        Box::new(
-            rows.map_while(move |((of, key), value)| (*of == table).then(|| Ok((key[..].into(), value[..].into())))),
-        )
+        let of_table = rows.take_while(move |((of, _), _)| *of == table);
+        Box::new(of_table.map(|((_, key), value)| Ok((key[..].into(), value[..].into()))))
     }
 }
 

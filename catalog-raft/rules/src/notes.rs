@@ -1,11 +1,11 @@
-//! The notes on a refusal: what a shop needs to show it without asking again.
+//! Adds notes to a refusal: the details that a shop needs to display it without another request.
 
 use std::{collections::BTreeSet, sync::Arc};
 
 use catalog_model::{
     ItemNumber, Line,
     outcomes::{Reveals, facts},
-    v2::{Action, NewHold, Notes, Outcome, Purchase, ShortLine},
+    v2::{Action, NewHold, Notes, Outcome, Purchase, ShortLine, SkuLine},
 };
 
 use crate::{
@@ -17,7 +17,8 @@ use crate::{
     units::{Units, kits_in},
 };
 
-/// The other faults of a command that has just been refused for its first. It has changed nothing, so they can still be seen.
+/// Adds to `notes` the further problems of a command that was refused for its first problem, such as other lines that
+/// are out of stock. The refused command changed nothing, so the state can still be inspected.
 pub(crate) fn note_further_faults(context: &Context<'_>, action: &Action, outcome: &Outcome, notes: &mut Notes) {
     match outcome {
         Outcome::OutOfStock { .. } => notes.short = several(short_lines(context, action)),
@@ -37,12 +38,12 @@ pub(crate) fn sku_of_refusal(context: &Context<'_>, outcome: &Outcome) -> Option
     context.view.profiles.get(item_number)?.sku.clone()
 }
 
-/// The outcome itself names a single fault.
+/// Returns `faults` only if there are several, because the outcome itself already describes a single fault.
 fn several<T>(faults: Vec<T>) -> Vec<T> {
     if faults.len() > 1 { faults } else { Vec::new() }
 }
 
-/// The first kit in a purchase that has an item as its part.
+/// The first kit in the action's purchase or hold that contains the item `part`.
 fn kit_with(context: &Context<'_>, action: &Action, part: ItemNumber) -> Option<ItemNumber> {
     if let Action::Buy(purchase) | Action::Hold(NewHold { purchase, .. }) = action {
         context.view.profiles.kits_with(part).next()?;
@@ -62,14 +63,12 @@ fn hold_to_buy<'a>(context: &'a Context<'_>, action: &Action) -> Option<&'a Stor
 }
 
 fn asked_lines(context: &Context<'_>, purchase: &Purchase) -> impl Iterator<Item = Line> {
-    let by_sku = purchase
-        .sku_lines
-        .iter()
-        .filter_map(|line| Some(Line { item_number: context.resolve(&line.sku).ok()?, quantity: line.quantity }));
-    unguarded(&purchase.lines).into_iter().chain(by_sku)
+    let resolve =
+        |line: &SkuLine| Some(Line { item_number: context.resolve(&line.sku).ok()?, quantity: line.quantity });
+    unguarded(&purchase.lines).into_iter().chain(purchase.sku_lines.iter().filter_map(resolve))
 }
 
-/// What a purchase would take out of stock.
+/// The units that `purchase` would take out of stock, with kits expanded into their parts.
 fn needed_units(context: &Context<'_>, purchase: &Purchase) -> Units {
     let mut units = Units::default();
     for line in asked_lines(context, purchase) {
@@ -94,7 +93,7 @@ fn short_lines(context: &Context<'_>, action: &Action) -> Vec<ShortLine> {
         _ => Supply::FREE,
     };
     let found = match action {
-        // A sold-out item is asked for most often, and alone.
+        // Fast path for the most common refusal, a single sold-out item: no other line can be short.
         _ if action.line_count() == 1 && !context.view.profiles.has_kits() => None,
         Action::Buy(purchase) | Action::Hold(NewHold { purchase, .. }) => {
             Some((needed_units(context, purchase), purchase.sourcing.as_deref()))
@@ -111,7 +110,8 @@ fn short_lines(context: &Context<'_>, action: &Action) -> Vec<ShortLine> {
     lines.iter().copied().filter_map(short).collect()
 }
 
-/// Returns and shipments are left out: they also know the SKUs that their order had.
+/// The distinct SKUs in `action` that no item has. Returns and shipments are not checked, because they also accept the
+/// SKUs stored in their order.
 fn unknown_skus(context: &Context<'_>, action: &Action) -> Vec<Arc<str>> {
     let named: Vec<_> = match action {
         Action::Buy(purchase) | Action::Hold(NewHold { purchase, .. }) => {

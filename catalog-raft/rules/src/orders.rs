@@ -1,4 +1,4 @@
-//! Orders: placing, refunding, returning and cancelling them, and limits for each customer.
+//! Orders: placing, refunding, returning and cancelling them, and per-customer purchase limits.
 
 pub(crate) mod customers;
 pub(crate) mod lookup;

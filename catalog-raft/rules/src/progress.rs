@@ -1,12 +1,12 @@
-//! How far [`Catalogue::apply_observed`](crate::Catalogue::apply_observed) has come in an entry. With that, a replica can
-//! say which command caused a panic.
+//! The phase that [`Catalogue::apply_observed`](crate::Catalogue::apply_observed) has reached in a log entry. A replica
+//! uses it to report which command caused a panic.
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Progress {
-    /// Time passes, and holds end.
+    /// The store's clock is advanced, and expired holds are ended.
     BeforeCommands,
-    /// The command at this position is answered.
+    /// The command at this index in the log entry is being answered.
     Command(usize),
-    /// Waiting lists advance, kits follow their parts, and the entry's rows are made.
+    /// Waiting lists are served, kits are updated from their parts, and the log entry's rows are built.
     AfterCommands,
 }

@@ -30,7 +30,7 @@ impl Catalogue {
         stock_of(&self.view, &self.selling, item_number)
     }
 
-    /// An item of this revision, with its stock.
+    /// Adds the item's current stock figures to `details`.
     pub fn with_stock(&self, mut details: ItemDetails) -> ItemDetails {
         details.stock = self.stock(details.item.item_number);
         let mut warehouse = self.selling.warehouse_stock(&self.view, details.item.item_number);
@@ -39,22 +39,23 @@ impl Catalogue {
         self.view.with_offer(details)
     }
 
-    /// The owed and the promised units of all items.
+    /// The total owed (sold but missing) units and the total promised (not yet arrived) units of all items.
     pub fn absent_units(&self) -> (u128, u128) {
         self.view.shelves.totals()
     }
 
-    /// How far the waiting list of an item has come.
+    /// The progress of an item's waiting list, if it has one.
     pub fn waiting_list(&self, item_number: ItemNumber) -> Option<Box<WaitingList>> {
         self.selling.waiting.progress(&self.view, item_number)
     }
 
-    /// The number of places that wait, in all lists.
+    /// The number of waiting-list entries that are still waiting, over all items.
     pub fn waiting_places(&self) -> usize {
         self.selling.waiting.len() - self.selling.waiting.ended.len()
     }
 
-    /// A hold or a place, also one within its grace period, or why there is none.
+    /// The hold or waiting-list entry with this id, even if it has ended and is in its grace period. Otherwise the
+    /// reason why there is none.
     pub fn hold(&self, id: OrderId, ledger: &dyn Ledger) -> io::Result<Result<HoldDetails, Absence>> {
         Ok(match self.selling.hold_or_place(id) {
             Some(found) => found,
@@ -65,13 +66,13 @@ impl Catalogue {
         })
     }
 
-    /// Holds that have not ended, in order of their ids, from the one after `after` on.
+    /// The live holds with ids above `after`, in order of id.
     pub fn holds(&self, after: Option<OrderId>) -> impl Iterator<Item = HoldDetails> {
         let now_ms = self.selling.clock.now_ms;
         self.selling.holds.live_after(after).map(move |(id, hold)| as_answer(id, hold, now_ms, self.shop()))
     }
 
-    /// An order, or why there is none.
+    /// The order with this id, or the reason why there is none.
     pub fn order(&self, id: OrderId, ledger: &dyn Ledger) -> io::Result<Result<OrderDetails, Absence>> {
         Ok(match ledger.order(id)? {
             Some(order) => match extras_of(&order, ledger)? {

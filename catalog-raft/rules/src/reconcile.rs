@@ -1,14 +1,16 @@
-//! Recomputes the books from stored rows. Equal hashes show that replicas agree; this shows whether their figures fit together.
+//! Recomputes the stock and money totals from stored rows. Equal state hashes only show that replicas agree; this
+//! module checks that their figures are consistent:
 //!
-//! - For each tracked item and location, the journal's changes add up to the units on hand. For withdrawn items and kits they
-//!   add up to 0.
-//! - The committed units of each item and location are the open units of the orders.
+//! - For each tracked item and location, the journal's changes add up to the units on hand. For withdrawn items and
+//!   kits they add up to 0.
+//! - The committed units of each item and location equal the unshipped units of the orders.
 //! - No order has had more returned and refunded than was paid.
 //!
-//! Nothing here may call the rules, or a bug in them would confirm itself. Only the types and readers of [`rows`] and the model
-//! are shared.
+//! This module must not call the rules, or a bug in them would confirm itself. It shares only the types and readers of
+//! [`rows`] and the model.
 //!
-//! Memory grows with the items and their locations. What must be kept for each order goes to a [`Spill`].
+//! Memory use grows with the items and their locations. Data that must be kept for each order is written to a
+//! [`Spill`].
 
 mod accounts;
 mod order_facts;
@@ -29,19 +31,20 @@ pub use self::{
 };
 use crate::rows::{self, JournalRow, JournalStart, Meta, OrderExtras, Table};
 
-/// Reads the rows of one state, in the order of a snapshot.
+/// Checks the stored rows of one state for consistency. Rows must be passed in the order in which a snapshot has them.
 pub struct Reconciler {
     journal: JournalStart,
     horizon: Revision,
     shop: Shop,
     accounts: Accounts,
-    /// A snapshot has the extras of all orders before the first order.
+    /// The facts from each order's extras. They are queued because a snapshot has the extras of all orders before the
+    /// first order.
     facts: Queue,
     report: Reconciliation,
 }
 
 impl Reconciler {
-    /// `spill` must be empty. It gets no personal data.
+    /// Creates a reconciler. `spill` is its temporary storage, and must be empty. No personal data is written to it.
     pub fn new(meta: &Meta, spill: Box<dyn Spill>) -> Self {
         let mut report = Reconciliation::default();
         if meta.journal.since == 0 {
@@ -57,7 +60,8 @@ impl Reconciler {
         }
     }
 
-    /// An error ends the reconciliation, and is part of its result: it must never keep a backup from being used.
+    /// Processes one row. An error ends the reconciliation and is reported in its result instead of being returned,
+    /// because it must never prevent the use of a backup.
     pub fn row(&mut self, table: Table, key: &[u8], value: &[u8]) {
         if self.report.not_checked.everything.is_some() {
             return;
@@ -107,7 +111,8 @@ impl Reconciler {
         }
         let version = rows::read_version_key(key)?;
         let mut facts = OrderFacts::of(extras);
-        // Drop the facts that cannot change the result. In some shops they would put most orders into the spill.
+        // Drop the facts that cannot change the result. Otherwise some shops would write most of their orders to
+        // temporary storage.
         facts.unstocked.retain(|item_number| !self.accounts.is_untracked(*item_number));
         facts.is_from_hold &= version.revision >= self.horizon;
         if facts == OrderFacts::default() { Ok(()) } else { self.facts.push(version, &facts) }
@@ -131,7 +136,8 @@ impl Reconciler {
         Ok(())
     }
 
-    /// An order is its own entry in the journal. A channel's order has no lines here, and stored entries instead.
+    /// Adds an order's stock changes to the journal totals, since an order serves as its own journal entry. A channel
+    /// order has no lines here, and has stored journal entries instead.
     fn add_entry_of(&mut self, order: &Order, facts: &OrderFacts) {
         for rows in order.lines.chunk_by(|one, next| one.item_number == next.item_number) {
             let item_number = rows[0].item_number;

@@ -14,7 +14,8 @@ use super::{
 };
 use crate::rows::OrderExtras;
 
-/// An order without a basket has a line for each row here, so that all orders share the rules.
+/// What each line of an order cost, and what has been paid back for the line. An order without a basket gets one line
+/// per row, so that the same rules apply to all orders.
 pub(crate) struct Account<'a> {
     extras: &'a OrderExtras,
     /// See [`OrderExtras::net_amounts`].
@@ -33,7 +34,8 @@ impl<'a> Account<'a> {
             Some(basket) => Cow::Borrowed(&basket.lines),
             None => order.lines.iter().map(line_of_row).collect(),
         };
-        // Only an order without a basket can have returns and no stored credits.
+        // Stored credits are missing after a return only if the order has no basket. Derive them from the returned
+        // units.
         let derived_credit = |line: &BasketLine| {
             let returned = extras.returned.iter().find(|units| units.item_number == line.item_number);
             let returned = returned.map_or(0, |units| units.quantity);
@@ -44,13 +46,15 @@ impl<'a> Account<'a> {
         Self { extras, net_amounts: extras.net_amounts.clone(), lines, credits }
     }
 
-    /// Stores the credits only if the order's returned units do not tell them.
+    /// Writes the account back to `extras`. The credits are omitted if they can be derived from the order's returned
+    /// units.
     pub fn store(self, extras: &mut OrderExtras) {
         extras.credits = (self.extras.basket().is_some() || self.credits.refunded > 0).then(|| Box::new(self.credits));
         extras.net_amounts = self.net_amounts;
     }
 
-    /// Call this before a refund. After a refund of an earlier level, it is not known what each item bears.
+    /// Starts tracking the net amount of each item in the order. Call this before booking a refund. Does nothing if the
+    /// order already has a refund: refunds at earlier feature levels did not record each item's share.
     pub fn follow_refund_shares(&mut self) {
         let has_several_parts = self.lines.len() > 1 || self.lines.iter().any(|line| line.parts.len() > 1);
         if self.credits.refunded == 0 && has_several_parts {
@@ -59,12 +63,12 @@ impl<'a> Account<'a> {
         }
     }
 
-    /// For each part of a line, the price of the units that have not been taken back.
+    /// For each part of the line at index `at`, the total price of the units that have not been returned.
     pub(super) fn worths_left(&self, at: usize) -> Vec<u64> {
         self.next_prices(at, &self.units_left(at)).iter().map(|units| worth(units)).collect()
     }
 
-    /// The position of the line with an id.
+    /// The index of the order's line with this `id`, or a refusal if the id identifies no line.
     pub(super) fn position(&self, id: &Arc<str>) -> Result<usize, Outcome> {
         let fault = match (self.extras.basket(), self.lines.len()) {
             (Some(basket), _) => match basket.lines.iter().position(|line| line.id == *id) {
@@ -73,20 +77,20 @@ impl<'a> Account<'a> {
             },
             (None, 1) if &**id == "1" => return Ok(0),
             (None, 1) => BasketFault::NoSuchLine,
-            // The rows are sorted by item, so the positions in the request are lost.
+            // Without a basket, the order's rows are sorted by item, so the line positions of the request are lost.
             (None, _) => BasketFault::NoBasket,
         };
         Err(refusal(fault, |refusal| refusal.line = Some(id.clone())))
     }
 
-    /// For each part of a line, the units that have not been taken back.
+    /// For each part of the line at index `at`, the number of units that have not been returned.
     pub(super) fn units_left(&self, at: usize) -> Vec<u64> {
         let line = &self.lines[at];
         let returned = &self.credits.lines[at].returned;
         parts_of(line).iter().zip(returned).map(|(part, returned)| line.quantity * part.quantity - returned).collect()
     }
 
-    /// Whether a refund has named the line, which lowers what its last units are worth.
+    /// Whether a refund was booked against the line at index `at`. That lowers what returning its last units pays back.
     pub(super) fn has_refund(&self, at: usize) -> bool {
         self.credits.lines[at].refunded > 0
     }
@@ -102,13 +106,14 @@ impl<'a> Account<'a> {
         paid - returned - self.credits.refunded
     }
 
-    /// For each part of a line, the prices of so many of the units that are next to come back.
+    /// For each part of the line at index `at`, the prices of the next `units[part]` units to be returned.
     fn next_prices(&self, at: usize, units: &[u64]) -> Vec<Vec<AtPrice>> {
         let ranges = self.credits.lines[at].returned.iter().zip(units).map(|(from, units)| *from..from + units);
         ranges.enumerate().map(|(part, range)| prices_of(&self.lines[at], part, range)).collect()
     }
 
-    /// Books the return of `units`, by line and part. Returns the journal's rows, sorted by item, without changes of stock.
+    /// Books the return of `units`, which is indexed by line and part. Returns the journal rows, sorted by item, with
+    /// their stock changes not yet filled in.
     pub fn book_return(&mut self, units: &[Vec<u64>]) -> Vec<JournalLine> {
         let claim =
             |(at, units): (usize, &Vec<u64>)| worth(&self.next_prices(at, units).concat()).min(self.left_of_line(at));
@@ -127,7 +132,8 @@ impl<'a> Account<'a> {
         let mut prices = self.next_prices(at, units);
         let worths: Vec<_> = prices.iter().map(|units| worth(units)).collect();
         if amount < worths.iter().sum() {
-            // Refunds have paid the rest. Readers of the journal multiply, so the rows get lower prices.
+            // Earlier refunds have paid back the difference. Journal readers multiply quantity by price, so lower the
+            // prices in the rows.
             let shares = spread(amount, &worths).into_iter().zip(units);
             prices = shares.map(|(share, units)| whole_prices(share, *units).collect()).collect();
         }
@@ -140,13 +146,16 @@ impl<'a> Account<'a> {
         let kits_before = line.returned(credit);
         credit.returned.iter_mut().zip(units).for_each(|(returned, units)| *returned += units);
         credit.returned_total += amount;
-        if let Some(first) = rows.first_mut().filter(|_| line.is_kit()) {
+        if line.is_kit()
+            && let Some(first) = rows.first_mut()
+        {
             first.kit_quantity = line.returned(credit) - kits_before;
         }
         rows
     }
 
-    /// Books a refund. Returns the journal's rows, which share it in proportion to what is left of each item.
+    /// Books a refund of `amount`, against the line `id` if given. Returns the journal rows, which divide the refund
+    /// among the items in proportion to the amount not yet paid back for each item.
     pub fn book_refund(&mut self, amount: u64, id: Option<&Arc<str>>) -> Result<Vec<JournalLine>, Outcome> {
         let named = id.map(|id| self.position(id)).transpose()?;
         let refundable = |at| if named.is_none_or(|named| named == at) { self.left_of_line(at) } else { 0 };

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use catalog_model::{MAX_NUMBER, v2::Outcome};
 
-/// Units that cost the same.
+/// A number of units that all have the same price.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct AtPrice {
     pub quantity: u64,
@@ -15,13 +15,13 @@ pub(crate) fn worth(units: &[AtPrice]) -> u64 {
     units.iter().map(|units| units.quantity * units.unit_cost).sum()
 }
 
-/// The sum of amounts or units, unless it is more than a number can be.
+/// Sums amounts or quantities. Fails with `TooLarge` if the sum exceeds `MAX_NUMBER`.
 pub(crate) fn checked_sum(numbers: impl Iterator<Item = u64>) -> Result<u64, Outcome> {
     let sum = numbers.fold(0, u64::saturating_add);
     if sum > MAX_NUMBER { Err(Outcome::TooLarge) } else { Ok(sum) }
 }
 
-/// Whole prices that add up to `total`, the dearer first: three for 1000 are one at 334 and two at 333.
+/// Splits `total` into integer unit prices, the higher price first: 3 units for 1000 become one at 334 and two at 333.
 pub(crate) fn whole_prices(total: u64, quantity: u64) -> impl Iterator<Item = AtPrice> {
     let unit_cost = total.checked_div(quantity).unwrap_or(0);
     let remainder = total.checked_rem(quantity).unwrap_or(0);
@@ -30,8 +30,8 @@ pub(crate) fn whole_prices(total: u64, quantity: u64) -> impl Iterator<Item = At
     [dearer, others].into_iter().filter(|units| units.quantity > 0)
 }
 
-/// Shares of `amount` in proportion to `weights`, by largest remainder. Of equal remainders, the first wins.
-/// Unless the amount is 0, some weight must be above 0.
+/// Divides `amount` in proportion to `weights` by the largest remainder method. Ties go to the lowest index. At least
+/// one weight must be positive, unless `amount` is 0.
 pub(crate) fn spread(amount: u64, weights: &[u64]) -> Vec<u64> {
     let sum = weights.iter().copied().map(u128::from).sum::<u128>().max(1);
     let scaled = |at: usize| u128::from(amount) * u128::from(weights[at]);

@@ -1,7 +1,8 @@
-//! Moves the share of a refund from items that have come back to those that the customer keeps.
+//! Moves the share of a refund from returned items to the items that the customer keeps.
 //!
-//! A refund is shared among all items, but a later return pays an item's full price. So that item would net less than 0,
-//! and the last one to come back more. The corrections add up to 0, and change no amount that is paid.
+//! A refund is divided among all items of the order, but a later return pays back an item's full price. Without a
+//! correction, that item's net sales would be negative, and those of the item returned last would stay positive. The
+//! corrections add up to 0, and change no amount that is paid.
 
 use catalog_model::{
     OrderId,
@@ -16,14 +17,16 @@ use super::{
 use crate::context::Context;
 
 impl Account<'_> {
-    /// Call this after booking a return or a refund. Returns the rows of the correction, if one is needed.
+    /// Redistributes refunds if an item's net amount is negative or exceeds the price of its unreturned units. Call
+    /// this after booking a return or a refund. Returns the journal rows of the correction, or none if no correction is
+    /// needed.
     pub fn move_refund_shares(&mut self) -> Vec<JournalLine> {
         let worths: Vec<_> = (0..self.net_amounts.len()).map(|at| self.worths_left(at)).collect();
         let mut nets = self.net_amounts.iter().flatten().zip(worths.iter().flatten());
         if nets.all(|(net, worth)| (0..=worth.cast_signed()).contains(net)) {
             return Vec::new();
         }
-        // A refund that has named its line stays with that line.
+        // A refund that was booked against a specific line is not moved to other lines.
         let most = |(at, worths): (usize, &Vec<u64>)| self.left_of_line(at).min(worths.iter().sum());
         let most: Vec<_> = worths.iter().enumerate().map(most).collect();
         let mut rows = Vec::new();

@@ -1,8 +1,8 @@
-//! Turns what was bought into what leaves the stock: the lines of a basket into rows at whole prices.
+//! Converts the lines of a basket (what was bought) into rows (the units that leave the stock, at integer prices).
 //!
 //! A line's total is divided among its kits first, then each kit's price among its parts, and last a part's share among
-//! its units. Dividing the total among all units at once would make one of two packs at 17.99 worth 18.00.
-//! An ordinary item counts as a kit with one part here.
+//! its units. Dividing the total among all units at once would make one of two packs at 17.99 worth 18.00. An ordinary
+//! item is treated as a kit with one part.
 
 use std::{borrow::Cow, collections::BTreeMap, ops::Range};
 
@@ -17,7 +17,7 @@ use super::{
 };
 use crate::units::Units;
 
-/// What one unit of a line takes out of stock.
+/// The items that one unit of `line` takes out of stock: the parts of a kit, or else one unit of the line's own item.
 pub(crate) fn parts_of(line: &BasketLine) -> Cow<'_, [OrderLine]> {
     if line.is_kit() {
         return Cow::Borrowed(&line.parts);
@@ -25,7 +25,8 @@ pub(crate) fn parts_of(line: &BasketLine) -> Cow<'_, [OrderLine]> {
     Cow::Owned(vec![OrderLine { item_number: line.item_number, title: line.title.clone(), quantity: 1, unit_cost: 0 }])
 }
 
-/// The prices of some units of the part at position `part`, the dearest first. The units are numbered kit by kit.
+/// The prices of the range `units` of the line's part at index `part`, the highest price first. A part's units are
+/// numbered kit by kit.
 pub(crate) fn prices_of(line: &BasketLine, part: usize, units: Range<u64>) -> Vec<AtPrice> {
     let parts = parts_of(line);
     let weights = weights_of(&parts);
@@ -53,7 +54,7 @@ fn weights_of(parts: &[OrderLine]) -> Vec<u64> {
     parts.iter().map(|part| if are_free { part.quantity } else { part.quantity * part.unit_cost }).collect()
 }
 
-/// The rows of checked lines, sorted by item, and for each the position of its line.
+/// Converts validated basket lines into order rows, sorted by item. Also returns the index of each row's basket line.
 pub(crate) fn rows_of(lines: &[BasketLine]) -> (Vec<OrderLine>, Vec<u8>) {
     let mut rows = Vec::new();
     for (position, line) in (0..).zip(lines) {
@@ -67,7 +68,7 @@ pub(crate) fn rows_of(lines: &[BasketLine]) -> (Vec<OrderLine>, Vec<u8>) {
     rows.into_iter().unzip()
 }
 
-/// A basket and its rows, unless they are beyond a limit.
+/// Builds a basket and its order rows. Fails if there are too many rows, or if a sum exceeds `MAX_NUMBER`.
 pub(crate) fn basket_of(lines: Vec<BasketLine>) -> Result<(Basket, Vec<OrderLine>), Outcome> {
     let check_rows = |rows| if rows > MAX_ROWS { Err(refusal(BasketFault::TooManyRows, |_| {})) } else { Ok(()) };
     check_rows(lines.iter().map(|line| line.parts.len()).sum())?;
@@ -81,7 +82,7 @@ pub(crate) fn basket_of(lines: Vec<BasketLine>) -> Result<(Basket, Vec<OrderLine
     Ok((Basket::new(lines, line_of_row), rows))
 }
 
-/// Gives the journal's lines for the rows of an order their line ids and kits.
+/// Sets the basket line id and the kit on each of an order's journal rows.
 pub(crate) fn label_rows(basket: &Basket, rows: &mut [JournalLine]) {
     let mut uncounted: Vec<_> = basket.lines.iter().map(|line| line.quantity).collect();
     for (row, position) in rows.iter_mut().zip(basket.line_of_row.iter().copied().map(usize::from)) {

@@ -1,4 +1,4 @@
-//! Which units of which lines a return means.
+//! Determines which units of which order lines a return request refers to.
 
 use std::sync::Arc;
 
@@ -19,11 +19,12 @@ pub(crate) struct Selection<'a> {
     account: &'a Account<'a>,
     /// The selected units, by line and part.
     pub units: Vec<Vec<u64>>,
-    /// The units that were named by their item alone, and would be worth something else on another line.
+    /// The ambiguous requests: units that were named by item only, where the item is on several lines at different
+    /// prices.
     pub unclear: Vec<Line>,
 }
 
-/// Where an item stands in a basket: as a line's own item, or as a part of its kit.
+/// An item's position in a basket: either a line's own item, or one part of the line's kit.
 #[derive(Clone, Copy)]
 struct Slot {
     line: usize,
@@ -36,24 +37,25 @@ impl<'a> Selection<'a> {
         Self { account, units, unclear: Vec::new() }
     }
 
-    /// Selects units of the line with an id: of its own item, unless `item` is one of its parts.
+    /// Selects `quantity` units of the line with this `id`. If `item` names a part of the line's kit, selects only that
+    /// part.
     pub fn add_line(&mut self, id: &Arc<str>, item: Option<ItemNumber>, quantity: u64) -> Result<(), Outcome> {
         let at = self.account.position(id)?;
         let item_number = item.unwrap_or(self.account.lines[at].item_number);
         let slot = self.slot(at, item_number);
-        let left = slot.map_or(0, |slot| self.left(slot));
-        let Some(slot) = slot.filter(|_| quantity <= left) else {
+        let Some(slot) = slot.filter(|slot| quantity <= self.left(*slot)) else {
             return Err(refusal(BasketFault::NotLeftOfLine, |refusal| {
                 refusal.line = Some(id.clone());
                 refusal.item_number = Some(item_number);
-                refusal.left = left;
+                refusal.left = slot.map_or(0, |slot| self.left(slot));
             }));
         };
         self.take(slot, quantity);
         Ok(())
     }
 
-    /// Selects units of an item or a kit in the basket's order. It opens a kit only when no loose units are left.
+    /// Selects units of an item or a kit, in the order of the basket's lines. Takes parts out of a kit only when no
+    /// individually sold units of the item are left.
     pub fn add_item(&mut self, wanted: Line) -> Result<(), Outcome> {
         let Line { item_number, mut quantity } = wanted;
         let slots = (0..self.units.len()).filter_map(|at| self.slot(at, item_number));
@@ -74,7 +76,7 @@ impl<'a> Selection<'a> {
         Ok(())
     }
 
-    /// What the selected units took out of stock.
+    /// The selected units, summed by stocked item. Kits are expanded into their parts.
     pub fn by_item(&self) -> Units {
         let mut all = Units::default();
         for (line, units) in self.account.lines.iter().zip(&self.units) {
@@ -91,7 +93,7 @@ impl<'a> Selection<'a> {
         (part.is_some() || line.item_number == item_number).then_some(Slot { line: at, part })
     }
 
-    /// The units of each part of its line that one unit of a slot stands for.
+    /// For each part of the slot's line, how many units of the part correspond to one unit of `slot`.
     fn multipliers(&self, slot: Slot) -> Vec<u64> {
         let parts = parts_of(&self.account.lines[slot.line]);
         match slot.part {
@@ -113,7 +115,8 @@ impl<'a> Selection<'a> {
         }
     }
 
-    /// Compares exact prices before the discount, so that no remainder counts as a difference.
+    /// Whether two slots have the same unit price. Compares exact fractions before the discount, so that rounding does
+    /// not count as a difference. A line with a refund always counts as different.
     fn cost_the_same(&self, one: Slot, other: Slot) -> bool {
         if self.account.has_refund(one.line) || self.account.has_refund(other.line) {
             return false;

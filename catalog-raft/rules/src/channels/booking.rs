@@ -1,4 +1,4 @@
-//! Divides the changes of stock among the journal's rows for what a version sells and takes back.
+//! Distributes the stock changes of a channel order's new version over the journal rows of its sales and returns.
 
 use catalog_model::{
     MAX_LINES, OrderId,
@@ -16,7 +16,8 @@ use crate::{
 pub(super) struct Booking<'a> {
     extras: &'a OrderExtras,
     entries: Entries,
-    /// The changes that no sale or return explains, such as those of a parcel. They go into an entry about the report.
+    /// The stock changes that belong to no sale or return, such as those of a shipment. They are written to a separate
+    /// `ChannelOrder` journal entry.
     others: Vec<JournalLine>,
 }
 
@@ -25,7 +26,7 @@ impl<'a> Booking<'a> {
         Self { extras, entries, others: Vec::new() }
     }
 
-    /// Books the changes of one item at a location. Items must come in ascending order.
+    /// Books the stock changes of one item at the location `code`. Calls must be in ascending order of item number.
     pub fn add(&mut self, context: &Context<'_>, code: &LocationCode, mut changes: JournalLine) {
         if self.add_to_rows(context, code, &mut changes) {
             return;
@@ -40,7 +41,8 @@ impl<'a> Booking<'a> {
         line.committed_change += changes.committed_change;
     }
 
-    /// Returns whether the item's rows took all of `rest`. A row takes no more than its own units, except at level 9.
+    /// Moves the stock changes in `rest` to the item's sale and return rows, and returns whether nothing remains. A row
+    /// absorbs no more than its own quantity, except at feature level 9.
     fn add_to_rows(&mut self, context: &Context<'_>, code: &LocationCode, rest: &mut JournalLine) -> bool {
         for (kind, rows) in self.entries.iter_mut().filter(|(kind, _)| *kind != EntryKind::Correction) {
             let sign = if *kind == EntryKind::Order { 1 } else { -1 };
@@ -66,7 +68,8 @@ impl<'a> Booking<'a> {
         false
     }
 
-    /// An order that `has_changed` gets an entry about the report in any case, because the indexes follow that.
+    /// Writes the journal entries. If the order `has_changed`, a `ChannelOrder` entry is written even without stock
+    /// changes, because the indexes rely on that entry to notice the change.
     pub fn write(mut self, context: &mut Context<'_>, id: OrderId, has_changed: bool) {
         if context.has(Feature::KeptUnits) {
             self.locate_rows();
@@ -80,7 +83,8 @@ impl<'a> Booking<'a> {
         }
     }
 
-    /// A row that moved no stock would be read as one at main. It gets a location at which the order has its item.
+    /// Gives each row that moved no stock a location from which the order takes the row's item. Without a location,
+    /// readers would attribute the row to `main`.
     fn locate_rows(&mut self) {
         let entries = self.entries.iter_mut().filter(|(kind, _)| *kind != EntryKind::Correction);
         for row in entries.flat_map(|(_, rows)| rows).filter(|row| row.locations.is_empty()) {

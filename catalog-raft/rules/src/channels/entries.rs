@@ -1,5 +1,5 @@
-//! What the journal records of a version: further units are a sale, fewer are a return, and another price for the
-//! same units is a correction.
+//! Builds the journal entries for a new version of a channel order: additional units are a sale, fewer units are a
+//! return, and a different price for the same units is a correction.
 
 use std::collections::BTreeMap;
 
@@ -14,10 +14,10 @@ use crate::{
     rows::OrderExtras,
 };
 
-/// Entries whose lines have no changes of stock yet.
+/// Journal entries whose stock changes have not been filled in yet.
 pub(super) type Entries = Vec<(EntryKind, Vec<JournalLine>)>;
 
-/// Units or kits of one line that cost the same.
+/// Units or kits of one order line that have the same price.
 struct Lot<'a> {
     order: &'a OrderExtras,
     line: BasketLine,
@@ -26,7 +26,8 @@ struct Lot<'a> {
 }
 
 impl<'a> Lot<'a> {
-    /// Those of a line, without the first `returned`. The dearest come back first, as in any order.
+    /// Splits `line` into lots by price, omitting `returned` units. The most expensive units count as returned first,
+    /// as in any order.
     fn all_of(order: &'a OrderExtras, line: BasketLine, mut returned: u64) -> impl Iterator<Item = Self> {
         whole_prices(line.total, line.quantity).map(move |units| Self {
             order,
@@ -54,7 +55,8 @@ impl<'a> Lot<'a> {
     }
 }
 
-/// The first sale of an order books all its units, and then those that are already returned or cancelled.
+/// The journal entries for the change from `before` to `now`. If `is_first_sale`, all ordered units are booked as sold,
+/// and the units that are already returned or cancelled are then booked as taken back.
 pub(super) fn entries(before: &OrderExtras, now: &OrderExtras, is_first_sale: bool) -> Result<Entries, Outcome> {
     let mut difference = Difference::default();
     if is_first_sale {
@@ -78,13 +80,14 @@ fn ordered(extras: &OrderExtras) -> Result<Vec<Lot<'_>>, Outcome> {
     Ok(sales(&extras.stored_report().order)?.flat_map(|(_, line)| Lot::all_of(extras, line, 0)).collect())
 }
 
-/// The units that were neither returned nor cancelled.
+/// The order's units that were neither returned nor cancelled.
 fn sold(extras: &OrderExtras) -> Result<Vec<Lot<'_>>, Outcome> {
-    let lines = sales(&extras.stored_report().order)?.filter(|_| !extras.cancelled);
-    Ok(lines.flat_map(|(matched, line)| Lot::all_of(extras, line, matched.reported.returned)).collect())
+    let lines = sales(&extras.stored_report().order)?;
+    let lots = lines.flat_map(|(matched, line)| Lot::all_of(extras, line, matched.reported.returned));
+    Ok(if extras.cancelled { Vec::new() } else { lots.collect() })
 }
 
-/// The units of other sales that the order has taken back.
+/// The units that this order takes back although they were sold by other orders, as in an exchange.
 fn taken_back(extras: &OrderExtras) -> Vec<Lot<'_>> {
     let lines = extras.stored_report().order.lines.iter().enumerate();
     let lines = lines.filter(|(_, line)| line.item.is_some() && !extras.cancelled);
@@ -100,7 +103,8 @@ struct Difference {
 }
 
 impl Difference {
-    /// Pairs the units of each item, those that are most alike first. Only the unpaired ones were sold or came back.
+    /// Pairs each item's units in `before` with those in `now`, preferring equal prices and line ids. Unpaired units
+    /// count as sold or returned. A pair with different prices yields a correction.
     fn add(&mut self, mut before: Vec<Lot<'_>>, mut now: Vec<Lot<'_>>) {
         for (needs_price, needs_id) in [(true, true), (true, false), (false, true), (false, false)] {
             for new in &mut now {
@@ -136,7 +140,8 @@ impl Difference {
     }
 }
 
-/// One row for each item and line. Splitting a line can move a cent between its halves, which corrects nothing.
+/// Sums the corrections into one row per item and line. Omits items whose corrections add up to 0, which happens when
+/// splitting a line moves a cent between its halves.
 fn summed(corrections: Vec<JournalLine>) -> Vec<JournalLine> {
     let mut by_item = BTreeMap::<_, i64>::new();
     let mut by_line = BTreeMap::<_, JournalLine>::new();

@@ -1,4 +1,4 @@
-//! What a version says about one item, whichever lines and kits have it.
+//! The quantities that a version of a channel order reports for one item, summed over all lines and kits.
 
 use std::collections::BTreeMap;
 
@@ -12,10 +12,10 @@ use crate::{rows::OrderExtras, warehouse::locations};
 
 #[derive(Clone, Copy, Default)]
 pub(super) struct Figures {
-    /// 0 in a cancelled order, as is `taken_back`.
+    /// The ordered quantity. In a cancelled order, `wanted` and `taken_back` are 0.
     pub wanted: u64,
     pub shipped: u64,
-    /// See [`ChannelLine::have_left`].
+    /// The units that have left the warehouse: see [`ChannelLine::have_left`].
     pub left: u64,
     pub returned: u64,
     pub taken_back: u64,
@@ -24,7 +24,7 @@ pub(super) struct Figures {
 #[derive(Default)]
 pub(super) struct Reported {
     pub all: Figures,
-    /// Those of the lines that name a location which still exists.
+    /// The figures of the order lines that name an existing location, by location.
     pub by_location: BTreeMap<LocationCode, Figures>,
 }
 
@@ -58,11 +58,9 @@ impl Reported {
         self.by_location.get(code).copied().unwrap_or_default()
     }
 
-    /// Whether both want the same units from each named location.
+    /// Whether `self` and `other` order the same quantity from each named location.
     pub fn has_locations_of(&self, other: &Self) -> bool {
-        self.by_location
-            .keys()
-            .chain(other.by_location.keys())
-            .all(|code| self.at(code).wanted == other.at(code).wanted)
+        let mut codes = self.by_location.keys().chain(other.by_location.keys());
+        codes.all(|code| self.at(code).wanted == other.at(code).wanted)
     }
 }

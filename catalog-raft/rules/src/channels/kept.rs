@@ -1,14 +1,14 @@
-//! Keeps the units that a new version is silent about, as lines of their own.
+//! Retains the units that a new version of a channel order omits, as separate "kept" lines.
 //!
-//! Channels split and merge lines, so versions are compared by the sums of each item. Units that have left are kept
-//! unless the channel states a lower figure. While a line may be an old one under another name, all missing units are
+//! Channels split and merge lines, so versions are compared by the sums of each item. Shipped units are kept
+//! unless the channel states a lower figure. While an unmatched line may be a renamed line, all missing units are
 //! kept, with their amount.
 //!
 //! | earlier version | report | kept |
 //! |---|---|---|
 //! | 3 × A, none shipped | no line for A | nothing: the units are free again |
 //! | 3 × A, 2 shipped | no line for A | 2 × A, shipped |
-//! | 3 × A, 2 shipped | 3 × A, without `shipped` | that 2 have left |
+//! | 3 × A, 2 shipped | 3 × A, without `shipped` | the fact that 2 were shipped |
 //! | 3 × A, 2 shipped | 3 × A, `shipped` 1 | nothing: the channel has lowered its figure |
 //! | 3 × A, 2 shipped | 2 × A shipped, and 1 × A | nothing: the line was split |
 //! | 3 × A, 2 shipped | 3 of an unknown SKU | 3 × A, 2 shipped, with their amount |
@@ -50,14 +50,15 @@ fn sells(line: &MatchedLine, item_number: ItemNumber) -> bool {
     line.reported.taken_back == 0 && line.item.as_ref().is_some_and(|item| item.item_number == item_number)
 }
 
-/// Fills in `now.kept`.
+/// Fills `now.kept` with the units of the previous version that the new version omits, but that must stay sold.
 pub(super) fn keep_missing_units(before: &ChannelOrder, now: &mut ChannelOrder) -> Result<(), Outcome> {
     mark_newly_unmatched(before, now);
     let renamed = |order: &ChannelOrder| Sums::of(order.lines.iter().filter(|line| line.may_be_renamed));
     let items: BTreeSet<_> = before.all_lines().filter_map(|line| Some(line.item.as_ref()?.item_number)).collect();
     let missing: Vec<_> = items.iter().map(|item| missing_units(before, now, *item)).collect();
 
-    // What the renamed lines have shipped since may be of any missing item. Otherwise a cancellation would free it.
+    // Units newly shipped on possibly renamed lines may belong to any missing item. Count them as shipped for each such
+    // item, or a cancellation would return them to stock.
     let kept_left: u64 = missing.iter().map(|units| units.left).sum();
     let accounted = (renamed(before).left + kept_left).saturating_sub(Sums::of(before.kept.iter()).left);
     let newly_shipped = renamed(now).left.saturating_sub(accounted);
@@ -76,7 +77,8 @@ pub(super) fn keep_missing_units(before: &ChannelOrder, now: &mut ChannelOrder) 
     Ok(())
 }
 
-/// A line that has always been without an item, such as a tip, is no reason to keep anything.
+/// Sets `may_be_renamed` on the lines that match no item and are new in this version. A line that never matched an
+/// item, such as a tip, is not marked, so it causes no units to be kept.
 fn mark_newly_unmatched(before: &ChannelOrder, now: &mut ChannelOrder) {
     let familiar = before.lines.iter().filter(|line| line.item.is_none() && !line.may_be_renamed);
     let mut familiar: Vec<_> = familiar.map(|line| &line.reported).collect();
@@ -95,7 +97,8 @@ fn mark_newly_unmatched(before: &ChannelOrder, now: &mut ChannelOrder) {
     }
 }
 
-/// Whether an unmatched line may have units of this item. Not if all its lines still have their ids and names.
+/// Whether a line of `now` that matches no item may be a renamed line of `item_number`. False if the item has no kept
+/// units and all its earlier lines still have their ids and names.
 fn may_be_renamed(before: &ChannelOrder, now: &ChannelOrder, item_number: ItemNumber) -> bool {
     let is_unchanged = |old: &ChannelLine| {
         now.lines.iter().any(|new| have_same_id(old, &new.reported) && have_same_name(old, &new.reported))
@@ -116,7 +119,8 @@ fn missing_units(before: &ChannelOrder, now: &ChannelOrder, item_number: ItemNum
     if !has_renamed && has_all_lines && now.lines.iter().filter(of_item).all(states_figure) {
         return Sums::default();
     }
-    // Only additional units can be the kept ones. Shipping or returning the existing lines does not settle kept units.
+    // Only newly added units can account for kept units. Shipping or returning the existing lines does not settle kept
+    // units.
     let added = new.ordered.saturating_sub(old.ordered);
     let missing = |old: u64, of_kept: u64, new| {
         (old + of_kept).saturating_sub(new).max(of_kept.min(kept.ordered).saturating_sub(added))
@@ -134,7 +138,8 @@ fn has_successor(old: &ChannelLine, now: &ChannelOrder) -> bool {
     })
 }
 
-/// Takes `units` from earlier lines, each with its amount, beginning with the first.
+/// Builds the kept lines by taking `units` from the `earlier` lines, in order. Each kept line gets a proportional share
+/// of its earlier line's amount.
 fn cut_lines(earlier: &[(&MatchedLine, u64)], mut units: Sums) -> Vec<MatchedLine> {
     let mut lines = Vec::new();
     for &(old, amount) in earlier {

@@ -1,7 +1,8 @@
-//! The rules that level 10 has replaced. They apply to the entries of level 9, so they must never change.
+//! The rules for channel orders at feature level 9, which level 10 replaced. Log entries of level 9 are still applied
+//! by these rules, so they must never change.
 //!
-//! Here each difference between two versions moves stock, and the units that have left are the greater of what the
-//! channel and the store say.
+//! In these rules, every difference between two versions of an order moves stock. The shipped quantity is the greater
+//! of the channel's figure and the store's figure.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +25,7 @@ use crate::{
     },
 };
 
-/// Units by item and price.
+/// Sold quantities, keyed by item and unit price.
 type Sold = BTreeMap<(ItemNumber, u64), u64>;
 
 pub(super) fn entries(before: &OrderExtras, now: &OrderExtras) -> Entries {
@@ -33,7 +34,7 @@ pub(super) fn entries(before: &OrderExtras, now: &OrderExtras) -> Entries {
     entries.into_iter().filter(|(_, lines)| !lines.is_empty()).collect()
 }
 
-/// The journal's lines for the units that `more` has beyond `less`.
+/// The journal lines for the units that are sold in `more` but not in `less`.
 fn excess(more: &OrderExtras, less: &OrderExtras) -> Vec<JournalLine> {
     let less = net_sales(less);
     let line = |(key @ (item_number, cost), units): ((ItemNumber, u64), u64)| {
@@ -43,10 +44,11 @@ fn excess(more: &OrderExtras, less: &OrderExtras) -> Vec<JournalLine> {
     net_sales(more).into_iter().filter_map(line).collect()
 }
 
-/// What the order counts for in the sales: its units without those that were returned or cancelled.
+/// The order's net sales: its units, excluding those that were returned or cancelled.
 fn net_sales(extras: &OrderExtras) -> Sold {
     let mut sold = Sold::new();
-    for line in extras.report.iter().filter(|_| !extras.cancelled).flat_map(|report| &report.order.lines) {
+    let report = if extras.cancelled { None } else { extras.report.as_deref() };
+    for line in report.into_iter().flat_map(|report| &report.order.lines) {
         if let Some(item) = &line.item {
             *sold.entry((item.item_number, item.unit_cost)).or_default() +=
                 item.quantity.saturating_sub(line.reported.returned);
@@ -68,7 +70,7 @@ pub(super) fn follow_version(context: &Context<'_>, extras: &mut OrderExtras, it
     Units { item_number, sources: &mut extras.sources, report }.follow_version(context, extras.cancelled, commits);
 }
 
-/// The units of one item in an order.
+/// The stock sources and the reported quantities of one item in a channel order.
 struct Units<'a> {
     item_number: ItemNumber,
     sources: &'a mut Vec<Source>,
@@ -84,7 +86,8 @@ impl Units<'_> {
         self.sources().map(|source| units(source)).sum()
     }
 
-    /// Unless it `commits`, the units that have not left count as shipped too, as in any order of a shop without shipments.
+    /// Updates the item's stock sources to match the reported version. If `commits` is false, unshipped units count as
+    /// shipped too, as in any order of a shop that does not track shipments.
     fn follow_version(&mut self, context: &Context<'_>, is_cancelled: bool, commits: bool) {
         let item_number = self.item_number;
         let reported = |count: fn(&ChannelLine) -> u64| -> u64 {
@@ -121,8 +124,8 @@ impl Units<'_> {
             let units = portion(&mut left, by_channel.quantity);
             let source = source_at(self.sources, self.item_number, &by_channel.location);
             by_channel.quantity -= units;
-            source.shipped = source.shipped - units;
-            source.committed = source.committed + units;
+            source.shipped -= units;
+            source.committed += units;
         }
     }
 
@@ -131,8 +134,8 @@ impl Units<'_> {
         for source in self.sources.iter_mut().filter(|source| source.item_number == item_number) {
             let quantity = portion(&mut left, source.committed);
             let all = &mut self.report.shipped_by_channel;
-            source.shipped = source.shipped + quantity;
-            source.committed = source.committed - quantity;
+            source.shipped += quantity;
+            source.committed -= quantity;
             match all.iter_mut().find(|units| units.item_number == item_number && units.location == source.location) {
                 Some(units) => units.quantity += quantity,
                 None => all.push(Allocation { item_number, location: source.location.clone(), quantity }),
@@ -140,7 +143,8 @@ impl Units<'_> {
         }
     }
 
-    /// Takes real units, then promised ones, and the rest where the order would have liked them most.
+    /// Commits `left` units to the order: physical units first, then promised units. Any shortfall is committed at the
+    /// order's preferred location.
     fn take(&mut self, context: &Context<'_>, mut left: u64) {
         let item_number = self.item_number;
         let shop = &context.selling.shop;
@@ -152,16 +156,15 @@ impl Units<'_> {
         }
         let free = |code: &LocationCode| context.view.available_at(item_number, code);
         let real = |code: &LocationCode| context.real_of(item_number, code, free(code));
-        let rooms = candidates
-            .iter()
-            .map(|code| (code, real(code)))
-            .chain(candidates.iter().map(|code| (code, free(code) - real(code))));
-        for (code, room) in rooms.filter(|_| context.view.is_stocked(item_number)).chain([(&candidates[0], u64::MAX)]) {
+        let stocked = if context.view.is_stocked(item_number) { &candidates[..] } else { &[] };
+        let physical = stocked.iter().map(|code| (code, real(code)));
+        let promised = stocked.iter().map(|code| (code, free(code) - real(code)));
+        for (code, room) in physical.chain(promised).chain([(&candidates[0], u64::MAX)]) {
             source_at(self.sources, item_number, code).committed += portion(&mut left, room);
         }
     }
 
-    /// Gives back first what is owed, and then what was taken last.
+    /// Releases `left` committed units: first the owed (missing) units, then the units that were taken last.
     fn release(&mut self, context: &Context<'_>, mut left: u64) {
         let item_number = self.item_number;
         for source in self.sources() {

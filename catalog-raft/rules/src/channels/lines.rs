@@ -1,4 +1,4 @@
-//! The lines of a channel's order: their form, their limits, and their units.
+//! Validates the lines of a channel order, and counts their units.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -45,19 +45,19 @@ pub(super) fn check_form(report: &ChannelReport) -> Result<(), Outcome> {
     if is_valid { Ok(()) } else { Err(Outcome::Invalid) }
 }
 
-/// The id of the line at position `at`.
+/// The id of the line at index `at`: the reported id, or else a default id derived from the index.
 pub(super) fn id_of(at: usize, line: &ChannelLine) -> Arc<str> {
     line.id.clone().unwrap_or_else(|| default_id(at))
 }
 
-/// What `count` units of a line take out of stock: nothing if it has no item.
+/// The items and quantities that `count` units of `line` take out of stock. Empty if the line matches no item.
 pub(crate) fn units_of(line: &MatchedLine, count: u64) -> impl Iterator<Item = Line> {
-    let own = line.item.iter().filter(|_| line.parts.is_empty()).map(|item| (item.item_number, 1));
-    let each = own.chain(line.parts.iter().map(|part| (part.item_number, part.quantity)));
+    let own = if line.parts.is_empty() { line.item.as_ref().map(|item| (item.item_number, 1)) } else { None };
+    let each = own.into_iter().chain(line.parts.iter().map(|part| (part.item_number, part.quantity)));
     each.map(move |(item_number, units)| Line { item_number, quantity: units.saturating_mul(count) })
 }
 
-/// The items that an order names, or whose stock it has changed.
+/// The items that are on a channel order's lines, or whose stock the order has changed.
 pub(super) fn items_of(extras: &OrderExtras) -> BTreeSet<ItemNumber> {
     let report = extras.stored_report();
     let named = report.order.all_lines().flat_map(|line| units_of(line, 0)).map(|units| units.item_number);
@@ -65,14 +65,14 @@ pub(super) fn items_of(extras: &OrderExtras) -> BTreeSet<ItemNumber> {
     named.chain(taken).chain(report.taken_back.iter().map(|units| units.item_number)).collect()
 }
 
-/// Takes as much of `left` as there is `room` for.
+/// Subtracts at most `room` from `left`, and returns the amount subtracted.
 pub(super) fn portion(left: &mut u64, room: u64) -> u64 {
     let units = room.min(*left);
     *left -= units;
     units
 }
 
-/// Refuses an order with too many rows, or whose amounts or units of one item are more than a number can be.
+/// Refuses an order that has too many rows, or in which the amounts or one item's units exceed `MAX_NUMBER`.
 pub(super) fn check_sums(order: &ChannelOrder) -> Result<(), Outcome> {
     if order.kept.len() > MAX_LINES || order.all_lines().map(|line| line.parts.len()).sum::<usize>() > MAX_ROWS {
         return Err(refusal(BasketFault::TooManyRows, |_| {}));
@@ -87,20 +87,20 @@ pub(super) fn check_sums(order: &ChannelOrder) -> Result<(), Outcome> {
     }
     let most = |line: &ChannelLine| line.quantity.max(line.shipped).max(line.taken_back);
     let units = order.all_lines().flat_map(|line| units_of(line, most(&line.reported)));
-    if Units::from_iter(units).iter().any(|units| units.quantity > MAX_NUMBER) {
-        Err(Outcome::TooLarge)
-    } else {
-        Ok(())
-    }
+    let is_too_large = Units::from_iter(units).iter().any(|units| units.quantity > MAX_NUMBER);
+    if is_too_large { Err(Outcome::TooLarge) } else { Ok(()) }
 }
 
-/// What the order counts for towards its customer's limits.
+/// The units of a channel order that count towards its customer's purchase limits.
 pub(super) fn limited_units(extras: &OrderExtras) -> Units {
     let mut units = Units::default();
-    for line in extras.report.iter().filter(|_| !extras.cancelled).flat_map(|report| report.order.all_lines()) {
+    let report = if extras.cancelled { None } else { extras.report.as_deref() };
+    for line in report.into_iter().flat_map(|report| report.order.all_lines()) {
         let quantity = line.reported.quantity.saturating_sub(line.reported.returned);
         units_of(line, quantity).for_each(|line| units.add(line));
-        if let Some(kit) = line.item.as_ref().filter(|_| !line.parts.is_empty()) {
+        if !line.parts.is_empty()
+            && let Some(kit) = &line.item
+        {
             units.add(Line { item_number: kit.item_number, quantity });
         }
     }

@@ -1,4 +1,4 @@
-//! Finds the items of a report's lines.
+//! Matches the lines of a channel's order report to items of the catalogue.
 
 use catalog_model::{
     OrderLine,
@@ -7,8 +7,9 @@ use catalog_model::{
 
 use crate::items::{profiles::Identifier, view::View};
 
-/// The lines with their items. A name that has matched before keeps its item, whatever has become of that item's SKU.
-/// A line with an id keeps its item too, unless it now names another.
+/// Matches each reported line to an item. An identifier that matched in an earlier version keeps its item, even if the
+/// item's SKU has changed since. A line with an id also keeps its item, unless the line now identifies a different
+/// item.
 pub(super) fn matched(view: &View, lines: &[ChannelLine], known: &ChannelOrder) -> Vec<MatchedLine> {
     let earlier = |is_same: &dyn Fn(&ChannelLine) -> bool| {
         known.all_lines().filter(|other| is_same(&other.reported)).find_map(|other| other.item.clone())
@@ -16,7 +17,8 @@ pub(super) fn matched(view: &View, lines: &[ChannelLine], known: &ChannelOrder) 
     let by_id = |line: &ChannelLine| earlier(&|other| have_same_id(line, other));
     let find = |line: &ChannelLine| {
         earlier(&|other| have_same_id(line, other) && have_same_name(line, other))
-            // A line without a price keeps the one that it got, and not that of a neighbour with its own.
+            // Prefer an earlier line that agrees on whether a price was reported. A line without a price then keeps its
+            // default price, and does not inherit the explicit price of another line.
             .or_else(|| earlier(&|other| have_same_name(line, other) && has_price(line) == has_price(other)))
             .or_else(|| earlier(&|other| have_same_name(line, other)))
             .or_else(|| {
@@ -24,10 +26,10 @@ pub(super) fn matched(view: &View, lines: &[ChannelLine], known: &ChannelOrder) 
                 Some(by_id(line).filter(|item| item.item_number == today.item_number).unwrap_or(today))
             })
             .or_else(|| by_id(line))
-            // The line was split off one whose product was renamed.
+            // Last resort: this line was split off a line whose product was renamed, so use that line's item.
             .or_else(|| lines.iter().filter(|other| have_same_name(line, other)).find_map(by_id))
     };
-    // The order keeps the parts that it was first reported with.
+    // For a kit, the order keeps the parts that the kit had when it was first reported.
     let parts = |item_number| {
         let has_item = |line: &&MatchedLine| line.item.as_ref().is_some_and(|item| item.item_number == item_number);
         known.all_lines().find(has_item).map_or_else(|| view.priced_parts(item_number), |line| line.parts.clone())
@@ -42,16 +44,17 @@ pub(super) fn matched(view: &View, lines: &[ChannelLine], known: &ChannelOrder) 
     lines.iter().enumerate().map(with_item).collect()
 }
 
-/// The item of a line that takes back the same as before, and has only lost its name. Otherwise a renamed product
-/// would count as sold again.
+/// The item of the earlier line at index `at`, if the new line takes back the same quantity at the same price and only
+/// its identifier has changed. Without this match, a renamed product would count as sold again.
 fn of_same_exchange(lines: &[ChannelLine], known: &ChannelOrder, at: usize) -> Option<OrderLine> {
     let old = known.lines.get(at).filter(|old| old.reported.taken_back > 0)?;
     let terms = |line: &ChannelLine| (line.taken_back, line.unit_cost, line.total);
     let has_moved = lines.iter().any(|new| have_same_name(new, &old.reported) || have_same_id(new, &old.reported));
-    old.item.clone().filter(|_| terms(&lines[at]) == terms(&old.reported) && !has_moved)
+    if !has_moved && terms(&lines[at]) == terms(&old.reported) { old.item.clone() } else { None }
 }
 
-/// An item with the quantity and the price of its line. A price that follows from a total is rounded down.
+/// Returns `item` with the quantity and the unit price of `line`. A unit price derived from a line total is rounded
+/// down.
 pub(super) fn as_reported(item: OrderLine, line: &ChannelLine) -> OrderLine {
     let of_total = line.total.and_then(|total| total.checked_div(line.quantity + line.taken_back));
     OrderLine { quantity: line.quantity, unit_cost: line.unit_cost.or(of_total).unwrap_or(item.unit_cost), ..item }

@@ -1,4 +1,5 @@
-//! Gives a channel's order the basket and the credits that the same sale would have in the store's own checkout.
+//! Computes a channel order's basket and credits (amounts paid back) as the store's own checkout would for the same
+//! sale.
 
 use std::sync::Arc;
 
@@ -23,11 +24,12 @@ use crate::{
     warehouse::sources::with_customer,
 };
 
-/// A line for `quantity` units, before any discount. Without an item, its number is 0.
+/// Builds a basket line for `quantity` units of `matched`, before any discount. The item number is 0 if no item
+/// matched.
 pub(super) fn basket_line(id: Arc<str>, matched: &MatchedLine, quantity: u64) -> BasketLine {
     let item = matched.item.as_ref();
     let unit_cost = item.map(|item| item.unit_cost).or(matched.reported.unit_cost).unwrap_or(0);
-    let total = matched.reported.total.filter(|_| quantity > 0).unwrap_or(unit_cost.saturating_mul(quantity));
+    let total = if quantity == 0 { 0 } else { matched.reported.total.unwrap_or(unit_cost.saturating_mul(quantity)) };
     let title = item.map(|item| item.title.clone()).unwrap_or_default();
     let mut line = BasketLine::new(id, item.map_or(0, |item| item.item_number), title, quantity, total);
     line.parts = matched.parts.clone();
@@ -39,7 +41,8 @@ fn lines_before_discount(order: &ChannelOrder) -> Vec<BasketLine> {
     reported.map(|(at, line)| basket_line(id_of(at, &line.reported), line, line.reported.quantity)).collect()
 }
 
-/// Refuses a discount above the sum of the lines, unless the rest may belong to a line whose price is not known yet.
+/// Refuses a discount that exceeds the sum of the lines. The check is skipped if an unmatched line has no price,
+/// because the excess may belong to that line.
 pub(super) fn check_discount(order: &ChannelOrder) -> Result<(), Outcome> {
     let lacks_price = order.lines.iter().any(|line| line.is_unmatched() && !has_price(&line.reported));
     match order.discount {
@@ -48,7 +51,8 @@ pub(super) fn check_discount(order: &ChannelOrder) -> Result<(), Outcome> {
     }
 }
 
-/// What each of `all_lines` sells. An unmatched line takes its share of the discount, or the others would bear it.
+/// A priced basket line for each of `order.all_lines()`, after the discount. Unmatched lines get their share of the
+/// discount too, so that the matched lines do not bear all of it.
 pub(super) fn priced_lines(order: &ChannelOrder) -> Result<Vec<BasketLine>, Outcome> {
     let mut lines = lines_before_discount(order);
     if let Some(discount) = order.discount {
@@ -65,19 +69,21 @@ fn is_sale(line: &MatchedLine) -> bool {
     line.item.is_some() && line.reported.quantity > 0
 }
 
-/// The lines that have an item and units, with their prices.
+/// The order's lines that have a matched item and a positive quantity, each with its priced basket line.
 pub(super) fn sales(order: &ChannelOrder) -> Result<impl Iterator<Item = (&MatchedLine, BasketLine)>, Outcome> {
     Ok(order.all_lines().zip(priced_lines(order)?).filter(|(matched, _)| is_sale(matched)))
 }
 
-/// Gives an order the basket of its newest version, if its rows alone cannot tell what was sold.
+/// Sets a channel order's basket from its newest version. The order has a basket only if it has a discount, kits, line
+/// ids or line totals.
 pub(super) fn update_basket(view: &View, extras: &mut OrderExtras) -> Result<(), Outcome> {
     let order = &extras.stored_report().order;
     let has_terms =
         |line: &MatchedLine| !line.parts.is_empty() || line.reported.id.is_some() || line.reported.total.is_some();
     let needs_basket = order.discount.is_some() || order.all_lines().any(has_terms);
-    let mut lines = Vec::new();
-    for (_, mut line) in sales(order)?.filter(|_| needs_basket) {
+    let sold = Vec::from_iter(sales(order)?.map(|(_, line)| line));
+    let mut lines = if needs_basket { sold } else { Vec::new() };
+    for line in &mut lines {
         let mut earlier = extras.basket().into_iter().flat_map(|basket| &basket.lines);
         if let Some(earlier) = earlier.find(|other| other.item_number == line.item_number) {
             line.sku = earlier.sku.clone();
@@ -89,15 +95,14 @@ pub(super) fn update_basket(view: &View, extras: &mut OrderExtras) -> Result<(),
         if let Some((_, sku)) = extras.skus.iter().find(|(item_number, _)| *item_number == line.item_number) {
             line.sku = Some(sku.clone());
         }
-        lines.push(line);
     }
     let (basket, _) = basket_of(lines)?;
     Arc::make_mut(extras.terms.get_or_insert_default()).basket = needs_basket.then(|| Box::new(basket));
     Ok(())
 }
 
-/// Notes what was taken back, once the sources are up to date. A cancellation takes back all of the money, but none of
-/// the units that are with the customer.
+/// Records the order's returned units and credits. Call this after its stock sources are updated. A cancellation
+/// credits the full amount, but does not count units that the customer has as returned.
 pub(super) fn update_credits(extras: &mut OrderExtras) {
     let lines: Vec<_> = extras.stored_report().order.all_lines().filter(|line| is_sale(line)).collect();
     let units_back = |line: &&MatchedLine| {
@@ -107,8 +112,10 @@ pub(super) fn update_credits(extras: &mut OrderExtras) {
     };
     let mut returned: Vec<_> = lines.iter().map(units_back).collect();
     let ordered: Units = lines.iter().flat_map(|line| units_of(line, line.reported.quantity)).collect();
-    // The lines do not know of the store's own shipments.
-    for &Line { item_number, quantity } in ordered.iter().filter(|_| extras.cancelled) {
+    let cancelled = if extras.cancelled { &ordered[..] } else { &[] };
+    // The reported lines do not include the store's own shipments, so limit the returned units to those that the
+    // customer does not have.
+    for &Line { item_number, quantity } in cancelled {
         let mut back = quantity.saturating_sub(with_customer(&extras.sources, item_number));
         for units in returned.iter_mut().flatten().filter(|units| units.item_number == item_number) {
             units.quantity = portion(&mut back, units.quantity);

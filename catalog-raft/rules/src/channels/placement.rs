@@ -1,9 +1,9 @@
-//! How many units of an item a channel's order has out of stock, and at which locations.
+//! Decides how many units of an item a channel order takes from stock, and from which locations.
 //!
-//! A parcel that the channel reports after the store has shipped it counts once. One that the store ships after the
-//! channel's report is a further parcel, because the store ships only what is left.
+//! A shipment that the channel reports after the store has shipped it counts once. A shipment that the store makes
+//! after the channel's report is an additional shipment, because the store only ships what is left.
 //!
-//! Units stay where they are, also after a reallocation, until the channel names other locations.
+//! Units stay at their location, even after a reallocation, until the channel names different locations.
 
 use catalog_model::{
     ItemNumber,
@@ -20,24 +20,26 @@ use crate::{
     warehouse::{locations, sources::source_at},
 };
 
-/// One location's part in the order.
+/// The units of one item that a channel order has, or could take, at one location.
 #[derive(Default)]
 struct Place {
     code: LocationCode,
     exists: bool,
-    /// Whether it may supply the lines that name no location.
+    /// Whether this location may supply the order lines that name no location.
     is_candidate: bool,
-    /// The lines that name it.
+    /// The summed quantities of the order lines that name this location.
     named: Figures,
-    /// The units in the store's own shipments, which no version moves.
+    /// The units that the store itself has shipped from this location. No reported version changes them.
     by_store: u64,
     was_shipped: u64,
     was_open: u64,
-    /// What it would have free, and on its shelf, without `was_shipped` and `was_open`.
+    /// The units that would be free at this location if the order gave back `was_shipped` and `was_open`. `on_shelf` is
+    /// the shelf quantity if it gave back the units shipped by the channel.
     free: u64,
     on_shelf: u64,
     promised: u64,
-    /// The result: the units that only the channel has shipped, and those that have not left.
+    /// The units that only the channel has shipped from this location. With `open`, the unshipped units, this is the
+    /// result of the placement.
     shipped: u64,
     open: u64,
 }
@@ -55,7 +57,7 @@ impl Place {
         self.on_shelf.saturating_sub(self.shipped)
     }
 
-    /// The units that the order had here, and that have not left.
+    /// The units that the order had at this location before this version, and that are not yet assigned again.
     fn own(&self) -> u64 {
         (self.was_shipped + self.was_open).saturating_sub(self.shipped + self.open)
     }
@@ -69,8 +71,8 @@ impl Place {
     }
 }
 
-/// Gives `now` the sources of an item that its version asks for. Unless it `commits`, the units that have not left
-/// count as shipped too, as in any order of a shop without shipments.
+/// Sets the stock sources of one item in `now` to match the reported version. If `commits` is false, unshipped units
+/// count as shipped too, as in any order of a shop that does not track shipments.
 pub(super) fn follow_version(
     context: &Context<'_>,
     before: &OrderExtras,
@@ -108,7 +110,8 @@ pub(super) fn follow_version(
     place_taken_back(&mut report.taken_back, item_number, &new, &places[0].code, names_others);
 }
 
-/// The candidates in order of preference, and then the other locations that the order has or names.
+/// The locations to consider for an item: those that may supply the order, in order of preference, and then the other
+/// locations that the order already uses or that its lines name.
 fn places(
     context: &Context<'_>,
     extras: &OrderExtras,
@@ -153,7 +156,8 @@ fn places(
     places
 }
 
-/// Unless the channel says where they left from, units have left from a shelf that had them.
+/// Assigns `units` shipped units to locations. Unless the channel names the location, prefers shelves that had the
+/// units.
 fn place_shipped(places: &mut [Place], mut units: u64, came_back: u64, names_others: bool) {
     let mut take = |room: &dyn Fn(&Place) -> u64| {
         for place in &mut *places {
@@ -168,15 +172,15 @@ fn place_shipped(places: &mut [Place], mut units: u64, came_back: u64, names_oth
     take(&|place| if names_others { 0 } else { unnamed(place).min(place.left_on_shelf()) });
     take(&|place| place.if_candidate(place.spare_on_shelf()));
     take(&|place| place.if_candidate(place.left_on_shelf()));
-    // A unit can come back and leave again between two versions.
+    // A returned unit may have been shipped again between two versions of the order.
     take(&|place| if place.shipped > 0 { came_back } else { 0 });
     take(&|place| if names_others { 0 } else { unnamed(place) });
     take(&|place| place.if_candidate(place.spare()));
     take(&|_| u64::MAX);
 }
 
-/// Takes real units, then promised ones, and the rest where the order would have liked them most. So a smaller order
-/// first gives up what is owed.
+/// Assigns `units` unshipped units to locations: physical units first, then promised units, and any shortfall to the
+/// preferred location. As a result, an order that shrinks gives up its owed (missing) units first.
 fn place_open(places: &mut [Place], mut units: u64, keeps_own: impl Fn(&Place) -> bool) {
     let mut take = |room: &dyn Fn(&Place) -> u64| {
         for place in &mut *places {
@@ -216,8 +220,8 @@ fn place_taken_back(
     preferred: &LocationCode,
     names_others: bool,
 ) {
-    let earlier = all.extract_if(.., |units| units.item_number == item_number).last().filter(|_| !names_others);
-    let default = earlier.as_ref().map_or(preferred, |units| &units.location);
+    let earlier = all.extract_if(.., |units| units.item_number == item_number).last();
+    let default = if names_others { preferred } else { earlier.as_ref().map_or(preferred, |units| &units.location) };
     let named = reported.by_location.iter().map(|(code, figures)| (code, figures.taken_back));
     let mut units = reported.all.taken_back;
     for (code, room) in named.chain([(default, u64::MAX)]) {

@@ -1,5 +1,5 @@
-//! Which items of a channel's order need no shipping. Each keeps the setting from its first appearance in the order, so
-//! that a later version neither ships its units nor brings them back to the packing list.
+//! Tracks which items of a channel order need no shipping. Each item keeps the setting that it had when it first
+//! appeared in the order, so that a later version neither ships its units nor puts them back on the packing list.
 
 use std::collections::BTreeSet;
 
@@ -29,7 +29,8 @@ pub(super) fn keep_settings(
         }
         now.no_shipping.push(item_number);
         let quantity = with_customer(&before.sources, item_number);
-        // Earlier levels did not follow the shelves of such items while they were untracked.
+        // Earlier feature levels did not deduct untracked items without shipping from the shelf, so record these units
+        // as not deducted.
         if !has_settings && before.unstocked.contains(&item_number) && quantity > 0 {
             now.undeducted.push(Line { item_number, quantity });
         }
@@ -38,7 +39,8 @@ pub(super) fn keep_settings(
     now.report.as_deref_mut().expect("it has a report").has_shipping_settings = true;
 }
 
-/// Infers the setting for an order of an earlier level from what has become of its units.
+/// Whether the item needed no shipping in an order of an earlier feature level, which did not store that setting. The
+/// answer is inferred from how the item's units were committed and shipped.
 fn needed_none(context: &Context<'_>, extras: &OrderExtras, item_number: ItemNumber) -> bool {
     let report = extras.stored_report();
     let mut by_channel = 0;

@@ -1,4 +1,4 @@
-//! The moves that bring the stock in line with a version of a channel's order.
+//! Plans and applies the stock movements for a new version of a channel order.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,9 +26,9 @@ pub(super) struct Plan(BTreeMap<(ItemNumber, LocationCode), Move>);
 #[derive(Default, PartialEq)]
 struct Move {
     committed: i64,
-    /// Units that are shipped and have not come back.
+    /// The change in the number of units that are shipped and not returned.
     gone: i64,
-    /// Whether the order never took these units out of stock, so that it gives none back.
+    /// Whether the order never deducted these units from stock, in which case it returns none to stock.
     is_unstocked: bool,
 }
 
@@ -39,7 +39,8 @@ impl Move {
     }
 }
 
-/// Gives `now` the sources and the returned units that its version asks for, and returns the difference.
+/// Updates the stock sources and the returned units in `now` to match its reported version. Returns the stock movements
+/// that lead from `before` to `now`.
 pub(super) fn plan(context: &Context<'_>, before: &OrderExtras, now: &mut OrderExtras) -> Plan {
     let shop = &context.selling.shop;
     let is_level_nine = !context.has(Feature::KeptUnits);
@@ -83,7 +84,7 @@ pub(super) fn plan(context: &Context<'_>, before: &OrderExtras, now: &mut OrderE
         let change = moves.entry((item_number, or_main_if_gone(shop, code).clone())).or_default();
         change.committed += committed;
         change.gone += gone;
-        // For items without shipping, the order knows exactly how many units it has not deducted.
+        // Items without shipping are excluded: for them, the order records exactly how many units it has not deducted.
         change.is_unstocked =
             now.unstocked.contains(&item_number) && !commits(item_number) && !no_shipping.contains(&item_number);
     };
@@ -119,7 +120,8 @@ impl Plan {
         Ok(())
     }
 
-    /// Moves the stock, and writes the journal. If the order `has_changed`, it gets an entry even if no units move.
+    /// Moves the stock and writes the journal. If the order `has_changed`, a journal entry is written even if no units
+    /// move.
     pub fn apply(
         self,
         context: &mut Context<'_>,
@@ -130,7 +132,8 @@ impl Plan {
     ) {
         let mut moves = Vec::from_iter(self.0);
         if context.has(Feature::DriftOfAllShelves) {
-            // An untracked shelf that runs out takes from the others, which must have got their units back by then.
+            // Apply returns first: an untracked item's shelf that runs out takes units from the item's other shelves,
+            // so those shelves must already have their returned units.
             moves.sort_by_key(|((item_number, _), change)| (*item_number, change.gone > 0));
         }
         let mut booking = Booking::new(extras, entries);
@@ -155,7 +158,8 @@ impl Plan {
     }
 }
 
-/// Moves units that leave as soon as they are sold. Those that no shelf had are the first to come back, to no shelf.
+/// Moves the units of an item that needs no shipping, which leave the stock when they are sold. Units that no shelf
+/// could supply are recorded in `undeducted`. A return cancels those units first, and does not add them to a shelf.
 fn move_without_shipping(
     context: &mut Context<'_>,
     line: &mut JournalLine,

@@ -1,4 +1,4 @@
-//! What the store had to assume about a version.
+//! Warnings about the assumptions that the store made when it applied an ambiguous version of a channel order.
 
 use std::io;
 
@@ -17,10 +17,12 @@ use crate::{
     units::Units,
 };
 
-/// How long before its report a till is presumed to have taken goods back, unless it says when.
+/// If a till's report of a return has no time, the return is assumed to have happened up to this long before the
+/// report.
 const REPORT_DELAY_MS: u64 = 24 * 60 * 60 * 1000;
 
-/// Removes the warnings that `now` resolves, and returns the new ones. The order was first reported at `placed`.
+/// Removes from `now` the warnings that the new version resolves, and returns the new warnings. `placed` is the version
+/// at which the order was first reported.
 pub(super) fn of_version(
     context: &Context<'_>,
     placed: Version,
@@ -43,7 +45,7 @@ pub(super) fn of_version(
     Ok(warnings)
 }
 
-/// Those that hold for as long as the lines stay as they are.
+/// The warnings that follow from the order's current lines alone: kept units, and more units shipped than ordered.
 fn of_lines(context: &Context<'_>, extras: &OrderExtras) -> Vec<OrderWarning> {
     let order = &extras.stored_report().order;
     let mut kept = Units::default();
@@ -64,7 +66,7 @@ fn of_lines(context: &Context<'_>, extras: &OrderExtras) -> Vec<OrderWarning> {
     warnings
 }
 
-/// Those about units that this version has put back on a shelf or on sale, or could not move.
+/// The warnings about an item's units that the new version has put back on a shelf or on sale, or could not move.
 fn of_change(
     context: &Context<'_>,
     placed: Version,
@@ -79,7 +81,8 @@ fn of_change(
         extras.sources.iter().filter(|source| source.item_number == item_number).map(count).sum()
     };
     if context.view.is_kit(item_number) {
-        // Today's parts need not be what was sold, so only staff can tell which stock has changed.
+        // The item has become a kit. Its current parts may differ from what was sold, so staff must check which stock
+        // changed.
         let out = |extras| sum(extras, &|source| source.committed + source.shipped - source.returned);
         let change = (out(now) + old.taken_back).abs_diff(out(before) + new.taken_back);
         return Ok(Vec::from_iter((change > 0).then(|| context.warning(WarningKind::BecameKit, units(change)))));
@@ -104,14 +107,11 @@ fn of_change(
     let freed = decrease(&|source| source.committed + source.shipped);
     warnings.push(context.warning(WarningKind::ParcelUnclear, units(in_both.min(freed))));
 
-    // Without shipments, cancelled units count as coming back too.
+    // In a shop that does not track shipments, cancelled units count as returned too.
     let came_back = new.returned.saturating_sub(old.returned) + unshipped - lowered;
     let were_out = sum(before, &|source| source.shipped - source.returned);
-    warnings.extend(context.counted_since(
-        units(came_back.min(were_out)),
-        placed,
-        before.first_shipped_ms(item_number),
-    )?);
+    let first_shipped_ms = before.first_shipped_ms(item_number);
+    warnings.extend(context.counted_since(units(came_back.min(were_out)), placed, first_shipped_ms)?);
 
     let taken_back = new.taken_back.saturating_sub(old.taken_back);
     let mut of_changed_kits = 0;

@@ -1,7 +1,8 @@
-//! What each token holds, and the release of all of it.
+//! Lists the holds and waiting-list entries of each API token, and releases all those of one token.
 //!
-//! A release goes through holds and places together, by id. Freed units may turn a place of the same token into a hold,
-//! but that keeps its id, which is still ahead. So one pass leaves nothing that existed when it began.
+//! A release scans holds and waiting-list entries together, in order of id. Freed units may turn a waiting-list entry
+//! of the same token into a hold, but the hold keeps the id, which the scan has not reached yet. One pass therefore
+//! releases everything that existed when it began.
 
 use std::{cmp::Reverse, collections::BTreeSet, io};
 
@@ -12,10 +13,11 @@ use catalog_model::{
 
 use crate::{catalogue::Catalogue, context::Context};
 
-/// How many ids a step looks at for each line that it may release.
+/// One release step scans at most this many ids for each line that it is allowed to release.
 const SCAN_FACTOR: usize = 10;
 
-/// Releases about as many lines as an entry takes steps of other long work.
+/// Performs one step of releasing a token's holds and waiting-list entries. A step releases about `max_steps` lines,
+/// and its outcome has the id from which to continue.
 pub(crate) fn release(context: &mut Context<'_>, release: &HoldRelease) -> io::Result<Outcome> {
     let selling = &context.selling;
     let by = Some(release.by.clone());
@@ -49,7 +51,8 @@ pub(crate) fn release(context: &mut Context<'_>, release: &HoldRelease) -> io::R
 }
 
 impl Catalogue {
-    /// What each token holds and waits for, the one with most units first.
+    /// Each token's numbers of holds, held units and waiting-list entries. The token with the most held units comes
+    /// first.
     pub fn holders(&self) -> Vec<Holder> {
         let holds = &self.selling.holds.by_token;
         let places = &self.selling.waiting.by_token;

@@ -1,4 +1,4 @@
-//! Pages of holds and places.
+//! Paginated listing of holds and waiting-list entries.
 
 use std::sync::Arc;
 
@@ -10,14 +10,13 @@ use catalog_model::{
 
 use crate::{catalogue::Catalogue, units::Units};
 
-/// The most ids that one page looks at, since `apply` waits meanwhile. An index would slow every checkout.
+/// The maximum number of ids scanned for one page, because the scan blocks `apply`. An index would slow every checkout.
 const MAX_SCAN: usize = 5_000;
 
 impl Catalogue {
-    /// A page of holds or places, in order of their ids.
+    /// A page of the holds or waiting-list entries that match `query`, in order of id.
     pub fn hold_page(&self, query: &HoldQuery) -> Data {
         let holds = &self.selling.holds;
-        let waiting = &self.selling.waiting;
         let limit = CHUNK.min(query.limit as usize);
         let scan = if *query == HoldQuery::new(query.after, query.limit) { limit + 1 } else { MAX_SCAN };
         let matches = |buyer: &Buyer, lines: &[OrderLine], terms: &Option<Arc<Terms>>, by: &Option<Arc<str>>| {
@@ -31,11 +30,9 @@ impl Catalogue {
 
         let live = holds.live_after(query.after).take(count(HoldFilter::Held));
         let ended = holds.ended_after(query.after).take(count(HoldFilter::Any));
-        let mut seen: Vec<_> = live
-            .chain(ended)
-            .map(|(id, hold)| (id, matches(&hold.buyer, &hold.lines, &hold.terms, &hold.by)))
-            .collect();
-        seen.extend(waiting.after(query.after).take(count(HoldFilter::Waiting)).map(|(id, place)| {
+        let seen = live.chain(ended).map(|(id, hold)| (id, matches(&hold.buyer, &hold.lines, &hold.terms, &hold.by)));
+        let mut seen = Vec::from_iter(seen);
+        seen.extend(self.selling.waiting.after(query.after).take(count(HoldFilter::Waiting)).map(|(id, place)| {
             let is_listed = place.state == HoldState::Waiting || query.state == HoldFilter::Any;
             (id, is_listed && matches(&place.buyer, std::slice::from_ref(&place.line), &place.terms, &place.by))
         }));

@@ -1,4 +1,4 @@
-//! The rules of holds: units that are kept for a customer who is about to pay.
+//! The rules of holds, which reserve units for a customer who is about to pay.
 
 use std::{io, sync::Arc};
 
@@ -20,19 +20,16 @@ use crate::{
     waiting::rules::join,
 };
 
-/// The most holds that end in one entry, so that none takes long. The next entry goes on.
+/// The maximum number of holds that expire in one log entry, so that no entry takes long. The next entry continues.
 const DUE_HOLDS: usize = 1_000;
-/// How much sooner an ended hold is forgotten below level 6, where its grace period is an hour, in milliseconds.
+/// How many milliseconds earlier an ended hold is deleted below feature level 6, where the grace period is one hour.
 const SOONER_BELOW_SIX_MS: u64 = (MAX_GRACE_SECONDS as u64 - 60 * 60) * 1000;
 
-/// Makes a hold, and releases the one that it replaces.
+/// Creates a hold, and releases the hold that `new` replaces, if any.
 pub(crate) fn hold(context: &mut Context<'_>, id: OrderId, new: &NewHold, body: &Body) -> Result<Outcome, Stop> {
     let NewHold { ref purchase, seconds, replaces, grace_seconds, .. } = *new;
-    if !is_duration(seconds)
-        || purchase.ahead
-        || purchase.shipped
-        || grace_seconds.is_some_and(|grace| grace > MAX_GRACE_SECONDS)
-    {
+    let is_grace_too_long = grace_seconds.is_some_and(|grace| grace > MAX_GRACE_SECONDS);
+    if !is_duration(seconds) || purchase.ahead || purchase.shipped || is_grace_too_long {
         return Err(Outcome::Invalid.into());
     }
     if let Some(wait) = new.wait
@@ -51,15 +48,18 @@ pub(crate) fn hold(context: &mut Context<'_>, id: OrderId, new: &NewHold, body: 
     let supply = Supply::Stock { replaced };
     let mut sale = Sale::checked(context, purchase, supply)?;
     sale.allocate(context, purchase.sourcing.as_deref(), supply, false)?;
-    // Otherwise a hold from a list could outlast its claim by replacing itself, while others wait.
+    // While others are waiting, the new hold inherits the replaced hold's claim (its time limit from the waiting list).
+    // Otherwise a customer could outlast that limit by replacing the hold.
     let awaited = sale.units.iter().find(|line| context.selling.waiting.count(line.item_number) > 0);
-    let mut claim = replaced
-        .and_then(|old| old.claim.clone())
-        .filter(|_| awaited.is_some() && context.has(Feature::ShrinkingHolds));
-    if let Some(line) = awaited.filter(|_| claim.is_some() && sale.units.len() > 1) {
+    let inherits_claim = awaited.is_some() && context.has(Feature::ShrinkingHolds);
+    let mut claim = if inherits_claim { replaced.and_then(|old| old.claim.clone()) } else { None };
+    if claim.is_some()
+        && sale.units.len() > 1
+        && let Some(line) = awaited
+    {
         return Err(context.out_of_stock(line.item_number, line.quantity, 0).into());
     }
-    // No stock bounds the held units of an untracked item.
+    // An untracked item has no stock that would limit its held units, so check them against `MAX_NUMBER`.
     let is_too_many = |line: &Line| {
         holds.held(line.item_number) + line.quantity > MAX_NUMBER && !context.view.is_tracked(line.item_number)
     };
@@ -101,7 +101,8 @@ pub(crate) fn hold(context: &mut Context<'_>, id: OrderId, new: &NewHold, body: 
     Ok(context.held(id).expect("it was just made"))
 }
 
-/// Makes an order of a hold. Sending it again gives the same order. One that has ended takes its units from `supply`.
+/// Turns a hold into an order. Repeating the command returns the same order. A hold that has ended takes its units from
+/// `supply` again.
 pub(crate) fn buy(
     context: &mut Context<'_>,
     id: OrderId,
@@ -130,7 +131,7 @@ pub(crate) fn buy(
             context.check_held_on_shelf(&hold)?;
         }
         context.add_missed_units(&hold)?;
-        // The units on hand fall, although no item changes.
+        // Buying the hold lowers the units on hand without changing the item, so journal the opening balances first.
         for line in sale.units.iter() {
             context.ensure_opening(line.item_number);
         }
@@ -150,7 +151,8 @@ pub(crate) fn buy(
     Ok(Outcome::Placed(orders::record(context, id, hold.lines, extras)))
 }
 
-/// Has a hold end `seconds` after now. One from a waiting list lasts at most as long as its place asked for.
+/// Sets a hold to end `seconds` from now. A hold from a waiting list lasts at most the duration that was requested when
+/// joining the list.
 pub(crate) fn extend(context: &mut Context<'_>, id: OrderId, seconds: u32) -> Result<Outcome, Stop> {
     if !is_duration(seconds) {
         return Err(Outcome::Invalid.into());
@@ -163,7 +165,7 @@ pub(crate) fn extend(context: &mut Context<'_>, id: OrderId, seconds: u32) -> Re
     Ok(context.held(id).expect("it was just extended"))
 }
 
-/// Ends a hold or a place for good.
+/// Permanently ends a hold or a waiting-list entry.
 pub(crate) fn release(context: &mut Context<'_>, id: OrderId) -> Result<Outcome, Stop> {
     if context.leave(id) {
         return Ok(Outcome::Released);
@@ -175,14 +177,14 @@ pub(crate) fn release(context: &mut Context<'_>, id: OrderId) -> Result<Outcome,
     Ok(Outcome::Released)
 }
 
-/// Ends the holds that are due, and forgets those that ended long ago.
+/// Ends the holds that have expired, and deletes the ended holds whose grace period is over.
 pub(crate) fn end_due(context: &mut Context<'_>) -> io::Result<()> {
     let now_ms = context.selling.clock.now_ms;
     for _ in 0..DUE_HOLDS {
         let Some(id) = context.selling.holds.next_due(context.selling.due_ms()) else { break };
         context.stop_counting_hold(id)?;
         let hold = context.selling.holds.get(id).cloned();
-        // The grace period begins now if a skip has ended the hold without its slack.
+        // A time skip can end a hold before `ends_ms`, by ignoring the slack. The grace period then starts now.
         let ended = hold.map(|hold| StoredHold { has_ended: true, ends_ms: hold.ends_ms.min(now_ms), ..hold });
         context.put_hold(id, ended);
         context.changes.ended_holds += 1;
@@ -204,17 +206,18 @@ fn is_duration(seconds: u32) -> bool {
 }
 
 impl Context<'_> {
-    /// The token's name to store with a new hold or place.
+    /// The name of the current command's token, to store with a new hold or waiting-list entry. `None` at feature
+    /// levels that do not store it.
     pub fn holder(&self) -> Option<Arc<str>> {
-        self.changes.by.clone().filter(|_| self.has(Feature::HolderNames))
+        if self.has(Feature::HolderNames) { self.changes.by.clone() } else { None }
     }
 
-    /// The hold or place as it is now.
+    /// The outcome that describes the current state of the hold or waiting-list entry with this id, if there is one.
     pub fn held(&self, id: OrderId) -> Option<Outcome> {
         Some(self.selling.hold_or_place(id)?.map_or_else(Outcome::NoSuchHold, |hold| Outcome::Held(Arc::new(hold))))
     }
 
-    /// The refusal for a hold that is not there, or has ended.
+    /// The refusal for an id that has no live hold. It includes the reason, such as ended, released or already bought.
     pub fn no_such_hold(&self, id: OrderId) -> io::Result<Outcome> {
         if let Some(place) = self.selling.waiting.place(id) {
             return Ok(Outcome::NoSuchHold(match place.state {
@@ -238,7 +241,8 @@ impl Context<'_> {
         })
     }
 
-    /// Ends a hold so that it cannot be bought, if there is one. Since level 6 that is remembered for its grace period.
+    /// Ends the hold with this id, if any, so that it cannot be bought. From feature level 6, a marker of the release
+    /// is kept for the hold's grace period.
     pub fn release_hold(&mut self, id: OrderId) -> io::Result<()> {
         self.stop_counting_hold(id)?;
         let Some(hold) = self.selling.holds.get(id) else { return Ok(()) };
@@ -258,38 +262,41 @@ impl Context<'_> {
             by: None,
             ..*hold
         };
-        self.put_hold(id, (self.has(Feature::EndedHolds)).then_some(mark));
+        self.put_hold(id, self.has(Feature::EndedHolds).then_some(mark));
         Ok(())
     }
 
-    /// Stops counting the units of a hold towards its customer's limits, unless it has ended.
+    /// Removes a live hold's units from its customer's purchase limits. Does nothing for a hold that has ended.
     pub fn stop_counting_hold(&mut self, id: OrderId) -> io::Result<()> {
         let Some(hold) = self.selling.holds.get(id).filter(|hold| !hold.has_ended).cloned() else { return Ok(()) };
         self.remove_held_units(&hold)
     }
 
-    /// Makes room for one more hold, if there is an ended one to forget.
+    /// If the number of holds is at its limit, deletes the ended hold whose grace period ends first.
     pub fn forget_hold_if_full(&mut self) {
         let holds = &self.selling.holds;
-        if let Some((_, ended)) = holds.next_to_forget().filter(|_| holds.len() as u64 >= self.selling.max_holds) {
+        if holds.len() as u64 >= self.selling.max_holds
+            && let Some((_, ended)) = holds.next_to_forget()
+        {
             self.put_hold(ended, None);
         }
     }
 
-    /// As [`Context::end_after`], for a hold that may come from a list. Its claim begins to run if it has not.
+    /// Like [`Context::end_after`], but no later than `claim` allows, which is the time limit of a hold from a waiting
+    /// list. Starts the claim's time if it has not started yet.
     fn end_within(&self, seconds: u32, claim: Option<&mut Claim>) -> u64 {
         let latest_ms = claim.map(|claim| *claim.latest_end_ms.get_or_insert(self.end_after(claim.seconds)));
         self.end_after(seconds).min(latest_ms.unwrap_or(u64::MAX))
     }
 
-    /// The store's time at which something ends that lasts `seconds` from now.
+    /// The store's time `seconds` from now, plus `SLACK_MS`.
     pub fn end_after(&self, seconds: u32) -> u64 {
         self.selling.clock.now_ms + u64::from(seconds) * 1000 + SLACK_MS
     }
 }
 
 impl OrderSource {
-    /// Why there is no hold with the id of an order from this source.
+    /// The reason to report when no hold has the requested id, but an order from this source has it.
     pub(crate) fn absence_of_hold(self) -> Absence {
         match self {
             Self::Hold | Self::EndedHold => Absence::Bought,

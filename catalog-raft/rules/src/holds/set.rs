@@ -1,4 +1,4 @@
-//! The holds in memory: by id, and by when they end.
+//! The holds in memory, indexed by id and by end time.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -19,26 +19,27 @@ use crate::{
     warehouse::locations::or_main,
 };
 
-/// A hold lasts that much longer than it was asked for, so that one jump of a leader's clock ends none early.
+/// Extra time that every hold gets, so that a single jump of a leader's clock ends no hold early.
 pub(crate) const SLACK_MS: u64 = 2_000;
 
-/// All holds, and those that have ended lately.
+/// All live holds, and the ended holds that are still in their grace period.
 #[derive(Debug, Default)]
 pub(crate) struct Holds {
-    /// Apart from the ended ones, so that a scan does not step over three days of them. Boxed, because nodes are half empty.
+    /// The live holds. They are separate from the ended holds, so that a scan need not skip three days of ended holds.
+    /// The values are boxed because B-tree nodes are half empty.
     live_by_id: BTreeMap<OrderId, Box<StoredHold>>,
     ended_by_id: BTreeMap<OrderId, Box<StoredHold>>,
-    /// Holds that have not ended, by the store's time at which they will.
+    /// The live holds, ordered by the store's time at which they end.
     live: BTreeSet<(u64, OrderId)>,
     /// Holds that have ended, by the end of their grace period.
     ended: BTreeSet<(u64, OrderId)>,
-    /// Units in holds that have not ended.
+    /// The units in live holds, by item.
     held: BTreeMap<ItemNumber, u64>,
-    /// Those of them that are not at main.
+    /// The units in live holds at locations other than `main`, by item and location.
     elsewhere: BTreeMap<ItemNumber, BTreeMap<LocationCode, u64>>,
-    /// The lines of kits in holds that have not ended.
+    /// The number of kit lines in live holds.
     kit_lines: usize,
-    /// The holds that have not ended.
+    /// The numbers of live holds and held units for each API token.
     pub by_token: Tally,
 }
 
@@ -47,12 +48,12 @@ impl Holds {
         self.live_by_id.get(&id).or_else(|| self.ended_by_id.get(&id)).map(Box::as_ref)
     }
 
-    /// How many have not ended.
+    /// The number of holds that have not ended.
     pub fn live(&self) -> usize {
         self.live.len()
     }
 
-    /// How many there are, with those that have ended.
+    /// The number of holds, including ended holds.
     pub fn len(&self) -> usize {
         self.live.len() + self.ended.len()
     }
@@ -62,12 +63,12 @@ impl Holds {
         self.held.iter().map(|(item_number, units)| (*item_number, *units))
     }
 
-    /// Units of an item in holds.
+    /// The number of units of an item that are in live holds.
     pub fn held(&self, item_number: ItemNumber) -> u64 {
         self.held.get(&item_number).copied().unwrap_or(0)
     }
 
-    /// Those at each location but main that has any.
+    /// The item's held units at each location other than `main` that has any.
     pub fn held_elsewhere(&self, item_number: ItemNumber) -> impl Iterator<Item = (&LocationCode, u64)> {
         self.elsewhere.get(&item_number).into_iter().flatten().map(|(code, units)| (code, *units))
     }
@@ -78,39 +79,38 @@ impl Holds {
         if code == MAIN { self.held(item_number) - units } else { units }
     }
 
-    /// The first item with a unit that is held at a location other than main.
+    /// The lowest-numbered item with held units at the location `code`, which must not be `main`.
     pub fn first_at(&self, code: &str) -> Option<ItemNumber> {
         self.elsewhere.iter().find(|(_, held)| held.contains_key(code)).map(|(item_number, _)| *item_number)
     }
 
-    /// When the next one ends, by the store's time.
+    /// The store's time at which the next live hold ends.
     pub fn next_end(&self) -> Option<u64> {
         self.live.first().map(|(ends_ms, _)| *ends_ms)
     }
 
-    /// The hold that ends next, if it does so by `now_ms`.
+    /// The live hold that ends first, if it ends at or before `now_ms`.
     pub fn next_due(&self, now_ms: u64) -> Option<OrderId> {
         self.live.first().filter(|(ends_ms, _)| *ends_ms <= now_ms).map(|(_, id)| *id)
     }
 
-    /// The ended hold whose grace period is over first, and when.
+    /// The earliest end of a grace period among the ended holds, and the id of that hold.
     pub fn next_to_forget(&self) -> Option<(u64, OrderId)> {
         self.ended.first().copied()
     }
 
     /// Holds that have not ended, with ids above `after`.
     pub fn live_after(&self, after: Option<OrderId>) -> impl Iterator<Item = (OrderId, &StoredHold)> {
-        let from = after.map_or(Unbounded, Excluded);
-        self.live_by_id.range((from, Unbounded)).map(|(id, hold)| (*id, &**hold))
+        self.live_by_id.range((after.map_or(Unbounded, Excluded), Unbounded)).map(|(id, hold)| (*id, &**hold))
     }
 
-    /// The same of those that have ended.
+    /// The ended holds with ids above `after`.
     pub fn ended_after(&self, after: Option<OrderId>) -> impl Iterator<Item = (OrderId, &StoredHold)> {
         self.ended_by_id.range((after.map_or(Unbounded, Excluded), Unbounded)).map(|(id, hold)| (*id, &**hold))
     }
 
-    /// The live holds that have any of `items`, the newest first. This scans them all: only rare edits need it, and an index would
-    /// slow every checkout.
+    /// The live holds that contain any of `items`, newest first. Scans all live holds: only rare edits need this, and
+    /// an index would slow every checkout.
     pub fn newest_with(&self, items: &BTreeSet<ItemNumber>) -> Vec<OrderId> {
         if !items.iter().any(|item_number| self.kit_lines > 0 || self.held.contains_key(item_number)) {
             return Vec::new();
@@ -124,7 +124,7 @@ impl Holds {
         found.into_iter().rev().map(|(_, id)| id).collect()
     }
 
-    /// Adds a hold whose id is not in it.
+    /// Adds a hold. No hold with this `id` may exist yet.
     pub fn put(&mut self, id: OrderId, hold: StoredHold, _: Permit) {
         if hold.has_ended {
             self.ended.insert((hold.grace_ends_ms(), id));
@@ -174,12 +174,12 @@ impl Holds {
 }
 
 impl StoredHold {
-    /// Its units of an item.
+    /// The number of units of an item in this hold.
     pub(crate) fn units_of(&self, item_number: ItemNumber) -> u64 {
         self.lines.iter().filter(|row| row.item_number == item_number).map(|row| row.quantity).sum()
     }
 
-    /// Those of them at some locations.
+    /// The number of units of an item that this hold takes from the locations for which `is_wanted` is true.
     pub(crate) fn units_at(&self, item_number: ItemNumber, is_wanted: impl Fn(&str) -> bool) -> u64 {
         if self.from.is_empty() {
             return if is_wanted(MAIN) { self.units_of(item_number) } else { 0 };
@@ -193,7 +193,7 @@ impl StoredHold {
     }
 }
 
-/// A hold as clients see it at `now_ms`.
+/// Converts a stored hold into the form that clients see, with the time left at `now_ms`.
 pub(crate) fn as_answer(id: OrderId, hold: &StoredHold, now_ms: u64, shop: &Shop) -> HoldDetails {
     let StoredHold { version, time_ms, ref lines, ref buyer, ends_ms, has_ended, .. } = *hold;
     let left_ms = if has_ended { 0 } else { ends_ms.saturating_sub(now_ms + SLACK_MS) };

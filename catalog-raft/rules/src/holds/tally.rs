@@ -1,4 +1,4 @@
-//! Counts holds or places by the token that made them.
+//! Counts holds or waiting-list entries by the API token that created them.
 
 use std::{collections::BTreeMap, sync::Arc};
 

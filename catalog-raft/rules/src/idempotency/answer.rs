@@ -1,4 +1,4 @@
-//! Decides whether a command is new, and remembers the outcome of one that is.
+//! Detects duplicate commands, and records the outcome of each new command.
 
 use std::io;
 
@@ -20,7 +20,8 @@ use crate::{
 };
 
 impl Catalogue {
-    /// Answers one command: with its first answer if it was executed before, with a refusal, or by executing it.
+    /// Answers one command. A duplicate gets its first answer, a reused or expired id gets a refusal, and a new command
+    /// is executed.
     pub(crate) fn answer(
         &mut self,
         changes: &mut EntryChanges,
@@ -46,7 +47,8 @@ impl Catalogue {
         let sku = sku_of_refusal(&context, &outcome);
         let storing = if notes.committed.is_empty() { Feature::StoredNotes } else { Feature::StoredCommittedNotes };
         if notes != Notes::default() && changes.level.has(storing) {
-            // The stock may have changed when a retry comes.
+            // Store the notes with the outcome. A retry could not recompute them, because the stock may have changed by
+            // then.
             let mut annotated = outcome.clone();
             annotated.annotate(notes.clone());
             self.remember(changes, command, &body, &annotated);
@@ -54,12 +56,13 @@ impl Catalogue {
             self.remember(changes, command, &body, &outcome);
         }
         notes.sku = sku;
-        // A hold is bought without a key.
+        // Buying a hold needs no idempotency key, so a repeat is recognised by the order having an older version.
         notes.replayed = matches!(&outcome, Outcome::Placed(details) if details.order.version != version);
         Ok((Answer { version, outcome }, notes))
     }
 
-    /// The answer to a command that is not new.
+    /// The answer to a command that must not be executed, such as a duplicate or an expired command. `None` for a new
+    /// command.
     fn answer_without_execution(
         &mut self,
         changes: &mut EntryChanges,
@@ -79,8 +82,8 @@ impl Catalogue {
             return repeats::answer(&context, command, *first, &record.outcome).map(Some);
         }
         let expired = command.issued_at < self.window.horizon();
-        // An order with an id that a front end made within the window cannot be older than the window, so the ledger need not be
-        // read for it.
+        // Read the ledger only for old commands and client-chosen ids. If a front end generated the id within the
+        // deduplication window, any order with that id is still in the window.
         if expired || command.origin == KeyOrigin::Client {
             if let Some(answer) = repeats::of_ledger(&context, command, body)? {
                 return Ok(Some(answer));
@@ -97,8 +100,8 @@ impl Catalogue {
         if expired {
             return Ok(Some(Answer { version, outcome: Outcome::Expired }));
         }
-        // A correct front end knows only committed revisions. A command from a later one could be executed twice: once its
-        // record is forgotten, the command would still not be expired.
+        // Refuse a command issued at a future revision, which a correct front end never sends. Such a command could be
+        // executed twice, because it would still not be expired when its deduplication record is dropped.
         if command.issued_at > version.revision {
             return Ok(Some(Answer { version, outcome: Outcome::Invalid }));
         }
@@ -107,9 +110,9 @@ impl Catalogue {
 
     fn remember(&mut self, changes: &mut EntryChanges, command: &Command, body: &Body, outcome: &Outcome) {
         let outcome = match outcome {
-            // The order has the hold's id, under which it is found.
+            // Buying a hold needs no deduplication record: a retry finds the order under the hold's id.
             Outcome::Placed(_) if !command.action.takes_units() => return,
-            // There may be room when the client tries again.
+            // Do not record these refusals, because there may be room when the client retries.
             Outcome::TooManyHolds | Outcome::TooManyPlaces => return,
             Outcome::Placed(_) => Remembered::Placed,
             Outcome::Held(_) => Remembered::Held,

@@ -1,4 +1,4 @@
-//! The body of a command in a canonical form, by which a repeated command is told from a reused id.
+//! The canonical form of a command, which distinguishes a retry from a different command that reuses the id.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -17,14 +17,14 @@ use crate::{
     units::Units,
 };
 
-/// The body of a command. Orders that differ only in how their lines are split or sorted have the same body. So have those that
-/// differ in the prices that they allow: what became of an order stays so, whatever its client would pay now. Nor does
-/// `ahead` count, so the shop's own retry finds an order that an operator has entered under its key.
+/// The canonical form of a command. Orders that differ only in how their lines are split or sorted have the same body.
+/// Price guards are ignored, because an order's outcome stands whatever its client would pay now. `ahead` is ignored
+/// too, so that the shop's own retry finds an order that an operator has entered under the same key.
 pub(crate) struct Body {
     // The merged lines of an order, hold, return or shipment; `None` for other commands.
     lines: Option<Vec<Line>>,
     fingerprint: u64,
-    /// Whether an optional field has gone into the fingerprint.
+    /// Whether the fingerprint includes an optional field.
     is_extended: bool,
 }
 
@@ -71,17 +71,17 @@ impl Body {
                     .with("from", shipment.from.as_ref())
                     .with("if_shipped", shipment.if_shipped)
             }
-            // Each attempt has another seed.
+            // Leave out the seed of the draw, which differs between attempts.
             Action::Open(opening) => Self::new(fingerprint(&("open", opening.item_number, opening.if_due)), None)
                 .with("sku", opening.sku.as_ref()),
-            // Each attempt has another secret, and may have found another end of the journal.
+            // Leave out the generated secret and the journal's current end position, which may differ between attempts.
             Action::ChangeWebhook(change) => {
                 let mut change = change.clone();
                 change.secret = change.secret.map(|_| Default::default());
                 change.position.take_if(|_| change.is_from_now);
                 Self::new(fingerprint(&("webhook", change)), None)
             }
-            // An attempt that passed through an earlier release has lost its hints.
+            // Leave out the newer hints, because an attempt that passed through an earlier release has lost them.
             Action::ReportOrder(_) => {
                 let mut action = action.clone();
                 action.drop_hints_above(9);
@@ -99,7 +99,7 @@ impl Body {
         Self { lines, fingerprint, is_extended: false }
     }
 
-    /// Adds an optional field. A command without it keeps its fingerprint.
+    /// Adds an optional field to the fingerprint. If `field` is `None`, the fingerprint is unchanged.
     fn with(self, name: &str, field: Option<impl Serialize>) -> Self {
         let Some(field) = field else { return self };
         Self { fingerprint: fingerprint(&(name, self.fingerprint, field)), is_extended: true, ..self }
@@ -109,7 +109,8 @@ impl Body {
         let by_number = purchase.lines.iter().map(|line| (line.item_number, None));
         let items = by_number.chain(purchase.sku_lines.iter().map(|line| (0, Some(&line.sku))));
         let costs = (!purchase.unit_costs.is_empty()).then(|| items.zip(&purchase.unit_costs).collect::<BTreeSet<_>>());
-        // The order of the lines decides their default ids, and who gets the remainder of a discount.
+        // Keep a basket's lines in request order, which decides their default ids and which line gets the remainder of
+        // a discount.
         let basket = (!purchase.line_terms.is_empty() || purchase.discount.is_some()).then(|| {
             let by_sku: Vec<_> = purchase.sku_lines.iter().map(|line| (&line.sku, line.quantity)).collect();
             (unguarded(&purchase.lines), by_sku, &purchase.unit_costs, &purchase.line_terms, purchase.discount)
@@ -120,21 +121,20 @@ impl Body {
             .with("basket", basket)
     }
 
-    /// Whether `action`, whose body this is, is the one that placed `order`.
+    /// Whether `action` is the command that placed `order`. `self` must be the body of `action`.
     pub fn placed(&self, action: &Action, order: &Order, extras: &OrderExtras) -> bool {
         if !extras.erased {
             return Self::fingerprint_of_placed(order, extras) == self.fingerprint;
         }
         let Action::Buy(purchase) = action else { return false };
-        let by_sku = purchase
-            .sku_lines
-            .iter()
-            .map(|line| Line { item_number: extras.item_with(&line.sku).unwrap_or(0), quantity: line.quantity });
-        merged(self.lines().iter().copied().chain(by_sku).collect())
-            == *Units::bought(&order.lines, extras.terms.as_deref())
+        let resolve =
+            |line: &SkuLine| Line { item_number: extras.item_with(&line.sku).unwrap_or(0), quantity: line.quantity };
+        let lines = self.lines().iter().copied().chain(purchase.sku_lines.iter().map(resolve));
+        merged(lines.collect()) == *Units::bought(&order.lines, extras.terms.as_deref())
     }
 
-    /// Adds lines by SKU as they were sent, so that a retry is the same command even if the SKU has moved.
+    /// Adds the lines that name a SKU to the fingerprint, without resolving them. A retry then matches even if the SKU
+    /// has moved to another item.
     fn with_skus(self, lines: &[SkuLine]) -> Self {
         if lines.is_empty() {
             return self;
@@ -153,23 +153,24 @@ impl Body {
         extras.fingerprint.unwrap_or_else(derived)
     }
 
-    /// The fingerprint to store with an order, unless it follows from the order's lines and buyer.
+    /// The fingerprint to store with an order, or `None` if it can be derived from the order's lines and buyer.
     pub fn fingerprint_to_store(&self) -> Option<u64> {
         self.is_extended.then_some(self.fingerprint)
     }
 
-    /// A hash of the body. It is stored, so its input must never change.
+    /// A hash of the command's canonical form. The hash is stored, so its input must never change.
     pub fn fingerprint(&self) -> u64 {
         self.fingerprint
     }
 
-    /// The lines by number of an order, hold, return or shipment, one for each item, sorted by item. Empty for other commands.
+    /// The lines of an order, hold, return or shipment that name an item number, merged and sorted by item. Empty for
+    /// other commands.
     pub fn lines(&self) -> &[Line] {
         self.lines.as_deref().unwrap_or_default()
     }
 }
 
-/// A hash of what a command asks for, which is the same under any id and in every release.
+/// A hash of the request in `action`. It does not depend on the command's id, and is the same in every release.
 pub fn fingerprint_of(action: &Action) -> u64 {
     Body::of(action).fingerprint()
 }
@@ -178,12 +179,13 @@ pub(crate) fn unguarded(lines: &[GuardedLine]) -> Vec<Line> {
     lines.iter().map(|line| Line { item_number: line.item_number, quantity: line.quantity }).collect()
 }
 
-/// An order for nobody in particular has the same body as one that could not name a buyer.
+/// Hashes an order's lines and buyer. An order without a buyer hashes as it did in releases that had no buyers.
 fn fingerprint_of_order(lines: &[Line], buyer: &Buyer) -> u64 {
     if *buyer == Buyer::default() { fingerprint(&(true, lines)) } else { fingerprint(&("buy", lines, buyer)) }
 }
 
-/// Merges lines of the same item and sorts them by item. A sum beyond `u64` saturates: the order is refused in any case.
+/// Merges lines of the same item and sorts them by item. A sum that overflows `u64` saturates, since such an order is
+/// refused anyway.
 pub(crate) fn merged(mut merged: Vec<Line>) -> Vec<Line> {
     merged.sort_unstable_by_key(|line| line.item_number);
     merged.dedup_by(|line, before| {

@@ -1,17 +1,18 @@
-//! The dedup window: the commands executed lately, each with its outcome, so that a copy of one gets the same answer.
+//! The deduplication window: recently executed commands with their outcomes, so that a duplicate gets the same answer.
 //!
 //! # Why a command never executes twice
 //!
-//! A command carries the revision at which it was made, `issued_at`. `apply` executes it only if its id is not in the window and
-//! `horizon ≤ issued_at ≤ index`. So every record has `issued_at ≤ revision`. A record is forgotten only when the horizon has passed its
-//! revision, and the horizon never moves back. From then on `issued_at ≤ revision < horizon`, so every copy of the command is
-//! expired, however late it arrives.
+//! A command carries the revision at which it was created, `issued_at`. `apply` executes it only if its id is not in
+//! the window and `horizon ≤ issued_at ≤ index`. So every record has `issued_at ≤ revision`. A record is dropped only
+//! when the horizon has passed its revision, and the horizon never moves back. From then on `issued_at ≤ revision <
+//! horizon`, so every duplicate of the command is expired, however late it arrives.
 //!
-//! Only a *new* command with an old id and a newer `issued_at` gets past this check: a client that sends its own key again. For
-//! such commands `apply` also asks the ledger, which knows placed orders for ever and all else for a day ([`super::keys`]).
+//! Only a *new* command with an old id and a newer `issued_at` gets past this check, which happens when a client sends
+//! its own key again. For such commands `apply` also reads the ledger, which keeps placed orders permanently and all
+//! other outcomes for a day ([`super::keys`]).
 //!
-//! A front end knows only committed revisions, so `issued_at < index` holds for every command that it makes: if a leader appends an
-//! entry at or below a committed index without knowing it, that entry is never committed.
+//! A front end sees only committed revisions, so `issued_at < index` holds for every command that it creates: if a
+//! stale leader appends an entry at or below a committed index, that entry is never committed.
 
 mod positions;
 
@@ -27,23 +28,24 @@ use crate::{limits::Limits, rows::DedupRecord};
 pub(crate) struct Window {
     limits: Limits,
     horizon: Revision,
-    // By version, oldest first, so records are forgotten from the front.
+    // The records, ordered by version, so that the oldest are dropped from the front.
     records: VecDeque<(Version, DedupRecord)>,
-    // The number of records forgotten so far, modulo 2^32, which is far more than are ever kept.
+    // The number of records dropped so far, modulo 2^32. The window always holds far fewer than 2^32 records.
     forgotten: u32,
-    // The hash of each stored row of records, oldest first. It is subtracted from the state hash when the row is deleted.
+    // The hash of each stored row of records, oldest first. A row's hash is subtracted from the state hash when the row
+    // is deleted.
     rows: VecDeque<(Revision, u128)>,
-    // The position of each id's record, counted from the first record ever. The ids themselves are only in the records: each
-    // lookup is a random access, so this table has to be small. It must not be iterated, because its order differs between
-    // replicas. The hasher is seeded, because clients choose ids.
+    // Maps each command id to its record's position, counted from the first record ever added. The table does not store
+    // the ids: each lookup is a random memory access, so the table must be small. Never iterate over it, because its
+    // order differs between replicas. The hasher is seeded, because clients choose ids.
     positions: Positions,
     hasher: RandomState,
 }
 
 impl Window {
     pub fn new(limits: Limits) -> Self {
-        // More than the bound, because an entry's records are added before old ones are forgotten. Growing in the middle of a
-        // burst would cause a pause.
+        // Reserve more than the limit, because a log entry's records are added before old records are dropped. Growing
+        // in the middle of a burst would cause a pause.
         let capacity = limits.records * 9 / 8;
         let positions = Positions::new(capacity);
         let records = VecDeque::with_capacity(capacity);
@@ -51,7 +53,8 @@ impl Window {
         Self { limits, horizon: 0, records, forgotten: 0, rows: VecDeque::new(), positions, hasher }
     }
 
-    /// Commands executed below this revision are forgotten, and commands made below it are expired.
+    /// The oldest revision that the window covers. Commands executed below it have no record, and commands issued below
+    /// it are expired.
     pub fn horizon(&self) -> Revision {
         self.horizon
     }
@@ -65,9 +68,9 @@ impl Window {
         self.positions.find(self.hasher.hash_one(id), |position| record(position).1.id == id).map(record)
     }
 
-    /// Reads the table entries of the records that will be forgotten once `more` have been added, and returns their number.
-    /// Only the reads matter: they bring all of those entries into the processor's cache at once, where forgetting the records
-    /// one by one would wait for each.
+    /// Loads into the CPU cache the hash table slots of the records that adding `more` records will evict. Otherwise
+    /// evicting them one by one would wait for each cache miss. Only the reads matter; the returned count keeps them
+    /// from being optimised away.
     pub fn prefetch(&self, more: usize) -> usize {
         let due = (self.records.len() + more).saturating_sub(self.limits.records);
         let ids = self.records.iter().take(due).map(|(_, record)| record.id);
@@ -78,7 +81,8 @@ impl Window {
         positions.filter(is_found).count()
     }
 
-    /// Remembers a command. Its version must be above all others. Returns false if its id is already remembered.
+    /// Adds a command's record. `version` must be above that of all other records. Returns false if the id already has
+    /// a record.
     pub fn remember(&mut self, version: Version, record: DedupRecord) -> bool {
         if self.get(record.id).is_some() {
             return false;
@@ -89,7 +93,7 @@ impl Window {
         true
     }
 
-    /// Notes that records of `revision` are stored in a row with this hash.
+    /// Records that the deduplication records of `revision` are stored in a row with this hash.
     pub fn stored(&mut self, revision: Revision, hash: u128) {
         debug_assert!(
             self.rows.back().is_none_or(|(last, _)| *last < revision),
@@ -107,7 +111,7 @@ impl Window {
         self.horizon = horizon;
     }
 
-    /// Has the next [`Window::forget`] drop all records below `horizon`.
+    /// Raises the horizon, so that the next [`Window::forget`] drops all records below `horizon`.
     pub fn raise_horizon(&mut self, horizon: Revision) {
         self.horizon = self.horizon.max(horizon);
     }
@@ -122,8 +126,8 @@ impl Window {
         self.records.front().map(|(version, _)| *version)
     }
 
-    /// Moves the horizon at the end of entry `index` and forgets the records below it. Returns their stored rows, oldest
-    /// first.
+    /// Advances the horizon at the end of the log entry `index`, and drops the records below the horizon. Returns the
+    /// revision and hash of each stored row to delete, oldest first.
     pub fn forget(&mut self, index: Revision) -> impl Iterator<Item = (Revision, u128)> {
         self.horizon = self.horizon.max(index.saturating_sub(self.limits.revisions));
         while let Some(oldest) = self.oldest() {
@@ -142,7 +146,7 @@ impl Window {
     }
 }
 
-/// The index in `records` of a position.
+/// Converts a position, which counts from the first record ever added, to an index into `Window::records`.
 fn index(position: u32, forgotten: u32) -> usize {
     position.wrapping_sub(forgotten) as usize
 }

@@ -1,15 +1,15 @@
-//! Outcomes that are remembered for a day: those of commands with client-chosen keys that placed no order.
+//! Stores for a day the outcomes of commands that have a client-chosen idempotency key and placed no order.
 //!
-//! The records are only on disk. Memory has their number and where the oldest is ([`IdempotencyKeys`]). Placed orders need no record
-//! here, because the ledger has them for ever, and the dedup window ([`crate::idempotency::dedup`]) remembers all other commands for some
-//! seconds.
+//! The records are only on disk. Memory holds their count and the revision of the oldest ([`IdempotencyKeys`]). Placed
+//! orders need no record here, because the ledger keeps them permanently. The deduplication window
+//! ([`crate::idempotency::dedup`]) covers all other commands for some seconds.
 //!
-//! # A day without a clock
+//! # Measuring a day without a clock
 //!
-//! `apply` reads no clock, and the leaders' clocks, whose times are in the entries, may jump. What counts is the store's age.
-//! From one entry to the next it grows by the difference of their times, by nothing if time went back, and by at most
-//! [`LONGEST_STEP_MS`]. So a clock that is a day ahead does not make the store forget keys. A store with few writes ages more
-//! slowly, and so remembers keys for longer than a day, never for less.
+//! `apply` reads no clock, and the leaders' timestamps in the log entries may jump. Expiry therefore uses the store's
+//! age. From one entry to the next, the age grows by the difference of their timestamps, by nothing if time went back,
+//! and by at most [`LONGEST_STEP_MS`]. So a clock that is a day ahead does not make keys expire. A store with few
+//! writes ages more slowly, and so keeps keys for longer than a day, never for less.
 
 use std::io;
 
@@ -22,17 +22,18 @@ use crate::{
     rows::{self, DedupRecord, IdempotencyKeyRecords, IdempotencyKeys, Remembered, Table},
 };
 
-/// The most that the store ages from one entry to the next, in milliseconds.
+/// The maximum increase of the store's age from one log entry to the next, in milliseconds.
 const LONGEST_STEP_MS: u64 = 60_000;
 
-/// The most rows that one entry deletes for their age. An entry adds at most one row, so the number of old rows falls.
+/// The maximum number of expired rows that one log entry deletes. An entry adds at most one row, so any backlog
+/// shrinks.
 const DUE_ROWS: usize = 2;
 
 /// The first answer to a command: its version, the fingerprint of the command's body, and the outcome.
 pub(crate) type FirstAnswer = (Version, u64, Remembered);
 
 impl IdempotencyKeys {
-    /// The first answer to the command with this id, if it is remembered for a day.
+    /// The first answer to the command with this id, if it is among the idempotency records that are stored for a day.
     pub(crate) fn first_answer(&self, id: CommandId, ledger: &dyn Ledger) -> io::Result<Option<FirstAnswer>> {
         if self.keys == 0 {
             return Ok(None);
@@ -45,8 +46,8 @@ impl IdempotencyKeys {
         Ok(Some((Version { revision, n }, fingerprint, outcome)))
     }
 
-    /// Ends an entry that has commands: deletes rows that are due and adds that of this entry. `hash` is the hash of the
-    /// table, and `horizon` that of the dedup window.
+    /// Finishes a log entry that has commands: deletes the expired rows of idempotency records, and adds this entry's
+    /// row. `hash` is the table's hash, which is updated. `horizon` is the start of the deduplication window.
     pub(crate) fn end_entry(
         &mut self,
         changes: &mut EntryChanges,
@@ -58,7 +59,8 @@ impl IdempotencyKeys {
         self.grow_older(changes.time_ms);
         let mut deleted = 0;
         while let Some(revision) = self.due(changes.idempotency_keys.len() as u64, deleted < DUE_ROWS, limits)
-            // A restart fills the window from this table too, so rows within the window stay.
+            // Keep rows that are inside the deduplication window, because a restart refills the window from this table
+            // too.
             && revision < horizon
         {
             self.forget(revision, changes, hash, ledger)?;
@@ -78,7 +80,8 @@ impl IdempotencyKeys {
         Ok(())
     }
 
-    /// Deletes all rows that are a day old, and returns the revision of the newest of them.
+    /// Deletes all rows of idempotency records that are at least a day old. Returns the revision of the newest deleted
+    /// row.
     pub(crate) fn forget_all_old(
         &mut self,
         changes: &mut EntryChanges,
@@ -101,7 +104,8 @@ impl IdempotencyKeys {
         self.time_ms = time_ms;
     }
 
-    /// The revision of the oldest row, if it must go to make room for `more` records, or, with `for_age`, because it is old.
+    /// The revision of the oldest row, if that row must be deleted: to make room for `more` records or, if `for_age`,
+    /// because it has expired.
     fn due(&self, more: u64, for_age: bool, limits: &Limits) -> Option<Revision> {
         let (revision, _) = self.oldest?;
         let is_old = for_age && self.reach_ms() >= limits.lasts_ms;
@@ -120,8 +124,8 @@ impl IdempotencyKeys {
             || rows::invalid(format!("revision {revision} lacks its row of records kept for a day, or has another"));
         let (found, value) = ledger.idempotency_keys_from(revision)?.ok_or_else(lost)?;
         let records = rows::read_idempotency_keys(&value)?.records;
-        let left = self.keys.checked_sub(records.len() as u64);
-        self.keys = left.filter(|_| found == revision).ok_or_else(lost)?;
+        let left = if found == revision { self.keys.checked_sub(records.len() as u64) } else { None };
+        self.keys = left.ok_or_else(lost)?;
         *hash = hash.wrapping_sub(rows::row_hash(Table::IdempotencyKeys, &rows::revision_key(revision), &value));
         changes.rows.push(rows::delete_idempotency_keys(revision));
         changes.rows.extend(records.iter().map(|(_, record)| rows::delete_idempotency_key_id(record.id)));

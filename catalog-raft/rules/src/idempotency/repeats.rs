@@ -1,6 +1,7 @@
-//! The answer to a command that was executed before, or whose id belongs to a hold or an order.
+//! Answers a command that was executed before, or whose id belongs to a hold or an order.
 //!
-//! A hold, and an order with returns, may have changed since the first answer. A copy of the command gets it as it is now.
+//! A hold, or an order with returns, may have changed since the first answer. A duplicate command gets the current
+//! state.
 
 use std::{io, sync::Arc};
 
@@ -15,7 +16,8 @@ use crate::{
     rows::{self, DedupRecord, OrderSource, Remembered},
 };
 
-/// The outcome of a command whose id is that of a hold or a place, or void.
+/// The outcome of a command whose id belongs to a hold or a waiting-list entry, or was cancelled before any order used
+/// it. `None` for other ids.
 pub(crate) fn of_hold_or_void(context: &Context<'_>, command: &Command, body: &Body) -> Option<Outcome> {
     if context.selling.voided.contains(command.id) && command.action.takes_units() {
         return Some(Outcome::Cancelled);
@@ -26,9 +28,10 @@ pub(crate) fn of_hold_or_void(context: &Context<'_>, command: &Command, body: &B
     if is_copy { context.held(command.id) } else { Some(Outcome::KeyReused) }
 }
 
-/// Whether a command is a copy of the one in the dedup window that has its id.
+/// Whether `command` is a duplicate of `first`, the record with the same id in the deduplication window.
 pub(crate) fn is_copy(context: &Context<'_>, command: &Command, body: &Body, first: &DedupRecord) -> io::Result<bool> {
-    // The window's fingerprint of an erased order depends on whether this replica has restarted since.
+    // Compare with the stored order instead. For an erased order, the fingerprint in the deduplication window depends
+    // on whether this replica has restarted since the erasure.
     if first.outcome == Remembered::Placed
         && context.selling.erased_at > 0
         && let Some(order) = context.order(command.id)?
@@ -38,7 +41,7 @@ pub(crate) fn is_copy(context: &Context<'_>, command: &Command, body: &Body, fir
     Ok(first.fingerprint == body.fingerprint())
 }
 
-/// The answer to a copy of a command that was executed at `first`.
+/// The answer to a duplicate of the command that was executed at version `first`.
 pub(crate) fn answer(
     context: &Context<'_>,
     command: &Command,
@@ -80,14 +83,14 @@ pub(crate) fn answer(
     Ok(Answer { version: context.changes.version, outcome })
 }
 
-/// The answer to a command with the id of an order in the ledger.
+/// The answer to a command whose id belongs to an order in the ledger. `None` if the ledger does not decide the answer.
 pub(crate) fn of_ledger(context: &Context<'_>, command: &Command, body: &Body) -> io::Result<Option<Answer>> {
     let Some(order) = context.ledger.order(command.id)? else { return Ok(None) };
     let extras = context.extras(&order)?;
     let refuse = |outcome| Ok(Some(Answer { version: context.changes.version, outcome }));
     match extras.source {
         OrderSource::Void if command.action.takes_units() => refuse(Outcome::Cancelled),
-        // Cancelling an id leaves all other commands alone.
+        // A cancelled id only blocks commands that take units. Other commands may still use the id.
         OrderSource::Void => Ok(None),
         OrderSource::Hold | OrderSource::EndedHold if matches!(command.action, Action::Hold(_)) => {
             refuse(Outcome::AlreadyBought)
@@ -101,7 +104,8 @@ pub(crate) fn of_ledger(context: &Context<'_>, command: &Command, body: &Body) -
 
 fn of_order(context: &Context<'_>, order: Arc<Order>) -> io::Result<Answer> {
     let extras = context.extras(&order)?;
-    // Returns happened after the first answer. Released programs expect the current version for an order with a buyer too.
+    // Answer with the current version if the order has changed since it was placed, as by a return. Released programs
+    // also expect the current version for an order with a buyer.
     let is_as_placed =
         extras.returned.is_empty() && extras.credits.is_none() && extras.buyer == Buyer::default() && !extras.erased;
     let version = if is_as_placed { order.version } else { context.changes.version };

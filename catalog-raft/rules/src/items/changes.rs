@@ -1,13 +1,13 @@
-//! The feed of changed items: each item once, in the order of its last change.
+//! The feed of changed items, which lists each item once, in the order of its last change.
 //!
-//! The feed has no index, since each sale would have to move its item in it. Instead each page of 64 items, and each
-//! block of 4,096, carries the revision of its last change, and a sale only writes that number. A read scans the items,
-//! and skips the pages and blocks in which nothing has changed since its cursor.
+//! The feed has no index, because each sale would have to move its item within that index. Instead, each page of 64
+//! items and each block of 4,096 items stores the revision of its last change, and a sale only writes that number. A
+//! read scans the items, and skips the pages and blocks in which nothing has changed since its cursor.
 //!
 //! # Invariants
 //!
-//! - Every change of an item, a sale too, marks its page. So a reader that follows its cursor misses no item.
-//! - A cursor of another history, or beyond this revision, is refused.
+//! - Every change of an item, including a sale, marks its page. So a reader that follows its cursor misses no item.
+//! - A cursor from another history of the store, or from a later revision, is refused.
 
 use std::collections::BinaryHeap;
 
@@ -20,7 +20,8 @@ use catalog_model::{
 use super::view::View;
 
 impl View {
-    /// A page of the feed of the store whose id is `group`. `None` if the cursor is not one of this store up to this revision.
+    /// A page of the feed of changed items. `group` is the store's id. Returns `None` if the cursor belongs to another
+    /// store or history, or to a later revision.
     pub fn changes(&self, group: u128, query: &ChangeQuery) -> Option<ChangePage> {
         let history = group as u32;
         let after = query.after.unwrap_or(ChangeCursor { history, revision: 0, item_number: 0 });
@@ -48,7 +49,7 @@ impl View {
             ChangedItem { cursor: ChangeCursor { history, revision, item_number }, details }
         };
         let items: Vec<_> = first.into_sorted_vec().into_iter().take(limit).map(changed).collect();
-        let next = items.last().filter(|_| more).map_or(end, |last| last.cursor);
+        let next = if more { items[limit - 1].cursor } else { end };
         Some(ChangePage::new(items, next, more))
     }
 }

@@ -1,7 +1,9 @@
-//! The stock count. It sets the units on hand at a location. Held units are part of those, so they are not made available again; a
-//! count of the shelf includes committed units too. A row of a batch may add units instead, as a delivery does.
+//! The stock count, which sets the units on hand at a location. Held units are included in the counted number, so they
+//! do not become available again. A shelf count also includes committed (sold but unshipped) units. A row of a batch
+//! may add units instead, as a delivery does.
 //!
-//! A count of the shelf says what is owed. Any other count leaves out the sold units, so what it finds pays the debt.
+//! A shelf count determines how many units are owed. Any other count excludes the sold units, so the units that it
+//! finds go towards what is owed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,19 +27,19 @@ use crate::{
     warehouse::{deliveries::Delivery, locations, refusal_of_units},
 };
 
-/// A row that was checked.
+/// A validated row of a stock count, with its effect on the stock.
 struct Counted<'a> {
     item_number: ItemNumber,
     location: &'a LocationCode,
-    /// The free and the held units afterwards.
+    /// The sum of free and held units after the count.
     on_hand: u64,
-    /// How many more units it found than the store has.
+    /// The counted units minus the units on record. Negative if units are missing.
     surplus: i64,
-    /// The change of `on_hand`. The rest of the surplus changes what is owed.
+    /// The change in units on hand. The rest of `surplus` changes the owed units.
     change: i64,
-    /// Committed units of which the row does not say whether they were counted.
+    /// The number of committed (sold but unshipped) units, if the row does not specify whether the count includes them.
     unclear: u64,
-    /// For a count of the shelf: the units that it found, and those that the store had there.
+    /// For a shelf count: the units counted, and the units that were on record for that shelf.
     shelf: Option<(u64, u64)>,
 }
 
@@ -46,7 +48,7 @@ impl Counted<'_> {
         self.surplus != 0 || self.change != 0
     }
 
-    /// Brings the surplus onto the shelf, or takes the missing units off it.
+    /// Adds the count's surplus to the stock, or removes the missing units, and writes the journal entry.
     fn apply(&self, context: &mut Context<'_>) {
         context.ensure_opening(self.item_number);
         let mut line = context.journal_line(self.item_number);
@@ -110,7 +112,8 @@ pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Out
         context.note_withdrawn_twin(row.item_number);
         context.changes.note_committed(row.item_number, row.unclear);
     }
-    // Somebody has confirmed a single row. The unchanged rows of a batch, such as an hourly sync, would flood the journal.
+    // Journal a single-row count even if nothing changed, because it confirms the stock. The unchanged rows of a batch,
+    // such as an hourly sync, would flood the journal.
     for row in rows.iter().filter(|row| row.has_changed() || count.rows.len() == 1) {
         row.apply(context);
     }
@@ -136,13 +139,15 @@ fn location_of(row: &CountRow) -> &LocationCode {
     row.location.as_ref().unwrap_or(locations::main())
 }
 
-/// Whether two rows of one item may change the same location. Units that are removed without a location come from any.
+/// Whether two count rows of the same item may change the same location. A row that removes units without naming a
+/// location may take them from any location.
 fn overlap(one: &CountRow, other: &CountRow) -> bool {
     let is_anywhere = |row: &CountRow| row.location.is_none() && row.add_quantity.is_some_and(|change| change < 0);
     location_of(one) == location_of(other) || is_anywhere(one) || is_anywhere(other)
 }
 
-/// Other rows keep the outcomes that released programs know.
+/// Whether `row` uses locations or shelf counts. Only such rows get the warehouse outcomes, which older releases cannot
+/// read.
 fn is_of_warehouse(row: &CountRow) -> bool {
     row.location.is_some() || row.is_shelf || row.if_on_shelf.is_some()
 }
@@ -220,7 +225,8 @@ fn check<'a>(
     })
 }
 
-/// Releases the newest holds until the rest fit into what was counted. Returns how many.
+/// Releases the newest holds until the remaining holds fit into the counted stock. Returns the number of released
+/// holds.
 fn end_holds(context: &mut Context<'_>, rows: &[Counted<'_>]) -> Result<u64, Stop> {
     let is_short = |context: &Context<'_>, row: &Counted<'_>| {
         row.on_hand < context.selling.stock_at(context.view, row.item_number, row.location).held

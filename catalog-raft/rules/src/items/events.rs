@@ -1,7 +1,7 @@
-//! The event that an entry sends to watchers, encoded while the entry's rows are.
+//! Encodes the event that a log entry sends to watchers, together with the entry's rows.
 //!
-//! A change in an [`Event`] contains the item in the same encoding as the item's row, and that row is encoded anyway for the
-//! state hash. Copying those bytes saves encoding each sold item a second time.
+//! A change in an [`Event`] contains the item in the same encoding as the item's row, and that row is encoded anyway
+//! for the state hash. Copying those bytes saves encoding each sold item a second time.
 
 use std::sync::Arc;
 
@@ -16,17 +16,17 @@ use crate::{
     rows::{Row, RowWrite},
 };
 
-/// The size of most changes, in bytes.
+/// The typical size of one encoded change in bytes, for reserving capacity.
 const CHANGE_BYTES: usize = 96;
-/// Events are kept for watchers, so one with more unused bytes than this is worth a copy.
+/// An event's buffer is shrunk if it has more unused bytes than this, because events stay in memory for watchers.
 const MAX_SPARE_BYTES: usize = 4096;
-/// What stands before the item in an encoded [`Change::Put`].
+/// The variant tag that precedes the item in an encoded [`Change::Put`].
 const PUT: u8 = 0;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EncodedEvent {
     pub revision: Revision,
-    /// The number of changes in it.
+    /// The number of item changes in the event.
     pub changes: usize,
     pub encoded: Bytes,
 }
@@ -46,24 +46,26 @@ pub(crate) struct EventEncoder {
 }
 
 impl EventEncoder {
-    /// Begins the event of `revision`, which will have this number of changes.
+    /// Starts encoding the event of `revision`. Exactly `changes` changes must be added.
     pub fn new(revision: Revision, changes: usize) -> Self {
         // An event is a revision and a list, and an encoded list begins with its length.
         let encoded = encode_with_room(&(revision, changes), 16 + changes * CHANGE_BYTES);
         Self { revision, changes, encoded }
     }
 
-    /// Adds an item that only sold. `write` is its new row.
+    /// Adds an item whose only change was a sale. `write` is the item's new encoded row.
     pub fn sold(&mut self, write: &RowWrite) {
         self.put(write, None);
     }
 
-    /// Adds an item that was changed by something else than orders. `row` is its new row, and `write` the same encoded.
+    /// Adds an item that was changed by anything other than a sale. `row` is its new row, and `write` is that row
+    /// encoded.
     pub fn rewritten(&mut self, item_number: ItemNumber, before: Before, row: &Row, write: &RowWrite) {
         match (row, before.withdrawn) {
             (Row::Live(item), _) => self.put(write, before.topic.filter(|topic| *topic != item.topic)),
             (_, Some((version, last))) => {
-                // Watchers know the item under the topic that it had before the entry, if they know it at all.
+                // Send the withdrawal under the topic that the item had before this log entry, because watchers saw the
+                // item under that topic.
                 let topic = before.topic.unwrap_or(last);
                 encode_onto(&mut self.encoded, &Change::Withdrawn { item_number, topic, version });
             }

@@ -1,4 +1,4 @@
-//! The rules of the first load and of imports. All rows are checked before the first change.
+//! The rules for the initial load of items and for imports. All rows are validated before anything is changed.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -25,7 +25,8 @@ pub(crate) fn load(context: &mut Context<'_>, rows: &[NewItem]) -> Result<Outcom
     if !are_valid(rows) || rows.iter().any(|row| row.item_number.is_none()) {
         return Err(Outcome::Invalid.into());
     }
-    // A long list is loaded in parts, in ascending order, so a part that is repeated or late loads nothing.
+    // A long list is loaded in chunks, in ascending order of item number. Ignore a chunk that is repeated or arrives
+    // late.
     let least = rows.iter().filter_map(|row| row.item_number).min();
     if context.view.greatest_number().is_some_and(|greatest| least.is_none_or(|least| least <= greatest)) {
         return Ok(Outcome::Loaded(0));
@@ -41,13 +42,16 @@ pub(crate) fn import(context: &mut Context<'_>, rows: &[NewItem], existing: Exis
     upsert(context, rows, existing)
 }
 
-/// Adds the rows that match no item. The items of the others stay as they are, or, with [`Existing::Update`], change except for
-/// their stock.
+/// Adds an item for each row that matches no existing item. Matched items stay unchanged or, with [`Existing::Update`],
+/// are updated except for their stock.
 fn upsert(context: &mut Context<'_>, rows: &[NewItem], existing: Existing) -> Result<Outcome, Stop> {
     let numbers = numbers_of(context.view, rows)?;
     check_taken(context.view, &numbers, existing)?;
     let new_skus = new_skus(context.view, rows, &numbers, existing);
-    let (mut new, mut updates, mut limits, mut profiles) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+    let mut new = Vec::new();
+    let mut updates = Vec::new();
+    let mut limits = Vec::new();
+    let mut profiles = Vec::new();
     for ((index, item_number), row) in (0..).zip(numbers).zip(rows) {
         let item = context.view.item(item_number);
         if row.if_unchanged.as_ref().is_some_and(|seen| !item.is_some_and(|item| has_values(context, item, seen))) {
@@ -71,12 +75,8 @@ fn upsert(context: &mut Context<'_>, rows: &[NewItem], existing: Existing) -> Re
                     updates.push(Item { version: context.changes.version, ..changed });
                 }
                 limits.extend(limit.map(|limit| (item_number, limit)));
-                profiles.extend(profile.map(|profile| ProfileChange {
-                    index,
-                    item_number,
-                    profile,
-                    moves: Vec::new(),
-                }));
+                let change = |profile| ProfileChange { index, item_number, profile, moves: Vec::new() };
+                profiles.extend(profile.map(change));
             }
             Some(_) => {}
         }
@@ -99,7 +99,8 @@ fn new_skus<'a>(view: &View, rows: &'a [NewItem], numbers: &[ItemNumber], existi
     applied.filter_map(|(row, number)| Some((row.profile.as_ref()?.sku.as_ref()?.as_ref()?, *number))).collect()
 }
 
-/// The number of each row: its own, that of the item with its key, or a new one.
+/// The item number for each row: the number given in the row, that of the item with the row's source id or SKU, or a
+/// new number.
 fn numbers_of(view: &View, rows: &[NewItem]) -> Result<Vec<ItemNumber>, Outcome> {
     let named: BTreeSet<_> = rows.iter().filter_map(|row| row.item_number).collect();
     let unused = view.next_number().into_iter().flat_map(|next| next..=MAX_NUMBER);
@@ -116,7 +117,7 @@ fn numbers_of(view: &View, rows: &[NewItem]) -> Result<Vec<ItemNumber>, Outcome>
     (0..).zip(rows).map(number_of).collect()
 }
 
-/// What identifies a row without a number.
+/// The identifier of a row that has no item number: its source id, or else its SKU.
 fn key_of(row: &NewItem) -> Option<(Identifier, &Arc<str>)> {
     let profile = row.profile.as_ref()?;
     let keys = [(Identifier::SourceId, &profile.source_id), (Identifier::Sku, &profile.sku)];
@@ -134,7 +135,7 @@ fn check_taken(view: &View, numbers: &[ItemNumber], existing: Existing) -> Resul
 }
 
 fn updated(item: &Item, row: &NewItem) -> Item {
-    // Keep the old text where it is equal, because the items of a topic share it.
+    // Keep the old string if it is equal, because all items of a topic share one allocation.
     let text = |keep, old: &Arc<str>, new: &Arc<str>| if keep || old == new { old.clone() } else { new.clone() };
     Item {
         title: text(row.keep_title, &item.title, &row.title),
@@ -144,7 +145,7 @@ fn updated(item: &Item, row: &NewItem) -> Item {
     }
 }
 
-/// Whether each row is within the limits and has a key, and no number comes twice.
+/// Whether every row is within the limits and has an item number, source id or SKU, and no item number is repeated.
 fn are_valid(rows: &[NewItem]) -> bool {
     let mut numbers = BTreeSet::new();
     rows.iter().all(|row| {

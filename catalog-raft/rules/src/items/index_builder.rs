@@ -11,7 +11,7 @@ use crate::{
     search::{Index, Lookup},
 };
 
-/// An index built from a frozen view. It can catch up with later views of the same catalogue.
+/// A search index built from a snapshot of the items. It can catch up with later snapshots of the same catalogue.
 #[derive(Debug)]
 pub struct IndexBuilder {
     index: Index,
@@ -25,7 +25,8 @@ impl IndexBuilder {
         Some(Self { index: Index::of(view.live(), &view.profiles), view })
     }
 
-    /// An upper bound of the changes that it has to catch up with. Several changes may be of one item.
+    /// The number of item changes in `later` that this index has not applied yet. One item may be counted several
+    /// times.
     pub fn lacks(&self, later: &View) -> usize {
         later.index.changed().map_or(0, |changed| changed.len() - self.seen())
     }

@@ -1,7 +1,7 @@
-//! The search index of a view, or the list of changes that an index must catch up with.
+//! The search index of a view or, while the index is being built, the changes that it must catch up with.
 //!
-//! After a restart the catalogue serves before its index is ready: for ten million items, building the index takes longer than
-//! the rest of the start.
+//! After a restart the catalogue serves requests before its index is ready: for ten million items, building the index
+//! takes longer than the rest of the startup.
 
 use catalog_model::{Item, ItemNumber};
 use imbl::Vector;
@@ -15,8 +15,8 @@ use crate::{
 pub(crate) enum IndexState {
     /// The index of all items.
     Ready(Index),
-    /// There is no index yet. The numbers are those of items that have been added, withdrawn or changed since, except by
-    /// sales, in the order of the changes.
+    /// The index is still being built. Holds the numbers of the items that were added, withdrawn or changed (other than
+    /// by sales) in the meantime, in the order of the changes.
     Building(Vector<ItemNumber>),
 }
 
@@ -27,7 +27,7 @@ impl Default for IndexState {
 }
 
 impl IndexState {
-    /// The state before there is an index.
+    /// The initial state of an index that is still to be built.
     pub fn building() -> Self {
         Self::Building(Vector::new())
     }
@@ -40,7 +40,7 @@ impl IndexState {
         }
     }
 
-    /// The changes since there is no index, if it is not ready.
+    /// The items changed while the index is being built, or `None` if the index is ready.
     pub fn changed(&self) -> Option<&Vector<ItemNumber>> {
         match self {
             Self::Ready(_) => None,

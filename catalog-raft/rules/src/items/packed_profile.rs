@@ -1,4 +1,4 @@
-//! A [`Profile`] as a replica keeps it in memory. It is unpacked for a read and for a change.
+//! The compact form in which a replica keeps a [`Profile`] in memory. It is unpacked to be read or changed.
 
 use std::sync::Arc;
 
@@ -6,7 +6,8 @@ use catalog_model::{Line, v2::Profile};
 
 use super::packed_texts::PackedTexts;
 
-/// The fields are those of [`Profile`]. Identifiers share their text with the indexes and with orders.
+/// A compact form of [`Profile`], with the same fields. Its identifiers share their strings with the indexes and with
+/// orders.
 #[derive(Debug)]
 pub(crate) struct PackedProfile {
     pub sku: Option<Arc<str>>,
@@ -21,7 +22,7 @@ pub(crate) struct PackedProfile {
     rare: Option<Box<Rare>>,
 }
 
-/// What few items have.
+/// The profile fields that few items use. They are boxed to save memory for all other items.
 #[derive(Debug, Default, PartialEq)]
 struct Rare {
     opens_at_ms: Option<u64>,

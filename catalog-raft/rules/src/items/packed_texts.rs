@@ -1,12 +1,12 @@
-//! [`NamedTexts`] in one allocation. As a list of shared strings, each pair takes about 80 bytes besides its text.
+//! [`NamedTexts`] packed into one allocation. A list of shared strings would take about 80 extra bytes per pair.
 
 use catalog_model::v2::NamedTexts;
 
-/// A length is written in digits of this base, the lowest first, and the base is added to all but the last. So the digits
-/// are ASCII, and reading needs no check of UTF-8.
+/// The base in which text lengths are encoded, least significant digit first. `BASE` is added to every digit but the
+/// last, as a continuation marker. All digits are then ASCII, so reading needs no UTF-8 validation.
 const BASE: usize = 64;
 
-/// Names and values in turn, each after its length in bytes.
+/// Alternating names and values in one string, each preceded by its length in bytes.
 #[derive(Debug)]
 pub(crate) struct PackedTexts(Box<str>);
 
@@ -25,14 +25,14 @@ impl PackedTexts {
         self.0.is_empty()
     }
 
-    /// Each name with its value.
+    /// Iterates over the pairs of name and value.
     pub fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
         let mut rest = &*self.0;
         std::iter::from_fn(move || Some((take_text(&mut rest)?, take_text(&mut rest)?)))
     }
 
     pub fn unpack(&self) -> NamedTexts {
-        // Holds keep the list, so it has no spare capacity.
+        // Allocate the exact capacity, because holds keep this list in memory.
         let mut texts = Vec::with_capacity(self.iter().count());
         texts.extend(self.iter().map(|(name, value)| (name.into(), value.into())));
         texts

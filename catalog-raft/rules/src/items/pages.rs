@@ -1,19 +1,19 @@
-//! A map from item numbers to values, sorted by number, whose clones take constant time.
+//! A sorted map from item numbers to values that can be cloned in constant time.
 //!
-//! Values are in pages of 64 consecutive numbers, each one block of memory, and pages are in blocks of 64. A lookup searches
-//! only the tree of blocks, which has a few dozen entries for a shop of 100,000 items. In a tree of single values each step of
-//! the search would be a cache miss. Pages and blocks are no larger than their values need, so numbers that are far apart
-//! cost little more than a block each.
+//! Values are stored in pages of 64 consecutive numbers, each page in one allocation, and pages are grouped in blocks
+//! of 64. A lookup searches only the tree of blocks, which has a few dozen entries for a shop of 100,000 items. In a
+//! tree of single values, each step of the search would be a cache miss. Pages and blocks allocate only what their
+//! values need, so numbers that are far apart cost little more than one block each.
 
 use std::sync::Arc;
 
 use catalog_model::ItemNumber;
 use imbl::OrdMap;
 
-/// The numbers of a page, and the pages of a block.
+/// The number of item numbers in a page, and of pages in a block.
 const WIDTH: u64 = 64;
 
-/// The map. Numbers are never removed.
+/// A sorted map from item numbers to values, stored in pages. Entries are never removed.
 #[derive(Debug, Clone)]
 pub(crate) struct Pages<V> {
     blocks: OrdMap<u64, Leaf<Leaf<V>>>,
@@ -23,11 +23,11 @@ pub(crate) struct Pages<V> {
 /// A page of values, or a block of pages.
 #[derive(Debug)]
 struct Leaf<V> {
-    /// Which of the 64 slots have a value: bit n for the n-th.
+    /// A bit mask of the 64 slots: bit n is set if slot n has a value.
     filled: u64,
-    /// The values of those slots, in order.
+    /// The values of the filled slots, in slot order.
     values: Arc<[V]>,
-    /// The greatest stamp of any of them.
+    /// The highest stamp (revision of the last change) of any value in this page or block.
     stamp: u64,
 }
 
@@ -44,7 +44,7 @@ impl<V> Default for Leaf<V> {
 }
 
 impl<V> Leaf<V> {
-    /// The index in `values` of the slot with this bit, if it has a value.
+    /// The index in `values` of the slot whose mask is `bit`, or `None` if the slot is empty.
     fn index(&self, bit: u64) -> Option<usize> {
         (self.filled & bit != 0).then(|| self.before(bit))
     }
@@ -57,10 +57,9 @@ impl<V> Leaf<V> {
         Some(&self.values[self.index(bit)?])
     }
 
-    /// The values with their numbers. `leaf` is the number of this page or block.
+    /// Iterates over the values with their item or page numbers. `leaf` is the number of this page or block.
     fn numbered(&self, leaf: u64) -> impl DoubleEndedIterator<Item = (u64, &V)> {
-        let filled = self.filled;
-        let slots = (0..WIDTH).filter(move |n| filled & (1 << n) != 0);
+        let slots = (0..WIDTH).filter(move |n| self.filled & (1 << n) != 0);
         slots.map(move |n| (leaf * WIDTH + n, &self.values[self.before(1 << n)]))
     }
 }
@@ -71,7 +70,7 @@ impl<V: Clone> Leaf<V> {
         Some(&mut Arc::make_mut(&mut self.values)[index])
     }
 
-    /// The value of the slot with this bit, which is filled if it was empty.
+    /// The value of the slot whose mask is `bit`. An empty slot is first filled with the default value.
     fn or_default(&mut self, bit: u64) -> &mut V
     where
         V: Default,
@@ -86,7 +85,7 @@ impl<V: Clone> Leaf<V> {
     }
 }
 
-/// The address of a value, found without reading the value.
+/// A reference to a value and its page, obtained without reading the value's memory.
 #[derive(Debug)]
 pub(crate) struct Located<'a, V> {
     page: &'a Arc<[V]>,
@@ -98,13 +97,14 @@ impl<'a, V> Located<'a, V> {
         self.value
     }
 
-    /// Whether its page is shared with a clone of the map, through a block that was copied since.
+    /// Whether the value's page is shared with a clone of the map. Only detects sharing after the page's block was
+    /// copied.
     pub fn is_shared(&self) -> bool {
         Arc::strong_count(self.page) > 1
     }
 }
 
-/// The block of a number, the bit of its page in the block, and its own bit in the page.
+/// Splits an item number into its block number, its page's bit mask in the block, and its own bit mask in the page.
 fn address(number: ItemNumber) -> (u64, u64, u64) {
     (number / (WIDTH * WIDTH), 1 << (number / WIDTH % WIDTH), 1 << (number % WIDTH))
 }
@@ -125,20 +125,21 @@ impl<V: Clone> Pages<V> {
         self.blocks.get(&block)?.get(page)?.get(slot)
     }
 
-    /// Finds a value without reading it.
+    /// Finds a value's address without reading the value, for prefetching.
     pub fn locate(&self, number: ItemNumber) -> Option<Located<'_, V>> {
         let (block, page, slot) = address(number);
         let page = self.blocks.get(&block)?.get(page)?;
         Some(Located { page: &page.values, value: page.get(slot)? })
     }
 
-    /// A value, mutable. Its page is copied first if a clone of the map shares it.
+    /// A mutable reference to a value. The value's page is copied first if a clone of the map shares it.
     pub fn get_mut(&mut self, number: ItemNumber) -> Option<&mut V> {
         let (block, page, slot) = address(number);
         self.blocks.get_mut(&block)?.get_mut(page)?.get_mut(slot)
     }
 
-    /// As [`Pages::get_mut`], and notes `stamp`, which must not be below an earlier one, in the value's page and block.
+    /// Like [`Pages::get_mut`], but also marks the value's page and block as changed at `stamp`. Stamps must never
+    /// decrease.
     pub fn stamp(&mut self, number: ItemNumber, stamp: u64) -> Option<&mut V> {
         let (block, page, slot) = address(number);
         let block = self.blocks.get_mut(&block)?;
@@ -148,18 +149,19 @@ impl<V: Clone> Pages<V> {
         page.get_mut(slot)
     }
 
-    /// The values of all pages with at least this stamp.
+    /// The values of all pages that were marked as changed at `stamp` or later.
     pub fn stamped_since(&self, stamp: u64) -> impl Iterator<Item = (ItemNumber, &V)> {
         let blocks = self.blocks.iter().filter(move |(_, kept)| kept.stamp >= stamp);
         let pages = blocks.flat_map(|(block, kept)| kept.numbered(*block)).filter(move |(_, kept)| kept.stamp >= stamp);
         pages.flat_map(|(page, kept)| kept.numbered(page))
     }
 
-    /// Inserts values, in ascending order of their numbers, which have none yet. Each page is written once.
+    /// Inserts values. Their numbers must be ascending and not yet in the map. Each page is written only once.
     pub fn insert(&mut self, values: impl IntoIterator<Item = (ItemNumber, V)>) {
         let mut values = values.into_iter().peekable();
         while let Some((number, _)) = values.peek() {
-            let (of_page, (block, page, _)) = (number / WIDTH, address(*number));
+            let of_page = number / WIDTH;
+            let (block, page, _) = address(*number);
             let page = self.blocks.entry(block).or_default().or_default(page);
             let mut all: Vec<_> = page.numbered(of_page).map(|(number, value)| (number, value.clone())).collect();
             let kept = all.len();
@@ -175,7 +177,7 @@ impl<V: Clone> Pages<V> {
         }
     }
 
-    /// Moves the values of another map into this one. Their numbers must have no value here.
+    /// Moves the values of `other` into this map. The two maps must have no number in common.
     pub fn append(&mut self, other: Self) {
         for (block, kept) in other.blocks {
             if self.blocks.contains_key(&block) {
@@ -202,7 +204,7 @@ impl<V: Clone> Pages<V> {
         kept.numbered(page).next_back().map(|(number, _)| number)
     }
 
-    /// The greatest number up to and including `most`.
+    /// The greatest number in the map that is at most `most`.
     pub fn greatest_up_to(&self, most: ItemNumber) -> Option<ItemNumber> {
         let blocks = self.blocks.range(..=address(most).0).rev();
         let pages = blocks.flat_map(|(block, kept)| kept.numbered(*block).rev());

@@ -1,4 +1,5 @@
-//! How profiles and the shop's settings change, and how SKUs are resolved.
+//! The rules for changing item profiles (SKU, options and other optional fields) and the shop's settings, and for
+//! resolving SKUs.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -23,28 +24,29 @@ use crate::{
     warehouse::{locations::locations_of, refusal_of_units},
 };
 
-/// The profile that a row of a command gives an item.
+/// The new profile that one row of a command sets for an item.
 pub(crate) struct ProfileChange {
-    /// The position of the row.
+    /// The index of the row in its command.
     pub index: u32,
     pub item_number: ItemNumber,
     pub profile: Profile,
-    /// What the rest of the command adds to the item's stock at each location.
+    /// The stock changes, by location, that the same command makes to the item.
     pub moves: Vec<(LocationCode, i64)>,
 }
 
 impl Context<'_> {
-    /// The item's profile after `patch`, whose parts are resolved, if that changes it.
+    /// The item's profile with `patch` applied, or `None` if nothing changes. The parts in `patch` must already be
+    /// resolved to item numbers.
     pub fn patched_profile(&self, item_number: ItemNumber, patch: Option<&ProfilePatch>) -> Option<Profile> {
         let patch = patch?;
         let before = self.view.profiles.unpacked(item_number).unwrap_or_default();
         let mut now = before.patched(patch);
-        // A system that sends its rows again after the opening must not close the item.
+        // Ignore a past opening time for an open item, so that importing the same rows again does not close the item.
         if self.has(Feature::PastOpenings) && before.opens_at_ms.is_none() {
             now.opens_at_ms.take_if(|at_ms| *at_ms <= self.changes.time_ms);
         }
         if !now.parts.is_empty() {
-            // The parts decide that.
+            // Ignore `tracked` in the patch: a kit's tracking follows from its parts.
             now.untracked = before.untracked;
         } else if !before.parts.is_empty() {
             now.untracked = patch.tracked == Some(false);
@@ -59,7 +61,8 @@ impl Context<'_> {
         resolved.is_ok_and(|resolved| profile.patched(resolved.as_ref().unwrap_or(seen)) == profile)
     }
 
-    /// Checks changes of distinct items by their joint result, so that one command can swap two SKUs.
+    /// Validates profile changes of distinct items against their combined result, so that one command can swap two
+    /// SKUs.
     pub fn check_profiles(&self, changes: &[ProfileChange]) -> Result<(), Outcome> {
         let changed: BTreeSet<_> = changes.iter().map(|change| change.item_number).collect();
         let mut claimed = BTreeMap::new();
@@ -89,12 +92,8 @@ impl Context<'_> {
             }
             let promised = self.view.shelves.promised(item_number);
             if promised > 0 && (profile.untracked || profile.no_shipping) {
-                return Err(Outcome::WarehouseRefused(refusal_of_units(
-                    WarehouseFault::UnitsPromised,
-                    item_number,
-                    None,
-                    promised,
-                )));
+                let refusal = refusal_of_units(WarehouseFault::UnitsPromised, item_number, None, promised);
+                return Err(Outcome::WarehouseRefused(refusal));
             }
             if !profile.untracked && !self.view.is_tracked(item_number) {
                 for Location { code, .. } in locations_of(&self.selling.shop) {
@@ -111,7 +110,7 @@ impl Context<'_> {
         Ok(())
     }
 
-    /// Stores a checked profile. The caller rewrites the item's own row, which tells caches and watchers.
+    /// Stores a validated profile. The caller must rewrite the item's own row, which notifies caches and watchers.
     pub fn set_profile(&mut self, item_number: ItemNumber, mut profile: Profile) {
         if self.view.is_kit(item_number) {
             if *profile.parts != *self.view.parts(item_number) {
@@ -125,7 +124,8 @@ impl Context<'_> {
         let is_live = self.view.item(item_number).is_some();
         let awaits_draw = |list: &List| list.early > 0 && list.stored.draw.is_none();
         if is_live && self.selling.waiting.lists.get(&item_number).is_some_and(awaits_draw) {
-            // Only an opening has a seed for the draw, so removing the time asks the leader for one now.
+            // Only the opening command carries a seed for the waiting list's draw. If the opening time is removed, set
+            // it to now, so that the leader sends that command.
             profile.opens_at_ms.get_or_insert(self.changes.time_ms);
         }
         if is_live && profile.untracked == self.view.is_tracked(item_number) {
@@ -135,19 +135,16 @@ impl Context<'_> {
         }
     }
 
-    /// Replaces a profile in memory and on disk, and moves no units.
+    /// Replaces a profile in memory and on disk, without moving any stock.
     pub fn store_profile(&mut self, item_number: ItemNumber, profile: Profile) {
         let now = (profile != Profile::default()).then(|| Arc::new(profile));
-        self.changes.selling.change(
-            Table::Profiles,
-            &item_key(item_number),
-            self.view.profiles.unpacked(item_number).as_ref(),
-            now.as_deref(),
-        );
+        let before = self.view.profiles.unpacked(item_number);
+        self.changes.selling.change(Table::Profiles, &item_key(item_number), before.as_ref(), now.as_deref());
         self.view.set_profile(item_number, now);
     }
 
-    /// Adds an entry to the journal if a profile is about to change whether an existing item requires shipping.
+    /// Adds a journal entry if the new profile changes whether an existing item requires shipping. Call this before
+    /// storing the profile.
     pub fn journal_item_shipping(&mut self, &ProfileChange { item_number, ref profile, .. }: &ProfileChange) {
         if self.view.item(item_number).is_some() && self.view.requires_shipping(item_number) == profile.no_shipping {
             let mut line = self.journal_line(item_number);
@@ -164,7 +161,7 @@ impl Context<'_> {
         self.selling.shop = shop;
     }
 
-    /// The item that has a SKU now.
+    /// The number of the item that currently has this SKU.
     pub fn resolve(&self, sku: &Arc<str>) -> Result<ItemNumber, Outcome> {
         if !(1..=MAX_IDENTIFIER).contains(&sku.len()) {
             return Err(Outcome::Invalid);
@@ -172,25 +169,23 @@ impl Context<'_> {
         self.view.profiles.find(Identifier::Sku, sku).ok_or_else(|| Outcome::NoSuchSku { sku: sku.clone() })
     }
 
-    /// The SKUs that the items of these lines have now.
+    /// The current SKUs of the items in `lines`.
     pub fn skus_of(&self, lines: &Units) -> LineSkus {
-        lines
-            .iter()
-            .filter_map(|line| Some((line.item_number, self.view.profiles.get(line.item_number)?.sku.clone()?)))
-            .collect()
+        let sku = |line: &Line| Some((line.item_number, self.view.profiles.get(line.item_number)?.sku.clone()?));
+        lines.iter().filter_map(sku).collect()
     }
 
-    /// The options that the items of these lines have now. Rows keep them from level 7 on.
+    /// The current options of the items in `lines`. Empty below feature level 7, where orders do not store options.
     pub fn options_of(&self, lines: &Units) -> LineOptions {
         let options = |line: &Line| {
             let profile = self.view.profiles.get(line.item_number).filter(|profile| !profile.options.is_empty())?;
             Some((line.item_number, profile.options.unpack()))
         };
-        lines.iter().filter(|_| self.has(Feature::OrderOptions)).filter_map(options).collect()
+        if self.has(Feature::OrderOptions) { lines.iter().filter_map(options).collect() } else { LineOptions::new() }
     }
 }
 
-/// Changes the shop's settings. No cost is converted.
+/// Changes the shop's settings. Changing the currency does not convert any price.
 pub(crate) fn change_shop(context: &mut Context<'_>, patch: &ShopPatch) -> Outcome {
     let mut shop = context.selling.shop.clone();
     shop.name = patch.name.clone().unwrap_or(shop.name);
@@ -220,9 +215,8 @@ pub(crate) fn change_shop(context: &mut Context<'_>, patch: &ShopPatch) -> Outco
         let mut refusal = WarehouseRefusal::new(WarehouseFault::UnitsCommitted);
         refusal.units = context.view.shelves.all_committed();
         if refusal.units == 0 {
-            let promised = context.view.shelves.totals().1.try_into().unwrap_or(u64::MAX);
             refusal.fault = WarehouseFault::UnitsPromised;
-            refusal.units = promised;
+            refusal.units = context.view.shelves.totals().1.try_into().unwrap_or(u64::MAX);
         }
         if refusal.units > 0 {
             return Outcome::WarehouseRefused(refusal);

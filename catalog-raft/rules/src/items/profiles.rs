@@ -1,13 +1,13 @@
 //! The profiles of live items in memory, with their indexes.
 //!
-//! A profile has an item's SKU, options, attributes and other optional fields. It is a row of its own, not part of the
-//! item's row, so a sale does not copy, hash or send it. The cost is that events lack it: a watcher that shows
-//! profiles, such as the shop's page, reads changed items again.
+//! A profile holds an item's SKU, options, attributes and other optional fields. It is stored in a separate row from
+//! the item, so a sale does not copy, hash or send it. The drawback is that events do not include profiles: a watcher
+//! that shows them, such as the shop's page, must read changed items again.
 //!
 //! # Invariants
 //!
-//! - Only live items have a profile. An item without one takes no room here.
-//! - The indexes hold exactly what the profiles say.
+//! - Only live items have a profile. An item without a profile uses no memory here.
+//! - The indexes always match the profiles exactly.
 
 use std::sync::Arc;
 
@@ -39,15 +39,15 @@ impl Identifier {
     }
 }
 
-/// A clone takes constant time.
+/// The profiles of all live items, with their indexes. Cloning takes constant time.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Profiles {
     by_number: DenseMap<ItemNumber, Arc<PackedProfile>>,
-    /// One for each [`Identifier`].
+    /// One index for each [`Identifier`], holding pairs of text and item number.
     indexes: [DenseMap<(Arc<str>, ItemNumber), ()>; 4],
-    /// The items whose sale has not opened and is not paused, by when it will.
+    /// The items whose sale has not opened yet and is not paused, ordered by opening time.
     openings: OrdSet<(u64, ItemNumber)>,
-    /// Each part with each kit that has it.
+    /// Pairs of a part's item number and the number of a kit that contains the part.
     kits: OrdSet<(ItemNumber, ItemNumber)>,
 }
 
@@ -56,12 +56,12 @@ impl Profiles {
         self.by_number.get(&item_number).map(|profile| &**profile)
     }
 
-    /// A copy of the profile, to change or to send.
+    /// An unpacked copy of the item's profile, which can be changed or sent.
     pub fn unpacked(&self, item_number: ItemNumber) -> Option<Profile> {
         self.get(item_number).map(PackedProfile::unpack)
     }
 
-    /// The items above `after` that have this text, in order of their numbers.
+    /// The numbers above `after` of the items whose `identifier` field equals `text`, in ascending order.
     pub fn all_with(
         &self,
         identifier: Identifier,
@@ -72,12 +72,12 @@ impl Profiles {
         from.map_while(move |((other, item_number), ())| (*other == text).then_some(*item_number))
     }
 
-    /// The item that has a unique identifier.
+    /// The item whose `identifier` field equals `text`. If several items match, the lowest number.
     pub fn find(&self, identifier: Identifier, text: &Arc<str>) -> Option<ItemNumber> {
         self.all_with(identifier, text.clone(), 0).next()
     }
 
-    /// The items with an opening time up to `time_ms`.
+    /// The items whose sale is due to open at or before `time_ms`.
     pub fn opening_by(&self, time_ms: u64) -> impl Iterator<Item = ItemNumber> {
         self.openings.range(..=(time_ms, ItemNumber::MAX)).map(|(_, item_number)| *item_number)
     }
@@ -129,7 +129,7 @@ impl Profiles {
         }
     }
 
-    /// Makes the variants of a product share the text of its handle.
+    /// Shares the `product` string with another variant of the same product, to save memory.
     fn with_shared_product(&self, mut profile: PackedProfile) -> PackedProfile {
         let variant = profile.product.as_ref().and_then(|product| self.get(self.find(Identifier::Product, product)?));
         if let Some(variant) = variant {

@@ -1,4 +1,4 @@
-//! Lists of items by the filters of an [`ItemQuery`].
+//! Lists the items that match the filters of an [`ItemQuery`].
 
 use std::{
     cmp::Reverse,
@@ -24,7 +24,7 @@ impl View {
         self.item(item_number).map(|item| self.with_profile(item))
     }
 
-    /// As [`View::items`], with all filters of `query`. `limit` counts in place of the query's.
+    /// Like [`View::items`], but applies all filters of `query`. `limit` overrides the query's own limit.
     pub fn query(&self, query: &ItemQuery, limit: usize) -> Option<(Vec<ItemDetails>, bool)> {
         let prefixes = set_of(query.words.as_deref().unwrap_or_default());
         let count = limit.saturating_add(1);
@@ -37,7 +37,8 @@ impl View {
             }
             Some(sort) => {
                 let after = query.after.map(|number| (&query.after_key[..], number));
-                // The checks of a fuzzy search cost more than a comparison, so they come after it.
+                // Verifying a fuzzy match costs more than comparing sort keys, so verify only the items that pass the
+                // comparison.
                 let fuzzy = self.fuzzy_matches(query)?;
                 let mut checked =
                     if fuzzy.as_ref().is_some_and(Matches::has_checks) { self.fuzzy_matches(query)? } else { None };
@@ -67,7 +68,7 @@ impl View {
     fn first_ranked(&self, query: &ItemQuery, count: usize) -> Option<Vec<Ranked>> {
         let search = self.index.ready()?.fuzzy(query.topic.as_deref(), self);
         let Some(mut ranking) = search.rank(query.words.as_deref().unwrap_or_default()) else {
-            // Without a word, all items match equally well.
+            // The query has no search words, so all items rank equally.
             let no_words = BTreeSet::new();
             let all = self.candidates(query, None, &no_words, query.after.unwrap_or(0))?;
             let first = all.filter(|item| self.passes(query, item)).take(count);
@@ -84,9 +85,8 @@ impl View {
     pub fn summary(&self, query: &ItemQuery) -> Option<ItemSummary> {
         let prefixes = set_of(query.words.as_deref().unwrap_or_default());
         let mut counts = HashMap::<&Arc<str>, u64, RandomState>::default();
-        for item in
-            self.candidates(query, self.fuzzy_matches(query)?, &prefixes, 0)?.filter(|item| self.passes(query, item))
-        {
+        let candidates = self.candidates(query, self.fuzzy_matches(query)?, &prefixes, 0)?;
+        for item in candidates.filter(|item| self.passes(query, item)) {
             *counts.entry(&item.topic).or_default() += 1;
         }
         let total = counts.values().sum();
@@ -97,7 +97,8 @@ impl View {
         Some(ItemSummary::new(total, topics.into_iter().map(|(topic, count)| (topic.clone(), count)).collect()))
     }
 
-    /// `None` while the index is missing, and `Some(None)` unless this is a fuzzy search for some word.
+    /// The matches of a fuzzy search. `Some(None)` if `query` is not a fuzzy search with at least one word. `None` if
+    /// the search index is needed but not ready.
     fn fuzzy_matches(&self, query: &ItemQuery) -> Option<Option<Matches<'_>>> {
         Some(match &query.words {
             Some(words) if query.fuzzy => self.index.ready()?.fuzzy(query.topic.as_deref(), self).find(words),
@@ -105,7 +106,8 @@ impl View {
         })
     }
 
-    /// The items above `after` that pass the filters for which there is an index, in order of their numbers.
+    /// The items numbered above `after` that pass the query's indexed filters, in order of number. `None` if the search
+    /// index is needed but not ready.
     fn candidates<'a>(
         &'a self,
         query: &'a ItemQuery,
@@ -127,12 +129,11 @@ impl View {
         })
     }
 
-    /// The numbers above `after` that a query names, directly or by an identifier. `None` if it names none.
+    /// The item numbers above `after` that `query` selects by number, SKU, barcode or product. `None` if it has no such
+    /// filter.
     fn named(&self, query: &ItemQuery, after: ItemNumber) -> Option<Box<dyn Iterator<Item = ItemNumber> + '_>> {
-        let of_skus: Option<BTreeSet<_>> = query
-            .skus
-            .as_ref()
-            .map(|skus| skus.iter().filter_map(|sku| self.profiles.find(Identifier::Sku, sku)).collect());
+        let with_sku = |sku: &Arc<str>| self.profiles.find(Identifier::Sku, sku);
+        let of_skus: Option<BTreeSet<_>> = query.skus.as_ref().map(|skus| skus.iter().filter_map(with_sku).collect());
         let numbers: Option<BTreeSet<_>> = query.numbers.as_ref().map(|numbers| numbers.iter().copied().collect());
         let variants_of = |product: &Arc<str>| self.profiles.all_with(Identifier::Product, product.clone(), after);
         let of_products: Option<BTreeSet<_>> =
@@ -145,7 +146,7 @@ impl View {
         Some(Box::new(self.profiles.all_with(identifier, text.into(), after)))
     }
 
-    /// Whether a candidate passes the other filters.
+    /// Whether `item` passes the query's filters on stock, sale state, kits and identifiers.
     fn passes(&self, query: &ItemQuery, item: &Item) -> bool {
         let number = item.item_number;
         let text_of = |identifier: Identifier| Some(&**identifier.of(self.profiles.get(number)?)?);
@@ -165,13 +166,13 @@ impl View {
             && identifiers(query).all(|(identifier, text)| text_of(identifier) == Some(text))
     }
 
-    /// Adds what a stranger could buy now.
+    /// Sets `details.sellable`: the number of units that a new customer could buy now.
     pub(crate) fn with_offer(&self, mut details: ItemDetails) -> ItemDetails {
         details.sellable = Some(self.offer(&details.item));
         details
     }
 
-    /// `None` stands for any number.
+    /// The number of units of `item` that a new customer could buy now. `None` means unlimited, for an untracked item.
     pub(crate) fn offer(&self, item: &Item) -> Option<u64> {
         let number = item.item_number;
         let is_blocked = |number| self.opens_at_ms(number).is_some() || self.awaited.contains(&number);
@@ -204,7 +205,7 @@ fn identifiers(query: &ItemQuery) -> impl Iterator<Item = (Identifier, &str)> {
     texts.into_iter().filter_map(|(identifier, text)| Some((identifier, text.as_deref()?)))
 }
 
-/// What the search index would say of one item.
+/// Whether `item` has the topic and the word prefixes. Gives the same result as the search index.
 fn has_topic_and_words(item: &Item, topic: Option<&str>, prefixes: &BTreeSet<String>) -> bool {
     topic.is_none_or(|topic| *item.topic == *topic)
         && prefixes.iter().all(|prefix| words(&item.title).any(|word| word.starts_with(prefix.as_str())))

@@ -1,4 +1,4 @@
-//! Reads back the items of one range of numbers. At a start, several threads read a range each.
+//! Loads the stored items of one range of item numbers. At startup, several threads load one range each.
 
 use std::{collections::HashSet, io, sync::Arc};
 
@@ -10,20 +10,20 @@ use crate::{
     rows::{self, Row, Table, misplaced},
 };
 
-/// How many rows are inserted into the view at once. A page of the view is then written once, except where two batches meet.
-/// Tests have few items, and need batches that meet.
+/// The number of rows inserted into the view at once. Batching writes each page of the view once, except where two
+/// batches meet. The value is small in tests, so that few items make several batches.
 const BATCH: usize = if cfg!(test) { 3 } else { 1024 };
 
-/// The items of a range that is being read. Rows come in ascending order of their keys.
+/// Collects the items of one range of numbers while they are loaded. Rows must arrive in ascending order of key.
 #[derive(Debug, Default)]
 pub struct ItemRange {
     view: View,
     /// Rows that are not in the view yet.
     batch: Vec<NewRow>,
-    /// All topics so far. Items of one topic share its text, since there are far fewer topics than items.
+    /// All topics seen so far. The items of a topic share one string, since there are far fewer topics than items.
     topics: HashSet<Arc<str>, RandomState>,
     hash: u128,
-    /// The first and the last number.
+    /// The first and the last item number loaded so far.
     ends: Option<(ItemNumber, ItemNumber)>,
 }
 
@@ -57,7 +57,8 @@ impl ItemRange {
         self.view.insert(std::mem::take(&mut self.batch));
     }
 
-    /// The items, the sum of their rows' hashes, and the first and the last number. `None` if the range is empty.
+    /// Returns the loaded items, the sum of their rows' hashes, and the first and last item number. `None` if the range
+    /// is empty.
     pub(crate) fn finish(mut self) -> Option<(View, u128, (ItemNumber, ItemNumber))> {
         self.insert_batch();
         Some((self.view, self.hash, self.ends?))

@@ -44,7 +44,7 @@ pub(crate) fn add(context: &mut Context<'_>, row: &NewItem) -> Result<Outcome, S
     Ok(Outcome::Added(context.view.details(item_number).expect("it was just added")))
 }
 
-/// Checks the units that a new item has at other locations than main.
+/// Validates a new item's initial stock at locations other than `main`.
 pub(super) fn check_first_stock(context: &Context<'_>, row: &NewItem) -> Result<(), Outcome> {
     let mut total = row.quantity;
     for (at, (code, units)) in row.elsewhere.iter().enumerate() {
@@ -62,7 +62,7 @@ fn next_number(view: &View, level: Level) -> Option<ItemNumber> {
     if level.has(Feature::FreeNumbers) {
         return view.next_number();
     }
-    // Numbers end at MAX_NUMBER, so this one cannot overflow.
+    // Item numbers are at most `MAX_NUMBER`, so adding 1 cannot overflow.
     Some(view.greatest_number().unwrap_or(0) + 1)
 }
 
@@ -90,19 +90,13 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
     let resolved = context.resolve_parts(patch.profile.as_deref(), 0, &NewSkus::new())?;
     check_stock_of_kit(context, patch)?;
     let ItemPatch { promised, arrived, accept_shortage, .. } = *patch;
-    let delivery = Delivery {
-        change: add_quantity.unwrap_or(0),
-        location: patch.location.as_ref(),
-        promised,
-        arrived,
-        accept_shortage,
-    };
+    let change = add_quantity.unwrap_or(0);
+    let delivery = Delivery { change, location: patch.location.as_ref(), promised, arrived, accept_shortage };
     let adjustment = delivery.check(context, item)?;
     let profile = context.patched_profile(item_number, resolved.as_ref().or(patch.profile.as_deref()));
     if promised && profile.as_ref().is_some_and(|profile| profile.untracked || profile.no_shipping) {
-        return Err(
-            Outcome::WarehouseRefused(refusal_of_units(WarehouseFault::CannotPromise, item_number, None, 0)).into()
-        );
+        let refusal = refusal_of_units(WarehouseFault::CannotPromise, item_number, None, 0);
+        return Err(Outcome::WarehouseRefused(refusal).into());
     }
     let profile =
         profile.map(|profile| ProfileChange { index: 0, item_number, profile, moves: adjustment.moves.clone() });
@@ -127,7 +121,7 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
     Ok(Outcome::Changed(context.view.details(item_number).expect("it was just changed")))
 }
 
-/// Refuses a patch that gives units to a kit, or switches its tracking.
+/// Refuses a patch that changes a kit's stock or switches its tracking. A kit has no stock of its own.
 fn check_stock_of_kit(context: &Context<'_>, patch: &ItemPatch) -> Result<(), Outcome> {
     let item_number = patch.item_number;
     let parts = patch.profile.as_ref().and_then(|profile| profile.parts.as_ref());
@@ -148,7 +142,7 @@ pub(super) fn has_values(context: &Context<'_>, item: &Item, seen: &ItemValues) 
         && seen.profile.as_deref().is_none_or(|seen| context.has_profile_values(item.item_number, seen))
 }
 
-/// Replaces a live item by one with the same stock.
+/// Replaces a live item's fields with those of `item`, except for its stock.
 pub(super) fn replace(context: &mut Context<'_>, item: Item) {
     let item_number = item.item_number;
     context.ensure_opening(item_number);
@@ -187,7 +181,7 @@ fn item_of(item_number: ItemNumber, row: &NewItem, version: Version) -> Item {
     Item { item_number, title: row.title.clone(), topic: row.topic.clone(), cost: row.cost, quantity: 0, version }
 }
 
-/// The profile of a new item, if it has one.
+/// The profile of a new item, or `None` if the item needs no profile.
 pub(super) fn first_profile(
     context: &Context<'_>,
     index: u32,
@@ -202,13 +196,14 @@ pub(super) fn first_profile(
         return Err(kit_refusal(BasketFault::KitHasNoStock, item_number, Some(index)));
     }
     if row.keep_cost {
-        // An item without a price must not be free.
+        // The row has no price, so take the new item off sale instead of selling it for 0.
         profile.get_or_insert_default().off_sale = true;
     }
     Ok(profile.map(|profile| ProfileChange { index, item_number, profile, moves: Vec::new() }))
 }
 
-/// Adds items whose numbers are distinct and were never taken, and stores checked profiles of these and other items.
+/// Adds new items, whose numbers must be distinct and never used before. Also stores the validated `profiles`, which
+/// may belong to new or existing items.
 pub(super) fn insert(
     context: &mut Context<'_>,
     mut rows: Vec<(ItemNumber, &NewItem)>,

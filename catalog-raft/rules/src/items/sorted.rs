@@ -1,4 +1,5 @@
-//! Picks a page of a sorted list in one pass over the items. A sorted index would cost memory, and time at every sale.
+//! Selects one page of a sorted list in a single pass over the items. A sorted index would cost memory, and time at
+//! every sale.
 
 use catalog_model::{
     Item, ItemNumber,
@@ -7,19 +8,20 @@ use catalog_model::{
 
 use super::title_order::TitleOrder;
 
-/// Promising items are collected in growing batches, and each batch is taken backwards. Values often rise or fall with the
-/// numbers, and in a single direction every item could then displace one of the best so far.
+/// The maximum size of a batch of candidates for a sorted page. Batches grow up to this size, and each is processed in
+/// reverse. Sort keys often rise or fall with the item number, so in a single direction every item could displace one
+/// of the best so far.
 const MAX_BATCH: usize = if cfg!(test) { 7 } else { 1 << 14 };
 
-/// A place in a sorted list: the key of an item, and its number.
+/// A position in a sorted list: an item's sort key and its number.
 type Position<'a> = (&'a [u8], ItemNumber);
 
 fn position<'a>((key, item): &'a (Vec<u8>, &Item)) -> Position<'a> {
     (key, item.item_number)
 }
 
-/// The first `count` items behind `after` that match and pass, in order. Both are asked only about those that could be among
-/// them, `matches` in the order of `items`.
+/// The first `count` items after the position `after`, in sort order, for which `matches` and `passes` are both true.
+/// Both are called only for items that could be in the result, and `matches` is called in the order of `items`.
 pub(super) fn first_sorted<'a>(
     items: impl Iterator<Item = &'a Item>,
     mut matches: impl FnMut(&Item) -> bool,

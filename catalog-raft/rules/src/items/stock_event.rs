@@ -1,6 +1,6 @@
-//! Derives from the rows that an entry writes whose stock it may have changed, so that no rule has to remember to say so.
+//! Derives from a log entry's rows which items' stock may have changed, so that no rule has to report that itself.
 //!
-//! A stock response depends on rows alone. It does not depend on the time: a hold ends, and a sale opens, by an entry.
+//! A stock response depends only on rows, and not on the time: ending a hold or opening a sale takes a log entry.
 
 use catalog_model::stock_events::StockEvent;
 
@@ -10,7 +10,8 @@ use crate::{
     rows::{RowWrite, Table, read_item_key},
 };
 
-/// `rows`: those of [`EntryChanges::selling`], of which a plain order has none.
+/// The event that lists the items whose stock changed although the item itself did not. `rows` are the rows from
+/// [`EntryChanges::selling`], of which a plain order writes none.
 pub(crate) fn stock_event(view: &View, changes: &mut EntryChanges, rows: &[RowWrite]) -> Option<StockEvent> {
     let revision = changes.version.revision;
     let mut items = std::mem::take(&mut changes.reserved);
@@ -20,9 +21,9 @@ pub(crate) fn stock_event(view: &View, changes: &mut EntryChanges, rows: &[RowWr
             Table::Items | Table::Profiles | Table::CustomerLimits | Table::WaitingLists | Table::Shelves => {
                 items.push(read_item_key(row.key()).expect("these tables have items as keys"));
             }
-            // Their keys name no item, so their only writers fill `reserved`.
+            // These tables are not keyed by item, so the code that writes them adds the items to `changes.reserved`.
             Table::Holds | Table::Places => {}
-            // No stock response reads these.
+            // No stock response depends on these tables.
             Table::OrderExtras
             | Table::Orders
             | Table::OrderIds
@@ -42,7 +43,7 @@ pub(crate) fn stock_event(view: &View, changes: &mut EntryChanges, rows: &[RowWr
     }
     items.sort_unstable();
     items.dedup();
-    // The entry's event has the others.
+    // Omit the items that this log entry changed directly, because the event for watchers already has them.
     items.retain(|number| view.item(*number).is_none_or(|item| item.version.revision < revision));
     items.shrink_to_fit();
     (!items.is_empty()).then_some(StockEvent { revision, items: Some(items) })

@@ -1,5 +1,6 @@
-//! Remembers the last count of each item that found more than the store knew of. Those units may be a return that is
-//! recorded only later, and would then be in stock twice. The journal has all counts, but no rule can search it.
+//! Stores each item's last stock count that found more units than were on record. The surplus may be a return that is
+//! recorded only later, and would then be added to the stock twice. The journal has all counts, but the rules cannot
+//! search it.
 
 use std::io;
 
@@ -19,7 +20,7 @@ impl Context<'_> {
         self.changes.selling.read(Table::Surpluses, &item_key(item_number), self.ledger)
     }
 
-    /// Notes that a count has changed the units on a shelf by `change`.
+    /// Records that a count has changed a shelf's units by `change`. Only a surplus is stored.
     pub fn note_count(&mut self, item_number: ItemNumber, code: &LocationCode, change: i64) -> io::Result<()> {
         if change > 0 && self.has(Feature::Surpluses) {
             let before = self.last_surplus(item_number)?;
@@ -29,8 +30,8 @@ impl Context<'_> {
         Ok(())
     }
 
-    /// The warning for restocked units that were sold at `sold` and left at `left_ms`, if a count has found a surplus
-    /// since. Goods can come back to any location.
+    /// A warning that restocked `units` may already have been counted. It is returned if a count at any location has
+    /// found a surplus since the units were sold (at version `sold`) and shipped (at `left_ms`).
     pub fn counted_since(&self, units: Line, sold: Version, left_ms: u64) -> io::Result<Option<OrderWarning>> {
         if units.quantity == 0 || !self.has(Feature::Surpluses) || self.view.item(units.item_number).is_none() {
             return Ok(None);

@@ -1,19 +1,19 @@
-//! Compares a title with a sort key, without making the title's own key.
+//! Compares a title with a sort key, without computing the title's own key.
 //!
-//! A sorted page compares every title, and most differ from the key within a few characters. Folding the case and accents of
-//! whole titles would take most of the time.
+//! Building a sorted page compares every title, and most titles differ from the key within a few characters. Folding
+//! the case and accents of whole titles would take most of the time.
 
 use std::{cmp::Ordering, collections::HashMap};
 
 use catalog_model::{v2::SortField, words};
 use foldhash::fast::RandomState;
 
-/// Bounds the memory of one read.
+/// The maximum number of cached character foldings, which bounds the memory of one read.
 const MAX_REMEMBERED: usize = 1 << 15;
 
 #[derive(Default)]
 pub(super) struct TitleOrder<'a> {
-    /// What characters outside ASCII become in a key.
+    /// A cache of the sort key bytes for sequences of non-ASCII characters.
     folded: HashMap<&'a str, Vec<u8>, RandomState>,
 }
 
@@ -22,7 +22,7 @@ impl<'a> TitleOrder<'a> {
     pub fn compare(&mut self, title: &'a str, key: &[u8]) -> Ordering {
         let mut length = 0;
         let mut last = b' ';
-        // Takes the next byte of the title's key, and tells the order once that is known.
+        // Compares the next byte of the title's sort key with `key`. Returns the ordering once the two differ.
         let mut take = |byte: u8| {
             if std::mem::replace(&mut last, byte) == b' ' && byte == b' ' || length == SortField::MAX_KEY_BYTES {
                 return None;
@@ -54,14 +54,15 @@ impl<'a> TitleOrder<'a> {
             self.folded.clear();
         }
         self.folded.entry(text).or_insert_with(|| {
-            // The digits show whether the text ends the words beside it.
+            // Surround the text with digits, to find out whether it acts as a word separator.
             let folded = words(&format!("0{text}0")).collect::<Vec<_>>().join(" ");
             folded.as_bytes()[1..folded.len() - 1].to_vec()
         })
     }
 }
 
-/// Whether a character is known never to combine with the one before it. One that is missing here only costs time.
+/// Whether `c` is known never to combine with the preceding character. A character missing from this list only costs
+/// time.
 fn stands_alone(c: char) -> bool {
     // Latin; Greek and Cyrillic; the letters of Hebrew, Arabic, Devanagari and Thai; kana; Han; Hangul syllables.
     matches!(c, '\0'..='\u{2af}' | '\u{386}'..='\u{481}' | '\u{5d0}'..='\u{5ea}' | '\u{621}'..='\u{64a}' | '\u{904}'..='\u{939}'

@@ -1,6 +1,6 @@
-//! The items at one revision, and how they are read: by number, topic, and words of their titles.
+//! The items at one revision, with lookups by number, by topic and by the words in their titles.
 //!
-//! This module keeps the search index in step with the items, and keeps the row of each withdrawn item.
+//! This module keeps the search index consistent with the items, and keeps the row of each withdrawn item.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -16,31 +16,32 @@ use crate::{
     stock::{Permit, Shelves},
 };
 
-/// The items at one revision. A clone takes constant time, never changes, and is read without a lock.
+/// A snapshot of the items at one revision. A clone takes constant time, never changes, and is read without a lock.
 #[derive(Debug, Clone, Default)]
 pub struct View {
     pub(crate) applied: Revision,
-    /// The revision at which the rows were read from disk. Their pages know only later changes.
+    /// The revision at which the rows were loaded from disk. The pages' change stamps only cover later revisions.
     pub(crate) loaded_at: Revision,
     rows: Pages<ItemSlot>,
     pub(crate) index: IndexState,
     pub(crate) profiles: Profiles,
     pub(crate) shelves: Shelves,
-    /// The items for which places wait.
+    /// The items whose waiting list has customers waiting.
     pub(crate) awaited: imbl::OrdSet<ItemNumber>,
     live: u64,
-    /// How many numbers are taken without a gap at the end of the range, below and including [`MAX_NUMBER`].
+    /// The length of the unbroken run of used item numbers that ends at [`MAX_NUMBER`].
     last_taken: u64,
 }
 
-/// A row in memory, with its state on disk.
+/// An item's row in memory, with its hash and whether its copy on disk is outdated.
 #[derive(Debug, Clone)]
 pub(crate) struct ItemSlot {
     row: Row,
-    /// The row's part of the state hash, or 0 if it has none yet. It is subtracted when the row changes. As a `u128`, its
-    /// alignment would make each page take a seventh more memory.
+    /// The row's contribution to the state hash, or 0 if not computed yet. It is subtracted when the row changes.
+    /// Stored as bytes, because the alignment of a `u128` would make each page take a seventh more memory.
     hash: [u8; 16],
-    /// The revision of the first sale that the row on disk lacks, see [`crate::items::writeback`]. 0 if it lacks none.
+    /// The revision of the first sale that is missing from the row on disk, or 0 if that row is current. See
+    /// [`crate::items::writeback`].
     pub dirty_since: Revision,
 }
 
@@ -49,7 +50,7 @@ impl ItemSlot {
         &self.row
     }
 
-    /// The item, to change its quantity or version, unless it is withdrawn.
+    /// The item, for changing its quantity or version. `None` if the item is withdrawn.
     pub fn item_mut(&mut self, _: Permit) -> Option<&mut Item> {
         self.live_mut()
     }
@@ -61,18 +62,18 @@ impl ItemSlot {
         }
     }
 
-    /// Sets the row's part of the state hash, and returns the former one.
+    /// Sets the row's contribution to the state hash, and returns the previous value.
     pub fn replace_hash(&mut self, hash: u128) -> u128 {
         u128::from_ne_bytes(std::mem::replace(&mut self.hash, hash.to_ne_bytes()))
     }
 }
 
-/// A row to insert under a number that was never taken.
+/// An item row to insert under a number that has never been used.
 #[derive(Debug)]
 pub(crate) struct NewRow {
     pub item_number: ItemNumber,
     pub row: Row,
-    /// The row's part of the state hash, or 0 if it has none yet.
+    /// The row's contribution to the state hash, or 0 if not computed yet.
     pub hash: u128,
 }
 
@@ -81,22 +82,22 @@ impl View {
         self.applied
     }
 
-    /// The number of items, without withdrawn ones.
+    /// The number of items, excluding withdrawn items.
     pub fn len(&self) -> u64 {
         self.live
     }
 
-    /// Whether there is no item.
+    /// Whether there are no live items.
     pub fn is_empty(&self) -> bool {
         self.live == 0
     }
 
-    /// Whether there ever was an item.
+    /// Whether any item was ever added, even if it was withdrawn later.
     pub fn was_ever_filled(&self) -> bool {
         self.rows.len() > 0
     }
 
-    /// The number of items that there ever were, with withdrawn ones.
+    /// The number of items ever added, including withdrawn items.
     pub fn given(&self) -> usize {
         self.rows.len()
     }
@@ -106,7 +107,8 @@ impl View {
         self.rows.get(item_number)?.row.live()
     }
 
-    /// An item's part of the state hash, if its row on disk and its copy in memory both agree with that.
+    /// Checks an item's row on disk (`key` and `value`) against the item in memory. Returns the item's contribution to
+    /// the state hash if they agree, and `None` otherwise.
     pub fn checked_hash(&self, key: &[u8], value: &[u8]) -> Option<u128> {
         let item_number = rows::read_item_key(key).ok()?;
         let slot = self.rows.get(item_number)?;
@@ -115,28 +117,26 @@ impl View {
         if on_disk == in_memory {
             return Some(on_disk);
         }
-        // The row lacks the latest sales, or an earlier release has encoded it.
+        // The hashes may differ legitimately: the row on disk may lack the latest sales, or use an earlier release's
+        // encoding.
         let mut stored = rows::read_item(value).ok()?;
         let lacks_sales = slot.dirty_since > 0;
         if let (Row::Live(stored), Row::Live(item), true) = (&mut stored, &slot.row, lacks_sales) {
             stored.quantity = item.quantity;
             stored.version = item.version;
         }
-        (rows::put_item(item_number, &stored).hash() == in_memory).then_some(if lacks_sales {
-            in_memory
-        } else {
-            on_disk
-        })
+        let hash = if lacks_sales { in_memory } else { on_disk };
+        (rows::put_item(item_number, &stored).hash() == in_memory).then_some(hash)
     }
 
-    /// Lists items in order of their numbers, and returns whether there are more.
+    /// Lists up to `limit` items in order of number, and returns whether there are more.
     ///
-    /// The items are those with a number above `after`, of `topic`, whose title has, for each of `words`, a word that begins
-    /// with it (see [`catalog_model::words()`]). To read a long list page by page, pass the last number of each page as
-    /// `after`. Even if the catalogue changes between pages, no item comes twice, and none is left out that matched all the
-    /// time.
+    /// An item is listed if its number is above `after`, it has `topic`, and each of `words` is a prefix of some word
+    /// in its title (see [`catalog_model::words()`]). To read a long list page by page, pass the last number of each
+    /// page as `after`. Even if the catalogue changes between pages, no item is listed twice, and no item that matched
+    /// throughout is skipped.
     ///
-    /// `None` if `topic` or `words` are given and this view [has no index yet](Self::has_index).
+    /// Returns `None` if `topic` or `words` are given and this view [has no index yet](Self::has_index).
     pub fn items(
         &self,
         topic: Option<&str>,
@@ -148,7 +148,8 @@ impl View {
         Some(first(limit, self.search(topic, &prefixes, after.unwrap_or(0))?))
     }
 
-    /// All that [`View::items`] would list.
+    /// Iterates over all items that [`View::items`] would list without a limit. `None` if the search index is needed
+    /// but not ready.
     pub(crate) fn search<'a>(
         &'a self,
         topic: Option<&'a str>,
@@ -167,7 +168,7 @@ impl View {
         self.rows.above(after).filter_map(|(_, kept)| kept.row.live())
     }
 
-    /// When the item's sale opens, unless it is open.
+    /// The time at which the item's sale opens, or `None` if it is already open.
     pub(crate) fn opens_at_ms(&self, item_number: ItemNumber) -> Option<u64> {
         self.profiles.get(item_number)?.opens_at_ms()
     }
@@ -186,7 +187,7 @@ impl View {
         self.item(item_number).is_some() && self.is_tracked(item_number) && !self.is_kit(item_number)
     }
 
-    /// Whether sales, holds and returns change the item's quantity.
+    /// Whether the item's stock is tracked, so that sales, holds and returns change its quantity.
     pub(crate) fn is_tracked(&self, item_number: ItemNumber) -> bool {
         self.profiles.get(item_number).is_none_or(|profile| !profile.untracked)
     }
@@ -196,25 +197,26 @@ impl View {
         self.index.ready().is_some()
     }
 
-    /// All items, in order of their numbers.
+    /// All live items, in order of number.
     pub(crate) fn live(&self) -> impl Iterator<Item = &Item> {
         self.rows.above(0).filter_map(|(_, kept)| kept.row.live())
     }
 
-    /// The greatest number ever taken.
+    /// The greatest item number ever used.
     pub(crate) fn greatest_number(&self) -> Option<ItemNumber> {
         self.rows.greatest()
     }
 
-    /// The number for an item that is added without one: the greatest number ever taken plus one. Numbers taken without a gap
-    /// at the end of the range do not count, so that an item with the last number does not end the numbering. `None` once all
-    /// numbers are taken.
+    /// The number for an item that is added without one: the greatest number ever used, plus one. An unbroken run of
+    /// used numbers at the very end of the range is ignored, so that an item with the last number does not end the
+    /// numbering. `None` if all numbers are used.
     pub(crate) fn next_number(&self) -> Option<ItemNumber> {
         let free = MAX_NUMBER - self.last_taken;
         (free > 0).then(|| self.rows.greatest_up_to(free).unwrap_or(0) + 1)
     }
 
-    /// Updates `last_taken`. Each number is counted once in the life of a catalogue.
+    /// Extends `last_taken` over newly used numbers at the end of the range. Each number is visited only once in the
+    /// catalogue's life.
     fn count_last_taken(&mut self) {
         while self.was_taken(MAX_NUMBER - self.last_taken) {
             self.last_taken += 1;
@@ -225,15 +227,15 @@ impl View {
         self.rows.get(item_number).is_some()
     }
 
-    /// Adds items, in ascending order of their numbers, which were never taken.
+    /// Adds new items. Their numbers must be ascending and never used before.
     pub(crate) fn add(&mut self, mut items: Vec<Item>, _: Permit) {
         self.index.add(&mut items, &self.profiles);
-        // The rows are not in the state hash yet.
+        // The hash is 0 because the new rows are not part of the state hash yet.
         let row = |item: Item| NewRow { item_number: item.item_number, row: Row::Live(item), hash: 0 };
         self.insert(items.into_iter().map(row).collect());
     }
 
-    /// Inserts rows, in ascending order of their numbers, which were never taken. Does not update the index.
+    /// Inserts rows without updating the search index. Their numbers must be ascending and never used before.
     pub(crate) fn insert(&mut self, mut rows: Vec<NewRow>) {
         share_titles(&mut rows);
         self.live += rows.iter().filter(|new| new.row.live().is_some()).count() as u64;
@@ -244,7 +246,8 @@ impl View {
         self.count_last_taken();
     }
 
-    /// Moves the rows of another view into this one, where their numbers were never taken. Does not update the index.
+    /// Moves the rows of `other` into this view, without updating the search index. The views must have no item number
+    /// in common.
     pub(crate) fn append(&mut self, other: Self) {
         self.live += other.live;
         self.rows.append(other.rows);
@@ -256,14 +259,14 @@ impl View {
         self.rows.get_mut(item_number)?.item_mut(permit)
     }
 
-    /// Returns the item if it is live.
+    /// Sets a live item's version and returns the item. `None` if there is no such live item.
     pub(crate) fn set_version(&mut self, item_number: ItemNumber, version: Version) -> Option<&Item> {
         let item = self.rows.get_mut(item_number)?.live_mut()?;
         item.version = version;
         Some(item)
     }
 
-    /// Replaces all of a live item but its quantity.
+    /// Replaces every field of a live item except its quantity.
     pub(crate) fn replace(&mut self, mut item: Item) {
         let Some(place) = self.rows.get_mut(item.item_number).and_then(ItemSlot::live_mut) else {
             debug_assert!(false, "only live items are replaced");
@@ -283,7 +286,7 @@ impl View {
         self.profiles.set(item_number, profile);
     }
 
-    /// Withdraws a live item; `row` takes its place.
+    /// Withdraws a live item, replacing its row with the tombstone `row`.
     pub(crate) fn withdraw(&mut self, item_number: ItemNumber, row: Row, _: Permit) {
         let Some(kept) = self.rows.get_mut(item_number) else {
             debug_assert!(false, "only live items are withdrawn");
@@ -295,8 +298,8 @@ impl View {
         }
     }
 
-    /// Reads all that orders of these items will need, step by step. The reads of one step do not depend on one another, so
-    /// their cache misses overlap. The result has no meaning; it only keeps the compiler from removing the reads.
+    /// Loads into the CPU cache the memory that orders for these items will need, in several passes. The reads within a
+    /// pass are independent, so their cache misses overlap. The result only keeps the compiler from removing the reads.
     pub(crate) fn prefetch(&self, numbers: impl Iterator<Item = ItemNumber>) -> usize {
         let found: Vec<_> = numbers.filter_map(|number| self.rows.locate(number)).collect();
         let kept = found.iter().map(|located| located.value());
@@ -306,22 +309,22 @@ impl View {
         known + shared + titles.filter(|title| title.first() == title.last()).count()
     }
 
-    /// The row with this number, even of a withdrawn item.
+    /// The in-memory row with this item number, even if the item is withdrawn.
     pub(crate) fn kept(&self, item_number: ItemNumber) -> Option<&ItemSlot> {
         self.rows.get(item_number)
     }
 
-    /// The same, mutable. This copies the row's page if a clone of the view shares it.
+    /// A mutable reference to an item's in-memory row. Copies the row's page if a clone of the view shares it.
     pub(crate) fn kept_mut(&mut self, item_number: ItemNumber) -> Option<&mut ItemSlot> {
         self.rows.get_mut(item_number)
     }
 
-    /// As [`View::kept_mut`], for a row that has changed at `revision`.
+    /// Like [`View::kept_mut`], but also marks the row as changed at `revision`, for the feed of changes.
     pub(crate) fn changed_mut(&mut self, item_number: ItemNumber, revision: Revision) -> Option<&mut ItemSlot> {
         self.rows.stamp(item_number, revision)
     }
 
-    /// The revision and the number of at least all rows that have changed at `revision` or later.
+    /// The revision and item number of every row that changed at `revision` or later. May also yield older rows.
     pub(crate) fn changed_since(&self, revision: Revision) -> impl Iterator<Item = (Revision, ItemNumber)> {
         let stamp = if revision > self.loaded_at { revision } else { 0 };
         self.rows.stamped_since(stamp).map(|(item_number, kept)| (kept.row.revision(), item_number))
@@ -338,7 +341,7 @@ impl Lookup for View {
     }
 }
 
-/// Makes neighbours with the same title share its text, as the variants of a product often can.
+/// Makes consecutive items with the same title share one string. The variants of a product often have the same title.
 fn share_titles(rows: &mut [NewRow]) {
     let mut previous: Option<&Arc<str>> = None;
     for new in rows {

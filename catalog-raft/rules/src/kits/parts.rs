@@ -1,4 +1,4 @@
-//! Which parts a kit can have, and which items can become kits.
+//! Validates which parts a kit can have, and which items can become kits.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -12,10 +12,10 @@ use catalog_model::{
 
 use crate::{baskets::refusal, context::Context, items::profile_rules::ProfileChange};
 
-/// The SKUs that the rows of an import give to items.
+/// The SKUs that the current import assigns, each with its item number.
 pub(crate) type NewSkus<'a> = BTreeMap<&'a Arc<str>, ItemNumber>;
 
-/// A refusal of an item, in the row at `index` if its command has rows.
+/// Builds a refusal about a kit or a part. `index` is the offending row, if the command has rows.
 pub(crate) fn kit_refusal(fault: BasketFault, item_number: ItemNumber, index: Option<u32>) -> Outcome {
     refusal(fault, |refusal| {
         refusal.item_number = Some(item_number);
@@ -24,7 +24,7 @@ pub(crate) fn kit_refusal(fault: BasketFault, item_number: ItemNumber, index: Op
 }
 
 impl Context<'_> {
-    /// Refuses what needs an item's own stock.
+    /// Refuses an operation that needs the item's own stock if the item is a kit.
     pub fn check_not_kit(&self, item_number: ItemNumber, index: Option<u32>) -> Result<(), Outcome> {
         match self.view.is_kit(item_number) {
             true => Err(kit_refusal(BasketFault::KitHasNoStock, item_number, index)),
@@ -32,7 +32,8 @@ impl Context<'_> {
         }
     }
 
-    /// The same patch with each part once, by number. `None` if it leaves the parts alone.
+    /// Returns `patch` with its parts resolved to item numbers and duplicates merged. `None` if the patch does not set
+    /// parts.
     pub fn resolve_parts(
         &self,
         patch: Option<&ProfilePatch>,
@@ -66,7 +67,8 @@ impl Context<'_> {
         Ok(Some(patch))
     }
 
-    /// Checks the parts in changes of distinct items by their joint result. `added` are the items that the command adds.
+    /// Validates the changed kit parts of distinct items against their combined result. `added` holds the items that
+    /// the same command adds.
     pub fn check_kits(&self, changes: &[ProfileChange], added: &BTreeSet<ItemNumber>) -> Result<(), Outcome> {
         let view = &*self.view;
         let changes = changes.iter().filter(|change| *change.profile.parts != *view.parts(change.item_number));

@@ -1,4 +1,4 @@
-//! What the parts of a kit allow.
+//! Computes a kit's stock from the stock of its parts.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +10,7 @@ use catalog_model::{
 use crate::{context::Context, items::view::View};
 
 impl View {
-    /// Empty unless the item is a kit.
+    /// The parts of a kit. Empty if the item is not a kit.
     pub(crate) fn parts(&self, item_number: ItemNumber) -> &[Line] {
         if !self.profiles.has_kits() {
             return &[];
@@ -32,7 +32,8 @@ impl View {
         self.parts(kit).iter().map(named).collect()
     }
 
-    /// The parts as an order keeps them. Only a channel can sell a kit with a withdrawn part.
+    /// A kit's parts with their current titles and prices, to store in an order. A withdrawn part gets a placeholder;
+    /// only a channel order can sell such a kit.
     pub(crate) fn priced_parts(&self, kit: ItemNumber) -> Vec<OrderLine> {
         let priced = |&Line { item_number, quantity }| match self.item(item_number) {
             Some(item) => OrderLine { item_number, title: item.title.clone(), quantity, unit_cost: item.cost },
@@ -41,19 +42,19 @@ impl View {
         self.parts(kit).iter().map(priced).collect()
     }
 
-    /// The free units of an item at a location, or the kits that the free parts there make.
+    /// An item's free units at a location. For a kit, the number of complete kits that the free parts there make.
     pub(crate) fn obtainable_at(&self, item_number: ItemNumber, code: &str) -> u64 {
         let kits = self.complete_kits(item_number, |part| self.available_at(part, code));
         kits.unwrap_or_else(|| self.available_at(item_number, code))
     }
 
-    /// The same without the units that are kept for a debt.
+    /// Like [`View::obtainable_at`], but excludes the units that are set against owed (oversold) units.
     pub(crate) fn sellable_at(&self, item_number: ItemNumber, code: &LocationCode) -> u64 {
         let unclaimed = |item_number| self.unclaimed_at(item_number, code, None);
         self.complete_kits(item_number, unclaimed).unwrap_or_else(|| unclaimed(item_number))
     }
 
-    /// `None` if no part is tracked.
+    /// The number of complete kits that can be made if `units` gives each part's stock. `None` if no part is tracked.
     fn complete_kits(&self, kit: ItemNumber, units: impl Fn(ItemNumber) -> u64) -> Option<u64> {
         let tracked = self.parts(kit).iter().filter(|part| self.is_tracked(part.item_number));
         tracked.map(|part| units(part.item_number) / part.quantity).min()
@@ -61,13 +62,15 @@ impl View {
 }
 
 impl Context<'_> {
-    /// Updates the kits whose parts the entry has changed. This comes last, so many orders update a kit once.
+    /// Updates the kits whose parts the log entry has changed. This runs after all commands, so a kit is updated once
+    /// for many orders.
     pub fn update_kits(&mut self) {
         let profiles = &self.view.profiles;
         if !profiles.has_kits() {
             return;
         }
-        // A sale can only change a kit's quantity. Any other change may concern a part's name, opening or list.
+        // A sale of a part can only change a kit's quantity. Any other change may affect the part's name, opening time
+        // or waiting list, so the kit then needs a new version.
         let mut must_renew = BTreeMap::new();
         must_renew.extend(self.changes.sold().flat_map(|part| profiles.kits_with(part)).map(|kit| (kit, false)));
         for item_number in self.changes.rewritten() {
@@ -83,7 +86,7 @@ impl Context<'_> {
         }
     }
 
-    /// Gives an item the quantity and the tracking that its parts allow, if it is a kit.
+    /// Sets a kit's quantity and tracking from the stock of its parts. Does nothing if the item is not a kit.
     pub fn update_kit(&mut self, kit: ItemNumber) {
         let view = &*self.view;
         let Some(profile) = view.profiles.get(kit).filter(|profile| !profile.parts().is_empty()) else { return };

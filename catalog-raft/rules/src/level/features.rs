@@ -1,7 +1,7 @@
-//! The table of all differences between levels. A rule asks whether its entry's level has a feature, and never compares
-//! levels itself.
+//! The table of all differences between feature levels. A rule checks whether its log entry's level has a feature, and
+//! never compares levels itself.
 //!
-//! Outcomes are stored and hashed, so even a further detail in a refusal is a feature.
+//! Outcomes are stored and hashed, so even an additional detail in a refusal needs a new feature.
 
 use super::Level;
 
@@ -25,108 +25,115 @@ macro_rules! features {
 }
 
 features! {
-    /// An item without a number gets one as long as any is free, and not only above the greatest.
+    /// An item added without a number gets a number as long as any is free, even if the greatest possible number is
+    /// used.
     FreeNumbers: Two,
-    /// Outcomes of commands with client-chosen keys are remembered for a day.
+    /// The outcomes of commands with client-chosen idempotency keys are stored for a day.
     DayLongKeys: Three,
-    /// An entry advances the store's time, and ends the holds that are due.
+    /// Each log entry advances the store's clock, and ends the holds that have expired.
     StoreTime: Four,
-    /// The group has an id.
+    /// The Raft group has a unique id.
     GroupId: Five,
-    /// Changes of stock and prices are journalled, and each entry takes steps of long work.
+    /// Changes of stock and prices are written to the journal, and each log entry does some background work.
     Journal: Six,
-    /// A refusal for lack of stock names the held units, and a withdrawal the live holds.
+    /// An out-of-stock refusal includes the held units, and the outcome of withdrawing an item includes its live holds.
     HoldsInOutcomes: Six,
-    /// Ended and released holds are remembered for three days, and a refusal says what became of a hold.
+    /// Ended and released holds are kept for three days, and a refusal gives the reason why a hold is gone.
     EndedHolds: Six,
-    /// A new limit for each customer counts the holds that are live.
+    /// A newly set per-customer purchase limit counts the existing live holds.
     LimitsCountHolds: Six,
-    /// A cancelled order is marked as such.
+    /// A cancelled order is marked as cancelled.
     CancelledMark: Six,
-    /// A restore pauses sales, and remembers the group that it began with.
+    /// Restoring a backup pauses sales, and records the id of the Raft group that the backup came from.
     PauseAfterRestore: Seven,
-    /// A withdrawn item keeps its revision, and the journal its last name.
+    /// A withdrawn item keeps the revision of its withdrawal, and the journal records its last title.
     WithdrawalDetails: Seven,
     /// Orders and holds keep the options of their items.
     OrderOptions: Seven,
-    /// The shop remembers its earlier currencies.
+    /// The shop stores the currencies that it used before.
     FormerCurrencies: Seven,
-    /// An opening time in the past does not close an open item.
+    /// Setting an opening time in the past does not close an item whose sale is open.
     PastOpenings: Seven,
-    /// A pause keeps a waiting list as it is, instead of only stopping its promotions.
+    /// Pausing a sale freezes its waiting list, instead of only stopping the conversion of entries into holds.
     PausedLists: Seven,
-    /// Erasing a place ends it.
+    /// Erasing the customer of a waiting-list entry also ends the entry.
     ErasureEndsPlaces: Seven,
-    /// A retry gets the notes of the first answer.
+    /// A retry gets the same notes (additional details) as the first answer.
     StoredNotes: Seven,
     /// Units that were sold while their item was untracked are not restocked.
     UntrackedSales: Seven,
-    /// Committed units that were sold untracked become ordinary ones when tracking starts.
+    /// Committed units that were sold while their item was untracked become ordinary committed units when tracking
+    /// starts.
     Undeducted: Eight,
     /// An order keeps a record of each shipment.
     ShipmentRecords: Eight,
-    /// A location with units can stop or start selling.
+    /// A location that has stock can stop or start selling.
     ClosingLocations: Eight,
-    /// Unshipped units that are taken back stay at their location.
+    /// Returned units that were never shipped stay at their location.
     ReturnsInPlace: Eight,
-    /// A cancellation keeps what it has presumed and always has lines, and refusals mention it.
+    /// A cancellation stores how many shipped units it assumed were back, and its journal entry always has lines.
+    /// Refusals mention that the order was cancelled.
     CancellationDetails: Eight,
-    /// A retry also gets notes about committed units.
+    /// A retry also gets the first answer's notes about committed (sold but unshipped) units.
     StoredCommittedNotes: Eight,
-    /// The ids of channels' orders are reserved.
+    /// The ids of channel orders are reserved, so other commands cannot use them.
     Channels: Nine,
-    /// Units that are missing when tracking starts are owed.
+    /// Units that are missing when an item's tracking starts are recorded as owed.
     Debts: Nine,
-    /// The store follows the shelf of an untracked item.
+    /// The store keeps count of an item's shelf quantity even while the item is untracked.
     Drift: Nine,
-    /// The journal has the changes of committed units.
+    /// The journal records changes in committed (sold but unshipped) units.
     CommittedInJournal: Nine,
     /// A withdrawn item with committed units keeps its SKU.
     FormerSku: Nine,
-    /// A hold can be replaced by a smaller one while others wait, and keeps its claim.
+    /// A hold can be replaced by a smaller hold while others wait, and keeps its time limit from the waiting list.
     ShrinkingHolds: Nine,
-    /// A place also waits for units that are held at a location which has stopped selling.
+    /// A waiting-list entry also waits for units that are held at a location that has stopped selling.
     PlacesAwaitAllHolds: Nine,
-    /// A count notes the rest of the stock, and a return notes that it has presumed shipped units.
+    /// The response to a count includes the rest of the item's stock. The response to a return reports when shipped
+    /// units were assumed.
     StockNotes: Nine,
     /// Orders can have baskets and kits.
     Baskets: Ten,
-    /// A channel's order keeps the units that have left. `channels/level_nine.rs` has the earlier rules.
+    /// A channel order keeps shipped units that a later version omits. `channels/level_nine.rs` has the earlier rules.
     KeptUnits: Ten,
-    /// A return warns if a count may have included its units.
+    /// A return gets a warning if a stock count may already have included its units.
     Surpluses: Ten,
-    /// The journal has what a count of the shelf has found.
+    /// The journal records the quantity that a shelf count found.
     ShelfInCounts: Ten,
-    /// A shipment notes the shelves that are too short for the remaining orders.
+    /// The response to a shipment lists the shelves that have too few units for the remaining orders.
     ShortShelves: Ten,
-    /// Tracking accounts for all shelves of an item, and a return restocks what that has deducted.
+    /// Starting to track an item accounts for all its shelves, and a return restocks the units that this deducted.
     DriftOfAllShelves: Ten,
     /// Orders can be erased by age.
     ErasureByAge: Ten,
-    /// Erasure removes the titles of a channel's lines.
+    /// Erasure also removes the line titles of channel orders.
     ErasedTitles: Ten,
-    /// Notes about an order are remembered without a copy of the order, which erasure could not reach.
+    /// Notes about an order are stored for retries without a copy of the order, because erasure could not reach that
+    /// copy.
     NotesWithoutOrder: Ten,
-    /// Holds and places keep the name of their token.
+    /// Holds and waiting-list entries store the name of the API token that created them.
     HolderNames: Ten,
-    /// The store records removed tokens.
+    /// The store records which API tokens were removed.
     RemovedTokens: Ten,
-    /// The journal has the changes of each shelf, and each command checks that its movements balance.
+    /// The journal records the changes of each shelf, and each command checks that its stock movements balance.
     ShelvesInJournal: Eleven,
-    /// The store also follows untracked items that need no shipping, and warns where it has not followed an item.
+    /// The store also counts the shelves of untracked items that need no shipping, and warns if an item's shelf was not
+    /// counted.
     AllUntrackedFollowed: Eleven,
-    /// An order keeps which of its items needed no shipping.
+    /// An order stores which of its items needed no shipping.
     ShippingSettings: Eleven,
-    /// Orders keep waiting for the absent units of a withdrawn item, and the withdrawal names those and its kits.
+    /// Orders keep waiting for the owed and promised units of a withdrawn item. The response to the withdrawal lists
+    /// those units and the item's kits.
     WithdrawnShelves: Eleven,
-    /// A write-off says when it has presumed that the units were missing.
+    /// The response to a write-off reports when the store assumed that the units were missing.
     PresumedMissing: Eleven,
-    /// The share of a refund moves to the items that the customer keeps.
+    /// After a return, the returned items' share of an earlier refund moves to the items that the customer keeps.
     RefundShares: Eleven,
-    /// The first version of a channel's order books its returned and cancelled units as sold, and then as taken back.
+    /// The first version of a channel order books its returned and cancelled units as sold, and then as taken back.
     GrossFirstVersion: Eleven,
-    /// Taking back a kit of another sale warns if its parts have changed.
+    /// A channel order that takes back a kit from another sale gets a warning if the kit's parts have changed.
     ChangedParts: Eleven,
-    /// A channel's cancellation is recorded although its discount is too large, or it lacks prices.
+    /// A channel's cancellation is recorded even if its discount is too large or it lacks prices.
     UnpricedCancellations: Eleven,
 }

@@ -1,7 +1,7 @@
-//! Limits on the units that one customer can have of an item.
+//! Purchase limits: the maximum number of units of an item that one customer can have.
 //!
-//! Units count while they are held, and once they are bought, until they are taken back. The counts are on disk: they are as many
-//! as customers.
+//! Units count towards the limit while they are held, and after purchase until they are returned. The counters are on
+//! disk, because there is one for each customer.
 
 use std::{collections::BTreeSet, io};
 
@@ -22,7 +22,8 @@ impl StoredHold {
 }
 
 impl Context<'_> {
-    /// Refuses lines with which a customer would have more than one customer can. The units of `replaced`, a live hold, do not count.
+    /// Refuses `lines` if they would take the customer over a purchase limit. The units of `replaced`, a live hold that
+    /// is being replaced, are not counted.
     pub fn check_limits(
         &self,
         customer: Option<&str>,
@@ -44,7 +45,8 @@ impl Context<'_> {
         Ok(())
     }
 
-    /// Refuses units beside a waiting list, such as those of a till, that leave no room under the limit for the customer's place.
+    /// Refuses a purchase that bypasses a waiting list, such as one at a till, if the purchase plus the customer's own
+    /// waiting-list entry would exceed the purchase limit.
     pub fn check_limits_with_places(
         &self,
         customer: Option<&str>,
@@ -64,14 +66,13 @@ impl Context<'_> {
         Ok(())
     }
 
-    /// Counts units that a customer has from now on.
+    /// Counts `lines` towards the customer's purchase limits.
     pub fn add_units(&mut self, customer: Option<&str>, lines: &[Line]) -> io::Result<()> {
-        lines
-            .iter()
-            .try_for_each(|line| self.count(customer, line.item_number, |has| has.saturating_add(line.quantity)))
+        let add = |line: &Line| self.count(customer, line.item_number, |has| has.saturating_add(line.quantity));
+        lines.iter().try_for_each(add)
     }
 
-    /// Stops counting units of an order that was placed at `version`.
+    /// Removes `lines` of the order placed at `version` from the customer's purchase limits.
     pub fn remove_bought_units(&mut self, customer: Option<&str>, version: Version, lines: &[Line]) -> io::Result<()> {
         for &Line { item_number, quantity } in lines {
             if self.selling.limits.get(&item_number).is_some_and(|limit| version > limit.since) {
@@ -81,7 +82,7 @@ impl Context<'_> {
         Ok(())
     }
 
-    /// Stops counting the units of a live hold.
+    /// Removes a live hold's units from its customer's purchase limits.
     pub fn remove_held_units(&mut self, hold: &StoredHold) -> io::Result<()> {
         for &Line { item_number, quantity } in hold.limited_units().iter() {
             if self.counts_hold(hold, item_number) {
@@ -91,7 +92,8 @@ impl Context<'_> {
         Ok(())
     }
 
-    /// Counts those units of a live hold that a limit from below level 6 has missed, because the hold is being bought.
+    /// Counts a hold's units towards purchase limits that did not count the hold yet, because they were set later and
+    /// below feature level 6. Call this when the hold is bought.
     pub fn add_missed_units(&mut self, hold: &StoredHold) -> io::Result<()> {
         for &Line { item_number, quantity } in hold.limited_units().iter() {
             if !self.counts_hold(hold, item_number) {
@@ -102,10 +104,8 @@ impl Context<'_> {
     }
 
     fn counts_hold(&self, hold: &StoredHold, item_number: ItemNumber) -> bool {
-        self.selling
-            .limits
-            .get(&item_number)
-            .is_some_and(|limit| limit.counts_earlier_holds || hold.version > limit.since)
+        let limit = self.selling.limits.get(&item_number);
+        limit.is_some_and(|limit| limit.counts_earlier_holds || hold.version > limit.since)
     }
 
     fn count(
@@ -114,7 +114,7 @@ impl Context<'_> {
         item_number: ItemNumber,
         count: impl FnOnce(u64) -> u64,
     ) -> io::Result<()> {
-        let Some(customer) = customer.filter(|_| self.selling.limits.contains_key(&item_number)) else { return Ok(()) };
+        let (Some(customer), Some(_)) = (customer, self.selling.limits.get(&item_number)) else { return Ok(()) };
         let before = self.units_of(customer, item_number)?;
         let now = count(before);
         let row = |units: u64| (units > 0).then_some(units);
@@ -128,7 +128,7 @@ impl Context<'_> {
         Ok(self.changes.selling.read(Table::CustomerUnits, &key, self.ledger)?.unwrap_or(0))
     }
 
-    /// Sets or removes the limits of distinct items.
+    /// Sets or removes the per-customer purchase limits of distinct items.
     pub fn set_limits(&mut self, limits: impl IntoIterator<Item = (ItemNumber, Option<u64>)>) -> io::Result<()> {
         let counts_earlier_holds = self.has(Feature::LimitsCountHolds);
         let mut first_limits = BTreeSet::new();

@@ -1,4 +1,4 @@
-//! What returns, cancellations and shipments share: finding an order and its lines, and storing what became of it.
+//! Helpers shared by returns, cancellations and shipments: finding an order and its lines, and storing its changes.
 
 use std::sync::Arc;
 
@@ -14,14 +14,14 @@ use crate::{
     units::kits_in,
 };
 
-/// The order with this id, unless the id is void.
+/// The order with this id and its extras. `None` if there is none, or if the id was cancelled before any order used it.
 pub(crate) fn find(context: &Context<'_>, id: OrderId) -> Result<Option<(Arc<Order>, OrderExtras)>, Stop> {
     let Some(order) = context.order(id)? else { return Ok(None) };
     let extras = context.extras(&order)?;
     Ok((extras.source != OrderSource::Void).then(|| (extras.with_reported_lines(order), extras)))
 }
 
-/// Refuses a return or a refund that a channel does not know of, since its next version would undo that.
+/// Refuses a return or a refund of a channel order, because the channel's next reported version would undo it.
 pub(crate) fn check_own(extras: &OrderExtras) -> Result<(), Outcome> {
     match extras.report {
         Some(_) => Err(Outcome::WarehouseRefused(WarehouseRefusal::new(WarehouseFault::OrderOfChannel))),
@@ -29,12 +29,13 @@ pub(crate) fn check_own(extras: &OrderExtras) -> Result<(), Outcome> {
     }
 }
 
-/// The item or kit that has a SKU in the order, or else today.
+/// The item or kit that had this SKU when the order was placed, or else the item that has the SKU now.
 pub(crate) fn item_of(context: &Context<'_>, extras: &OrderExtras, sku: &Arc<str>) -> Result<ItemNumber, Outcome> {
     extras.item_with(sku).map_or_else(|| context.resolve(sku), Ok)
 }
 
-/// The units that a request about an order names, one line for each item. A kit of the order stands for its parts.
+/// The units that a request about an order refers to, one line per item. The order's kits are expanded into their
+/// parts.
 pub(crate) fn lines_of(
     context: &Context<'_>,
     extras: &OrderExtras,
@@ -54,7 +55,7 @@ pub(crate) fn lines_of(
     Ok(merged(lines))
 }
 
-/// The lines of a request about an order, one for each item or kit.
+/// Merges a request's lines by number and by SKU into one line per item or kit. Refuses a quantity of 0.
 pub(crate) fn named_items(
     context: &Context<'_>,
     extras: &OrderExtras,
@@ -70,19 +71,19 @@ pub(crate) fn named_items(
     if lines.iter().any(|line| line.quantity == 0) { Err(Outcome::Invalid) } else { Ok(lines) }
 }
 
-/// The journal's line for units of an order, without a change yet.
+/// A journal line for some units of an order, with no stock change filled in yet.
 pub(crate) fn journal_line_of(order: &Order, extras: &OrderExtras, units: &Line) -> JournalLine {
-    // A channel may have removed a line that the store has shipped.
+    // Use price 0 if the order lacks the item: a channel may have removed a line that the store has shipped.
     let cost = order.lines.iter().find(|line| line.item_number == units.item_number).map_or(0, |line| line.unit_cost);
     extras.journal_line(units.item_number, units.quantity, cost)
 }
 
 impl Context<'_> {
-    /// Replaces what is known of an order besides its lines.
+    /// Replaces an order's extras (its stored data other than its lines), and updates the index of unshipped orders.
     pub fn put_extras(&mut self, order: Version, before: &OrderExtras, now: &OrderExtras) {
         let stored = Some(before).filter(|before| **before != OrderExtras::default());
         self.changes.selling.change(Table::OrderExtras, &version_key(order), stored, Some(now));
-        // A second change in one entry undoes the first.
+        // If the order's unshipped status already flipped in this log entry, the two changes cancel out.
         if before.is_left_to_ship() != now.is_left_to_ship() && self.changes.unshipped.remove(&order).is_none() {
             self.changes.unshipped.insert(order, now.is_left_to_ship());
         }

@@ -1,4 +1,4 @@
-//! How money is paid back without goods.
+//! Refunds: paying money back without taking goods back.
 
 use catalog_model::v2::{EntryKind, MAX_LINE_ID, Outcome, Refund};
 

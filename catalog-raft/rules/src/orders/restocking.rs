@@ -1,4 +1,4 @@
-//! Where the units go that a return or a cancellation takes back.
+//! Moves the stock for the units that a return or a cancellation takes back.
 
 use catalog_model::{
     ItemNumber, Line, Order, OrderId,
@@ -19,13 +19,13 @@ use crate::{
     warehouse::locations::or_main_if_gone,
 };
 
-/// How a return or a cancellation takes units back.
+/// The options that control how a return or a cancellation takes units back.
 pub(super) struct Terms<'a> {
     pub kind: EntryKind,
     pub restock_shipped: bool,
     pub restock_committed: bool,
     pub only_committed: bool,
-    /// Where shipped units go.
+    /// The location that receives shipped units. By default they return to the location that shipped them.
     pub location: Option<&'a LocationCode>,
     pub presumed_back: u64,
     /// See [`Return::missing`](catalog_model::v2::Return::missing).
@@ -36,9 +36,9 @@ pub(super) struct Restocking<'a> {
     order: OrderId,
     extras: &'a OrderExtras,
     terms: &'a Terms<'a>,
-    /// The order's sources, with the units that were taken back so far.
+    /// The order's stock sources, updated for the units taken back so far.
     pub sources: Vec<Source>,
-    /// The shipped units that have come onto a shelf.
+    /// The shipped units that have been put back on a shelf.
     pub restocked: Units,
     /// See [`OrderExtras::undeducted`].
     pub undeducted: Vec<Line>,
@@ -47,17 +47,12 @@ pub(super) struct Restocking<'a> {
 impl<'a> Restocking<'a> {
     pub fn new(order: &Order, extras: &'a OrderExtras, terms: &'a Terms<'a>) -> Self {
         let sources = extras.sources_of(order);
-        Self {
-            order: order.id,
-            extras,
-            terms,
-            sources,
-            restocked: Units::default(),
-            undeducted: extras.undeducted.clone(),
-        }
+        let undeducted = extras.undeducted.clone();
+        Self { order: order.id, extras, terms, sources, restocked: Units::default(), undeducted }
     }
 
-    /// Takes back shipped units first, and then committed ones. Returns the journal's line for all of them.
+    /// Takes back units of one item: shipped units first, then committed (unshipped) units. Returns one journal line
+    /// for all of them.
     pub fn take_back(&mut self, context: &mut Context<'_>, Line { item_number, quantity }: Line) -> JournalLine {
         context.ensure_opening(item_number);
         let mut line = JournalLine::new(item_number, quantity, 0, 0);
@@ -100,7 +95,8 @@ impl<'a> Restocking<'a> {
         }
     }
 
-    /// Goods that come back are on the shelf of an untracked item in any case. A ticket is only if it was deducted.
+    /// Whether returned shipped units go back on a shelf. For an untracked item, physical goods always do. An untracked
+    /// item that needs no shipping, such as a ticket, does only if its sale was deducted from the shelf.
     fn may_restock(&self, context: &Context<'_>, item_number: ItemNumber) -> bool {
         if context.view.is_stocked(item_number) {
             return context.counts_shipped(self.extras, item_number);

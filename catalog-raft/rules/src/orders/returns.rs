@@ -1,4 +1,4 @@
-//! How units of an order are taken back, and how an order is cancelled whatever has become of it.
+//! Returns, which take back units of an order, and cancellations, which work in any state of the order.
 
 use std::sync::Arc;
 
@@ -25,7 +25,8 @@ use crate::{
     warehouse::{locations, shipments::left_to_ship, sources::with_customer},
 };
 
-/// Takes back units of an order; without lines, all that are left. `lines` are those by number.
+/// Takes back units of an order. A request without lines takes back all remaining units. `lines` are the request's
+/// merged lines that name an item number.
 pub(crate) fn take_back(context: &mut Context<'_>, units: &Return, lines: &[Line]) -> Result<Outcome, Stop> {
     let (order, extras) = find(context, units.order)?.ok_or(Outcome::NoSuchOrder)?;
     check_own(&extras)?;
@@ -38,7 +39,9 @@ pub(crate) fn take_back(context: &mut Context<'_>, units: &Return, lines: &[Line
     let account = Account::of(&order, &extras);
     let selection = select(context, units, lines, &order, &extras, &account)?;
     let lines = selection.by_item();
-    if let Some(line) = selection.unclear.first().filter(|_| context.selling.shop.strict_stock) {
+    if context.selling.shop.strict_stock
+        && let Some(line) = selection.unclear.first()
+    {
         return Err(refusal(BasketFault::ReturnUnclear, |refusal| refusal.item_number = Some(line.item_number)).into());
     }
     let terms = Terms {
@@ -58,7 +61,8 @@ pub(crate) fn take_back(context: &mut Context<'_>, units: &Return, lines: &[Line
     Ok(outcome)
 }
 
-/// The units that a return means. Its lines with ids choose first, then its kits, and then its other items.
+/// Selects the units that a return request refers to. Request lines with a line id are matched first, then kits, and
+/// then other items.
 fn select<'a>(
     context: &Context<'_>,
     request: &Return,
@@ -90,14 +94,17 @@ fn select<'a>(
     } else if takes_all {
         items = left_of(order, extras);
     }
-    if let Some(first) = order.lines.first().filter(|_| takes_all && items.is_empty()) {
+    if takes_all
+        && items.is_empty()
+        && let Some(first) = order.lines.first()
+    {
         return Err(Outcome::NotBought { item_number: first.item_number, left: 0 });
     }
     items.into_iter().try_for_each(|line| selection.add_item(line))?;
     Ok(selection)
 }
 
-/// The shipped units that a return takes where it could take unshipped ones instead.
+/// The units that a return is assumed to take from shipped units, although it could also mean unshipped units.
 fn presumed_shipped(sources: &[Source], lines: &[Line]) -> Vec<Line> {
     let presumed = |&Line { item_number, quantity }| {
         let committed: u64 = sources.iter().filter(|one| one.item_number == item_number).map(|one| one.committed).sum();
@@ -108,7 +115,8 @@ fn presumed_shipped(sources: &[Source], lines: &[Line]) -> Vec<Line> {
     lines.iter().filter_map(presumed).collect()
 }
 
-/// Takes back all that is left of an order. If there is none, its id becomes void.
+/// Cancels an order by taking back all its remaining units. If no such order exists, voids the id, so that no order can
+/// use it later.
 pub(crate) fn cancel(context: &mut Context<'_>, cancellation: &Cancellation) -> Result<Outcome, Stop> {
     let id = cancellation.order;
     if let Some((order, extras)) = find(context, id)? {
@@ -133,7 +141,7 @@ pub(crate) fn cancel(context: &mut Context<'_>, cancellation: &Cancellation) -> 
     if is_channel_order_id(id) && context.has(Feature::Channels) {
         return Err(Outcome::NoSuchOrder.into());
     }
-    // A void id stays void, and has one row in the ledger.
+    // Skip an id that is already void, so that it has only one row in the ledger.
     if context.order(id)?.is_none() {
         if context.selling.holds.get(id).is_some() {
             context.stop_counting_hold(id)?;
@@ -146,7 +154,8 @@ pub(crate) fn cancel(context: &mut Context<'_>, cancellation: &Cancellation) -> 
     Ok(Outcome::Voided)
 }
 
-/// The shipped units that a cancellation would restock although it does not say that they are back. A strict shop refuses that.
+/// The number of shipped units that a cancellation would restock without stating that they were returned. With
+/// `strict_stock`, such a cancellation is refused.
 fn presumed_back(
     context: &Context<'_>,
     cancellation: &Cancellation,
@@ -167,7 +176,7 @@ fn presumed_back(
     if shop.strict_stock && refusal.units > 0 { Err(Outcome::WarehouseRefused(refusal)) } else { Ok(refusal.units) }
 }
 
-/// The units of each item that were bought and not taken back.
+/// The units of each item that were bought and not yet returned.
 fn left_of(order: &Order, extras: &OrderExtras) -> Vec<Line> {
     let returned: Units = extras.returned.iter().copied().collect();
     let left = |line: &Line| Line { quantity: line.quantity - returned.of_item(line.item_number), ..*line };
@@ -183,7 +192,8 @@ fn give_back(
 ) -> Result<Outcome, Stop> {
     let level = context.changes.level;
     let lines = selection.by_item();
-    // The holds of a withdrawn item count too: what an earlier release has refused must stay refused.
+    // The overflow check below also counts the holds of a withdrawn item, because a replay must refuse what earlier
+    // releases refused.
     let skips_unstocked = level.has(Feature::UntrackedSales) && !level.has(Feature::Undeducted);
     let may_grow = |item_number| {
         context.view.is_tracked(item_number) && !(skips_unstocked && extras.unstocked.contains(&item_number))
@@ -203,7 +213,8 @@ fn give_back(
     }
     let Restocking { sources, restocked, undeducted, .. } = restocking;
     if lines.is_empty() && level.has(Feature::CancellationDetails) {
-        // Nothing is left to take back, but readers look for the entry under the order's items.
+        // No units are left to take back. Add lines with quantity 0, because readers look the journal entry up by the
+        // order's items.
         let units = Units::of_rows(&order.lines);
         let none = units.iter().map(|line| Line { item_number: line.item_number, quantity: 0 });
         journal.extend(none.map(|line| journal_line_of(&order, extras, &line)));

@@ -1,4 +1,4 @@
-//! How an order is placed: all of its lines or none, and never more than is in stock.
+//! Placing an order: it gets all of its lines or none, and never more than is in stock.
 
 use std::sync::Arc;
 
@@ -38,7 +38,7 @@ pub(crate) fn buy(context: &mut Context<'_>, id: OrderId, purchase: &Purchase, b
     Ok(Outcome::Placed(record(context, id, sale.rows, extras)))
 }
 
-/// Adds an order to the ledger, with what is known of it besides its lines.
+/// Adds an order and its extras (its data other than its lines) to the ledger.
 pub(crate) fn record(
     context: &mut Context<'_>,
     id: OrderId,
@@ -47,7 +47,7 @@ pub(crate) fn record(
 ) -> OrderDetails {
     let Context { view, changes, .. } = context;
     if changes.level.has(Feature::Journal) {
-        // With these, the order is its own entry in the journal.
+        // With these fields, the order itself serves as its journal entry, so no separate entry is stored.
         extras.by = changes.by.clone();
         extras.unstocked.extend(lines.iter().map(|line| line.item_number).filter(|number| !view.is_stocked(*number)));
         extras.unstocked.dedup();
@@ -71,7 +71,8 @@ pub(crate) fn record(
     extras.into_details(order, &selling.shop)
 }
 
-/// Notes which items needed no shipping, and what the order has taken from the shelves of untracked ones.
+/// Records in `extras` which items needed no shipping, and which units the order took from the shelves of untracked
+/// items.
 fn note_units_that_left(context: &mut Context<'_>, lines: &[OrderLine], extras: &mut OrderExtras) {
     if context.selling.shop.shipments && context.has(Feature::ShippingSettings) {
         let items = lines.iter().map(|line| line.item_number);
@@ -97,7 +98,7 @@ fn note_units_that_left(context: &mut Context<'_>, lines: &[OrderLine], extras: 
     }
 }
 
-/// Makes an id void: no order can be placed under it from now on.
+/// Voids an id, so that no order can be placed with it from now on.
 pub(crate) fn void(context: &mut Context<'_>, id: OrderId) {
     let extras = OrderExtras { source: OrderSource::Void, ..OrderExtras::default() };
     record(context, id, Vec::new(), extras);

@@ -1,4 +1,4 @@
-//! Records warnings with their order and in the journal, where staff find them.
+//! Records warnings in their order and in the journal, where staff can find them.
 
 use catalog_model::{
     Line, MAX_LINES, OrderId,
@@ -12,7 +12,7 @@ impl Context<'_> {
         OrderWarning::new(kind, units.item_number, units.quantity, self.changes.time_ms)
     }
 
-    /// The caller stores `extras`.
+    /// Writes `warnings` to the journal and adds them to `extras`. The caller must store `extras`.
     pub fn warn(&mut self, order: OrderId, extras: &mut OrderExtras, mut warnings: Vec<OrderWarning>) {
         warnings.sort_by_key(|warning| warning.item_number);
         warnings.iter().for_each(|warning| self.ensure_opening(warning.item_number));

@@ -1,24 +1,25 @@
-//! A hash table from ids to positions that stores neither ids nor full hashes, so that a lookup is one random access.
+//! A hash table from ids to positions that stores neither ids nor full hashes, so that a lookup is one random memory
+//! access.
 //!
-//! It uses linear probing, and deletion by moving later slots back (Knuth, The Art of Computer Programming, vol. 3, 6.4,
-//! algorithms L and R). A slot is one word with a part of the hash and the position. An insertion or removal touches the word
-//! that the lookup has just read, and so causes no further cache miss. With the two in separate arrays, `apply` took a tenth
-//! longer.
+//! It uses linear probing, and deletion by moving later slots back (Knuth, The Art of Computer Programming, vol. 3,
+//! 6.4, algorithms L and R). A slot is one word that holds part of the hash and the position. An insertion or removal
+//! touches the word that the lookup has just read, and so causes no further cache miss. With hashes and positions in
+//! separate arrays, `apply` takes about a tenth longer.
 
-/// Slots for each expected position.
+/// The number of slots allocated per stored position, which keeps the hash table at most half full.
 const SLOTS_EACH: usize = 2;
 
-/// The table. It grows when it holds more than expected.
+/// A hash table from hashes of command ids to record positions. It grows if it holds more positions than expected.
 #[derive(Debug)]
 pub(super) struct Positions {
-    /// A slot is 0 if it is empty. Otherwise its upper half is that of the hash with the lowest bit set, and its lower half is
-    /// the position. The number of slots is a power of two.
+    /// An empty slot is 0. Otherwise the upper 32 bits are the hash's upper 32 bits with the lowest of them set, and
+    /// the lower 32 bits are the position. The number of slots is a power of two.
     slots: Box<[u64]>,
     len: usize,
 }
 
 impl Positions {
-    /// A table for the expected number of positions.
+    /// Creates a table with room for `expected` positions.
     pub fn new(expected: usize) -> Self {
         Self { slots: vec![0; (expected * SLOTS_EACH).next_power_of_two()].into(), len: 0 }
     }
@@ -42,7 +43,7 @@ impl Positions {
     /// Removes a position that was inserted with `hash`.
     ///
     /// # Panics
-    /// If it is not in the table.
+    /// If the position is not in the table.
     pub fn remove(&mut self, hash: u64, position: u32) {
         let mut hole = self.slot(hash, |at| at == position).expect("only positions in the table are removed");
         let mut at = hole;
@@ -52,7 +53,7 @@ impl Positions {
             if slot == 0 {
                 break;
             }
-            // Move a later slot into the hole, unless that is before the slot where a search for it starts.
+            // Move a later slot into the hole, unless the hole lies before the start of that slot's probe sequence.
             if self.distance(self.home(slot), at) >= self.distance(hole, at) {
                 self.slots[hole] = slot;
                 hole = at;
@@ -82,7 +83,7 @@ impl Positions {
         self.slots[at] = slot;
     }
 
-    /// Where a search for this slot starts. The part of the hash in the slot is enough to tell.
+    /// The index at which probing for `slot` starts. It depends only on the hash bits stored in the slot.
     fn home(&self, slot: u64) -> usize {
         (slot >> 33) as usize & (self.slots.len() - 1)
     }
@@ -91,13 +92,13 @@ impl Positions {
         (at + 1) & (self.slots.len() - 1)
     }
 
-    /// The number of steps from one slot forward to another.
+    /// The number of probing steps from index `from` forward to index `to`, wrapping around.
     fn distance(&self, from: usize, to: usize) -> usize {
         to.wrapping_sub(from) & (self.slots.len() - 1)
     }
 }
 
-/// The upper half of a slot. It is never 0.
+/// The hash bits to store in a slot's upper 32 bits. One bit is always set, so that a used slot is never 0.
 fn tagged(hash: u64) -> u64 {
     (hash | 1 << 32) >> 32 << 32
 }
