@@ -1,4 +1,4 @@
-//! What this tab's token permits. The servers enforce it; the page only leaves out what they would refuse.
+//! The rights of this tab's access token. The servers enforce the rights; the page only hides actions that would fail.
 
 import { h } from "../dom.js";
 import { askForToken, authorization, signIn, signOut } from "../token.js";
@@ -22,7 +22,7 @@ export async function loadAccess(signal) {
     access = await get("/v1/access", {}, signal);
   } catch (error) {
     if (error instanceof Problem && error.code === "token-needed") {
-      // Drops the unknown token, which makes the admin start again without it.
+      // Discards the token that the server rejected, which restarts the admin without a token.
       askForToken({ sent, problem: error.facts });
       signIn();
     }
@@ -30,7 +30,10 @@ export async function loadAccess(signal) {
   }
 }
 
-/** @returns {HTMLElement} who is signed in, and the button to change that */
+/**
+ * Shows who is signed in, with a button to sign in or out.
+ * @returns {HTMLElement}
+ */
 export function account() {
   const leave = () => {
     forgetUnconfirmed();
@@ -41,7 +44,10 @@ export function account() {
   return h("div", { class: "account", hidden: !access.tokens_required }, content);
 }
 
-/** @type {(right: string, what: string) => HTMLElement} Stands in for content that needs `right`. */
+/**
+ * Returns a placeholder for content that the user cannot see without `right`.
+ * @type {(right: string, what: string) => HTMLElement}
+ */
 export const locked = (right, what) => h("div", { class: "card blank" },
   h("p", {}, `To see ${what}, you need a token with the right “${right}”.`),
   button(access.name ? "Use another token" : "Sign in", signIn, "primary"),

@@ -1,6 +1,5 @@
-//! Lets a page keep its state in the address without undoing a navigation.
-//!
-//! A link changes the address at once, but the router hears of it later. A response or a timer of the old page can come between.
+//! Lets a page store its state in the URL without undoing a navigation. Clicking a link changes the URL at once, but
+//! the router gets the event later. In between, a response or a timer of the old page could overwrite the new URL.
 
 export class AddressBar {
   #hash = location.hash;
@@ -10,7 +9,7 @@ export class AddressBar {
   constructor(signal) {
     this.#signal = signal;
     addEventListener("hashchange", () => {
-      // The skip link replaces the hash without leaving the page.
+      // The "skip to content" link changes the URL's hash without leaving the page.
       if (!location.hash.startsWith("#admin")) this.#hash = location.hash;
     }, { signal });
   }
@@ -20,7 +19,10 @@ export class AddressBar {
     return !this.#signal.aborted && location.hash === this.#hash;
   }
 
-  /** @type {(address: string, state?: unknown) => void} Stays on the page. */
+  /**
+   * Replaces the URL without navigating. Does nothing if the user has already left the page.
+   * @type {(address: string, state?: unknown) => void}
+   */
   replace(address, state = null) {
     if (!this.#isOnPage()) return;
     history.replaceState(state, "", address);

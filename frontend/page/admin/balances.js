@@ -1,36 +1,49 @@
-//! The units on hand after each of an item's journal entries.
-//!
-//! The journal has only changes, and a page of it may be filtered or far back. So the balances are worked out from the stock at
-//! one revision, through all entries between that and the page.
+//! Calculates an item's units on hand (the balance) after each of its journal entries. The journal records only
+//! changes, and a page of entries may be filtered or old. So the calculation starts from the stock at one revision, and
+//! applies all entries between that revision and the page.
 
 import { getItems } from "./item-search.js";
 import { Problem, get } from "./requests.js";
 
 /** @typedef {import("./types.js").JournalEntry & {revision: number}} Entry */
-/** @typedef {{cursor: string, units: number}} End An entry at the edge of the known ones, and the balance on its far side. */
+/** @typedef {{cursor: string, units: number}} End The cursor at one end of the calculated range, and the balance there. */
 
 const FIRST_PAGE = 100;
 const PAGE = 1000;
-/** A long history is read in parts, one for each refresh of the list. */
+/** The most journal requests per refresh of the list. A longer history is completed over several refreshes. */
 const MAX_READS = 5;
 
 export class Balances {
-  /** @type {Map<string, number>} By cursor. */
+  /**
+   * The balances calculated so far, by the cursor of their journal entry.
+   * @type {Map<string, number>}
+   */
   #known = new Map();
-  /** @type {{newest: End, oldest: End, revision: number} | null} `revision`: that of the stock from which they began */
+  /**
+   * The two ends of the range of entries with known balances, and the revision of the stock that the calculation
+   * started from.
+   * @type {{newest: End, oldest: End, revision: number} | null}
+   */
   #ends = null;
 
-  /** @param {number} number of the item */
+  /** @param {number} number the item's number */
   constructor(number) {
     this.number = number;
   }
 
-  /** @type {(entry: {cursor: string}) => number | undefined} Unknown for kits and untracked items, and at first. */
+  /**
+   * Returns the units on hand after a journal entry. Undefined for kits, for untracked items, and until `cover` has
+   * calculated the balance.
+   * @type {(entry: {cursor: string}) => number | undefined}
+   */
   after({ cursor }) {
     return this.#known.get(cursor);
   }
 
-  /** @type {(entries: Entry[], signal: AbortSignal) => Promise<void>} Works out the balances of these entries. */
+  /**
+   * Calculates the units on hand after each of these journal entries, reading more of the journal as needed.
+   * @type {(entries: Entry[], signal: AbortSignal) => Promise<void>}
+   */
   async cover(entries, signal) {
     try {
       for (let reads = 0; reads < MAX_READS; reads += 1) {
@@ -42,7 +55,7 @@ export class Balances {
         if (!this.#ends) return;
       }
     } catch (error) {
-      // The entries are worth showing without balances.
+      // Ignore a failed request: the entries are still worth showing without balances.
       if (!(error instanceof Problem)) throw error;
       if (error.code === "cursor-gone") [this.#known, this.#ends] = [new Map(), null];
     }
@@ -63,10 +76,10 @@ export class Balances {
     const { rows: [item], revision = 0 } = await getItems({ numbers: this.number, read: "linearizable" }, signal);
     if (item?.tracked === false || item?.parts) return;
     const page = await this.#read({ order: "newest", limit: FIRST_PAGE }, signal);
-    // What was sold between the two reads is not in that stock.
+    // Skip entries written after the stock was read, because the stock figure does not include them.
     const entries = page.entries.filter((entry) => entry.revision <= revision);
     if (entries.length === 0) return;
-    // A withdrawal takes all units.
+    // A missing item has been withdrawn, which leaves no units on hand.
     const units = item?.on_hand ?? 0;
     this.#ends = { newest: { cursor: entries[0].cursor, units }, oldest: { cursor: page.next, units }, revision };
     this.#walkBack(this.#ends.oldest, entries);

@@ -1,4 +1,5 @@
-//! How much an import sends at once, so that orders do not wait long behind it. `frontend/import/src/batch_size.rs` explains the rule.
+//! Chooses how many rows an import sends per request, so that orders are not delayed for long by a large request.
+//! `frontend/import/src/batch_size.rs` explains the algorithm.
 
 const MIN_BYTES = 100_000;
 const TARGET_MS = 250;
@@ -30,7 +31,7 @@ export class BatchSize {
     const longestMs = this.#allowedMs * (isSmallest ? MAX_RISE : 1);
     this.#allowedMs = Math.max(Math.min(tookMs * TOLERANCE, longestMs), TARGET_MS);
     const growth = Math.min(this.#allowedMs / tookMs, MAX_GROWTH);
-    // The remainder of a request can be small. If it is in time, it is no reason to send less.
+    // The last batch of a request can be small. If a small batch was fast enough, do not shrink the batch size.
     this.#bytes = Math.max(bytes * growth, growth >= 1 ? this.#bytes : MIN_BYTES);
   }
 }

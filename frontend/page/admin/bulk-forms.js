@@ -1,4 +1,4 @@
-//! Asks how to change many items. Each has a write of its own, so one that is refused does not hold up the others.
+//! The forms for changing many items at once. Each item gets its own write, so a refused item does not block the rest.
 
 import { isolated, many } from "../dom.js";
 import { money } from "../settings.js";
@@ -12,15 +12,19 @@ import { signed } from "./format.js";
 import { topicField } from "./topics.js";
 
 /** @typedef {import("./types.js").Item & {revision?: number}} Item */
-/** @typedef {(items: Item[], onDone: () => void, isOneLocation: boolean) => void} Form `isOneLocation`: the items have only that location's stock */
+/**
+ * Opens a form for a bulk change. `isOneLocation` means that the items' stock figures cover only one location.
+ * @typedef {(items: Item[], onDone: () => void, isOneLocation: boolean) => void} Form
+ */
 /** @typedef {import("./bulk-job.js").Plan & {note?: string | false}} Plan */
 
 /** @type {(item: Item, from: unknown, to: unknown, guard?: object) => import("./bulk-job.js").Row} */
 const row = (item, from, to, guard) => ({ number: item.item_number, title: fullTitle(item), revision: item.revision, from, to, guard });
 
 /**
- * Leads from a form through the preview to the job.
- * @param {{title: string, intro?: string, fields: import("./fields.js").Field[]} | null} form `null` if there is nothing to ask
+ * Starts a bulk change: shows the form, then a preview, and runs the job once the user confirms.
+ * @param {{title: string, intro?: string, fields: import("./fields.js").Field[]} | null} form `null` if there is
+ *   nothing to ask
  * @param {() => Plan} makePlan may throw `Invalid`
  * @param {() => void} onDone
  */
@@ -48,7 +52,10 @@ function begin(form, makePlan, onDone) {
   (ask ?? preview)();
 }
 
-/** @type {(cost: number, change: number) => number} `change` is in hundredths of a percent. Halves are rounded up. */
+/**
+ * Returns `cost` changed by `change` hundredths of a percent. Halves are rounded up.
+ * @type {(cost: number, change: number) => number}
+ */
 const changedBy = (cost, change) => Number((BigInt(cost) * BigInt(10_000 + change) + 5000n) / 10_000n);
 
 /** @type {Form} */

@@ -1,10 +1,8 @@
-//! The last change of many items, with their old and new values. The browser keeps it, so that any tab can continue or undo it.
-//!
-//! Tabs need no lock. A row has one idempotency key in each direction, so all tabs get the same answer for it. A write names the
-//! value that it replaces, so it overwrites no other change, however late it comes.
-//!
-//! A job belongs to one history of one store. In any other, its finished rows may be lost, its numbers may name other items, and an
-//! activation may resume a sale that the restore has paused.
+//! The latest bulk change of items, with their old and new values. The job is kept in `localStorage`, so that any tab
+//! can continue or undo it. Tabs need no lock: each row has one idempotency key for applying and one for undoing, so
+//! all tabs get the same response. Each write states the value that it replaces, so even a late write cannot overwrite
+//! another change. A job is valid only until the store is restored or replaced. After that, finished rows may be lost,
+//! item numbers may refer to other items, and activating an item may resume a sale that the restore paused.
 
 import { newKey } from "../api.js";
 import { RETRIES } from "./job.js";
@@ -12,15 +10,18 @@ import { Problem, get, retrying, unlessMissing } from "./requests.js";
 import { RETRY_WITHIN_MS, attempt, isUncertain } from "./writes.js";
 
 /** @typedef {"cost" | "topic" | "on_sale" | "withdrawn"} Field */
-/** @typedef {{number: number, title: string, revision?: number, from: any, to: any, guard?: object}} Row `guard`: other values that must still hold when it `isRisky` */
+/**
+ * The change of one item. `guard` has other fields that must be unchanged if the new value is risky (see `isRisky`).
+ * @typedef {{number: number, title: string, revision?: number, from: any, to: any, guard?: object}} Row
+ */
 /** @typedef {{name: string, field: Field, rows: Row[]}} Plan */
 /** @typedef {"apply" | "undo"} Direction */
-/** @typedef {{next: number, sentAt?: number, refused: Record<number, string>}} Progress `sentAt`: since when the row `next` awaits its answer */
-/** @typedef {{revision: number, cursor?: string}} Position where the store's history stood */
+/** @typedef {{next: number, sentAt?: number, refused: Record<number, string>}} Progress `sentAt` is when the row at index `next` was first sent, if its response is outstanding. */
+/** @typedef {{revision: number, cursor?: string}} Position The store's revision and feed cursor. */
 
 export const STORAGE_KEY = "admin-bulk";
 const CHECK_STORE_MS = 2000;
-/** Sales do not raise the revision this far during the life of a job. */
+/** A jump in the revision of more than this value indicates a restore. Ordinary writes cannot cause such a jump. */
 const RESTORE_JUMP = 1e9;
 
 /** @type {Record<string, string>} */
@@ -30,7 +31,10 @@ const REASONS = {
   unconfirmed: "Its change was never confirmed, and is too old to repeat safely. Check it.",
 };
 
-/** @type {Map<string, any>} What the browser has refused to store. */
+/**
+ * The values that `localStorage` refused to store, which are kept in memory instead.
+ * @type {Map<string, any>}
+ */
 const unsaved = new Map();
 
 /** @type {(part: string) => any} */
@@ -42,7 +46,10 @@ function load(part) {
   }
 }
 
-/** @type {(part: string, value: unknown) => void} `null` removes it. */
+/**
+ * Saves one part of the job in `localStorage`. A `null` value removes the part.
+ * @type {(part: string, value: unknown) => void}
+ */
 function save(part, value) {
   unsaved.delete(part);
   try {
@@ -53,13 +60,20 @@ function save(part, value) {
   }
 }
 
-/** @type {(value: unknown) => boolean} Whether a price of zero or an activation could give an item away, after another's edit. */
+/**
+ * Whether the new value is a price of zero or an activation. Combined with somebody else's edit, either change could
+ * put an item on sale for free.
+ * @type {(value: unknown) => boolean}
+ */
 const isRisky = (value) => value === 0 || value === true;
 
 /** @type {(row: Row) => Row} */
 const reversed = (row) => ({ ...row, from: row.to, to: row.from });
 
-/** @type {BulkJob | null} Saves parsing the plan again for each row that another tab sends. */
+/**
+ * Caches the latest job, so that its plan is not parsed again each time another tab reports progress.
+ * @type {BulkJob | null}
+ */
 let last = null;
 
 /** @returns {BulkJob | null} */
@@ -69,7 +83,10 @@ export function lastJob() {
   return (last = plan && plan.id === load("id") ? new BulkJob(plan) : null);
 }
 
-/** @type {(plan: Plan) => BulkJob} Replaces the last job. It sends nothing yet. */
+/**
+ * Creates and saves a job in place of the previous job, without sending anything.
+ * @type {(plan: Plan) => BulkJob}
+ */
 export function newJob(plan) {
   lastJob()?.forget();
   const job = new BulkJob({ ...plan, id: newKey(), time: new Date().toISOString() });
@@ -79,10 +96,16 @@ export function newJob(plan) {
 }
 
 export class BulkJob {
-  /** @type {Partial<Record<Direction, Progress>>} As last read, for the report if another tab dismisses the job. */
+  /**
+   * The progress last read from storage, kept for the final report in case another tab deletes the job.
+   * @type {Partial<Record<Direction, Progress>>}
+   */
   #known = {};
   #checkedAt = 0;
-  /** Whether the store was restored or replaced. It is not saved, since the job's own store may return to this address. */
+  /**
+   * Whether the store was restored or replaced after the job began. The flag is not saved, because the original store
+   * may come back at the same address.
+   */
   isStale = false;
 
   /** @param {Plan & {id: string, time: string}} plan */
@@ -107,7 +130,10 @@ export class BulkJob {
     return this.#read("undo") ? "undo" : "apply";
   }
 
-  /** @returns {{total: number, left: number}} rows in that direction */
+  /**
+   * Counts the job's rows, and the rows still to send, for applying or for undoing.
+   * @returns {{total: number, left: number}}
+   */
   count(direction = this.direction) {
     const { next } = this.#progress(direction);
     if (direction === "apply") return { total: this.plan.rows.length, left: this.plan.rows.length - next };
@@ -120,7 +146,10 @@ export class BulkJob {
     return Object.entries(this.#progress(direction).refused).map(([index, why]) => ({ row: this.plan.rows[Number(index)], why: REASONS[why] ?? why }));
   }
 
-  /** @returns {Row[]} what an undo would do. None if it is impossible or has begun */
+  /**
+   * Returns the rows that an undo would send. The list is empty if an undo is impossible or has already started.
+   * @returns {Row[]}
+   */
   undoRows() {
     return this.isStale || this.plan.field === "withdrawn" || this.direction === "undo" ? [] : this.#touched().map((index) => reversed(this.plan.rows[index]));
   }
@@ -133,7 +162,7 @@ export class BulkJob {
     if (this.isCurrent) ["id", "plan", ...["apply", "undo", "position"].map((part) => `${this.plan.id}.${part}`)].forEach((part) => save(part, null));
   }
 
-  /** Updates `isStale`. Throws a `Problem` if the store does not tell. */
+  /** Checks whether the store was restored or replaced, and sets `isStale`. Throws a `Problem` if the check fails. */
   async checkStore() {
     const part = `${this.plan.id}.position`;
     const position = await positionAfter(load(part));
@@ -142,7 +171,10 @@ export class BulkJob {
     if (position && this.isCurrent) save(part, position);
   }
 
-  /** @param {Direction} direction Throws a `Problem` if the job cannot go on for now. */
+  /**
+   * Sends the job's next row. Throws a `Problem` if the job cannot continue at the moment.
+   * @param {Direction} direction
+   */
   async sendNext(direction) {
     if (!this.isCurrent || direction !== this.direction) {
       throw new Problem({ status: 409, data: { detail: `another tab has ${this.isCurrent ? "begun to undo" : "dismissed"} this change` } });
@@ -150,7 +182,7 @@ export class BulkJob {
     const { next } = this.#progress(direction);
     const index = direction === "apply" ? next : this.#touched().find((one) => one >= next);
     if (index === undefined || index === this.plan.rows.length) return;
-    // An unanswered write could still arrive after its undo, so it is settled first.
+    // A write without a response could still take effect after its undo, so complete that write first.
     await this.#settle(index === this.#progress("apply").next ? "apply" : direction, index);
   }
 
@@ -165,7 +197,7 @@ export class BulkJob {
       if (this.isStale) throw new Problem({ status: 410, data: {} });
       return sendRow(this.plan.field, row, key, sentAt);
     });
-    // Another tab may be ahead by now.
+    // Save the progress only if no other tab has moved past this row in the meantime.
     if (this.#progress(direction).next === index) this.#save(direction, { next: index + 1, refused: why ? { ...refused, [index]: why } : refused });
   }
 
@@ -192,7 +224,11 @@ export class BulkJob {
   }
 }
 
-/** @type {(earlier: Position | null) => Promise<Position | null>} `null` if the store's history does not go on from `earlier`. */
+/**
+ * Returns the store's current revision and feed cursor, or `null` if the store was restored or replaced since
+ * `earlier`.
+ * @type {(earlier: Position | null) => Promise<Position | null>}
+ */
 async function positionAfter(earlier) {
   const query = { limit: 1, read: "linearizable" };
   let page;
@@ -202,21 +238,25 @@ async function positionAfter(earlier) {
     const code = error instanceof Problem ? error.code : "";
     if (code === "cursor-gone") return null;
     if (!["token-needed", "not-permitted", "upgrade-required"].includes(code)) throw error;
-    // Only the feed's cursor names the history. Without it, the revision has to tell.
+    // The change feed, whose cursor detects a restore, is not available. Detect a restore from the revision instead.
     page = { ...(await get("/v1/items", query)), next: earlier?.cursor };
   }
   const advance = earlier ? page.revision - earlier.revision : 0;
   return advance < 0 || advance > RESTORE_JUMP ? null : { revision: page.revision, cursor: page.next };
 }
 
-/** @type {(field: Field, row: Row, key: string, sentAt: number) => Promise<string>} Returns why the item was left alone, if it was. */
+/**
+ * Sends the change for one item. Returns the reason if the item was left unchanged, and otherwise "".
+ * @type {(field: Field, row: Row, key: string, sentAt: number) => Promise<string>}
+ */
 async function sendRow(field, { number, revision, from, to, guard }, key, sentAt) {
   const path = `/v1/items/${number}`;
   const read = async () => {
     const item = await get(path, { read: "linearizable" }).catch(unlessMissing);
     return item ? { on_sale: true, ...item } : { withdrawn: true };
   };
-  // The store may have forgotten the key, and somebody may have put the old value back on purpose.
+  // After this long, the store may have forgotten the idempotency key, so a retry could overwrite an old value that
+  // somebody has put back on purpose.
   if (Date.now() - sentAt > RETRY_WITHIN_MS) {
     const item = await read();
     if (item[field] === to) return "";

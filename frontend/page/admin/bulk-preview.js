@@ -1,4 +1,4 @@
-//! Shows what a change of many items will do, and asks whether to do it.
+//! Previews a bulk change of items, and asks the user to confirm the change.
 
 import { count, h, many } from "../dom.js";
 import { money } from "../settings.js";
@@ -20,7 +20,10 @@ const FORMATS = {
 /** @type {(costs: number[]) => string} */
 const range = (costs) => [...new Set([Math.min(...costs), Math.max(...costs)])].map((cost) => money(cost)).join(" – ");
 
-/** @type {(rows: Row[]) => import("./page-types.js").Child[]} Covers the rows that are not listed too. */
+/**
+ * Summarises the old and new prices of all rows, including rows that the preview does not list.
+ * @type {(rows: Row[]) => import("./page-types.js").Child[]}
+ */
 function priceSummary(rows) {
   const free = rows.filter(({ to }) => to === 0).length;
   return [
@@ -33,7 +36,7 @@ function priceSummary(rows) {
  * @param {import("./bulk-job.js").Plan} plan
  * @param {object} options
  * @param {(string | false)[]} options.notes
- * @param {string} options.verb of the main button
+ * @param {string} options.verb the label of the main button, without the count
  * @param {() => void} options.onConfirm
  * @param {() => void} [options.onBack]
  */

@@ -1,4 +1,4 @@
-//! Shows how far the last change of many items has come, and offers to continue or undo it.
+//! Shows the progress of the latest bulk change of items, with buttons to continue or undo the change.
 
 import { count, h, many } from "../dom.js";
 import { onToken } from "../token.js";
@@ -17,14 +17,17 @@ import { unconfirmedNotices } from "./writes.js";
 const RETRY_MS = 2000;
 const STALE = "The store has been restored or replaced, so this change can be neither continued nor undone. Check its items.";
 
-/** It stands above every page of the admin. */
+/** The notice about the latest bulk change, which appears above every page of the admin. */
 const notice = h("section", { class: "bulk-status", "aria-label": "Last change of many items" });
 let mayEdit = false;
 
 /** @type {(job: BulkJob) => string} */
 const nameOf = ({ direction, plan }) => (direction === "undo" ? `Undo “${plan.name}”` : plan.name);
 
-/** @type {(job: BulkJob, onClose?: () => void) => void} Sends what is left of it, and shows the result. */
+/**
+ * Sends the remaining rows of a bulk change, and shows the result.
+ * @type {(job: BulkJob, onClose?: () => void) => void}
+ */
 export function run(job, onClose = undefined) {
   const { direction } = job;
   const remarks = () => {
@@ -90,7 +93,11 @@ const choices = (job) => [
   button("Dismiss", () => dismiss(job)),
 ];
 
-/** @param {BulkJob} job that stands in the way of a new one, which could change its items a second time */
+/**
+ * Explains that a new bulk change was not started because of an earlier job, whose items could otherwise be changed
+ * twice.
+ * @param {BulkJob} job
+ */
 export function showEarlier(job) {
   const isOpen = job.canContinue;
   openDialog(isOpen ? "Finish the last change first" : "Another tab has just changed items", describe(job),
@@ -105,7 +112,7 @@ function drawNotice() {
   if (!notice.isConnected) unconfirmedNotices.after(notice);
 }
 
-/** The job outlasts a sign-out, and is shown to those who may change items. */
+/** Shows the notice about the latest bulk change to users with the right `edit`. The job survives a sign-out. */
 async function refreshNotice() {
   try {
     mayEdit = (await get("/v1/access")).rights.includes("edit");

@@ -1,4 +1,4 @@
-//! The lines of an order that another sales channel reports.
+//! Shows the lines of an order that an external sales channel, such as a marketplace, has reported.
 
 import { count, h, isolated, many } from "../dom.js";
 import { money } from "../settings.js";
@@ -27,7 +27,7 @@ const allLines = ({ lines, kept = [] }) => [...lines, ...kept];
 
 /** @type {(order: Order, report: Report, line: ReportedLine, locations: Location[]) => string} */
 function toShipRemark(order, report, line, locations) {
-  // What is left to ship is known for an item, and not for each of its lines.
+  // The store counts unshipped units per item, not per line, so show the count on the item's first line only.
   const first = allLines(report).find((one) => one.item_number === line.item_number && !one.unmatched && one.quantity);
   const toShip = order.to_ship?.filter((units) => units.item_number === line.item_number) ?? [];
   if (line !== first || toShip.length === 0) return "";
@@ -101,7 +101,10 @@ export function reportedLines(order, report, locations) {
   ];
 }
 
-/** @type {(order: Order, mayList: boolean) => import("./page-types.js").Child[][]} For `facts`. */
+/**
+ * Returns the labels and values that describe an order's sales channel, as rows for the widget `facts`.
+ * @type {(order: Order, mayList: boolean) => import("./page-types.js").Child[][]}
+ */
 export const channelFacts = ({ channel, reference, reported }, mayList) => [
   ["Channel", channel && mayList ? link(channel, "orders", { channel }) : channel],
   [reported ? "Channel’s number" : "Your number", reference],

@@ -6,7 +6,10 @@ import { balance, dayName } from "./format.js";
 /** @type {(fraction: number) => string} */
 const percent = (fraction) => `${(100 * fraction).toFixed(3)}%`;
 
-/** @type {(amounts: number[]) => number[]} Round values that enclose the amounts and zero, highest first. */
+/**
+ * Returns round values for the chart's axis that span the amounts and zero, highest first.
+ * @type {(amounts: number[]) => number[]}
+ */
 function ticksFor(amounts) {
   const [low, high] = [Math.min(0, ...amounts), Math.max(1, ...amounts)];
   const rough = Math.max(1, (high - low) / 4);

@@ -10,22 +10,25 @@ import { amountOf, takenBackLines } from "./reported.js";
 import { Problem, get, retrying } from "./requests.js";
 import { actions, button, toast } from "./widgets.js";
 
-/** Without the byte order mark, Excel does not read the file as UTF-8. */
+/** The CSV header. It starts with a byte order mark, without which Excel does not read the file as UTF-8. */
 const HEADER = "\uFEFForder,time,state,customer,note,item_number,sku,title,quantity,returned,unit_price,amount,currency,options,day,to_ship,reference,list_price,channel"
   + ",line,kit,kit_title,kit_quantity,discount,returned_total,refunded,taken_back,taken_back_total\r\n";
 const PAGE_SIZE = 1000;
-/** Enough to outlast an election. */
+/** Enough retries to outlast a leader election in the store. */
 const RETRIES = 6;
 
 /**
- * Quotes text, and puts an apostrophe where a spreadsheet would see a formula. In many countries spreadsheets split at
- * semicolons and then ignore the quotes, so a cell can also begin inside the text.
+ * Quotes text for a CSV cell, and inserts an apostrophe wherever a spreadsheet would see the start of a formula. In
+ * many locales, spreadsheets split at semicolons and ignore the quotes, so a cell can also start inside the text.
  */
 const textCell = (text = "") => text && `"${text.replace(/(^|[;\t\r\n])(?=[\s"]*[=+\-@＝＋－＠])/g, "$1'").replaceAll('"', '""')}"`;
 
 /** @typedef {import("./purchases.js").OrderLine & {takenBack?: number, paidBack?: number}} Row */
 
-/** @type {(line: import("./types.js").ReportedLine) => Row} It sells nothing, so it adds nothing to other columns. */
+/**
+ * Returns the CSV row for units that a sales channel took back. The row sells nothing, so its sales columns are 0.
+ * @type {(line: import("./types.js").ReportedLine) => Row}
+ */
 const takenBackRow = (line) => ({
   item_number: line.item_number ?? 0, sku: line.sku, title: line.title ?? "", line: line.id,
   quantity: 0, returned: 0, unit_cost: 0, takenBack: line.taken_back, paidBack: amountOf(line),
@@ -44,7 +47,7 @@ function rowsOf(order) {
     if (!kit) return ["", "", ""];
     return [kit.item_number, textCell(kit.title), row === lines.find((one) => one.line === kit.id) ? kit.quantity : 0];
   };
-  // Only an order's first row has these, so that their columns can be summed.
+  // Order-level amounts appear only in the order's first row, so that their columns can be summed.
   const sums = [order.discount ?? 0, returnedTotal(order), order.refunded ?? 0];
   return lines.map((line, index) => `${[
     order.id, order.time, order.state, textCell(order.customer), textCell(order.note),
@@ -58,7 +61,10 @@ function rowsOf(order) {
   ].join(",")}\r\n`);
 }
 
-/** @param {(signal: AbortSignal) => Promise<import("./page-types.js").Query>} selection the filters */
+/**
+ * @param {(signal: AbortSignal) => Promise<import("./page-types.js").Query>} selection returns the filters that select
+ *   the orders
+ */
 export async function downloadOrders(selection) {
   const status = h("p", { role: "status" }, "Reading orders…");
   const progress = h("progress", { "aria-label": "Reading orders" });

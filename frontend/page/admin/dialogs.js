@@ -1,4 +1,4 @@
-//! Modal forms. They are outside the live panels, so no update touches what is being typed.
+//! Modal dialogs and forms. They are outside the self-refreshing panels, so a refresh never disturbs typing.
 
 import { byId, h, setAttr, setText } from "../dom.js";
 import { Invalid } from "./fields.js";
@@ -22,7 +22,7 @@ export function openDialog(title, ...content) {
   closeDialog();
   const onclose = () => {
     dialog.remove();
-    // The button that opened it may be gone.
+    // The button that opened the dialog may have been removed. If so, focus the page's title.
     const focused = document.activeElement;
     if (focused === document.body) byId("admin-title")?.focus({ preventScroll: true });
     // Chromium gives a field its focus back without the caret, so the next scan would be lost.
@@ -31,7 +31,7 @@ export function openDialog(title, ...content) {
       focused.focus({ preventScroll: true });
     }
   };
-  // A scanner ends a code with Enter, and a key that is held down repeats. Neither means "save".
+  // Do not submit the form on the Enter that a barcode scanner sends after a code, or on an auto-repeated Enter.
   const onkeydown = (/** @type {KeyboardEvent & {target: Element}} */ event) => {
     if (event.key === "Enter" && (event.repeat || event.target.matches("[data-scanned]"))) event.preventDefault();
   };
@@ -51,10 +51,12 @@ export function openDialog(title, ...content) {
  * @param {HTMLElement} [form.preview] what will be saved
  * @param {{element: HTMLElement}[]} [form.fields]
  * @param {string} form.submit the label of its main button
- * @param {string} [form.dismiss] the label of the other one
+ * @param {string} [form.dismiss] the label of the button that closes the form
  * @param {boolean} [form.isDestructive]
- * @param {() => Write | Promise<Write> | null} form.write `null` if there is nothing to do, or a promise if it has to read first. May throw `Invalid`
- * @param {(problem: Problem) => string | undefined | Promise<string | undefined>} [form.explain] a better message for a refusal
+ * @param {() => Write | Promise<Write> | null} form.write returns the write to send, `null` if there is nothing to do,
+ *   or a promise if it must read first. May throw `Invalid`
+ * @param {(problem: Problem) => string | undefined | Promise<string | undefined>} [form.explain] a better message for a
+ *   refusal
  * @param {(answer: any) => void} [form.onDone]
  * @returns {HTMLDialogElement}
  */
@@ -63,7 +65,11 @@ export function openForm({ title, intro, preview, fields = [], submit, dismiss =
   const alert = h("p", { class: "refusal", role: "alert" });
   const main = h("button", { type: "submit", class: isDestructive ? "primary danger" : "primary" }, submit);
   const other = button(dismiss, closeDialog);
-  /** @type {Write | null} The fields are locked while a write is open, so that a retry is the same request. */
+  /**
+   * The write whose outcome is not known yet. While there is one, the fields are locked, so that a retry sends the same
+   * request.
+   * @type {Write | null}
+   */
   let open = null;
   let isSending = false;
 

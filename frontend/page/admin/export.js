@@ -25,7 +25,7 @@ export async function downloadItems(location) {
     return parts;
   };
   try {
-    // The spreadsheet on this computer most likely writes numbers as the browser does.
+    // Use the browser's decimal separator, which the user's spreadsheet program most likely shares.
     const prices = (0.5).toLocaleString(navigator.language).includes(",") ? "comma" : "point";
     const path = withQuery("/v1/items:export", { for: "spreadsheets", prices, location });
     saveCsv(`${location ? `count-${location}` : "items"}-${daysAgo(0)}.csv`, await transfer(path, { signal: download.signal }, collect));

@@ -10,15 +10,15 @@ import { button } from "./widgets.js";
  * @property {string} name
  * @property {string} label
  * @property {HTMLElement} element
- * @property {() => any} read the value for the API, `null` if empty. Throws `Invalid`
+ * @property {() => any} read returns the value for the API, or `null` if the field is empty. Throws `Invalid`
  * @property {() => boolean} isChanged
- * @property {(value: any) => string} describe a value for a message
+ * @property {(value: any) => string} describe formats a value for a message
  */
 
-/** The store's limits, in bytes of UTF-8. */
+/** The store's length limits for an item's fields, in bytes of UTF-8. */
 export const MAX_BYTES = { title: 1024, topic: 256, identifier: 255, options: 512, attributes: 4096 };
 
-/** Keeps a barcode that is scanned into the wrong field from becoming a quantity. */
+/** The largest quantity that a form accepts, so that a barcode scanned into a quantity field is rejected. */
 export const MAX_UNITS = 9_999_999;
 
 /** @type {(text: string) => number} */
@@ -27,7 +27,7 @@ export const bytesOf = (text) => new TextEncoder().encode(text).length;
 /** @type {(what: string, excess: number) => string} */
 export const tooLong = (what, excess) => `${what} is too long by ${many(excess, "byte")}. Most characters are one byte, some up to four.`;
 
-/** Input that cannot be sent. Without a message, the field itself says why. */
+/** Thrown for invalid input in a form. If the message is empty, the field already shows the error. */
 export class Invalid extends Error {}
 
 /** @type {(message: string) => never} */
@@ -38,7 +38,7 @@ export function invalid(message) {
 /**
  * @param {string} name
  * @param {string} label
- * @param {{hint?: string, id?: string} & Record<string, unknown>} attributes of the input
+ * @param {{hint?: string, id?: string} & Record<string, unknown>} attributes the attributes of the input element
  * @param {(text: string, input: HTMLInputElement) => unknown} parse
  * @param {(value: any) => string} [describe]
  * @returns {Field}
@@ -75,7 +75,10 @@ export const textField = (name, label, value, { maxBytes = Infinity, ...attribut
   return text || (attributes.required ? invalid(`Enter a ${label.toLowerCase()}.`) : null);
 });
 
-/** @type {(name: string, label: string, hint: string) => Field} A change in hundredths of a percent. */
+/**
+ * Creates a field for a signed percentage, whose value is read in hundredths of a percent.
+ * @type {(name: string, label: string, hint: string) => Field}
+ */
 export const percentField = (name, label, hint) => field(name, label, { hint, required: true }, (text) => {
   const [, sign, digits = ""] = /^([-−+])\s*(.*?)\s*%?$/.exec(text) ?? [];
   const size = parseAmount(digits, 2);
@@ -91,7 +94,11 @@ export const reasonField = (example) =>
 export const checkField = (name, label, checked, hint) =>
   field(name, label, { type: "checkbox", checked, hint }, (_, input) => input.checked, (value) => (value ? "on" : "off"));
 
-/** @returns {Field & {ask: () => void, dependsOn: (fields: Field[]) => void}} Hidden until the store has found a shortage. */
+/**
+ * Creates the checkbox that accepts a stock shortage. The checkbox is hidden until `ask` is called, after the store has
+ * reported a shortage.
+ * @returns {Field & {ask: () => void, dependsOn: (fields: Field[]) => void}}
+ */
 export function shortageField() {
   const box = checkField("accept_shortage", "Record the missing units as owed", false, "Their orders and holds stay, and the next units that become free go to them.");
   box.element.hidden = true;
@@ -103,7 +110,7 @@ export function shortageField() {
     ...box,
     read: () => box.read() || null,
     ask: () => (box.element.hidden = false),
-    // The consent is to one shortage, and not to whatever is typed next.
+    // The user accepted one specific shortage, so reset the checkbox when a quantity or a selection changes.
     dependsOn: (fields) => fields.filter(({ element }) => element.querySelector("select, [inputmode=numeric]")).forEach(({ element }) => element.addEventListener("input", withdraw)),
   };
 }
@@ -117,7 +124,10 @@ export const unitsField = (name, label, { min = 0, max = Infinity, ...attributes
     return invalid(`Enter a whole number ${max === Infinity ? `of ${min} or more` : `from ${min} to ${count(max)}`}.`);
   }, count);
 
-/** @type {(name: string, label: string, choices: string[][], value?: string) => Field} `choices`: values and their labels */
+/**
+ * Creates a drop-down field. `choices` are pairs of a value and its label.
+ * @type {(name: string, label: string, choices: string[][], value?: string) => Field}
+ */
 export function selectField(name, label, choices, value = choices[0][0]) {
   const id = `field-${name}`;
   const select = h("select", { id, name }, choices.map(([one, text]) => h("option", { value: one, dir: "auto", selected: one === value }, text)));
@@ -125,20 +135,28 @@ export function selectField(name, label, choices, value = choices[0][0]) {
   return { name, label, element, read: () => select.value || null, isChanged: () => select.value !== value, describe: (one) => `“${one}”` };
 }
 
-/** @type {(name: string, label: string, choices: string[][], missing: string) => Field} It has no default, because a wrong one would go unnoticed. */
+/**
+ * Creates a drop-down field without a default, because a wrong default would go unnoticed. `missing` is the error shown
+ * if nothing is chosen.
+ * @type {(name: string, label: string, choices: string[][], missing: string) => Field}
+ */
 export function choiceField(name, label, choices, missing) {
   const field = selectField(name, label, [["", "Choose…"], ...choices]);
   return { ...field, read: () => field.read() ?? invalid(missing) };
 }
 
-/** @type {(text: string, what: string, own?: string) => number} `own`: an order's currency. Throws `Invalid`. */
+/**
+ * Parses typed money into minor units, or throws `Invalid`. `own` is an order's currency; the default is the shop's
+ * currency.
+ * @type {(text: string, what: string, own?: string) => number}
+ */
 function parseMoney(text, what, own = undefined) {
   const { code, decimals } = currency(own);
   const symbol = money(0, own).replace(/[\d.\s]/g, "");
   const example = decimal(1250 * 10 ** Math.max(decimals - 2, 0), decimals);
   const help = code ? `Enter ${what} such as ${example}.` : "Enter a whole number: the shop has no currency.";
   const typed = text.toUpperCase();
-  // Canadians type "$" for "CA$".
+  // Also accept the symbol without its letters, such as "$" for "CA$".
   const sign = [code, symbol, symbol.replace(/[A-Z]/g, "")].find((one) => typed.startsWith(one) || typed.endsWith(one));
   return parseAmount(typed.replace(sign ?? "", ""), decimals) ?? invalid(help);
 }
@@ -170,7 +188,7 @@ export function futureTimeField(name, label, time, hint) {
 }
 
 /**
- * Rows of names and values.
+ * Creates a field with editable rows of names and values.
  * @param {"options" | "attributes"} name
  * @param {string} label
  * @param {string} addLabel
@@ -184,7 +202,7 @@ export function pairsField(name, label, addLabel, pairs = {}, known = {}) {
   const addRow = (key = "", value = "") => {
     const keyInput = h("input", { value: key, dir: "auto", placeholder: "Name", "aria-label": "Name" });
     const valueInput = h("textarea", { rows: 1, dir: "auto", placeholder: "Value", "aria-label": "Value" }, value);
-    // Controls normalise line breaks, which must not count as an edit.
+    // Input elements normalise line breaks. Compare with the normalised text, so that this does not count as an edit.
     const shown = [keyInput.value, valueInput.value];
     const readRow = () => [keyInput.value === shown[0] ? key : keyInput.value.trim(), valueInput.value === shown[1] ? value : valueInput.value];
     const row = h("div", { class: "pair" }, keyInput, valueInput, button("Remove", () => {
@@ -222,5 +240,8 @@ export function pairsField(name, label, addLabel, pairs = {}, known = {}) {
   return { name, label, element, read, isChanged, describe: (value) => `“${Object.entries(value).map((pair) => pair.join(": ")).join(", ")}”` };
 }
 
-/** @type {(fields: Field[]) => Record<string, any>} The values that are not empty, by name. */
+/**
+ * Reads the fields into an object by name, omitting empty fields.
+ * @type {(fields: Field[]) => Record<string, any>}
+ */
 export const valuesOf = (fields) => Object.fromEntries(fields.map(({ name, read }) => [name, read()]).filter(([, value]) => value !== null));

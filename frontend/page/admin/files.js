@@ -1,14 +1,15 @@
-//! Sends and saves files, which may take longer than other requests.
+//! Uploads and downloads files, without the timeout of ordinary requests.
 
 import { h } from "../dom.js";
 import { authorization } from "../token.js";
 import { Problem } from "./requests.js";
 
-/** The browser reads the file after the click has returned. */
+/** How long a download's object URL stays valid. The browser reads the file only after `click()` has returned. */
 const KEEP_URL_MS = 60_000;
 
 /**
- * Throws a `Problem` unless the status is 200 and the whole body arrives.
+ * Sends a request, and reads the response with `read`. Throws a `Problem` unless the status is 200 and the whole body
+ * arrives.
  * @template T
  * @param {string} path
  * @param {RequestInit} options
@@ -21,7 +22,7 @@ export async function transfer(path, options, read) {
     const headers = { .../** @type {object} */ (authorization()), ...(options.body && { "content-type": "application/octet-stream" }) };
     const response = await fetch(path, { ...options, headers, cache: "no-store" });
     if (response.status === 200) return await read(response);
-    // A proxy answers with a page of its own.
+    // The error body may not be JSON, for example if it comes from a proxy.
     answer = { status: response.status, data: await response.json().catch(() => null) };
   } catch {
     if (options.signal?.aborted) throw options.signal.reason;

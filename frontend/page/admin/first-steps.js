@@ -1,4 +1,4 @@
-//! What an empty store shows in place of its reports.
+//! The setup checklist that the overview shows in place of reports while the store is empty.
 
 import { h } from "../dom.js";
 import { currency, hasShipments } from "../settings.js";
@@ -24,7 +24,10 @@ function stepsCard() {
     step("Set up shipping and locations", "Optional: record parcels, and keep stock in more than one place.", hasShipments(), link("Open settings", "settings"))));
 }
 
-/** @type {(signal: AbortSignal) => Promise<boolean>} A store that has withdrawn everything still has its sales. */
+/**
+ * Whether the store has no items and no orders. A store whose items were all withdrawn still has sales to report.
+ * @type {(signal: AbortSignal) => Promise<boolean>}
+ */
 async function isEmpty(signal) {
   if ((await getItems({ limit: 1, attributes: "false" }, signal)).rows.length > 0) return false;
   return !may("read") || (await getRows("orders", { limit: 1 }, signal)).rows.length === 0;
@@ -34,7 +37,7 @@ async function isEmpty(signal) {
 export function firstStepsOr(page, ...content) {
   if (!may("edit")) return content;
   const reports = h("div", { class: "stack", hidden: true }, content);
-  // The reports say so if the store does not answer.
+  // If the store does not respond, show the reports, which display the error themselves.
   const panel = new Panel({ ...page, onState: () => {} }, async (signal) => {
     const isNew = await isEmpty(signal).catch(() => false);
     if (signal.aborted) return [];

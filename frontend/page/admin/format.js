@@ -1,4 +1,4 @@
-//! Prices, numbers and times, as people read and type them.
+//! Formats and parses prices, numbers and times.
 
 import { count, isolated } from "../dom.js";
 import { money } from "../settings.js";
@@ -7,23 +7,38 @@ export const ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone;
 const DATE_TIME = new Intl.DateTimeFormat("en", { dateStyle: "medium", timeStyle: "short", hourCycle: "h23" });
 const DAY = new Intl.DateTimeFormat("en", { month: "short", day: "numeric", timeZone: "UTC" });
 
-/** @type {(time: string) => string} "Dec 1, 2026, 14:03" in the browser's zone */
+/**
+ * Formats a time like "Dec 1, 2026, 14:03", in the browser's time zone.
+ * @type {(time: string) => string}
+ */
 export const dateTime = (time) => DATE_TIME.format(new Date(time));
 
-/** @type {(day: string) => string} "Dec 1" for "2026-12-01" */
+/**
+ * Formats "2026-12-01" as "Dec 1".
+ * @type {(day: string) => string}
+ */
 export const dayName = (day) => DAY.format(new Date(day));
 
-/** @type {(time: Date) => string} "2026-12-01T14:03" in the browser's zone */
+/**
+ * Formats a time like "2026-12-01T14:03", in the browser's time zone.
+ * @type {(time: Date) => string}
+ */
 export const localTime = (time) => new Date(time.getTime() - time.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
 
-/** @type {(days: number) => string} The date so many days before today. */
+/**
+ * Returns the local date `days` days ago, as YYYY-MM-DD.
+ * @type {(days: number) => string}
+ */
 export function daysAgo(days) {
   const date = new Date();
   date.setDate(date.getDate() - days);
   return localTime(date).slice(0, 10);
 }
 
-/** @type {(seconds: number) => string} "45 s", "9 min 5 s", "2 d 3 h" */
+/**
+ * Formats a duration like "45 s", "9 min 5 s" or "2 d 3 h".
+ * @type {(seconds: number) => string}
+ */
 export function duration(seconds) {
   const [days, hours, minutes] = [seconds / 86_400, (seconds / 3600) % 24, (seconds / 60) % 60].map(Math.floor);
   if (days) return `${days} d ${hours} h`;
@@ -31,30 +46,45 @@ export function duration(seconds) {
   return minutes ? `${minutes} min ${seconds % 60} s` : `${seconds} s`;
 }
 
-/** @type {(n: number) => string} "+5", "−5", "0" */
+/**
+ * Formats a number with its sign, like "+5", "−5" or "0".
+ * @type {(n: number) => string}
+ */
 export const signed = (n) => (n < 0 ? `−${count(-n)}` : `${n ? "+" : ""}${count(n)}`);
 
-/** @type {(amount: number, currency?: string) => string} Money that may be negative. */
+/**
+ * Formats an amount of money that may be negative.
+ * @type {(amount: number, currency?: string) => string}
+ */
 export const balance = (amount, currency) => (amount < 0 ? `−${money(-amount, currency)}` : money(amount, currency));
 
-/** @type {(change: number, currency?: string) => string} "+€3.00", "−€3.00" */
+/**
+ * Formats a change in money with its sign, like "+€3.00" or "−€3.00".
+ * @type {(change: number, currency?: string) => string}
+ */
 export const signedMoney = (change, currency) => `${change > 0 ? "+" : ""}${balance(change, currency)}`;
 
-/** @type {(minor: number | bigint, decimals: number) => string} "12.50" for 1250 */
+/**
+ * Formats minor units as a decimal number, such as 1250 as "12.50".
+ * @type {(minor: number | bigint, decimals: number) => string}
+ */
 export function decimal(minor, decimals) {
   const digits = String(BigInt(minor)).padStart(decimals + 1, "0");
   return decimals ? `${digits.slice(0, -decimals)}.${digits.slice(-decimals)}` : digits;
 }
 
-/** @type {(message: string) => string} Messages have users' text in quotation marks. */
+/**
+ * Isolates the text direction of each quotation in a message, because quoted user text may be right-to-left.
+ * @type {(message: string) => string}
+ */
 export const isolateQuoted = (message) => message.replace(/“([^”]*)”/g, (_, text) => `“${isolated(text)}”`);
 
-/** Each captures the whole part and the fraction. */
+/** The accepted ways to write a number. Each pattern captures the whole part and the fraction. */
 const NOTATIONS = [
   /^(\d*)(?:[.,](\d*))?$/,
   /^([1-9]\d{0,2}(?:,\d{3})+)(?:\.(\d*))?$/,
   /^([1-9]\d{0,2}(?:[\s'’]\d{3})+)(?:[.,](\d*))?$/,
-  // Without the comma, "12.505" is more likely a slip than twelve thousand.
+  // Dots as thousands separators need a decimal comma: "12.505" alone is more likely a typo than twelve thousand.
   /^([1-9]\d{0,2}(?:\.\d{3})+),(\d+)$/,
 ];
 

@@ -51,7 +51,10 @@ const EVENTS = {
 /** @type {["committed_change" | "owed_change" | "promised_change", string][]} */
 const CHANGES = [["committed_change", "to ship"], ["owed_change", "owed"], ["promised_change", "promised"]];
 
-/** @type {(entry: Entry, number: number) => import("./page-types.js").Child[]} That of the units on hand, and below it the others. */
+/**
+ * Shows how a journal entry changed an item's units on hand, and below that its units to ship, owed and promised.
+ * @type {(entry: Entry, number: number) => import("./page-types.js").Child[]}
+ */
 function changes(entry, number) {
   const lines = entry.lines.filter((line) => line.item_number === number);
   return [signed(movementOf(entry, number).on_hand_change), ...CHANGES.map(([member, name]) => {
@@ -60,14 +63,20 @@ function changes(entry, number) {
   })];
 }
 
-/** @type {(line: Movement) => string} " (main −2, berlin +2)" */
+/**
+ * Formats the changes per location, like " (main −2, berlin +2)".
+ * @type {(line: Movement) => string}
+ */
 function places({ locations = [] }) {
   const parts = locations.map(({ location, on_hand_change, quantity }) =>
     (locations.length > 1 ? `${location} ${quantity && !on_hand_change ? count(quantity) : signed(on_hand_change)}` : location));
   return parts.length ? ` (${parts.join(", ")})` : "";
 }
 
-/** @type {(entry: Entry, number: number) => Movement} An order may have several rows of this item, and others. */
+/**
+ * Sums the lines of a journal entry that concern item `number`. An order can have several lines for one item.
+ * @type {(entry: Entry, number: number) => Movement}
+ */
 function movementOf(entry, number) {
   const rows = entry.lines.filter((line) => line.item_number === number);
   /** @type {(parts: Record<string, any>[], name: string) => number} */
@@ -81,7 +90,10 @@ function movementOf(entry, number) {
   return { ...rows[0], ...units(rows), ...amounts, ...(shares.length > 0 && { locations }) };
 }
 
-/** @type {(entry: Entry) => string | undefined} The event names the order already. */
+/**
+ * Returns a journal entry's reason, or else its reference, unless that is the order number, which is shown already.
+ * @type {(entry: Entry) => string | undefined}
+ */
 const reasonOf = ({ reason, reference, order_reference }) => reason ?? (reference === order_reference ? undefined : reference);
 
 /** @type {(page: import("./page-types.js").Page, number: number) => HTMLElement} */

@@ -1,4 +1,4 @@
-//! Which token holds how much, and releasing all that one holds.
+//! Shows how many holds each access token has created, and releases all holds of a token.
 
 import { newKey } from "../api.js";
 import { count, h, many } from "../dom.js";
@@ -18,7 +18,10 @@ const holdsAndPlaces = ({ holds, places }) => `${many(holds, "hold")}${places ? 
 /** @param {Holder} holder */
 function release({ by, holds, places }) {
   const released = { holds: 0, places: 0 };
-  /** @type {string | null | undefined} `null` after the last step */
+  /**
+   * The cursor for the next release request, or `null` after the last request.
+   * @type {string | null | undefined}
+   */
   let after;
   let key = newKey();
   showProgress({
@@ -60,7 +63,7 @@ async function readHolders(signal) {
   try {
     return (await get("/v1/holds:summary", {}, signal)).holders;
   } catch (error) {
-    // Until the upgrade is finished, no hold names its token.
+    // Holds record their token only once the store's upgrade is finished, so an older store has no summary.
     if (error instanceof Problem && ["upgrade-required", "not-found"].includes(error.code)) return [];
     throw error;
   }
@@ -68,7 +71,10 @@ async function readHolders(signal) {
 
 /** @param {import("./page-types.js").Page} page */
 export function holdersPanel(page) {
-  /** @type {Holder[]} A button outlives the figures that it was drawn with. */
+  /**
+   * The latest figures. A button's click handler reads them here, because buttons survive a refresh of the table.
+   * @type {Holder[]}
+   */
   let holders = [];
   const releaseButton = (/** @type {Holder} */ drawn) =>
     drawn.by && button("Release all", () => askToRelease(holders.find(({ by }) => by === drawn.by) ?? drawn));

@@ -1,4 +1,4 @@
-//! Live holds and waiting customers.
+//! The page that lists active holds (reservations) and waiting-list entries.
 
 import { count, h } from "../dom.js";
 import { money } from "../settings.js";

@@ -1,4 +1,4 @@
-//! Line icons. Each stands beside its words, so screen readers skip it.
+//! Line icons. Each icon appears next to a text label, so icons are hidden from screen readers.
 
 import { s } from "../dom.js";
 

@@ -1,16 +1,22 @@
-//! The controls that say how a file is read: its columns, and the other options of an import.
+//! The controls for how an imported file is interpreted: the column mapping and the other import options.
 
 import { h } from "../dom.js";
 import { ITEM_FIELDS } from "./item-fields.js";
 
 /** @typedef {import("./types.js").ImportPreview} Preview */
 
-/** @type {Record<string, string>} The meanings that are always offered. */
+/**
+ * The labels of the item fields that the column mapping always offers.
+ * @type {Record<string, string>}
+ */
 const COMMON = {
   title: "Title", sku: "SKU", price: "Price", sale_price: "Sale price", quantity: "Quantity", topic: "Category", barcode: "Barcode",
   on_sale: "Active", "attribute:description": "Description", "attribute:vendor": "Vendor", "attribute:image": "Picture",
 };
-/** @type {Record<string, string>} Those that are offered on request, or if the file has them. */
+/**
+ * The labels of the item fields that the column mapping offers only on request, or if the file has such a column.
+ * @type {Record<string, string>}
+ */
 const RARE = {
   item_number: "Item number", source_id: "Id in the other system", product: "Product handle", cost: "Price in minor units",
   currency: "Currency", on_hand: "Units on hand", held: "Held units", in_stock: "In stock", tracked: "Track stock", status: "Status",
@@ -20,7 +26,10 @@ const RARE = {
   "option:Size": "Size", "option:Color": "Colour", "attribute:tags": "Tags",
 };
 const LABELS = { ...COMMON, ...RARE };
-/** @type {Record<string, [label: string, choices: string[][]]>} By parameter. The file and the store add choices. */
+/**
+ * The label and the fixed choices of each import option, by query parameter. Sheets and locations are added later.
+ * @type {Record<string, [label: string, choices: string[][]]>}
+ */
 const OPTIONS = {
   existing: ["Existing items", [["update", "Update them"], ["keep", "Leave them as they are"], ["refuse", "Refuse the file"]]],
   stock: ["Their stock", [["keep", "Keep the store’s"], ["set", "Replace it: a count"], ["add", "Add to it: a delivery"]]],
@@ -47,7 +56,10 @@ const OPTIONS = {
   bad_rows: ["Rows with errors", [["", "Ask"], ["skip", "Skip them"]]],
 };
 
-/** @type {(text: string) => string} The reader's messages name the options of catalogctl. This names the controls instead. */
+/**
+ * Rewrites an import message from the server, replacing catalogctl's options with the names of the page's controls.
+ * @type {(text: string) => string}
+ */
 export function inPageTerms(text) {
   const column = (/** @type {string} */ _, /** @type {string} */ field, /** @type {string} */ value) => {
     const chosen = value === "COLUMN" ? "a column" : value ? `column ${value}` : "“None”";
@@ -66,13 +78,19 @@ export function inPageTerms(text) {
 }
 
 export class ImportOptions {
-  /** @type {Map<string, string>} The column that the user has chosen for a meaning: a name, a position, or nothing. */
+  /**
+   * The column that the user chose for each item field: the column's name, its position, or "" for no column.
+   * @type {Map<string, string>}
+   */
   columns = new Map();
   /** @type {Record<string, string>} */
   values = { existing: "update", ask: "true" };
   #hasNoHeader = false;
   #showsAll = false;
-  /** @type {Record<string, string[][]>} The sheets and locations to choose from. */
+  /**
+   * The file's sheets and locations and the store's locations, as choices for the options of the same names.
+   * @type {Record<string, string[][]>}
+   */
   #found = {};
   #hasTitles = true;
   /** @type {Preview["questions"]} */
@@ -83,17 +101,21 @@ export class ImportOptions {
     this.onChange = onChange;
   }
 
-  /** @type {(preview: Preview, locations: string[][]) => void} Takes in what a reading has shown, and the store's locations. */
+  /**
+   * Updates the choices from the server's preview of the file, and from the store's locations.
+   * @type {(preview: Preview, locations: string[][]) => void}
+   */
   learn({ sheets, locations: named, translated, meanings }, locations) {
     const pairs = (/** @type {string[]} */ names) => (names.length > 1 ? names.map((name) => [name, name]) : []);
-    // An empty sheet gives no names, and must leave a way back.
+    // The preview of an empty sheet lists no sheets. Keep the previous list, so that the user can switch back.
     this.#found = { sheet: sheets.length ? pairs(sheets) : this.#found.sheet ?? [], location: pairs(named), into: locations };
     this.#hasTitles = "title" in meanings;
     if (translated) this.values.headers = "translated";
   }
 
   /**
-   * A title or a SKU alone satisfies the reader, but the question about the other must not vanish unanswered.
+   * Returns the questions that the user must still answer. The server stops asking once either the title or the SKU
+   * column is chosen, so the question about the other column is kept here until it is answered.
    * @type {(preview: Preview) => Preview["questions"]}
    */
   openQuestions({ questions, meanings, columns }) {
@@ -122,13 +144,16 @@ export class ImportOptions {
     this.onChange();
   }
 
-  /** @type {(names: string[], questions?: Preview["questions"]) => HTMLElement} While `questions` are open, nothing is preselected for the stock. */
+  /**
+   * Draws the controls for the options `names`. While `questions` are unanswered, the stock option has no default.
+   * @type {(names: string[], questions?: Preview["questions"]) => HTMLElement}
+   */
   optionControls(names, questions = []) {
     const hasChoice = (/** @type {string} */ name) => this.values[name] || OPTIONS[name][1].length > 1 || this.#found[name]?.length;
     return h("div", { class: "filters" }, names.filter(hasChoice).map((name) => {
       const [label, fixed] = OPTIONS[name];
       const disabled = name === "stock" && this.values.existing !== "update";
-      // A file without titles is a count, so its stock is taken by default.
+      // A file without titles is a stock count, so by default its quantities replace the store's.
       const usual = name === "stock" && !this.#hasTitles ? "set" : fixed[0][0];
       const isAsked = name === "stock" && !this.values.stock && questions.length > 0;
       const value = disabled ? "keep" : this.values[name] ?? (isAsked ? "" : usual);
@@ -151,7 +176,7 @@ export class ImportOptions {
 
   /** @type {(preview: Preview) => HTMLElement[]} */
   columnControls({ columns, meanings }) {
-    // Positions alone tell the reader that the first row may be an item.
+    // Identifying columns by position instead of by name tells the server that the first row may be data.
     const keyOf = (/** @type {string} */ name, /** @type {number} */ index) =>
       (this.#hasNoHeader || !/\D/.test(name) || columns.filter((other) => other.name === name).length > 1 ? String(index + 1) : name);
     const choices = columns.map(({ name, example }, index) => [keyOf(name, index), `${name || index + 1}${example && `: ${example}`}`]);

@@ -13,14 +13,17 @@ import { actions, badge, button, card, muted, stats, table } from "./widgets.js"
 
 /** @type {Record<string, [string, string]>} */
 const ACTIONS = { add: ["New", "good"], update: ["Changed", "warn"], count: ["Stock", "info"], receive: ["Received", "good"] };
-/** The parameters whose questions list rows. */
+/** The import options whose questions are about specific rows, and are therefore shown with line numbers. */
 const ABOUT_ROWS = ["fractions", "bad_rows", "round_prices", "unknown_status", "blank_stock", "changed_items", "arrived",
   "price_words", "stock_words", "bad_values", "zero_price", "separate_rows", "extra_cells"];
-/** The rows that are shown before the user asks for more. */
+/** How many rows of the preview are shown before the user expands the list. */
 const FIRST_ROWS = 10;
 const FIRST_ERRORS = 3;
 
-/** @type {(text: string) => HTMLElement} The lines after the first are folded. */
+/**
+ * Shows a message as a list item, with all lines after the first collapsed.
+ * @type {(text: string) => HTMLElement}
+ */
 function message(text) {
   const [first, ...rest] = text.split("\n");
   return h("li", {}, rest.length ? h("details", {}, h("summary", {}, inPageTerms(first)), rest.join("\n")) : inPageTerms(first));
@@ -62,7 +65,10 @@ export const skippedRowsButton = (csv) => csv && actions(button("Download the li
 /** @type {Record<string, string>} */
 const TERMS = { "topic": "category", "on sale": "active", "->": "→" };
 
-/** @type {(detail: string) => string} What is in quotes is the user's. */
+/**
+ * Translates the server's description of a change into the page's terms. Quoted text is user data, and stays as it is.
+ * @type {(detail: string) => string}
+ */
 const changeText = (detail) => detail.replace(/"[^"]*"|topic|on sale|->/g, (term) => TERMS[term] ?? term);
 
 /** @type {(origins: string[]) => string[]} */

@@ -1,4 +1,4 @@
-//! The import: choose a file, say how to read it, see the preview, and carry it out.
+//! The import page, where the user chooses a file, sets its options, checks the preview and runs the import.
 
 import { count, h, many, setAttr, setText } from "../dom.js";
 import { may } from "./access.js";
@@ -19,7 +19,7 @@ const RETRIES = 2;
 /**
  * @param {Preview["requests"][number]} request
  * @param {string[]} remarks
- * @param {number[]} skipped the lines whose items are withdrawn
+ * @param {number[]} skipped collects the line numbers that were skipped because their items are withdrawn
  * @param {BatchSize} batchSize
  * @returns {import("./job.js").Step}
  */
@@ -69,8 +69,9 @@ function carryOut({ requests, added, updated, kept, skipped_rows }, isDelivery, 
 }
 
 /**
- * Whether a preview still holds. It says what differed from the store, which may have been edited or restored since. Sales
- * do not count: they only add or drop counts, and a count that the user has not seen could bring sold units back.
+ * Whether the preview that the user confirmed still matches a fresh preview. The store may have been edited or restored
+ * in between. Differences in stock counts are ignored: sales only add or remove count rows, and sending a count that
+ * the user has not seen could put sold units back into stock.
  * @type {(shown: Preview, now: Preview) => boolean}
  */
 function stillHolds(shown, now) {
@@ -97,10 +98,10 @@ export function importPage(page) {
 
   /** @param {File} [chosen] */
   function choose(chosen) {
-    // A corrected file keeps what was said about it.
+    // Keep the chosen options if the file has the same name, because it is probably a corrected version.
     if (chosen?.name !== file?.name) options = new ImportOptions(refresh);
     file = chosen;
-    // The same file can then be chosen again.
+    // Clear the input, so that choosing the same file again fires another `change` event.
     input.value = "";
     result.replaceChildren();
     refresh();
@@ -110,7 +111,10 @@ export function importPage(page) {
     start(undefined);
   }
 
-  /** @param {Preview | undefined} confirmed is carried out if the file still reads the same */
+  /**
+   * @param {Preview | undefined} confirmed a preview that the user has confirmed, which is imported if a fresh preview
+   *   still matches it
+   */
   function start(confirmed) {
     reading.abort();
     reading = new AbortController();

@@ -11,7 +11,10 @@ import { badge, muted } from "./widgets.js";
 
 /** @typedef {import("./types.js").Item} Item */
 
-/** @type {(item?: Partial<Item>) => HTMLElement} The placeholder lies under the picture, and shows if there is none. */
+/**
+ * Shows an item's picture, on top of a placeholder icon that is visible if there is no picture.
+ * @type {(item?: Partial<Item>) => HTMLElement}
+ */
 export function thumbnail(item = {}) {
   const frame = pictureFrame();
   showPicture(frame, item);
@@ -21,7 +24,10 @@ export function thumbnail(item = {}) {
 /** @type {(picture: HTMLElement, ...text: import("./page-types.js").Child[]) => HTMLElement} */
 export const pictured = (picture, ...text) => h("div", { class: "pictured" }, picture, h("div", {}, text));
 
-/** @type {(items: Item[]) => HTMLElement} That of the variant which is easiest to buy. */
+/**
+ * Shows the status badge of a product, taken from the variant with the best availability.
+ * @type {(items: Item[]) => HTMLElement}
+ */
 export function statusOf(items) {
   const active = items.filter((item) => item.on_sale !== false);
   const open = active.filter((item) => !item.opens_at);
@@ -33,27 +39,40 @@ export function statusOf(items) {
   return active.length ? isActive(badge("Sold out", "bad")) : badge("Hidden");
 }
 
-/** @type {(items: Item[], figure: "on_shelf" | "committed") => string} A kit's units are those of its parts, and nobody counts an untracked item. */
+/**
+ * Sums a stock figure over items. Kits are skipped, because their units belong to their parts. Untracked items are
+ * skipped for `on_shelf`, because nobody counts them.
+ * @type {(items: Item[], figure: "on_shelf" | "committed") => string}
+ */
 export function sumOf(items, figure) {
   const own = items.filter((item) => !item.parts && (figure === "committed" || item.tracked !== false));
   return own.length ? count(own.reduce((sum, item) => sum + (item[figure] ?? 0), 0)) : "–";
 }
 
-/** @type {(items: Item[]) => HTMLElement} "€5.00 – €7.50" */
+/**
+ * Shows the items' price or price range, like "€5.00 – €7.50".
+ * @type {(items: Item[]) => HTMLElement}
+ */
 export function priceOf(items) {
   const costs = items.map((item) => item.cost);
   const [low, high] = [Math.min(...costs), Math.max(...costs)];
   return h("span", { class: "price-range" }, low < high ? [h("span", {}, `${money(low)} –`), " "] : [], h("span", {}, money(high)));
 }
 
-/** @type {(kits: Item[]) => HTMLElement[]} Kits can share their parts, so they have no sum. */
+/**
+ * Shows the highest availability among kits. A sum would be wrong, because kits can share parts.
+ * @type {(kits: Item[]) => HTMLElement[]}
+ */
 function kitStock(kits) {
   const most = Math.max(...kits.map(available));
   const units = most === Infinity ? muted("Not tracked") : h("span", {}, kits.length > 1 && most > 0 && "Up to ", count(most));
   return [units, h("div", { class: "hint" }, kits.length > 1 ? "Kits" : "Kit")];
 }
 
-/** @type {(items: Item[]) => HTMLElement[]} The available units, and what their sum does not tell. */
+/**
+ * Shows the items' total available units, with notes on held, owed, promised and untracked stock.
+ * @type {(items: Item[]) => HTMLElement[]}
+ */
 export function stockOf(all) {
   const items = all.filter((item) => !item.parts);
   if (items.length === 0) return kitStock(all);

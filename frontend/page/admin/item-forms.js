@@ -14,7 +14,7 @@ import { topicField } from "./topics.js";
 /** @typedef {import("./types.js").Item} Item */
 /** @typedef {import("./fields.js").Field} Field */
 
-/** Responses leave these out. */
+/** The defaults of an item's boolean fields, which responses omit when they are true. */
 const DEFAULTS = Object.fromEntries(ITEM_FIELDS.filter(({ isSwitch }) => isSwitch).map(({ name }) => [name, true]));
 const MAX_COMPARED = 10_000;
 export const NO_PRICE = "Not saved yet: this item has no price, so anybody could buy it for nothing. Give it a price, or save again if it is free.";
@@ -33,8 +33,8 @@ export async function latestVariants(product, query) {
 }
 
 /**
- * Sends only the fields that were edited, each on the condition that nobody else has changed it. `If-Match` would fail
- * after every sale.
+ * Opens a form that edits an item. Only edited fields are sent, each on the condition that nobody else has changed the
+ * field. `If-Match` is not used, because every sale changes the item's ETag.
  * @param {Item} item
  * @param {{title: string, intro?: string, fields: Field[]}} form
  * @param {(body: Record<string, any>) => Promise<void>} [review] may add to the edits, or throw `Invalid`
@@ -79,7 +79,10 @@ function openEditor(item, form, review = undefined) {
   });
 }
 
-/** @type {(item: Item, intro?: string) => void} Gives one variant values of its own. */
+/**
+ * Opens a form that edits one variant, without changing the product's other variants.
+ * @type {(item: Item, intro?: string) => void}
+ */
 export function editVariant(item, intro = "This changes only this variant.") {
   const fields = [
     textField("title", "Title", item.title, { required: true, maxBytes: MAX_BYTES.title }),

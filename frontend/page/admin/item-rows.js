@@ -1,4 +1,4 @@
-//! Rows of a form that each name an item by its code, with its units: the parts of a kit, or the lines of an order.
+//! Form rows that each have an item's code and a quantity, used for the parts of a kit and the lines of an order.
 
 import { h, setText } from "../dom.js";
 import { money } from "../settings.js";
@@ -11,7 +11,10 @@ import { button } from "./widgets.js";
 /** @typedef {import("./fields.js").Field} Field */
 /** @typedef {{item: import("./types.js").Item, quantity: number, total?: number}} ItemRow */
 
-/** @type {(code: string) => Promise<import("./types.js").Item>} Throws `Invalid` unless the code names one item. */
+/**
+ * Looks up an item by SKU, barcode or number. Throws `Invalid` unless exactly one item matches.
+ * @type {(code: string) => Promise<import("./types.js").Item>}
+ */
 async function itemWith(code) {
   const { items } = await findByCode(code);
   if (items.length === 0) invalid(`No item has the code “${code}”. Correct it, or remove its row.`);
@@ -53,7 +56,11 @@ export class ItemRows {
     }
   }
 
-  /** @returns {Promise<ItemRow[]>} Throws `Invalid`: at once for a field, later for an unknown code. */
+  /**
+   * Reads the rows and looks up their items. Throws `Invalid` for a malformed field, and rejects with `Invalid` for an
+   * unknown code.
+   * @returns {Promise<ItemRow[]>}
+   */
   read() {
     const filled = [...this.#rows]
       .filter((row) => row.code.read() || row.quantity.isChanged() || row.total?.isChanged());
@@ -79,7 +86,7 @@ export class ItemRows {
     const status = h("p", { class: "hint", role: "status", dir: "auto" }, title);
     input.addEventListener("input", () => setText(status, ""));
     input.addEventListener("change", () => showItem(input, status));
-    // The dialog swallows a scanner's Enter, so no change is reported for it.
+    // The dialog cancels a scanner's Enter key, so no `change` event fires after a scan.
     input.addEventListener("keydown", ({ key }) => key === "Enter" && showItem(input, status));
     const remove = button("Remove", () => {
       this.#rows.delete(row);

@@ -19,10 +19,16 @@ export async function getItems({ attributes, ...filter }, signal = undefined) {
 /** @type {(items: Item[]) => Item[]} */
 const distinct = (items) => [...new Map(items.map((item) => [item.item_number, item])).values()];
 
-/** @type {(text: string) => string | undefined} The digits of "#12". */
+/**
+ * Extracts the digits from an item number written like "#12".
+ * @type {(text: string) => string | undefined}
+ */
 const numberIn = (text) => /^#([1-9]\d{0,15})$/.exec(text)?.[1];
 
-/** @type {(code: string, filter?: Query, signal?: AbortSignal) => Promise<Item[]>} Exact matches of a SKU, a barcode or "#12". */
+/**
+ * Finds the items whose SKU, barcode or number (written like "#12") equals `code`.
+ * @type {(code: string, filter?: Query, signal?: AbortSignal) => Promise<Item[]>}
+ */
 export async function byCode(code, filter = {}, signal = undefined) {
   const numbers = numberIn(code);
   const queries = [{ sku: code }, { barcode: code }, ...(numbers ? [{ numbers }] : [])];
@@ -30,15 +36,20 @@ export async function byCode(code, filter = {}, signal = undefined) {
   return distinct(found.flatMap(({ rows }) => rows));
 }
 
-/** @type {(error: unknown) => null} For `catch`: replicas of 1.0.0 cannot count, search fuzzily or leave out attributes. */
+/**
+ * A `catch` handler that returns `null` if the replicas are too old for the request. Release 1.0.0 cannot count items,
+ * search fuzzily or omit attributes.
+ * @type {(error: unknown) => null}
+ */
 function unlessTooOld(error) {
   if (error instanceof Problem && error.code === "upgrade-required") return null;
   throw error;
 }
 
 /**
- * Exact matches of `q` come first.
- * @type {(query: Query, signal: AbortSignal, earlier?: Items) => Promise<Items>} `earlier`: a page with the same filters, which has the count and the exact matches
+ * Searches for items, with exact matches of `q` first. `earlier` is a previous page with the same filters, whose count
+ * and exact matches are reused.
+ * @type {(query: Query, signal: AbortSignal, earlier?: Items) => Promise<Items>}
  */
 export async function findItems({ q, after, sort, attributes, limit = PAGE_SIZE, ...filter }, signal, earlier = undefined) {
   const text = String(q ?? "");
@@ -49,14 +60,15 @@ export async function findItems({ q, after, sort, attributes, limit = PAGE_SIZE,
     text ? getItems({ ...query, match: "fuzzy" }, signal).catch(unlessTooOld) : null,
   ]);
   const { rows, next, revision } = fuzzy ?? (await getItems(query, signal));
-  // "#12" is no search, so the count would lack it.
+  // The server's text search and count do not understand item numbers like "#12", so return only the exact matches.
   if (text && numberIn(text) && exact.length) return { rows: exact, next: null, revision, total: exact.length, exact };
   const others = rows.filter((row) => exact.every((item) => item.item_number !== row.item_number));
   return { rows: after ? others : [...exact, ...others], next, revision, total: summary?.total, exact };
 }
 
 /**
- * The number for an `item` filter. "#12" needs no lookup, so it works for withdrawn items too.
+ * Converts a typed SKU, barcode or "#12" to the item number for an `item` filter. "#12" needs no lookup, so it also
+ * works for withdrawn items.
  * @param {string | undefined} code
  * @param {AbortSignal} signal
  * @returns {Promise<string | number | undefined>}
@@ -71,7 +83,10 @@ export async function itemFilter(code, signal) {
   throw new Problem({ status: 404, data: { detail } });
 }
 
-/** @type {(filters: import("./lists.js").Filters) => HTMLElement} Enter opens the item whose code was typed or scanned. */
+/**
+ * Creates the search box for items. Enter opens the item whose code was typed or scanned.
+ * @type {(filters: import("./lists.js").Filters) => HTMLElement}
+ */
 export const itemSearch = (filters) => filters.search("Search by title, SKU or barcode", async (text) => {
   const items = await byCode(text);
   if (items.length === 1) return address(`items/${items[0].item_number}`);

@@ -27,7 +27,10 @@ import { actions, blank, button, card, facts, itemLink, link, menu, muted, table
 const INTERVAL_MS = 1000;
 const MAX_SIBLINGS = 100;
 
-/** @type {(pairs?: Record<string, string>) => string[][]} With "Care label" for "care_label". */
+/**
+ * Turns an object into pairs of a label and a value, with labels like "Care label" for the key "care_label".
+ * @type {(pairs?: Record<string, string>) => string[][]}
+ */
 const labelled = (pairs = {}) => Object.entries(pairs).map(([name, value]) => [name.replace(/_/g, " ").replace(/^./u, (first) => first.toUpperCase()), value]);
 
 /** @type {(item: Item) => HTMLElement | null} */
@@ -40,7 +43,10 @@ function aboutCard(item) {
     image && !pictureOf(item) && h("p", { class: "hint" }, "The picture cannot be shown. Check its address under Edit, and that ", link("Settings", "settings"), " lists its site."));
 }
 
-/** @type {(item: Record<string, any>) => import("./page-types.js").Child[][]} The other switches show in the status and the stock. */
+/**
+ * Returns the labels and values of an item's fields, except the switches that its status and stock already show.
+ * @type {(item: Record<string, any>) => import("./page-types.js").Child[][]}
+ */
 const fieldFacts = (item) => ITEM_FIELDS
   .filter(({ form, isSwitch, isPlain, followsParts }) => form !== "Never" && (isPlain || !isSwitch) && !(followsParts && item.parts))
   .map(({ name, label, isSwitch }) => [label, isSwitch ? item[name] === false && "No" : item[name]]);

@@ -16,7 +16,7 @@ import { Selection } from "./selection.js";
 import { topicFilter } from "./topics.js";
 import { actions, button, link, titleBar } from "./widgets.js";
 
-/** A page can have thousands of variants. */
+/** The list's refresh interval. It is long, because a page can have thousands of variants. */
 const INTERVAL_MS = 5000;
 const VIEWS = [
   { value: "", label: "All products", right: "browse", query: () => ({}) },
@@ -32,7 +32,10 @@ const SORTS = [
   ["quantity", "Fewest available"], ["-quantity", "Most available"],
 ];
 
-/** @type {(page: import("./products.js").Products) => string} The store counts items, and not products. */
+/**
+ * Formats the count under the list of products. The store's total counts items (variants), not products.
+ * @type {(page: import("./products.js").Products) => string}
+ */
 function summary({ rows, total }) {
   const shown = rows.reduce((sum, { matches }) => sum + matches.length, 0);
   const items = total && total > shown ? `${count(shown)} of ${many(total, "item")}` : many(shown, "item");
@@ -53,7 +56,7 @@ export function itemsPage(page) {
   const list = pagedList(page, {
     load: async (signal) => {
       const wanted = { ...filter(), q: query.q, sort: sort(), after: query.after };
-      // Replicas of 1.1.0 cannot rank. Any other failure comes again.
+      // Replicas of release 1.1.0 cannot sort by relevance, so retry unsorted. Any other error recurs in the retry.
       const ranked = query.q && !wanted.sort && (await read({ ...wanted, sort: "relevance" }, signal).catch(() => null));
       const found = ranked || (await read(wanted, signal));
       selection.show({ rows: found.rows.flatMap(({ matches }) => matches), total: found.total }, signal);

@@ -1,4 +1,5 @@
-//! Sends many writes, one after the other, and shows the progress. Each keeps its idempotency key, so none takes effect twice.
+//! Sends many writes in sequence, and shows the progress. Retries reuse a write's idempotency key, so no write takes
+//! effect twice.
 
 import { newKey } from "../api.js";
 import { count, h, setText } from "../dom.js";
@@ -11,10 +12,11 @@ import { RETRY_WITHIN_MS, attempt, isUncertain } from "./writes.js";
 /**
  * @typedef {object} Step
  * @property {{method: string, path: string, body?: object}} write
- * @property {number} size its part of the work
- * @property {(problem: Problem) => Step[]} onRefusal what to send in its place. Throws the problem to stop the job
+ * @property {number} size how much the step counts in the progress bar
+ * @property {(problem: Problem) => Step[]} onRefusal returns the steps to send instead if the write is refused, or
+ *   rethrows the problem to stop the job
  * @property {string} [key]
- * @property {() => Step[]} [split] smaller steps to send in its place
+ * @property {() => Step[]} [split] returns smaller steps to send instead of this step
  * @property {(tookMs: number) => void} [onDone]
  */
 
@@ -24,28 +26,33 @@ export const RETRIES = 5;
  * @typedef {object} Report
  * @property {string} title
  * @property {string} noun what the work counts, in the plural
- * @property {() => import("./page-types.js").Child[]} remarks what else there is to say at the end
+ * @property {() => import("./page-types.js").Child[]} remarks returns extra notes to show at the end
  * @property {() => string} success
  * @property {() => void} [onClose]
  */
 
 /**
  * @typedef {object} Work
- * @property {() => {total: number, left: number, isDone?: boolean}} measure `isDone`: by default, when nothing is left
+ * @property {() => {total: number, left: number, isDone?: boolean}} measure returns the progress. `isDone` defaults to
+ *   `left === 0`
  * @property {() => Promise<void>} sendNext throws a `Problem` to stop
  * @property {string} [warning]
- * @property {() => string | false} [failure] replaces the result if what was done may no longer hold
+ * @property {() => string | false} [failure] returns a message that replaces the result if the completed work may have
+ *   been lost
  * @property {() => import("./page-types.js").Child} [otherAction] offered when the work has stopped or ended
- * @property {() => void} [onRest] called then
+ * @property {() => void} [onRest] called when the work has stopped or ended
  */
 
-/** @param {Report & {steps: Step[]}} job It lasts as long as its dialog. */
+/**
+ * Sends a list of writes in a progress dialog. The job is not saved, and ends when the dialog closes.
+ * @param {Report & {steps: Step[]}} job
+ */
 export function runJob({ steps, ...report }) {
   const sizeOf = () => steps.reduce((sum, { size }) => sum + size, 0);
   const [total, begun] = [sizeOf(), Date.now()];
   const sendNext = async () => {
-    if (Date.now() - begun > RETRY_WITHIN_MS) throw new Problem({ status: 422, data: { detail: "this was begun too long ago to continue safely" } });
-    // A step with a key may have taken effect, so it must stay as it is.
+    if (Date.now() - begun > RETRY_WITHIN_MS) throw new Problem({ status: 422, data: { detail: "this job began too long ago to continue safely. Check what was saved, then start again" } });
+    // Split only a step that has no idempotency key yet. A step with a key may have taken effect, and must not change.
     if (!steps[0].key && steps[0].split) steps.splice(0, 1, ...steps[0].split());
     const [step] = steps;
     const key = (step.key ??= newKey());
@@ -62,7 +69,10 @@ export function runJob({ steps, ...report }) {
   showProgress({ ...report, sendNext, measure: () => ({ total, left: sizeOf(), isDone: steps.length === 0 }) });
 }
 
-/** @param {Report & Work} job It runs in a dialog that stays until the user has seen the result. */
+/**
+ * Runs a job in a progress dialog, which stays open to show the result.
+ * @param {Report & Work} job
+ */
 export function showProgress({ title, noun, measure, sendNext, warning, remarks, success, failure, otherAction, onRest, onClose }) {
   const status = h("p", { role: "status" });
   const progress = h("progress", { "aria-label": title, value: 0 });
@@ -71,7 +81,7 @@ export function showProgress({ title, noun, measure, sendNext, warning, remarks,
   const dialog = openDialog(title, h("p", { class: "notice" }, warning), status, progress, details, foot);
   let isStopping = false;
   let soFar = "";
-  /** Returns whether there is more to send. */
+  /** Updates the progress bar, and returns whether there is more to send. */
   const update = () => {
     const { total, left, isDone = left === 0 } = measure();
     soFar = `${count(total - left)} of ${count(total)} ${noun}`;

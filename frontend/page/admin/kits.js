@@ -1,4 +1,5 @@
-//! Kits: the forms that add one and change its parts, and the card that a kit has in place of its stock.
+//! Kits (bundles of other items): the forms that add a kit and edit its parts, and the card that replaces its stock
+//! card.
 
 import { count, h } from "../dom.js";
 import { partsText } from "../sold.js";
@@ -52,7 +53,11 @@ export function addKit() {
   });
 }
 
-/** @type {(item: Item) => boolean} The store checks the rest, such as whether it is a part. */
+/**
+ * Whether an item may be turned into a kit: it must have no stock. The store checks further rules, such as that the
+ * item is not a part of another kit.
+ * @type {(item: Item) => boolean}
+ */
 export const canBecomeKit = (item) => !(item.parts || item.on_hand || item.held || item.committed || item.owed);
 
 /** @param {Item} item a kit, or an item that is to become one */

@@ -1,4 +1,5 @@
-//! Search, filters and paging. Their state is in the address, so that Back, reloading and bookmarks keep it.
+//! Search, filters and paging for lists. Their state is kept in the URL, so that it survives Back, reloads and
+//! bookmarks.
 
 import { count, h, many, setAttr, setText } from "../dom.js";
 import { icon } from "./icons.js";
@@ -38,7 +39,7 @@ export class Filters {
     this.panels = panels;
   }
 
-  /** Applies what was typed, without waiting for a pause. */
+  /** Applies the typed filter values at once, without waiting for a pause in typing. */
   apply() {
     clearTimeout(this.#timer);
     if (Object.keys(this.#typed).length === 0) return;
@@ -48,7 +49,10 @@ export class Filters {
     this.panels.forEach((panel) => panel.reload());
   }
 
-  /** @type {(...controls: import("./page-types.js").Child[]) => HTMLElement} On a phone, they fold away behind a button that counts the active ones. */
+  /**
+   * Groups filter controls. On a phone, the group collapses behind a button that shows the number of active filters.
+   * @type {(...controls: import("./page-types.js").Child[]) => HTMLElement}
+   */
   folded(...controls) {
     const all = h("div", { id: "admin-filters", class: "filters" }, controls);
     const active = h("span", { class: "count" });
@@ -85,12 +89,18 @@ export class Filters {
     return h("label", {}, label, this.#bind(name, h("input", { autocomplete: "off", ...attributes })));
   }
 
-  /** @returns {HTMLElement} Channels need no registration, so there is no list to choose from. */
+  /**
+   * Creates the filter for a sales channel. It is a text field, because the store keeps no list of channels.
+   * @returns {HTMLElement}
+   */
   channel() {
     return this.input("channel", "Channel", { placeholder: "All", size: 10, maxlength: 64, autocapitalize: "off", spellcheck: "false" });
   }
 
-  /** @type {(name: string, label: string, choices: string[][]) => HTMLElement} `choices`: values and their labels */
+  /**
+   * Creates a drop-down filter. `choices` are pairs of a value and its label.
+   * @type {(name: string, label: string, choices: string[][]) => HTMLElement}
+   */
   select(name, label, choices) {
     return h("label", {}, label, this.#bind(name, h("select", {}, choices.map(([value, text]) => h("option", { value, dir: "auto" }, text)))));
   }
@@ -98,7 +108,7 @@ export class Filters {
   /**
    * The page's search field. It filters the panels, if there are any.
    * @param {string} label
-   * @param {(text: string) => Promise<string | null>} [locate] the address that Enter leads to
+   * @param {(text: string) => Promise<string | null>} [locate] returns the address to open when the user presses Enter
    * @returns {HTMLElement}
    */
   search(label, locate) {
@@ -110,7 +120,7 @@ export class Filters {
     const onsubmit = async (/** @type {Event} */ event) => {
       event.preventDefault();
       this.apply();
-      // The next scan then replaces this one.
+      // Select the text, so that the next scanned code replaces it.
       input.select();
       const text = input.value.trim();
       try {
@@ -126,11 +136,12 @@ export class Filters {
 }
 
 /**
- * A live list with Previous and Next.
+ * Creates a self-refreshing list with Previous and Next buttons.
  * @template T
  * @param {Page} page
  * @param {object} list
- * @param {(signal: AbortSignal) => Promise<{rows: T[], next: string | null, total?: number, summary?: string}>} list.load reads from `page.query.after`
+ * @param {(signal: AbortSignal) => Promise<{rows: T[], next: string | null, total?: number, summary?: string}>}
+ *   list.load reads from `page.query.after`
  * @param {(rows: T[]) => HTMLElement} list.draw
  * @param {() => string} list.empty
  * @param {string} list.noun

@@ -1,6 +1,5 @@
-//! Panels that stay current without disturbing focus or selection.
-//!
-//! They poll. No single stream has all that they show (buying a hold changes no item, and making one writes no journal
+//! Panels that refresh themselves without disturbing the focus or the text selection. Panels poll the store. No single
+//! event stream covers everything that they show (buying a hold changes no item, and creating a hold writes no journal
 //! entry), and polling costs the same during a rush as on a quiet day.
 
 import { h, setAttr, setText } from "../dom.js";
@@ -9,7 +8,10 @@ import { Problem } from "./requests.js";
 /** @typedef {import("./page-types.js").Child} Child */
 
 const INTERVAL_MS = 2000;
-/** A panel rests this many times as long as its last read took, so that slow searches do not keep the store busy. */
+/**
+ * A panel waits at least this many times the duration of its last read, so that slow searches do not overload the
+ * store.
+ */
 const BACKOFF = 4;
 const MAX_INTERVAL_MS = 30_000;
 
@@ -23,8 +25,8 @@ document.addEventListener("visibilitychange", () => document.hidden || refreshPa
 const identity = (node) => `${node.nodeName} ${node instanceof Element ? node.getAttribute("data-key") : ""}`;
 
 /**
- * Makes the children of `parent` look like `children`, reusing nodes with the same tag and `data-key`. A reused node keeps
- * its first listeners, so these must not capture data that changes.
+ * Updates the children of `parent` to match `children`, reusing nodes with the same tag and `data-key`. A reused node
+ * keeps its original event listeners, so listeners must not capture data that changes.
  * @param {Element} parent
  * @param {Child[]} children
  */
@@ -75,13 +77,15 @@ export class Panel {
     this.reload();
   }
 
-  /** Reads for a new query: the content is dimmed meanwhile, and dropped if the read fails. */
+  /**
+   * Loads the panel after its query has changed. The old content is dimmed meanwhile, and removed if the read fails.
+   */
   reload() {
     setAttr(this.element, "aria-busy", "true");
     this.refresh();
   }
 
-  /** Reads the same query again. */
+  /** Reloads the panel's data with an unchanged query. */
   async refresh() {
     this.#stop();
     if (this.page.signal.aborted) return;
@@ -115,7 +119,7 @@ export class Panel {
   #show(content) {
     const focused = document.activeElement;
     patch(this.#body, content);
-    // A node that moves or goes loses the focus.
+    // Restore the focus, which a node loses when it is moved or removed.
     if (focused instanceof HTMLElement && focused !== document.activeElement) {
       (focused.isConnected ? focused : this.element).focus({ preventScroll: true });
     }

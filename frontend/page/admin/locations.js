@@ -11,7 +11,10 @@ import { muted, table } from "./widgets.js";
 /** @type {Record<string, string>} */
 const REMARKS = { "when-named": " only when named", never: " not for sale" };
 
-/** @type {(isNeeded: unknown, signal: AbortSignal) => Promise<Location[]>} Empty if there is nothing to choose from. */
+/**
+ * Reads the shop's locations. Returns an empty list if `isNeeded` is false, or if the shop has only one location.
+ * @type {(isNeeded: unknown, signal: AbortSignal) => Promise<Location[]>}
+ */
 export async function loadLocations(isNeeded, signal) {
   const locations = isNeeded ? (await get("/v1/locations", {}, signal)).locations : [];
   return locations.length > 1 ? locations : [];
@@ -20,22 +23,34 @@ export async function loadLocations(isNeeded, signal) {
 /** @type {(locations: Location[], code: string) => string} */
 export const locationName = (locations, code) => locations.find((one) => one.code === code)?.name ?? code;
 
-/** @type {(locations: Location[]) => string[][]} For a `selectField`. */
+/**
+ * Converts locations to the pairs of value and label that `selectField` takes.
+ * @type {(locations: Location[]) => string[][]}
+ */
 export const locationChoices = (locations) => locations.map(({ code, name }) => [code, name]);
 
-/** @type {(locations: Location[]) => import("./fields.js").Field[]} None if there is nothing to choose from. */
+/**
+ * Returns the form field for choosing a location, or no field if `locations` is empty.
+ * @type {(locations: Location[]) => import("./fields.js").Field[]}
+ */
 export const locationFields = (locations) => (locations.length ? [choiceField("location", "Location", locationChoices(locations), "Choose a location.")] : []);
 
-/** @type {(filters: import("./lists.js").Filters, none?: string) => HTMLElement} It appears once the shop is known to have several. */
+/**
+ * Creates the filter by location, which appears only after loading has shown that the shop has several locations.
+ * @type {(filters: import("./lists.js").Filters, none?: string) => HTMLElement}
+ */
 export function locationFilter(filters, none = "All locations") {
   const placeholder = h("span", { hidden: true });
   const show = (/** @type {Location[]} */ all) => placeholder.replaceWith(filters.select("location", "Location", [["", none], ...locationChoices(all)]));
-  // The list beside it reports a store that does not answer.
+  // Ignore errors here, because the list next to this filter already reports an unreachable store.
   loadLocations(true, filters.page.signal).then((all) => all.length && show(all), () => {});
   return placeholder;
 }
 
-/** @type {(locations: Location[], units: import("./types.js").UnitsAt[]) => string} "2 from main, 1 from Berlin" */
+/**
+ * Formats the locations that units come from, like "2 from main, 1 from Berlin".
+ * @type {(locations: Location[], units: import("./types.js").UnitsAt[]) => string}
+ */
 export const origins = (locations, units) => units.map(({ location, quantity }) => `${count(quantity)} from ${isolated(locationName(locations, location))}`).join(", ");
 
 /** @type {(item: import("./types.js").Item, locations: Location[]) => HTMLElement} */

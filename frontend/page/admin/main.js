@@ -1,4 +1,4 @@
-//! The Admin view: its frame, and the page for each address.
+//! The Admin view: its layout, and the router that maps each address to a page.
 
 import { byId, h, setAttr, setText } from "../dom.js";
 import { hasShipments, loadSettings, onSettings, refreshSettings } from "../settings.js";
@@ -27,7 +27,11 @@ import { unconfirmedNotices } from "./writes.js";
 /** @typedef {import("./page-types.js").Page} Page */
 /** @typedef {(page: Page, id: string) => import("./page-types.js").Child[]} Render */
 
-/** @type {{path: string, name: string, symbol: import("./icons.js").Icon, rights: string[], list: Render, detail?: Render, isOffered?: () => boolean}[]} One of the rights is enough. */
+/**
+ * The sections of the admin. A user needs any one of a section's `rights` to open the section.
+ * @type {{path: string, name: string, symbol: import("./icons.js").Icon, rights: string[], list: Render, detail?:
+ *   Render, isOffered?: () => boolean}[]}
+ */
 const SECTIONS = [
   { path: "", name: "Overview", symbol: "home", rights: ["browse"], list: overviewPage },
   { path: "items", name: "Products", symbol: "tag", rights: ["browse"], list: itemsPage, detail: itemPage },
@@ -39,7 +43,7 @@ const SECTIONS = [
   { path: "webhooks", name: "Webhooks", symbol: "bolt", rights: ["operate"], list: webhooksPage },
   { path: "settings", name: "Settings", symbol: "sliders", rights: ["browse"], list: settingsPage },
 ];
-/** A packer's admin opens on the orders to ship, so the overview has a second address. */
+/** A second address for the overview page, because for packers the default address opens the orders to ship. */
 const OVERVIEW = "overview";
 const RETRY_MS = 2000;
 
@@ -49,8 +53,8 @@ const stylesLoaded = Promise.all(
 );
 
 /**
- * Sends typing outside of fields to the search. Otherwise a scanner's Enter would press the focused button, such as
- * Receive of the item before.
+ * Redirects typing outside of input fields to the search box. Otherwise the Enter at the end of a scan would press the
+ * focused button, such as the previous item's Receive button.
  * @param {KeyboardEvent} event
  */
 function typeToSearch({ key, ctrlKey, metaKey, altKey, target }) {
@@ -101,7 +105,7 @@ export class Admin {
     this.#content.replaceChildren();
   }
 
-  /** An open form stays, so that a token that expires costs no typing. */
+  /** Reloads the rights and the current page. An open form is kept, so that no input is lost when a token expires. */
   #restart() {
     if (!this.#visit.signal.aborted) this.#connect().catch(reportError);
   }
@@ -109,7 +113,7 @@ export class Admin {
   #newVisit() {
     this.#visit.abort();
     this.#visit = new AbortController();
-    // The skip link replaces the hash without leaving the page.
+    // The "skip to content" link changes the URL's hash without leaving the page.
     if (location.hash.startsWith("#admin")) this.#address = location.hash.replace(/^#admin\/?/, "");
     return this.#visit.signal;
   }

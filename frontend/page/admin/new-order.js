@@ -12,7 +12,11 @@ import { address, toast } from "./widgets.js";
 
 /** @typedef {import("./item-rows.js").ItemRow} ItemRow */
 
-/** @type {(row: ItemRow) => object} A list price is guarded, because the user has confirmed a total with it. */
+/**
+ * Converts a form row to an order line. A line at list price gets `max_unit_cost`, so that the customer is not charged
+ * more than the total that the user confirmed.
+ * @type {(row: ItemRow) => object}
+ */
 const requestLine = ({ item, quantity, total }) =>
   ({ item_number: item.item_number, quantity, ...(total === undefined ? { max_unit_cost: item.cost } : { total }) });
 
@@ -54,7 +58,7 @@ function openOrderForm(locations) {
     onDone: ({ id }) => location.assign(address(`orders/${id}`)),
   });
   dialog.querySelector(".dialog-foot")?.prepend(question);
-  // A double click must not confirm a total that nobody has read.
+  // Ignore the second click of a double click, which would confirm the total before anybody has read it.
   dialog.querySelector("button[type=submit]")?.addEventListener("click", (event) => {
     if (event instanceof MouseEvent && event.detail > 1) event.preventDefault();
   });

@@ -1,4 +1,4 @@
-//! What an order has sold, with the parts of its kits, and its sums.
+//! Shows an order's lines, including the parts of its kits, and its totals.
 
 import { count, h, isolated } from "../dom.js";
 import { money } from "../settings.js";
@@ -24,7 +24,10 @@ function sourcesOf(order, line, number) {
   return [...sums].map(([location, quantity]) => ({ location, quantity }));
 }
 
-/** @type {(order: Order, line: SoldLine, number: number) => string} Shipping counts by item, and not by line. */
+/**
+ * Describes an item's unshipped units. The store counts them per item, so only the item's first line shows them.
+ * @type {(order: Order, line: SoldLine, number: number) => string}
+ */
 function toShipRemark(order, line, number) {
   const units = unitsIn(order.to_ship, number);
   const sharing = order.basket?.filter((one) => partsOf(one).some((part) => part.item_number === number)) ?? [line];
@@ -51,7 +54,7 @@ function itemCell(order, { line, part }, locations) {
     returned && `${count(returned)} returned`,
     ...(part ? [] : amountRemarks(line, order.currency)),
   ];
-  // Only the rows have a part's options.
+  // A kit part's options are only in `order.lines`, not in the basket.
   const named = part ? order.lines.find((row) => row.item_number === item_number) ?? part : line;
   return h("div", { class: part && "kit-part" },
     variantLink(named), h("div", { class: "muted" }, remarks.filter(Boolean).join(" · ")));
@@ -78,7 +81,7 @@ export function soldTable(order, locations) {
 /** @type {(order: Order) => HTMLElement} */
 export function orderSums(order) {
   const { total, discount = 0, refunded = 0, currency } = order;
-  // A channel's cancellation takes all money back, whatever has become of the goods.
+  // When a sales channel cancels an order, all the money is taken back, whether or not the goods were returned.
   const isCancelledThere = Boolean(order.reported) && order.state === "cancelled";
   const hasReturns = isCancelledThere || Boolean(order.returned?.length);
   const takenBack = takenBackTotal(order);

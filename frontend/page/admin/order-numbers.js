@@ -1,4 +1,4 @@
-//! Finds orders by the numbers that people know them by.
+//! Finds orders by human-readable numbers: the shop's reference, a channel's order number, or a shortened id.
 
 import { orderName, shortId } from "./purchases.js";
 import { Problem, getRows } from "./requests.js";
@@ -6,22 +6,31 @@ import { Problem, getRows } from "./requests.js";
 /** @typedef {import("./page-types.js").Query} Query */
 /** @typedef {import("./types.js").Order} Order */
 
-/** A reference need not be unique. */
+/** The most orders to fetch for one order number. Order numbers (references) need not be unique. */
 const MAX_MATCHES = 20;
 
-/** @type {(text?: string) => string | undefined} The digits of an id as the list shows it. */
+/**
+ * Extracts the eight hex digits from a shortened order id, as the order list displays it.
+ * @type {(text?: string) => string | undefined}
+ */
 export const suffixIn = (text = "") => /^(?:…|\.{3}|#)?\s*([\da-f]{8})$/i.exec(text)?.[1];
 
-/** @type {(text: string) => Query[]} The filters that a number can stand for, the most literal first. */
+/**
+ * Returns the order filters that a typed order number could mean, the most literal first.
+ * @type {(text: string) => Query[]}
+ */
 function readingsOf(text) {
-  // A name that is copied from the page has the marks that keep its direction.
+  // Remove the invisible text-direction marks that come along when a number is copied from the page.
   const reference = text.replace(/[\u2068\u2069]/g, "");
   const [, channel, number] = /^([a-z\d][\w-]{0,63}) (.+)$/i.exec(reference) ?? [];
   const [, hash, digits] = /^(#?)(\d{1,9})$/.exec(reference) ?? [];
   return [{ reference }, ...(channel ? [{ channel: channel.toLowerCase(), reference: number }] : []), ...(digits ? [{ reference: hash ? digits : `#${digits}` }] : [])];
 }
 
-/** @type {(error: unknown) => {rows: Order[]}} For `catch`: a store that cannot filter by something has no order with it. */
+/**
+ * A `catch` handler that returns no orders if the store is too old for a filter, because no order can match it then.
+ * @type {(error: unknown) => {rows: Order[]}}
+ */
 export function noneIfTooOld(error) {
   if (error instanceof Problem && error.code === "upgrade-required") return { rows: [] };
   throw error;
@@ -37,7 +46,10 @@ export async function byNumber(text, signal = undefined) {
   return found.find(({ rows }) => rows.length > 0);
 }
 
-/** @type {(ids: string[], item: number) => Promise<string[]>} The names of the oldest orders that wait for an item, of which a refusal has only the ids. */
+/**
+ * Returns the display names for the ids of orders that wait for `item`. The store's error response lists only ids.
+ * @type {(ids: string[], item: number) => Promise<string[]>}
+ */
 export async function waitingOrderNames(ids, item) {
   /** @type {Order[]} */
   const orders = await getRows("orders", { item, fulfilment: "unshipped", limit: 1000 }).then(({ rows }) => rows, () => []);

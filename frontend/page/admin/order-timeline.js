@@ -14,10 +14,16 @@ import { card } from "./widgets.js";
 /** @typedef {import("./types.js").JournalEntry} Entry */
 
 const MAX_PAGES_PER_ITEM = 20;
-/** A return can have an earlier time than its order, if another leader recorded it. */
+/**
+ * How far before an order's time to search the journal. A return can have an earlier time than its order if a different
+ * leader, with a different clock, recorded the return.
+ */
 const CLOCK_SKEW_MS = 3_600_000;
 
-/** @type {(order: Order, entries: Entry[], number?: number) => boolean} Whether these are all returns of an item, or of all items. */
+/**
+ * Whether `entries` include all of the order's returns of item `number`, or of all items without `number`.
+ * @type {(order: Order, entries: Entry[], number?: number) => boolean}
+ */
 const areAll = (order, entries, number) => unitsIn(entries.flatMap((entry) => entry.lines), number) >= unitsIn(order.returned, number)
   && (order.state !== "cancelled" || entries.some((entry) => entry.kind === "cancel"));
 
@@ -26,7 +32,8 @@ const hasAllRefunds = ({ refunded = 0 }, entries) =>
   entries.reduce((sum, { kind, amount = 0 }) => sum + (kind === "refund" ? amount : 0), 0) >= refunded;
 
 /**
- * Its returns, refunds and corrections. Only the journal has their times, and it is indexed by item.
+ * Finds the journal entries for an order's returns, refunds and corrections. Only the journal has their times. The
+ * search goes item by item, because the journal is indexed by item.
  * @type {(order: Order, signal: AbortSignal) => Promise<Entry[]>}
  */
 async function findCredits(order, signal) {
@@ -42,14 +49,14 @@ async function findCredits(order, signal) {
       page.entries.filter((entry) => entry.order === order.id).forEach((entry) => found.set(entry.cursor, entry));
     }
   };
-  // A channel can cancel an order of which nothing is returned.
+  // If nothing was returned, search one item anyway: a sales channel can cancel an order without any return.
   for (const { item_number: item } of order.returned ?? order.lines.slice(0, 1)) {
     await search(item, "return,cancel", (entries) => areAll(order, entries, item));
   }
   for (const item of new Set(order.lines.map((row) => row.item_number))) {
     await search(item, "refund", (entries) => hasAllRefunds(order, entries));
   }
-  // The order does not say how many there are.
+  // Search to the end, because the order does not record how many corrections it has had.
   if (channel) await search(undefined, "correction", () => false).catch(noneIfTooOld);
   return [...found.values()];
 }
@@ -68,7 +75,7 @@ function creditText(order, { kind, lines, amount = 0 }) {
   const items = [...new Set(lines.map((line) => line.item_number))];
   const text = kind === "cancel" ? "Cancelled" : `Returned ${items.map(describe).join(", ")}`;
   const worth = lines.reduce((sum, line) => sum + line.quantity * line.unit_cost, 0);
-  // Otherwise the order's prices tell it.
+  // Show a return's value only if it cannot be worked out from the order's unit prices.
   return order.basket || order.refunded ? `${text}, worth ${money(worth, order.currency)}` : text;
 }
 
@@ -84,7 +91,10 @@ function eventList(order, credits) {
     h("p", { class: "hint" }, time ? h("time", { datetime: time }, dateTime(time)) : "Time not recorded", [by, reason].map((part) => part && ` · ${isolated(part)}`)))));
 }
 
-/** @returns {(order: Order, signal: AbortSignal) => Promise<HTMLElement>} Draws the card of one order, whose returns it keeps. */
+/**
+ * Returns a function that draws an order's timeline card, and caches the journal entries between calls.
+ * @returns {(order: Order, signal: AbortSignal) => Promise<HTMLElement>}
+ */
 export function orderTimeline() {
   let last = { version: "", credits: /** @type {Entry[]} */ ([]) };
   return async (order, signal) => {

@@ -1,4 +1,4 @@
-//! The warnings of orders, in words for staff. The store's own `detail` is for whoever writes a connector.
+//! Describes an order's warnings for shop staff. The store's own `detail` text is written for developers.
 
 import { count, h, isolated, many } from "../dom.js";
 import { fullTitle } from "../variants.js";
@@ -34,7 +34,10 @@ const TEXTS = {
 const warningText = ({ code, detail, quantity = 0 }, place) =>
   TEXTS[code]?.(many(quantity, "unit"), place ? ` at ${isolated(place)}` : "") ?? detail;
 
-/** @type {(line: import("./types.js").JournalLine) => string} For a line of a journal entry. */
+/**
+ * Describes the warning on a line of a journal entry, or returns "" if the line has no warning.
+ * @type {(line: import("./types.js").JournalLine) => string}
+ */
 export const journalWarningText = ({ warning, quantity, locations }) =>
   (warning ? warningText({ ...warning, quantity }, locations?.[0]?.location) : "");
 
@@ -42,7 +45,10 @@ export const journalWarningText = ({ warning, quantity, locations }) =>
 export const warningRow = (subject, text, time) =>
   h("li", {}, h("p", {}, subject, time && ` · ${dateTime(time)}`), h("p", {}, text));
 
-/** @type {(order: Order, locations: import("./types.js").Location[]) => Child} Newest first. */
+/**
+ * Shows an order's warnings in a card, newest first.
+ * @type {(order: Order, locations: import("./types.js").Location[]) => Child}
+ */
 export function warningsCard(order, locations) {
   const rows = (order.warnings ?? []).map((warning) => {
     const { item_number = 0, line, location, time } = warning;
@@ -53,14 +59,18 @@ export function warningsCard(order, locations) {
   return rows.length > 0 && card("Warnings", null, h("ul", { class: "messages warn" }, rows.reverse()));
 }
 
-/** @type {(before: Order, after: import("./page-types.js").Alerts) => string} For the end of a write's confirmation. */
+/**
+ * Returns a sentence to append to a success message if the write added a warning to the order, and otherwise "".
+ * @type {(before: Order, after: import("./page-types.js").Alerts) => string}
+ */
 export function newWarningRemark(before, after) {
   const isNew = (/** @type {Warning} */ { time }) => time && !before.warnings?.some((old) => old.time === time);
   return after.warnings?.some(isNew) ? " The order has a new warning." : "";
 }
 
 /**
- * The warnings about a write itself. Its response also repeats the stored ones, which the order's page shows.
+ * Returns the warnings that concern only this write. The response also repeats the order's stored warnings, which have
+ * a `time` and are shown on the order's page instead.
  * @type {(response: any) => Warning[]}
  */
 export function warningsOfWrite(response) {

@@ -65,7 +65,7 @@ function returnItems(order, locations) {
       const done = `Returned items from order ${orderName(order)}.`;
       return { method: "POST", path: `/v1/orders/${order.id}/returns`, body: { ...guarded, missing }, olderBodies, done };
     },
-    // Only the store knows what a return is worth, after remainders and refunds.
+    // Take the return's value from the response, because it depends on rounding remainders and earlier refunds.
     onDone: (after) => {
       const taken = summary(unitsKept(order) - unitsKept(after), returnedTotal(after) - returnedTotal(order), order);
       toast(`Returned ${taken} from order ${orderName(order)}.${newWarningRemark(order, after)}`);
@@ -79,7 +79,8 @@ async function cancelOrder(order) {
   const reason = reasonField("ordered twice");
   const out = order.fulfilment ? unitsIn(goodsOf(order, order.lines)) - unitsIn(goodsOf(order, order.returned)) - unitsIn(order.to_ship) : 0;
   const shipped = choiceField("restock_shipped", `The ${many(out, "shipped unit")}`, [["no", "Not back"], ["yes", "Back on the shelf"]], "Say whether the shipped units are back.");
-  // Any other shop presumes that they are back, and may be too old to be told so.
+  // Send `restock_shipped: true` only with `strict_stock`. Other stores restock by default, and may be too old to
+  // accept the field.
   const isStrict = out > 0 && (await get("/v1/shop").then((shop) => shop.strict_stock, () => true));
   const answer = () => (shipped.read() === "no" ? { restock_shipped: false } : isStrict && { restock_shipped: true });
   openForm({
@@ -112,7 +113,7 @@ const eraseOrder = (order) => openForm({
 
 /**
  * @param {import("./page-types.js").Page} page
- * @param {string} id as it is in the address
+ * @param {string} id the order's id, still URL-encoded
  */
 export function orderPage(page, id) {
   /** @type {Order} */
@@ -120,7 +121,7 @@ export function orderPage(page, id) {
   const timeline = orderTimeline();
   const links = actions();
   const panel = new Panel(page, async (signal) => {
-    // Browsers read a backslash as a slash, which would let a link choose another route.
+    // Escape the id: browsers treat a backslash as a slash, which would let a crafted link call another route.
     order = await get(`/v1/orders/${id.replace(/[\\#]/g, encodeURIComponent)}`, {}, signal).catch(unlessMissing);
     if (!order) return [h("p", { class: "card blank" }, "There is no order with this id.")];
     page.title(`Order ${orderName(order)}`);

@@ -17,7 +17,10 @@ import { actions, address, button, link, muted, table, titleBar } from "./widget
 
 const FULFILMENTS = [["", "Any"], ["unshipped", "To ship"], ["partly-shipped", "Partly shipped"], ["shipped", "Shipped"]];
 
-/** @type {(location?: string) => import("./widgets.js").Column<import("./types.js").Order>[]} A packer's location goes along to the order. */
+/**
+ * Returns the columns of the order list. The filter `location` is passed on in the links to the orders.
+ * @type {(location?: string) => import("./widgets.js").Column<import("./types.js").Order>[]}
+ */
 const columnsOf = (location) => [
   ["Order", (order) => [orderLink(order, { location }), h("div", { class: "on-phone muted" }, dateTime(order.time))], "order-name"],
   ["Time", ({ time }) => muted(dateTime(time)), "extra"],
@@ -28,19 +31,31 @@ const columnsOf = (location) => [
 ];
 
 /**
- * The newest order that ends in a short id. There is no index for that, so the scan stops at the first.
+ * Finds the newest order whose id ends in the typed digits. Id suffixes have no index, so the scan stops at the first
+ * match.
  * @type {(query: import("./page-types.js").Query, text: string, signal?: AbortSignal) => ReturnType<typeof getRows>}
  */
 const byShortId = (query, text, signal) => getRows("orders", { order: "newest", ...query, customer: undefined, id_suffix: suffixIn(text), limit: 1 }, signal);
 
-/** @type {(customer: string, signal?: AbortSignal) => Promise<boolean>} Ids and numbers work even while the index of customers does not. */
+/**
+ * Whether any order has this customer. Errors count as no, so that searches by id or number keep working while the
+ * customer index is unavailable.
+ * @type {(customer: string, signal?: AbortSignal) => Promise<boolean>}
+ */
 const isCustomer = (customer, signal = undefined) => getRows("orders", { customer, limit: 1 }, signal).then(({ rows }) => rows.length > 0, () => false);
 
-/** @type {(text: string | undefined, signal: AbortSignal) => Promise<import("./page-types.js").Query>} A customer's orders, or else those with that number. */
+/**
+ * Converts search text to a filter: by customer if that customer has orders, and otherwise by order number.
+ * @type {(text: string | undefined, signal: AbortSignal) => Promise<import("./page-types.js").Query>}
+ */
 const searchFilter = async (text, signal) =>
   (text && !(await isCustomer(text, signal)) && (await byNumber(text, signal).catch(() => null))?.filter) || { customer: text };
 
-/** @type {(filters: Filters) => HTMLElement} Enter opens the order with that number. Unless a customer has that name, an id, idempotency key or tracking number does too. */
+/**
+ * Creates the search box for orders. Enter opens the order with the typed number. Unless the text is a customer's name,
+ * Enter also finds an order by id, idempotency key or tracking number.
+ * @type {(filters: Filters) => HTMLElement}
+ */
 export const orderSearch = (filters) => filters.search(may("read") ? "Search by number or customer" : "Open an order by its id", async (text) => {
   const path = `orders/${encodeURIComponent(text)}`;
   if (!may("read")) return address(path);
@@ -64,9 +79,9 @@ export function ordersPage(page) {
   const { query } = page;
   const selection = async (/** @type {AbortSignal} */ signal) => {
     const { q, reference, shipment_reference, location, item, state, fulfilment, from, to, channel, unmatched } = query;
-    // The store refuses to ask this of shipped orders.
+    // The store rejects the filter `ready` in combination with `fulfilment=shipped`.
     const ready = fulfilment !== "shipped" && query.ready;
-    // What has waited longest is shipped first.
+    // List orders to ship oldest first, so that the order that has waited longest is shipped first.
     const order = fulfilment === "unshipped" || ready ? "oldest" : "newest";
     const found = await searchFilter(q, signal);
     return {

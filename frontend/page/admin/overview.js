@@ -21,7 +21,10 @@ const PERIODS = [["1", "Today"], ["7", "Last 7 days"], ["", "Last 30 days"], ["9
 const ROWS = 8;
 const INTERVAL_MS = 5000;
 
-/** @param {{item_number: number, title?: string, sku?: string, options?: Record<string, string>}} item variants often share their title */
+/**
+ * Shows a link to an item with its SKU, which tells apart variants that share a title.
+ * @param {{item_number: number, title?: string, sku?: string, options?: Record<string, string>}} item
+ */
 const withSku = (item) => [variantLink(item), item.sku && h("div", { class: "hint" }, muted(item.sku))];
 
 /** @param {Page} page */
@@ -30,7 +33,10 @@ function period({ query }) {
   return { from: daysAgo(days - 1), to: daysAgo(0), zone: ZONE, currency: query.currency, channel: query.channel?.toLowerCase() };
 }
 
-/** @type {(page: Page, currency?: string, others?: string[]) => HTMLElement[]} A report never adds two currencies. */
+/**
+ * Links to the period's sales in other currencies, because a sales report covers only one currency.
+ * @type {(page: Page, currency?: string, others?: string[]) => HTMLElement[]}
+ */
 function otherCurrencies({ query }, currency, others) {
   const links = others?.flatMap((code) => [" ", link(`Show ${code}`, "", { ...query, currency: code })]);
   return links ? [h("p", { class: "muted" }, `These are the sales in ${currency ?? "no currency"}. There are others in this period.`, links)] : [];
@@ -89,7 +95,7 @@ const bestSellers = (page) => new Panel(page, async (signal) => {
 
 /** @type {(page: Page) => Panel} */
 const lowItems = (page) => new Panel(page, async (signal) => {
-  // Lists come by number, so sold-out items need a query of their own to come first.
+  // The store lists items by number, so query the sold-out items separately to be able to show them first.
   const lists = await Promise.all([0, lowStock()].map((most) => getRows("items", { max_quantity: most, stock: true, limit: ROWS }, signal)));
   /** @type {import("./types.js").Item[]} */
   const items = [...lists[0].rows, ...lists[1].rows.filter((item) => item.quantity > 0)].sort((a, b) => a.quantity - b.quantity);

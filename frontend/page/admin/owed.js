@@ -1,4 +1,4 @@
-//! Units that are sold and not there, and the orders that wait for them.
+//! Shows owed units, which are sold but missing from the stock, and the orders that wait for them.
 
 import { count, h, many } from "../dom.js";
 import { hasShipments } from "../settings.js";
@@ -16,17 +16,26 @@ import { badge, card, link, muted, table, variantLink } from "./widgets.js";
 const ROWS = 8;
 const INTERVAL_MS = 5000;
 
-/** @type {(error: unknown) => null} For `catch`: the panels beside these report a store that does not answer. */
+/**
+ * A `catch` handler that ignores failed requests, because other panels on the page already report the failure.
+ * @type {(error: unknown) => null}
+ */
 function unlessRefused(error) {
   if (error instanceof Problem) return null;
   throw error;
 }
 
-/** @type {(text: string, item: Item) => HTMLElement} Without shipments, the store cannot tell which orders have left. */
+/**
+ * Links to an item's unshipped orders, or to all its orders if the shop does not record shipments.
+ * @type {(text: string, item: Item) => HTMLElement}
+ */
 export const waitingOrdersLink = (text, { item_number }) =>
   link(text, "orders", { item: `#${item_number}`, fulfilment: hasShipments() && "unshipped" });
 
-/** @type {(page: import("./page-types.js").Page) => HTMLElement} For the overview. It is hidden while nothing is owed. */
+/**
+ * Creates the overview's card of items with owed (sold but missing) units. The card is hidden if there are none.
+ * @type {(page: import("./page-types.js").Page) => HTMLElement}
+ */
 export function owedItems(page) {
   const frame = h("div", { hidden: true });
   const panel = new Panel({ ...page, onState: () => {} }, async (signal) => {
@@ -46,7 +55,10 @@ export function owedItems(page) {
   return frame;
 }
 
-/** @type {(item: Item, signal: AbortSignal) => Promise<HTMLElement | null>} For the page of an item that owes units. */
+/**
+ * Creates the card that lists the orders waiting for an item's owed units, or returns `null` if none are owed.
+ * @type {(item: Item, signal: AbortSignal) => Promise<HTMLElement | null>}
+ */
 export async function waitingOrdersCard(item, signal) {
   if (!item.owed || !may("read")) return null;
   const { item_number } = item;

@@ -1,4 +1,4 @@
-//! A table of products, each of which opens to show its variants.
+//! A table of products, in which each product expands to show its variants.
 
 import { count, h, many, topicName } from "../dom.js";
 import { hasShipments } from "../settings.js";
@@ -13,7 +13,7 @@ import { itemLink, muted, table } from "./widgets.js";
 /** @typedef {import("./products.js").Product} Product */
 /** @typedef {Product & {isVariant?: boolean}} Row */
 
-/** A product is open at first if a filter picks out up to this many of its variants. */
+/** A product starts expanded if a filter matches only some of its variants, and at most this many. */
 const FEW_MATCHES = 3;
 
 /** @type {(product: Product) => string} */
@@ -22,7 +22,10 @@ function variantCount({ variants, matches, isWhole }) {
   return matches.length < variants.length ? `${count(matches.length)} of ${all}` : all;
 }
 
-/** @type {(product: Product) => HTMLElement | string} What the status of the whole product does not tell. */
+/**
+ * Notes how many variants are sold out or hidden, if only some are, which the product's status does not show.
+ * @type {(product: Product) => HTMLElement | string}
+ */
 function exceptions({ variants }) {
   const hidden = variants.filter((item) => item.on_sale === false);
   const soldOut = variants.filter((item) => item.on_sale !== false && item.tracked !== false && item.quantity + item.held === 0);
@@ -42,13 +45,16 @@ const SHELF_COLUMNS = [
   ["To ship", (row) => (row.isWhole ? sumOf(row.variants, "committed") : muted("–")), "number extra"],
 ];
 
-/** @type {(row: Row) => HTMLElement | false} A phone has no room for those columns. */
+/**
+ * Shows the units on the shelf and to ship as one line, for phones, which have no room for those two columns.
+ * @type {(row: Row) => HTMLElement | false}
+ */
 const shelfHint = ({ variants }) => variants.some((item) => !item.parts && item.tracked !== false)
   && h("div", { class: "muted" }, `${sumOf(variants, "on_shelf")} on shelf · ${sumOf(variants, "committed")} to ship`);
 
 /**
  * @param {import("./selection.js").Selection | false} selection
- * @param {string} [handle] of a product that is open at first
+ * @param {string} [handle] the handle of a product to show expanded from the start
  * @returns {(products: Product[]) => HTMLElement}
  */
 export function productTable(selection, handle) {

@@ -1,4 +1,4 @@
-//! Reads pages of products. The store lists items, so the variants of a product may lie on any of its pages.
+//! Reads pages of products. The store lists items, so one product's variants may be spread over several of its pages.
 
 import { findItems, getItems } from "./item-search.js";
 import { PAGE_SIZE } from "./lists.js";
@@ -11,22 +11,27 @@ import { Problem, withQuery } from "./requests.js";
 /**
  * @typedef {object} Product
  * @property {Item[]} variants
- * @property {boolean} isWhole false if it has more variants than were read
+ * @property {boolean} isWhole false if the product has more variants than were read
  * @property {Item[]} matches the variants that match the filters
- * @property {Item} [cover] the first of those, with its attributes
+ * @property {Item} [cover] the first matching variant, with its attributes, for the picture
  */
 
-/** @typedef {{rows: Product[], next: string | null, total?: number}} Products `total` counts items. */
+/**
+ * A page of products. `total` counts items (variants), not products.
+ * @typedef {{rows: Product[], next: string | null, total?: number}} Products
+ */
 
 const MAX_VARIANTS = 3000;
-/** Products that have more variants together are read one by one, so that each gets its share. */
+/** The most variants to read for several products in one request. Above this limit, each product is read separately. */
 const MAX_SHARED_READ = 10_000;
 /** Proxies such as nginx refuse a request line of more than 8 KiB. */
 const MAX_QUERY_BYTES = 6000;
-/** The most items that are read at once to fill a page, and how often. */
+/**
+ * The most items to read in one request while filling a page of products. `MAX_WINDOWS` limits the number of requests.
+ */
 const WINDOW = 1000;
 const MAX_WINDOWS = 4;
-/** Leaves some of the browser's connections to writes. */
+/** The most concurrent reads, which leaves some of the browser's connections free for writes. */
 const PARALLEL_READS = 4;
 
 /** @type {(item: Partial<Item>) => string} */
@@ -39,7 +44,10 @@ function grouped(items) {
   return [...groups.values()];
 }
 
-/** @type {(handles: string[]) => string[][]} As many in each batch as fit in an address. */
+/**
+ * Splits product handles into batches that each fit in one URL.
+ * @type {(handles: string[]) => string[][]}
+ */
 function batches(handles) {
   /** @type {string[][]} */
   const all = [];
@@ -51,15 +59,19 @@ function batches(handles) {
   return all;
 }
 
-/** @type {(error: unknown) => null} For `catch`: servers of 1.2.0 take one product at a time. */
+/**
+ * A `catch` handler that returns `null` if the server is too old: release 1.2.0 accepts only one product per query.
+ * @type {(error: unknown) => null}
+ */
 function unlessTooOld(error) {
   if (error instanceof Problem && ["upgrade-required", "bad-request"].includes(error.code)) return null;
   throw error;
 }
 
 /**
- * The variants of some products that match a query, by handle.
- * @type {(handles: string[], query: Query, signal: AbortSignal) => Promise<Map<string, {rows: Item[], next?: string | null}>>}
+ * Reads the variants that match `query` for each of the products `handles`. The result is keyed by handle.
+ * @type {(handles: string[], query: Query, signal: AbortSignal) => Promise<Map<string, {rows: Item[], next?: string |
+ *   null}>>}
  */
 async function readVariants(handles, query, signal) {
   const read = (/** @type {string[]} */ product, /** @type {number} */ limit) => getItems({ ...query, product, attributes: "false", limit }, signal);
@@ -78,9 +90,9 @@ async function readVariants(handles, query, signal) {
 }
 
 /**
- * Adds the variants that lie outside a page.
+ * Turns a page of items into products, by reading each product's variants that are not on the page.
  * @param {Item[][]} groups the items on the page, by product
- * @param {Query} query that of the page
+ * @param {Query} query the page's query
  * @param {boolean} isOnlyPage
  * @param {AbortSignal} signal
  * @returns {Promise<Product[]>} without the products that began on an earlier page
@@ -96,7 +108,7 @@ async function completed(groups, { after, sort, location, ...filter }, isOnlyPag
     const [{ product }] = seen;
     if (!product || isComplete) return [{ variants: seen, matches: seen, isWhole: true }];
     const { rows: variants, next } = all.get(product) ?? { rows: [], next: null };
-    // Its variants may have changed between the reads.
+    // The product's variants were withdrawn or moved between the two reads.
     if (variants.length === 0) return [];
     const found = isFiltered ? matching.get(product)?.rows : variants;
     const matches = found?.length ? found : seen;
@@ -105,12 +117,15 @@ async function completed(groups, { after, sort, location, ...filter }, isOnlyPag
   });
 }
 
-/** @type {(query: Query, first: Items, most: number, size: number, signal: AbortSignal) => Promise<Items>} The next items, of about `most` products. */
+/**
+ * Reads the next items, covering about `most` products, with at most `size` items.
+ * @type {(query: Query, first: Items, most: number, size: number, signal: AbortSignal) => Promise<Items>}
+ */
 async function readWindow(query, first, most, size, signal) {
   const read = (/** @type {number} */ limit) => findItems({ ...query, attributes: "false", limit }, signal, first);
   const wide = await read(size);
   const surplus = grouped(wide.rows)[most];
-  // Only the store can make the cursor at which the page ends.
+  // If there are too many products, read again with a lower limit, because only the store can create the cursor.
   return surplus ? read(wide.rows.indexOf(surplus[0])) : wide;
 }
 
@@ -136,7 +151,10 @@ async function fillPage(query, first, signal) {
   return { rows, next: page.next, total: first.total };
 }
 
-/** @returns {(query: Query, signal: AbortSignal) => Promise<Products>} It reads the variants again only if the store has changed. */
+/**
+ * Returns a function that reads a page of products, and reuses its previous result if the store has not changed.
+ * @returns {(query: Query, signal: AbortSignal) => Promise<Products>}
+ */
 export function productReader() {
   /** @type {{version: string, page: Products} | undefined} */
   let last;

@@ -1,4 +1,4 @@
-//! The forms that promise units which will arrive, and take a promise back.
+//! The forms that add promised units (expected stock that can be preordered), and that remove promised units.
 
 import { count, many } from "../dom.js";
 import { openForm } from "./dialogs.js";

@@ -1,4 +1,4 @@
-//! What the pages of orders and holds have in common.
+//! Helpers that the pages for orders and for holds share.
 
 import { count, h, isolated } from "../dom.js";
 import { partsOf } from "../sold.js";
@@ -24,14 +24,15 @@ function shippingStatus({ to_ship, fulfilment }) {
 }
 
 /**
- * Leaves out the units that count as shipped only because they need no shipping, such as postage.
- * @type {(order: import("./types.js").Order, units?: import("./types.js").UnitsOfItem[]) => import("./types.js").UnitsOfItem[]}
+ * Filters out the items that need no shipping, such as postage, which the store counts as shipped.
+ * @type {(order: import("./types.js").Order, units?: import("./types.js").UnitsOfItem[]) =>
+ *   import("./types.js").UnitsOfItem[]}
  */
 export const goodsOf = ({ without_shipping }, units = []) =>
   units.filter(({ item_number }) => unitsIn(without_shipping, item_number) === 0);
 
 /**
- * The units that an order lacks at one location, or at all.
+ * Returns the units that an order is waiting for, at the location `only` or at all locations.
  * @param {import("./types.js").Order} order
  * @param {string} [only]
  */
@@ -52,14 +53,23 @@ export const orderStatus = (order, location = undefined) => h("span", { class: "
   Boolean(order.refunded) && [" ", badge("Refund", "warn")],
   orderAlerts(order, location));
 
-/** @type {(lines: import("./types.js").UnitsOfItem[] | undefined, number?: number) => number} Those of one item, or of all. */
+/**
+ * Sums the quantities of `lines`, only for item `number` if it is given.
+ * @type {(lines: import("./types.js").UnitsOfItem[] | undefined, number?: number) => number}
+ */
 export const unitsIn = (lines = [], number = undefined) =>
   lines.reduce((sum, line) => sum + (number === undefined || line.item_number === number ? line.quantity : 0), 0);
 
-/** @type {(id: string) => string} The end of an id, because ids made at about the same time begin alike. */
+/**
+ * Shortens an id to its last eight characters. Ids created at about the same time share their first characters.
+ * @type {(id: string) => string}
+ */
 export const shortId = (id) => `…${id.slice(-8)}`;
 
-/** @type {(order: import("./types.js").Order) => string} The shop's own number, or a channel's. Only an order with neither goes by its id. */
+/**
+ * Returns an order's display name: the shop's or the sales channel's order number, or else the shortened id.
+ * @type {(order: import("./types.js").Order) => string}
+ */
 export const orderName = ({ id, channel, reference, reported }) => (reference?.trim() ? `${reported ? `${channel} ` : ""}${isolated(reference)}` : shortId(id));
 
 /** @type {(order: import("./types.js").Order, query?: import("./page-types.js").Query, section?: string) => HTMLElement} */
@@ -71,8 +81,9 @@ export const customerOf = ({ customer, erased }) => customer ?? muted(erased ? "
 /** @typedef {import("../variants.js").Named & {quantity: number}} NamedUnits */
 
 /**
- * "2 × Shirt and 3 more"
- * @type {(purchase: {lines: NamedUnits[], basket?: NamedUnits[], reported?: import("./types.js").ReportedOrder}) => string}
+ * Summarises the lines of an order or hold, like "2 × Shirt and 3 more".
+ * @type {(purchase: {lines: NamedUnits[], basket?: NamedUnits[], reported?: import("./types.js").ReportedOrder}) =>
+ *   string}
  */
 export function contents({ lines, basket, reported }) {
   const [first, ...others] = basket ?? lines;
@@ -80,17 +91,26 @@ export function contents({ lines, basket, reported }) {
   return `${count(first.quantity)} × ${isolated(fullTitle(first))}${others.length ? ` and ${others.length} more` : ""}`;
 }
 
-/** @type {(line: import("../sold.js").SoldLine) => string} Two lines of a basket can have the same item. */
+/**
+ * Returns a line's title, with the line's id if it has one, because two lines can have the same item.
+ * @type {(line: import("../sold.js").SoldLine) => string}
+ */
 export const lineLabel = (line) => (line.id === undefined ? lineTitle(line) : `${lineTitle(line)}, line ${isolated(line.id)}`);
 
-/** @type {(order: import("./types.js").Order) => number} Older servers do not say it. */
+/**
+ * Returns the value of an order's returns. Older servers omit `returned_total`, so it is then calculated here.
+ * @type {(order: import("./types.js").Order) => number}
+ */
 export const returnedTotal = (order) =>
   order.returned_total ?? pricedLinesOf(order).reduce((sum, line) => sum + line.returned * line.unit_cost, 0);
 
 /** @type {(order: import("./types.js").Order) => number} What the customer has paid and not got back. */
 export const netOf = (order) => order.total - returnedTotal(order) - (order.refunded ?? 0);
 
-/** @type {(order: import("./types.js").Order) => OrderLine[]} One line for each item, to count units only. */
+/**
+ * Merges an order's lines into one line per item. Use the result only for quantities, because prices may differ.
+ * @type {(order: import("./types.js").Order) => OrderLine[]}
+ */
 export function linesOf(order) {
   /** @type {Map<number, OrderLine>} */
   const lines = new Map();
@@ -104,7 +124,8 @@ export function linesOf(order) {
 /** @type {(order: import("./types.js").Order, line: import("../sold.js").SoldLine) => OrderLine[]} */
 const rowsOfLine = (order, line) => partsOf(line).flatMap(({ item_number, returned = 0 }) => {
   const rows = order.lines.filter((row) => row.line === line.id && row.item_number === item_number);
-  // Dearer units come back first. The store goes kit by kit, so only `returned_total` has their exact worth.
+  // Assume that the most expensive units come back first. The store works kit by kit, so only `returned_total` is
+  // exact.
   rows.sort((a, b) => b.unit_cost - a.unit_cost);
   return rows.map((row, index) => ({
     ...row,
@@ -113,7 +134,10 @@ const rowsOfLine = (order, line) => partsOf(line).flatMap(({ item_number, return
   }));
 });
 
-/** @type {(order: import("./types.js").Order) => OrderLine[]} As `linesOf`, with a line for each price of an item. */
+/**
+ * Returns an order's lines with their returned units, with a separate line for each price of an item.
+ * @type {(order: import("./types.js").Order) => OrderLine[]}
+ */
 export function pricedLinesOf(order) {
   if (order.basket) return order.basket.flatMap((line) => rowsOfLine(order, line));
   if (!order.reported) return linesOf(order);
@@ -122,7 +146,8 @@ export function pricedLinesOf(order) {
     const line = quantity > 0 && !unmatched && order.lines.find((one) => one.item_number === item_number);
     if (!line) return [];
     if (order.state !== "cancelled") return [{ ...line, quantity, unit_cost, returned }];
-    // Shipped units stay away, and the channel's line does not know the store's own shipments.
+    // Cancelling does not bring shipped units back. The channel's line lacks shipments that were recorded in the store,
+    // so cap the figure at the units that the order has as returned.
     const ofItem = left.get(line.item_number) ?? 0;
     const back = Math.min(returned + Math.max(quantity - Math.max(shipped, returned), 0), ofItem);
     left.set(line.item_number, ofItem - back);

@@ -22,7 +22,11 @@ const rowsOf = ({ order = "", channel, order_reference, time, lines }, items) =>
   return warningRow([item, " · ", link(`Order ${name}`, `orders/${order}`)], journalWarningText(line), time);
 });
 
-/** @type {(page: import("./page-types.js").Page) => HTMLElement} Hidden until one is read: an older store refuses that. */
+/**
+ * Creates the overview's card of recent warnings. The card is hidden until a warning has been read, because older
+ * stores reject the query.
+ * @type {(page: import("./page-types.js").Page) => HTMLElement}
+ */
 export function recentWarnings(page) {
   const frame = h("div", { hidden: true });
   const list = pagedList({ ...page, onState: () => {} }, {

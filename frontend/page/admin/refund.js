@@ -1,4 +1,4 @@
-//! The form that records money which was paid back without goods.
+//! The form that records a refund: money paid back without a return of goods.
 
 import { isolated } from "../dom.js";
 import { money } from "../settings.js";
@@ -33,7 +33,7 @@ export function refundOrder(order) {
       const path = `/v1/orders/${order.id}`;
       const done = `Recorded a refund of ${format(body.amount)} for order ${orderName(order)}.`;
       const write = { method: "POST", path: `${path}/refunds`, body, done };
-      // The store would take the same refund from two colleagues.
+      // Check for new refunds first, because the store would accept the same refund from two different users.
       return get(path, { read: "linearizable" }).then(({ refunded = 0 }) =>
         (refunded === (order.refunded ?? 0) ? write : invalid(CHANGED)));
     },

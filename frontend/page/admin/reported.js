@@ -1,12 +1,18 @@
-//! What the lines that a channel reports mean for stock and money.
+//! Interprets the order lines that a sales channel has reported, in terms of stock and money.
 
 /** @typedef {import("./types.js").Order} Order */
 /** @typedef {import("./types.js").ReportedLine} ReportedLine */
 
-/** @type {(line: ReportedLine) => boolean} A line without one, such as a tip, can never match an item. */
+/**
+ * Whether a channel's line has an item number, SKU or source id. Other lines, such as a tip, can never match an item.
+ * @type {(line: ReportedLine) => boolean}
+ */
 export const hasIdentifier = ({ item_number, sku, source_id }) => Boolean(item_number || sku || source_id);
 
-/** @type {(order: Order, line: ReportedLine) => boolean} The rule of the store's filter `unmatched`. */
+/**
+ * Whether a channel's line should move stock but matches no item. The store's filter `unmatched` uses the same rule.
+ * @type {(order: Order, line: ReportedLine) => boolean}
+ */
 export function awaitsItem({ state }, line) {
   const { quantity, shipped, returned, taken_back = 0 } = line;
   const movesStock = shipped > returned || (state !== "cancelled" && (quantity > returned || taken_back > 0));
@@ -16,11 +22,17 @@ export function awaitsItem({ state }, line) {
 /** @type {(order: Order) => boolean} */
 export const awaitsItems = (order) => Boolean(order.reported?.lines.some((line) => awaitsItem(order, line)));
 
-/** @type {(line: ReportedLine) => number | undefined} Before the order's discount, and never negative. */
+/**
+ * Returns the amount of a channel's line before the order's discount, if known. The amount is never negative.
+ * @type {(line: ReportedLine) => number | undefined}
+ */
 export const amountOf = ({ total, unit_cost, quantity, taken_back }) =>
   total ?? (unit_cost === undefined ? undefined : unit_cost * (taken_back ?? quantity));
 
-/** @type {(order: Order) => ReportedLine[]} Those that have brought units of another sale back into stock. */
+/**
+ * Returns the lines of a channel's order that put units from a different sale back into stock.
+ * @type {(order: Order) => ReportedLine[]}
+ */
 export const takenBackLines = ({ reported, state }) =>
   (reported?.lines ?? []).filter((line) => line.taken_back && !line.unmatched && state !== "cancelled");
 

@@ -1,13 +1,16 @@
-//! Reads from the store, and explains its refusals.
+//! Reads from the store, and turns its error responses into messages for the user.
 
 import { ask } from "../api.js";
 
 /** @typedef {import("./page-types.js").Query} Query */
 
-/** Behind a load balancer, another front end may lack a write for a moment. */
+/**
+ * How long reads demand the revision of this tab's last write. Behind a load balancer, another front end may lag
+ * briefly.
+ */
 const READ_OWN_WRITE_MS = 5000;
 const MAX_PAGE = 1000;
-/** A token's rate is per second. */
+/** The pause after a rate-limit error. A token's rate limit is counted per second. */
 const RATE_PAUSE_MS = 1000;
 const RATE_RETRIES = 5;
 let lastWrite = { revision: 0, at: 0 };
@@ -30,7 +33,7 @@ const MESSAGES = {
 
 /** A failed request, with a message for the user. */
 export class Problem extends Error {
-  /** @param {{status: number, data: any} | null} answer `null` if there was none */
+  /** @param {{status: number, data: any} | null} answer the response, or `null` if none arrived */
   constructor(answer) {
     super();
     this.status = answer?.status ?? 0;
@@ -54,14 +57,14 @@ export function withQuery(path, query) {
   return pairs.length ? `${path}?${new URLSearchParams(pairs.flatMap(([name, value]) => [value].flat().map((one) => [name, String(one)])))}` : path;
 }
 
-/** @param {number} revision of a write that the next reads must show */
+/** @param {number} revision the revision of a write that the next reads must include */
 export function readFrom(revision) {
   lastWrite = { revision, at: performance.now() };
 }
 
 /**
- * Throws a `Problem` unless the status is 200. A request beyond the token's rate is repeated here: a page that began all its
- * reads again would exceed the rate again.
+ * Sends a GET request, and throws a `Problem` unless the status is 200. A rate-limited request is retried here, because
+ * a page that restarted all its reads would exceed the limit again.
  * @type {(path: string, query?: Query, signal?: AbortSignal) => Promise<any>}
  */
 export async function get(path, query = {}, signal = undefined) {
@@ -80,7 +83,7 @@ export async function get(path, query = {}, signal = undefined) {
 export function getLatestStock(number, signal = undefined) {
   const path = `/v1/items/${number}/stock`;
   return get(path, { read: "linearizable" }, signal).catch((error) => {
-    // Front ends up to 1.3.0 refuse the parameter, and always read the latest stock.
+    // Front ends up to release 1.3.0 reject the parameter `read` on this route, and always return the latest stock.
     if (error instanceof Problem && error.status === 400) return get(path, {}, signal);
     throw error;
   });
@@ -93,7 +96,8 @@ export function unlessMissing(error) {
 }
 
 /**
- * Reads up to `limit` rows. The store bounds each scan, so a filtered page may be short or empty and still go on.
+ * Reads up to `limit` rows, following the cursor as needed. The store limits how much it scans per request, so a
+ * filtered page may be short or empty although more rows follow.
  * @param {"items" | "orders" | "holds" | "journal"} list
  * @param {Query & {limit: number}} query
  * @param {AbortSignal} [signal]

@@ -1,4 +1,5 @@
-//! Erasure by age. It has its own form, because each save starts a run, and must show first what that erases.
+//! The settings for erasing personal data from old orders. They have their own form, because saving starts an erasure,
+//! so the user must first see how many orders it affects.
 
 import { count, h, many, setText } from "../dom.js";
 import { may } from "./access.js";
@@ -17,7 +18,11 @@ const MAX_DAYS = 36_500;
 const DAY_MS = 86_400_000;
 const CLOCKS_DIFFER = "Nothing was changed. The store’s clock is more than a day ahead of this device’s, so orders could be erased too early. Have both checked.";
 
-/** @type {(days: number, preview: Preview) => boolean} Saving makes the store trust its clock. */
+/**
+ * Whether the store's clock is more than a day ahead of the browser's, which would erase orders too early. Saving the
+ * setting makes the store trust its clock.
+ * @type {(days: number, preview: Preview) => boolean}
+ */
 const isStoreAhead = (days, { before }) => Date.parse(before) > Math.max(0, Date.now() - (days - 1) * DAY_MS);
 
 /** @type {(days: number, preview: Preview) => void} */

@@ -1,4 +1,4 @@
-//! The fields that say what comes back of an order: units of a line, whole kits, or single parts.
+//! The form fields for choosing what is returned from an order: units of a line, whole kits, or single parts of kits.
 
 import { count, h, isolated, many } from "../dom.js";
 import { money } from "../settings.js";
@@ -23,7 +23,7 @@ function kitChooser(line, name, whole) {
     h("summary", {}, `Single parts of ${isolated(line.title)}`),
     h("div", { class: "stack" }, fields.map(({ element }) => element)));
   const read = () => {
-    // A field cannot show its error while it is folded away.
+    // Expand the section, because a collapsed field cannot show its validation error.
     details.open ||= fields.some((field) => field.isChanged());
     const kits = whole.read() ?? 0;
     const singles = parts.map((part, index) => {
@@ -47,12 +47,15 @@ function hintFor(line, currency) {
   return `${most}. Sold as ${count(line.quantity)} for ${money(line.total, currency)}.`;
 }
 
-/** @type {(order: import("./types.js").Order) => Chooser[]} One for each line of which something is left. */
+/**
+ * Returns the form fields for a return: one group for each order line that has units left to return.
+ * @type {(order: import("./types.js").Order) => Chooser[]}
+ */
 export function returnChoosers(order) {
   const lines = soldLines(order);
   const open = lines.filter((line) => partsOf(line).some((part) => keptOfPart(line, part) > 0));
   return open.map((line) => {
-    // An id can be any text, so a field goes by its line's position.
+    // Name the field after the line's position, because a line's id can be any text.
     const name = order.basket ? `line-${lines.indexOf(line) + 1}` : `item-${line.item_number}`;
     const value = open.length === 1 && !line.parts ? 1 : 0;
     const field = unitsField(name, lineLabel(line), { value, max: keptOf(line), hint: hintFor(line, order.currency) });

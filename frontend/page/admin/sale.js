@@ -1,4 +1,4 @@
-//! An item's limited sale: its opening, its limit, and how far its waiting list has come.
+//! Shows an item's limited sale: its opening time, its limit per customer, and the progress of its waiting list.
 
 import { count } from "../dom.js";
 import { may } from "./access.js";

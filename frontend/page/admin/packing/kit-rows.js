@@ -1,7 +1,6 @@
-//! Sorts the units of a parcel under the kits that they were sold in.
-//!
-//! Shipments count by item, so the store does not know which line's can has left. One parcel after another gets
-//! complete kits first, then loose units, and then what there is of the other kits.
+//! Groups the units of a parcel under the kits that they were sold in. Shipments are recorded per item, so the store
+//! does not know which order line a shipped unit belongs to. Each parcel in turn is assigned complete kits first, then
+//! loose units, and then incomplete kits.
 
 import { count, h } from "../../dom.js";
 import { keptOfPart, partsOf } from "../../sold.js";
@@ -12,11 +11,20 @@ import { byItem, dueAt, sourcesOf, without } from "./parcels.js";
 /** @typedef {import("../types.js").Order} Order */
 /** @typedef {import("../types.js").UnitsOfItem} Units */
 /** @typedef {import("../../sold.js").SoldLine} SoldLine */
-/** @typedef {{item_number: number, each: number, left: number}} Need `each`: units in one kit */
+/**
+ * The units of one item that an order line still needs. `each` is the number of units in one kit.
+ * @typedef {{item_number: number, each: number, left: number}} Need
+ */
 /** @typedef {{line: SoldLine, needs: Need[]}} OpenLine */
-/** @typedef {{line: SoldLine, complete: number, parts: Units[]}} Kit `complete` is 0 if parts are missing */
+/**
+ * The units of one kit line in a parcel. `complete` is the number of whole kits, or 0 if parts are missing.
+ * @typedef {{line: SoldLine, complete: number, parts: Units[]}} Kit
+ */
 
-/** @type {(order: Order) => OpenLine[]} Without the parts that need no shipping. */
+/**
+ * Returns the units that each line of the order needs shipped, omitting parts that need no shipping.
+ * @type {(order: Order) => OpenLine[]}
+ */
 function openLines(order) {
   const { basket = [], fulfilment, to_ship = [] } = order;
   const shipped = goodsOf(order, order.shipped);
@@ -29,7 +37,10 @@ function openLines(order) {
   }));
 }
 
-/** @type {(lines: OpenLine[], units: Units[]) => Kit[]} Lowers what the lines still need. */
+/**
+ * Assigns a parcel's units to order lines, and returns the kits among them. Reduces the lines' `left` in place.
+ * @type {(lines: OpenLine[], units: Units[]) => Kit[]}
+ */
 function allot(lines, units) {
   const pool = new Map(byItem(units).map(({ item_number, quantity }) => [item_number, quantity]));
   const inPool = (/** @type {Need} */ need) => pool.get(need.item_number) ?? 0;
@@ -58,7 +69,10 @@ function allot(lines, units) {
   }).filter(({ parts }) => parts.length > 0);
 }
 
-/** @type {(order: Order, units: Units[], earlier: Units[][]) => Kit[]} `earlier`: the parcels before this one */
+/**
+ * Returns the kits in a parcel of `units`. `earlier` are the contents of the order's previous parcels.
+ * @type {(order: Order, units: Units[], earlier: Units[][]) => Kit[]}
+ */
 export function kitsIn(order, units, earlier) {
   const lines = openLines(order);
   earlier.forEach((parcel) => allot(lines, parcel));
@@ -66,7 +80,8 @@ export function kitsIn(order, units, earlier) {
 }
 
 /**
- * The units that go before those to ship at a location: what has left for good, and what earlier locations ship.
+ * Returns the contents of the parcels that precede the parcel from `location`: first the units already shipped and not
+ * returned, then the units due from each earlier location.
  * @type {(order: Order, location?: string) => Units[][]}
  */
 export function parcelsBefore(order, location = undefined) {
@@ -75,7 +90,10 @@ export function parcelsBefore(order, location = undefined) {
   return [gone, ...sources.slice(0, location ? sources.indexOf(location) : 0).map((code) => dueAt(order, code))];
 }
 
-/** @typedef {Units & {heads?: Kit, partOf?: Kit}} Row A kit's heading has no units. */
+/**
+ * A row of a parcel's table: the heading of a kit (`heads`, with quantity 0), a kit's part (`partOf`), or loose units.
+ * @typedef {Units & {heads?: Kit, partOf?: Kit}} Row
+ */
 
 /** @type {(kit: Kit) => Row[]} */
 export const rowsOfKit = (kit) => [
@@ -83,12 +101,18 @@ export const rowsOfKit = (kit) => [
   ...kit.parts.map((part) => ({ ...part, partOf: kit })),
 ];
 
-/** @type {(order: Order, units: Units[], earlier: Units[][]) => Row[]} Kits with their parts, then loose units. */
+/**
+ * Returns the table rows for a parcel: each kit followed by its parts, and then the loose units.
+ * @type {(order: Order, units: Units[], earlier: Units[][]) => Row[]}
+ */
 export function rowsUnderKits(order, units, earlier) {
   const rows = kitsIn(order, units, earlier).flatMap(rowsOfKit);
   return [...rows, ...without(units, rows)];
 }
 
-/** @type {(kit: Kit) => HTMLElement} Its number stays out of the column of units, which people add up. */
+/**
+ * Shows a kit's heading. The number of kits is in the text, not in the column of units, which people add up.
+ * @type {(kit: Kit) => HTMLElement}
+ */
 export const kitHeading = ({ line, complete }) =>
   h("b", {}, complete ? `${count(complete)} × ` : "Part of ", h("bdi", {}, fullTitle(line)));

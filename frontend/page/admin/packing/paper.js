@@ -8,7 +8,10 @@ import { kitHeading } from "./kit-rows.js";
 
 /** @typedef {import("../page-types.js").Child} Child */
 
-/** @type {(line: import("../../variants.js").Named) => Child[]} The title, and below it the options. */
+/**
+ * Shows an item's title, with its options below.
+ * @type {(line: import("../../variants.js").Named) => Child[]}
+ */
 export const itemCell = (line) => [
   h("bdi", {}, productTitle(line)),
   line.options && h("div", { class: "options" }, Object.entries(line.options).flatMap(([name, value], index) => [index > 0 && " · ", h("bdi", {}, `${name}: `, h("bdi", {}, value))])),
@@ -23,11 +26,14 @@ export const UNIT_COLUMNS = [
   ["Units", ({ heads, quantity }) => !heads && count(quantity), "number"],
 ];
 
-/** @type {() => HTMLElement} For a pen. */
+/**
+ * Creates an empty box to be ticked with a pen on the printout.
+ * @type {() => HTMLElement}
+ */
 export const tickBox = () => h("span", { class: "tick" });
 
 /**
- * Unlike the admin's other tables it never scrolls or hides a column, because paper cannot.
+ * Creates a table for printing. Unlike the admin's other tables, this table never scrolls or hides a column.
  * @template T
  * @param {string} title repeated on each page that the table runs over
  * @param {import("../widgets.js").Column<T>[]} columns
@@ -41,7 +47,8 @@ export const paperTable = (title, columns, rows) => rows.length > 0 && h("table"
   h("tbody", {}, rows.map((row) => h("tr", {}, columns.map(([, cell, style]) => h("td", { class: style }, cell(row)))))));
 
 /**
- * A page of sheets. It is read once and not kept current, so that what is printed is what was checked.
+ * Creates a page of printable sheets. The data is loaded once and never refreshed, so that the printout matches what
+ * the user has checked.
  * @param {import("../page-types.js").Page} page
  * @param {string} title
  * @param {HTMLElement} back

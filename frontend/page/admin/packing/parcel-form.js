@@ -1,4 +1,4 @@
-//! One order as the packer sees it: its note, and the units that go into the parcel. It never changes by itself.
+//! The packing form for one order: the order's note, and the units for the parcel. The form never refreshes itself.
 
 import { count, h, isolated, setAttr, setText } from "../../dom.js";
 import { fullTitle } from "../../variants.js";
@@ -18,16 +18,17 @@ import { guardQuantity } from "./tracking.js";
 /** @typedef {import("./kit-rows.js").Row & {input?: HTMLInputElement, missing?: number, tally?: HTMLElement}} Row */
 
 export class ParcelForm {
-  /** Whether the packer has scanned this order's number, and so has it in hand. */
+  /** Whether the packer has scanned this order's packing slip. If so, scanning a label ships the order at once. */
   isInHand = false;
-  /** Whether a shipment of it was sent, and its answer lost. */
+  /** Whether a shipment request for this order was sent and got no response. */
   isUnconfirmed = false;
   /** @type {Row[]} */
   #rows = [];
 
   /**
    * @param {import("../types.js").Order} order
-   * @param {string | undefined} chosen the location whose part is packed. A split order has no default
+   * @param {string | undefined} chosen the location that is packing. There is no default if the order ships from
+   *   several locations
    * @param {object} context
    * @param {import("../types.js").Item[]} context.items
    * @param {import("../types.js").Location[]} context.locations
@@ -96,7 +97,7 @@ export class ParcelForm {
     ], this.#rows, (_, index) => index);
   }
 
-  /** Shows the scanned units in their rows. An item's earlier row fills up first. */
+  /** Shows the scanned units in the table. If an item has several rows, the earlier rows are filled first. */
   drawTicks() {
     let left = this.ticks.units;
     const isChecking = left.length > 0;
@@ -110,7 +111,10 @@ export class ParcelForm {
     }
   }
 
-  /** @returns {Units[]} The units in the fields. Throws `Invalid`. */
+  /**
+   * Reads the units that the packer has entered. Throws `Invalid` for an invalid quantity.
+   * @returns {Units[]}
+   */
   entered() {
     return byItem(this.#rows.map(({ item_number, quantity, input }) => {
       const units = parseAmount(input?.value.trim() || "0", 0);
@@ -119,7 +123,10 @@ export class ParcelForm {
     }).filter(({ quantity }) => quantity > 0));
   }
 
-  /** @returns {import("./parcels.js").Parcel} Throws `Invalid` unless the form describes one. */
+  /**
+   * Reads the parcel from the form. Throws `Invalid` if no location is chosen or the parcel is empty.
+   * @returns {import("./parcels.js").Parcel}
+   */
   read() {
     const { order, location } = this;
     if (!location) invalid(this.hasUnits ? "Choose which location’s part you pack." : "This order has nothing to ship here. Go on to the next one.");

@@ -13,14 +13,21 @@ import { describeScope, itemsOf, oldestToShip, scopeOf, withRetries, withUnmatch
 
 /** @typedef {import("../types.js").Order} Order */
 /** @typedef {{order: Order, quantity: number, missing?: number}} Need */
-/** @typedef {import("../../variants.js").Named & {location?: string, quantity: number, missing?: number, shortage?: string, needs: Need[]}} Pick `quantity` is what the shelf has of it. */
+/**
+ * A row of the pick list. `quantity` counts only the units that are on the shelf.
+ * @typedef {import("../../variants.js").Named & {location?: string, quantity: number, missing?: number, shortage?:
+ *   string, needs: Need[]}} Pick
+ */
 
 const MAX_ORDERS = 5000;
-/** A row with more orders may run over to the next page. */
+/** A pick-list row that lists more orders than this number may be split across printed pages. */
 const MAX_UNBROKEN_NEEDS = 50;
 const { compare } = new Intl.Collator("en", { numeric: true });
 
-/** @type {(orders: Order[], shelves: Shelves, only?: string) => Pick[]} By SKU, which often follows the shelves. */
+/**
+ * Sums the units to pick per item and location. The result is sorted by SKU, which often matches the shelves' order.
+ * @type {(orders: Order[], shelves: Shelves, only?: string) => Pick[]}
+ */
 function picksOf(orders, shelves, only) {
   /** @type {Map<string, Pick & {missing: number}>} */
   const picks = new Map();
@@ -28,7 +35,7 @@ function picksOf(orders, shelves, only) {
     for (const location of sourcesOf(order, only)) {
       const parcel = shelves.pack(order, location);
       for (const { item_number, quantity } of dueAt(order, location)) {
-        // The shelf has today's name and SKU. Only a withdrawn item goes by those in the order.
+        // Prefer the item's current title and SKU, which match the shelf. Use the order's only for a withdrawn item.
         const { title, sku, options } = shelves.items.get(item_number) ?? lineOf(order, item_number);
         const key = `${item_number} ${location}`;
         const pick = picks.get(key) ?? { title, sku, options, location, quantity: 0, missing: 0, needs: [] };
@@ -51,7 +58,8 @@ function kitRowsAt(orders, shelves, location) {
   for (const order of orders.filter(({ basket }) => basket)) {
     const units = without(dueAt(order, location), waitingAt(order, location));
     for (const kit of kitsIn(order, units, parcelsBefore(order, location))) {
-      // Orders keep the parts that they were sold with, so one kit can have several recipes.
+      // Orders keep the parts that a kit had at the time of sale, so group kits by their parts as well as by their
+      // item.
       const recipe = kit.parts.map(({ item_number, quantity }) => [item_number, quantity / kit.complete]);
       const key = kit.complete ? JSON.stringify([kit.line.item_number, recipe]) : sums.size;
       const earlier = sums.get(key)?.kit;

@@ -10,12 +10,15 @@ import { dueAt, unmatchedOf } from "./parcels.js";
 
 /** @typedef {import("../types.js").Order} Order */
 /** @typedef {import("../page-types.js").Query} Query */
-/** @typedef {{location?: string, channel?: string, item?: string, ready?: string}} Scope All packing pages keep it. */
+/**
+ * The filters on the orders to ship, which are carried along between all packing pages.
+ * @typedef {{location?: string, channel?: string, item?: string, ready?: string}} Scope
+ */
 
 const PAGE_SIZE = 1000;
-/** Keeps the address short enough for any proxy. */
+/** Limits the item numbers per request, so that the URL is short enough for any proxy. */
 const ITEMS_PER_REQUEST = 200;
-/** Enough to outlast a change of leader. */
+/** Enough retries to outlast a leader election in the store. */
 const RETRIES = 3;
 
 /** @type {<T>(read: () => Promise<T>) => Promise<T>} */
@@ -24,7 +27,10 @@ export const withRetries = (read) => retrying(RETRIES, read);
 /** @type {(query: Record<string, string>) => Scope} */
 export const scopeOf = ({ location, channel, item, ready }) => ({ location, channel, item, ready });
 
-/** @type {(scope: Scope, locations: import("../types.js").Location[]) => string} " at North of the channel etsy" */
+/**
+ * Describes the packing filters as the end of a sentence, like " at North in the channel etsy".
+ * @type {(scope: Scope, locations: import("../types.js").Location[]) => string}
+ */
 export const describeScope = ({ location, channel, item, ready }, locations) => [
   location && ` at ${isolated(locationName(locations, location))}`,
   channel && ` in the channel ${isolated(channel)}`,
@@ -46,7 +52,7 @@ export async function oldestToShip(scope, most, signal) {
   /** @type {string | null} */
   let after = null;
   do {
-    // A cursor does not prove that another order follows, so one more is read.
+    // Read one order more than needed, because a cursor does not prove that more orders exist.
     /** @type {Query & {limit: number}} */
     const query = { ...filter, after, limit: Math.min(PAGE_SIZE, most + 1 - orders.length) };
     const { rows, next } = await withRetries(() => getRows("orders", query, signal));
@@ -56,21 +62,32 @@ export async function oldestToShip(scope, most, signal) {
   return { orders: orders.slice(0, most), hasMore: orders.length > most };
 }
 
-/** @type {typeof oldestToShip} Without those that wait, unless the scope asks for them or the store cannot tell. */
+/**
+ * Reads the oldest orders that are ready to pack. Orders that wait for stock are included only if `scope` asks for
+ * them, or if the store is too old to filter them out.
+ * @type {typeof oldestToShip}
+ */
 export async function oldestToPack(scope, most, signal) {
   const ready = scope.ready || "true";
   const found = await oldestToShip({ ...scope, ready }, most, signal).catch(unlessReadyIsUnknown);
   return found ?? oldestToShip({ ...scope, ready: undefined }, most, signal);
 }
 
-/** @type {(scope: Scope, signal: AbortSignal) => Promise<boolean>} Whether `oldestToPack` leaves out any. */
+/**
+ * Whether `oldestToPack` leaves out any orders because they wait for stock.
+ * @type {(scope: Scope, signal: AbortSignal) => Promise<boolean>}
+ */
 export async function skipsWaiting(scope, signal) {
   if (scope.ready === "false") return false;
   const found = await oldestToShip({ ...scope, ready: "false" }, 1, signal).catch(unlessReadyIsUnknown);
   return Boolean(found?.orders.length);
 }
 
-/** @type {(scope: Scope, signal: AbortSignal) => Promise<Order[]>} The latest orders with a line that has no item. Such a line is at no location, and never to ship. */
+/**
+ * Reads the latest orders with a line that matches no item. These lines have no location, and the store never lists
+ * them as units to ship.
+ * @type {(scope: Scope, signal: AbortSignal) => Promise<Order[]>}
+ */
 export async function withUnmatchedLines({ channel, item }, signal) {
   if (item) return [];
   const query = { unmatched: true, channel: channel?.toLowerCase(), order: "newest", limit: PAGE_SIZE };
@@ -78,7 +95,10 @@ export async function withUnmatchedLines({ channel, item }, signal) {
   return rows.filter((order) => unmatchedOf(order).length > 0).reverse();
 }
 
-/** @type {(orders: Order[], signal: AbortSignal) => Promise<import("../types.js").Item[]>} Those that are left to ship. */
+/**
+ * Reads the items, with their stock, that the orders still have to ship.
+ * @type {(orders: Order[], signal: AbortSignal) => Promise<import("../types.js").Item[]>}
+ */
 export async function itemsOf(orders, signal) {
   const all = [...new Set(orders.flatMap((order) => dueAt(order).map(({ item_number }) => item_number)))];
   const items = [];

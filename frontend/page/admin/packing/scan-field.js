@@ -1,9 +1,13 @@
-//! The packing screen's one text field. It is never replaced or disabled, so it takes every key while the store is slow.
+//! The packing screen's field for scanned codes. It is never replaced or disabled, so no key is lost while the store is
+//! slow.
 
 import { h } from "../../dom.js";
 import { typeToTracking } from "./tracking.js";
 
-/** Some scanners end a code with two Enters, or with Tab and Enter. A person's second key comes later. */
+/**
+ * An Enter within this time of the previous key comes from the scanner, not from a person. Some scanners end a code
+ * with two Enters, or with Tab and Enter.
+ */
 const SUFFIX_MS = 120;
 
 export class ScanField {
@@ -12,14 +16,14 @@ export class ScanField {
     id: "field-reference", name: "reference", dir: "auto", maxlength: 255, autocomplete: "off", autocapitalize: "off", spellcheck: "false",
     "aria-describedby": "field-reference-note", oninput: () => (this.#isTyping = true),
   });
-  /** Whether the field has text that no Enter has ended yet. */
+  /** Whether the field contains a code that has not been completed with Enter yet. */
   #isTyping = false;
   #lastKey = -Infinity;
 
   /**
    * @param {AbortSignal} signal
-   * @param {(code: string) => void} onCode a code has ended
-   * @param {() => void} onEnter a person has pressed Enter by itself
+   * @param {(code: string) => void} onCode called with each completed code
+   * @param {() => void} onEnter called when a person presses Enter without having typed a code
    */
   constructor(signal, onCode, onEnter) {
     this.onCode = onCode;
@@ -36,7 +40,11 @@ export class ScanField {
     }, { signal });
   }
 
-  /** @returns {boolean} Hands over what was typed, and says whether there was any. It stays selected, so that the next scan replaces it. */
+  /**
+   * Passes any pending text to `onCode`, and returns whether there was any. The text stays selected, so that the next
+   * scan replaces it.
+   * @returns {boolean}
+   */
   endCode() {
     const wasTyping = this.#isTyping;
     this.#isTyping = false;
@@ -45,7 +53,10 @@ export class ScanField {
     return wasTyping;
   }
 
-  /** @param {string} text shown unless the next code is arriving */
+  /**
+   * Puts `text` in the field, unless a code is being typed or scanned.
+   * @param {string} text
+   */
   show(text) {
     if (this.#isTyping) return;
     this.input.value = text;

@@ -1,4 +1,4 @@
-//! Tells what a packer has scanned: an order, an item, a label that is used already, or a new label.
+//! Identifies a code that a packer has scanned: an order, an item, a used shipping label, or a new shipping label.
 
 import { byNumber, noneIfTooOld, suffixIn } from "../order-numbers.js";
 import { orderName } from "../purchases.js";
@@ -16,14 +16,16 @@ async function ordersWith(code, signal) {
   if (byId) return [byId];
   const rows = (await byNumber(code, signal))?.rows ?? [];
   if (!rows.length && suffixIn(code)) return (await getRows("orders", { fulfilment: "unshipped", id_suffix: suffixIn(code), limit: 2 }, signal).catch(noneIfTooOld)).rows;
-  // The shop's own "1042" is not "etsy 1042".
+  // Prefer exact matches, so that "1042" finds the shop's own order and not "etsy 1042".
   const exact = rows.filter((order) => orderName(order) === code);
   return exact.length ? exact : rows;
 }
 
 /**
- * All three lists are empty for a new label.
- * @type {(code: string, signal: AbortSignal) => Promise<{orders: Order[], items: import("../types.js").Item[], labelled: Order[]}>}
+ * Looks up a scanned code as an order number, an item code and a used tracking number. For a new shipping label, all
+ * three lists are empty.
+ * @type {(code: string, signal: AbortSignal) => Promise<{orders: Order[], items: import("../types.js").Item[],
+ *   labelled: Order[]}>}
  */
 export async function identify(code, signal) {
   const [orders, { items }, { rows: labelled }] = await Promise.all([

@@ -18,15 +18,18 @@ import { describeScope, itemsOf, oldestToShip, scopeOf, withRetries } from "./qu
 /** @typedef {import("../types.js").UnitsOfItem} Units */
 /** @typedef {import("./parcels.js").Parcel} Parcel */
 
-/** A ream of paper. */
+/** The most orders to print slips for at once: about one ream of paper. */
 const MAX_ORDERS = 500;
 const MAX_WIDE_CODE = 12;
 
-/** @type {(order: Order) => SVGElement} Its name, or its id if Code 128 lacks a character or the sheet is too narrow. */
+/**
+ * Draws a barcode of the order's number. Uses the order's id if the number is too long or Code 128 cannot encode it.
+ * @type {(order: Order) => SVGElement}
+ */
 function orderBarcode(order) {
   const text = /^[!-~]([ -~]{0,34}[!-~])?$/.test(orderName(order)) ? orderName(order) : order.id;
   const code = /** @type {SVGSVGElement} */ (barcode(text));
-  // A bar of one CSS pixel is 0.26 mm on paper. Short codes have room for twice that, which suits coarse printers.
+  // One CSS pixel prints as 0.26 mm. Short codes have room for bars twice as wide, which suits low-resolution printers.
   code.style.width = `${code.viewBox.baseVal.width * (text.length > MAX_WIDE_CODE ? 1 : 2)}px`;
   return code;
 }
@@ -60,13 +63,20 @@ export function slip({ order, location, lines, shipment }, locations) {
     order.note && h("div", { class: "note" }, h("h3", {}, "Note"), h("p", { dir: "auto" }, order.note)));
 }
 
-/** @type {(orders: Order[], only: string | undefined, signal: AbortSignal) => Promise<Parcel[]>} The oldest orders get the units that are there. */
+/**
+ * Plans the parcels for `orders`, oldest first, so that the oldest orders get the units that are on the shelf.
+ * @type {(orders: Order[], only: string | undefined, signal: AbortSignal) => Promise<Parcel[]>}
+ */
 async function parcelsToShip(orders, only, signal) {
   const shelves = new Shelves(await itemsOf(orders, signal));
   return orders.flatMap((order) => sourcesOf(order, only).map((location) => shelves.pack(order, location)));
 }
 
-/** @type {(order: Order, query: Record<string, string>, signal: AbortSignal) => Promise<Parcel[]>} Those to ship, or else those that have left. */
+/**
+ * Returns the order's parcels that are still to ship or, if there are none, its shipped parcels. `query.shipment`
+ * selects one shipped parcel.
+ * @type {(order: Order, query: Record<string, string>, signal: AbortSignal) => Promise<Parcel[]>}
+ */
 async function parcelsOf(order, query, signal) {
   if (order.to_ship?.length && !query.shipment) return parcelsToShip([order], query.location, signal);
   if (order.state === "cancelled" || order.state === "returned") return [];
@@ -79,7 +89,10 @@ async function parcelsOf(order, query, signal) {
 /** @type {(parcel: Parcel) => boolean} */
 const hasContent = ({ order, lines }) => lines.length > 0 || (order.lines.length === 0 && unmatchedOf(order).length > 0);
 
-/** @type {(page: import("../page-types.js").Page) => import("../page-types.js").Child[]} Those of `order`, or of all orders to ship. */
+/**
+ * The page of packing slips for the order in the query's `order`, or else for all orders to ship.
+ * @type {(page: import("../page-types.js").Page) => import("../page-types.js").Child[]}
+ */
 export function slipsPage(page) {
   const { query, signal } = page;
   const scope = scopeOf(query);

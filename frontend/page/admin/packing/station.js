@@ -1,8 +1,7 @@
-//! The packing screen: one order after another, by scanner or keyboard.
-//!
-//! Scans and presses are carried out in turn, so none is lost while the store is slow. Each remembers the form that was on the
-//! screen when it was made, and can ship only that one. A label by itself ships nothing: it needs the order's number before
-//! it, or Enter after it.
+//! The packing screen, where a packer ships one order after another with a scanner or the keyboard. Scans and key
+//! presses are queued and handled in order, so none is lost while the store is slow. Each queued input records the form
+//! that was on the screen at the time, and can ship only that form. Scanning a shipping label ships the order only if
+//! the order's number was scanned before, or if Enter is pressed afterwards.
 
 import { count, h, many, setAttr, setText } from "../../dom.js";
 import { fullTitle } from "../../variants.js";
@@ -26,7 +25,10 @@ import { slip } from "./slips.js";
 /** @typedef {import("../types.js").Order} Order */
 /** @typedef {import("../page-types.js").Child} Child */
 /** @typedef {import("./parcels.js").Parcel} Parcel */
-/** @typedef {{form: ParcelForm | null, parcel: Parcel | Invalid}} Screen What the packer saw when they scanned or pressed. */
+/**
+ * The form and its parcel at the moment when the packer scanned a code or pressed a key.
+ * @typedef {{form: ParcelForm | null, parcel: Parcel | Invalid}} Screen
+ */
 
 const WATCH_INTERVAL_MS = 4000;
 const HINT = "Scan the label, then press Enter. If you scan the packing slip first, the label alone ships the order. To check the parcel, scan each unit before the label.";
@@ -38,9 +40,14 @@ export class Station {
   #locations = [];
   /** The tracking number that the next shipment gets. */
   #label = "";
-  /** Whether the last code was no label, so that an Enter which was meant for it ships nothing. */
+  /**
+   * Whether the last scanned code was not accepted as a shipping label. If so, the Enter that follows must not ship.
+   */
   #wasRefused = false;
-  /** @type {Set<string>} The orders that were skipped or shipped in part, which "next" does not return to. */
+  /**
+   * The ids of the orders that were skipped or partly shipped, which "next" leaves out.
+   * @type {Set<string>}
+   */
   #passed = new Set();
   #shipped = 0;
   #steps = Promise.resolve();
@@ -62,14 +69,14 @@ export class Station {
 
   /**
    * @param {import("../page-types.js").Page} page
-   * @param {string} id that of an order, or "next"
+   * @param {string} id an order's id, or "next" for the oldest order to pack
    */
   constructor(page, id) {
     this.page = page;
     this.scope = scopeOf(page.query);
     this.#field = new ScanField(page.signal, (code) => this.#scan(code), () => this.#enter());
     this.#watcher = new Panel(page, () => this.#watch(), WATCH_INTERVAL_MS);
-    // No message is above the buttons in their column, so none moves them under the pointer.
+    // Messages go below the buttons, so that a new message never moves a button under the mouse pointer.
     this.#element.append(
       h("div", { class: "stack" }, h("div", { class: "aside" }, this.#watcher.element), this.#contents),
       h("div", { class: "stack" },
@@ -79,7 +86,7 @@ export class Station {
     /** @type {Child[]} */
     this.content = [titleBar(page.title("Pack orders"), link("Back to the list", "pack", this.scope)), this.#element, this.#paper];
     addEventListener("beforeprint", () => this.#drawSlip(), { signal: page.signal });
-    // After the router has put the focus on the heading.
+    // Focus the scan field in a microtask, because the router first focuses the page's heading.
     queueMicrotask(() => this.#field.focus());
     this.#inTurn(async () => {
       this.#locations = await withRetries(() => loadLocations(true, page.signal));
@@ -116,12 +123,13 @@ export class Station {
   }
 
   /**
-   * No scan and no Enter answers it, because a packer who has not looked up makes those too. Anything else that is done dismisses it.
+   * Shows a question with a button for each answer. Scans and Enter never answer the question, because the packer may
+   * not have looked at the screen. Any other action dismisses the question.
    * @type {(text: string, answers: [label: string, act: () => unknown][]) => void}
    */
   #ask(text, answers) {
     this.#say(text, "warn");
-    // That of the order before would say "Shipped".
+    // Hide the previous order's "Shipped" toast, which could be mistaken for this order's.
     toast("");
     const buttons = answers.map(([label, act]) => {
       const element = button(label, () => {
@@ -145,7 +153,10 @@ export class Station {
     }
   }
 
-  /** @type {(id: string) => Promise<Order>} Another packer may have shipped it through another front end a moment ago. */
+  /**
+   * Reads an order linearizably, because another packer may just have shipped it through another front end.
+   * @type {(id: string) => Promise<Order>}
+   */
   async #read(id) {
     const order = await withRetries(() => get(`/v1/orders/${encodeURIComponent(id)}`, { read: "linearizable" }, this.page.signal)).catch(unlessMissing);
     return order ?? invalid("There is no order with this id.");
@@ -193,7 +204,7 @@ export class Station {
       this.#shipped > 0 && h("p", {}, `You shipped ${many(this.#shipped, "parcel")}.`),
       orders.length > 0 && h("p", {}, `Still to ship${where}, because you skipped them or shipped a part: ${orders.map(orderName).join(", ")}.`),
       hasWaiting && h("p", {}, "Orders that wait for stock were left out. ", waiting)));
-    // "Next order" then begins another round.
+    // Forget the skipped orders, so that "Next order" starts again with the oldest.
     this.#passed.clear();
   }
 
@@ -223,7 +234,7 @@ export class Station {
       return this.#say("");
     }
     const { orders, items, labelled } = await identify(code, this.page.signal).catch((error) => {
-      // It may have been the slip of another order.
+      // The code may have been another order's packing slip, so the next label must not ship the open order.
       if (this.#form) this.#form.isInHand = false;
       throw error instanceof Problem ? new Invalid(`${error.message} Scan “${code}” again.`) : error;
     });
@@ -258,9 +269,13 @@ export class Station {
     return this.#say(`Press Enter to ship order ${orderName(form.order)} with the tracking number “${code}”.`);
   }
 
-  /** @type {(orders: Order[], code: string) => Promise<void>} Opens the order whose number was scanned. */
+  /**
+   * Opens the order whose number was scanned.
+   * @type {(orders: Order[], code: string) => Promise<void>}
+   */
   async #takeUp(orders, code) {
-    // Whatever follows, the packer now holds another slip, and its label must not ship the order on the screen.
+    // The packer now holds another order's slip. Even if opening that order fails, its label must not ship the open
+    // order.
     if (this.#form) this.#form.isInHand = false;
     const open = orders.filter((order) => sourcesOf(order, this.scope.location).length > 0);
     if (open.length > 1) invalid(`${many(open.length, "order")} to ship have the number “${code}”. Choose yours from the list.`);
@@ -313,7 +328,7 @@ export class Station {
   /** @type {(form: ParcelForm, parcel: Parcel) => Promise<void>} */
   async #send(form, { order, location, lines }) {
     this.#say(`Shipping order ${orderName(order)}…`);
-    // The store notices only other shipments, and below level 10 not even those.
+    // Check for changes first: the store's own check detects only other shipments, and only from feature level 10.
     await this.#refuseIfChanged(form);
     const write = shipmentWrite(order, { lines, reference: this.#label || undefined }, this.#locations.length ? location : undefined);
     /** @type {Order} */
@@ -327,7 +342,7 @@ export class Station {
     if (sourcesOf(answer, this.scope.location).length) this.#passed.add(order.id);
     this.#show(null, h("p", { class: "card blank" }, "Looking for the next order…"));
     if (unitsIn(dueAt(answer, location)) !== unitsIn(dueAt(order, location)) - unitsIn(lines)) {
-      // Only a read says what the order waits for.
+      // Read the order again, because a write's response does not include the units that the order waits for.
       await this.#open(await this.#read(order.id).catch(() => answer), location);
       invalid(`${write.done} Somebody else changed it at the same moment, so check its shipments under “View order” before the parcel leaves.`);
     }
@@ -349,7 +364,10 @@ export class Station {
       : `Not shipped: order ${orderName(order)} ${change} by somebody else after you opened it. This is what is left of it.`);
   }
 
-  /** @returns {Promise<Child[]>} Warns early, so that the packer does not fill a box in vain. */
+  /**
+   * Returns a warning if somebody else has changed the open order, so that the packer does not fill a box in vain.
+   * @returns {Promise<Child[]>}
+   */
   async #watch() {
     const form = this.#form;
     if (!form || this.#waiting > 0) return [];
@@ -360,7 +378,10 @@ export class Station {
       h("p", {}, `Order ${orderName(form.order)} was shipped, changed or cancelled after you opened it.`), button("Show what is left", reopen))];
   }
 
-  /** @returns {Parcel | Invalid} The slip has the units as they are entered. */
+  /**
+   * Draws the packing slip with the units as currently entered. Returns the parcel, or the error in the form.
+   * @returns {Parcel | Invalid}
+   */
   #drawSlip() {
     const { parcel } = this.#screen();
     this.#paper.replaceChildren(parcel instanceof Invalid ? "" : slip(parcel, this.#locations));

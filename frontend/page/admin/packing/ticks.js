@@ -1,4 +1,4 @@
-//! The units of a parcel that the packer has scanned. Without any, nothing is checked.
+//! Tracks the units of a parcel that the packer has scanned. The check is optional, and starts with the first scan.
 
 import { count, isolated } from "../../dom.js";
 import { fullTitle } from "../../variants.js";
@@ -16,7 +16,7 @@ export class Ticks {
 
   /**
    * @param {import("../types.js").Order} order
-   * @param {Row[]} rows what is due at this location
+   * @param {Row[]} rows the rows that are to ship from this location
    */
   constructor(order, rows) {
     this.order = order;
@@ -33,8 +33,8 @@ export class Ticks {
   }
 
   /**
-   * Ticks off a unit, or the parts of a kit. Throws `Invalid` if the parcel has no room for it.
-   * @param {Item[]} items those that have the scanned code
+   * Records a scanned unit, or the parts of a scanned kit. Throws `Invalid` if the parcel needs no more of the item.
+   * @param {Item[]} items the items that have the scanned code
    * @param {Units[]} entered what is to go into the parcel
    * @returns {Item}
    */
@@ -51,7 +51,10 @@ export class Ticks {
     return invalid(this.#whyNoRoom(due[0], entered));
   }
 
-  /** @type {(entered: Units[]) => string} How the scans differ from the parcel. Empty if they agree, or if there are none. */
+  /**
+   * Describes how the scanned units differ from the entered units. Returns "" if they agree or nothing was scanned.
+   * @type {(entered: Units[]) => string}
+   */
   difference(entered) {
     if (this.#scans.length === 0) return "";
     const list = (/** @type {Units[]} */ lines) =>
@@ -61,7 +64,10 @@ export class Ticks {
     return [missing && `Not scanned: ${missing}.`, extra && `Scanned, but not entered: ${extra}.`].filter(Boolean).join(" ");
   }
 
-  /** @type {(number: number) => Units[]} Empty for a kit of which no further complete one is due. */
+  /**
+   * Returns the units that one scan of an item stands for. For a kit whose whole kits are all scanned, returns none.
+   * @type {(number: number) => Units[]}
+   */
   #unitsOf(number) {
     const kits = this.rows.flatMap(({ item_number, heads }) => (heads && item_number === number ? [heads] : []));
     if (kits.length === 0) return [{ item_number: number, quantity: 1 }];

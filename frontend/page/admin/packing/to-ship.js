@@ -1,4 +1,4 @@
-//! The list of orders to ship, from which a packer prints and begins.
+//! The list of orders to ship, from which a packer prints pick lists and slips, and starts packing.
 
 import { count, h, many } from "../../dom.js";
 import { hasShipments } from "../../settings.js";
@@ -23,7 +23,10 @@ import { Station } from "./station.js";
 
 const UNMATCHED_INTERVAL_MS = 30_000;
 
-/** @type {() => boolean} Whether the token is for the stockroom of a shop that ships, and not for its office. */
+/**
+ * Whether the user is a packer: the shop records shipments, and the token may change stock but not edit items.
+ * @type {() => boolean}
+ */
 export const isPacker = () => hasShipments() && may("read") && may("stock") && !may("edit");
 
 /** @type {(scope: import("./queue.js").Scope) => import("../widgets.js").Column<Order>[]} */
@@ -39,7 +42,11 @@ function columnsOf(scope) {
   ];
 }
 
-/** @type {(page: Page) => Panel} An order without any known item is not to ship, but its customer waits all the same. */
+/**
+ * Warns about channel orders in which no line matches an item. These orders are missing from the list of orders to
+ * ship, although their customers are waiting.
+ * @type {(page: Page) => Panel}
+ */
 const unlistedOrders = (page) => new Panel({ ...page, onState: () => {} }, async (signal) => {
   const orders = (await withUnmatchedLines(scopeOf(page.query), signal)).filter((order) => order.lines.length === 0);
   return [orders.length > 0 && h("p", { class: "notice" }, `Not in this list: ${many(orders.length, "order")} of other channels without any known item. `,
@@ -61,7 +68,7 @@ export function toShipPage(page) {
   const filters = new Filters(page, list, unlisted);
   const go = (/** @type {string} */ path) => () => (location.hash = address(path, scopeOf(query)));
   return [
-    // The packing screen looks the number up, because it keeps what is scanned meanwhile.
+    // The packing screen does the lookup of the number, because that screen queues any codes scanned in the meantime.
     may("stock") && new Filters(page).search("Scan or type an order’s number", async (number) => address("pack/next", { ...scopeOf(query), number })),
     titleBar(title, actions(button("Pick list", go("pack/pick-list")), button("Packing slips", go("pack/slips")), may("stock") && button("Start packing", go("pack/next"), "primary"))),
     h("div", { class: "aside" }, unlisted.element),
@@ -72,7 +79,10 @@ export function toShipPage(page) {
   ];
 }
 
-/** @type {(page: Page, id: string) => Child[]} The pages behind the list. */
+/**
+ * Routes the subpages of the orders to ship: the pick list, the packing slips and the packing screen.
+ * @type {(page: Page, id: string) => Child[]}
+ */
 export function packingPage(page, id) {
   if (id === "pick-list") return pickListPage(page);
   if (id === "slips") return slipsPage(page);

@@ -1,11 +1,12 @@
 //! Sends a scanned code to the tracking field, wherever the focus is.
 
-/** A scanner's keys are closer together than this, and a hand that changes from keyboard to scanner takes longer. */
+/** Keys less than this far apart count as one scan. Switching from the keyboard to a scanner takes a person longer. */
 const PAUSE_MS = 300;
 const MIN_CODE_LENGTH = 5;
 
 /**
- * Moves a run of keys that is too long for a quantity, and puts the quantity back. Enter moves on, and never ships.
+ * Protects a quantity field from scans. A fast run of keys that is too long for a quantity is moved to the tracking
+ * field, and the quantity is restored. Enter focuses the tracking field, and never ships.
  * @param {HTMLInputElement} quantity
  * @param {number} max
  * @param {HTMLInputElement} tracking
@@ -13,7 +14,7 @@ const MIN_CODE_LENGTH = 5;
 export function guardQuantity(quantity, max, tracking) {
   const codeLength = Math.max(MIN_CODE_LENGTH, max.toLocaleString("en").length + 1);
   let run = { text: "", before: "", at: -Infinity };
-  // A key event has the device's time. That of an input event is later on a busy phone, but pasting has no other.
+  // Prefer the key event's time, because input events are delayed on a busy phone. Pasting has only an input event.
   let pressedAt = 0;
   quantity.addEventListener("beforeinput", (event) => {
     const at = pressedAt || event.timeStamp;
@@ -40,7 +41,8 @@ export function guardQuantity(quantity, max, tracking) {
 }
 
 /**
- * For `keydown`. Otherwise a code would choose an option of the focused menu, and its Enter would press the focused button.
+ * A `keydown` handler that redirects typing to the tracking field. Otherwise a scanned code would change the focused
+ * drop-down, and its Enter would press the focused button.
  * @param {KeyboardEvent} event
  * @param {HTMLInputElement} tracking
  */

@@ -1,4 +1,4 @@
-//! Turns the form into what each variant gets, and refuses equal variants and repeated SKUs.
+//! Converts the product form to the changes for each variant, and rejects duplicate variants and duplicate SKUs.
 
 import { variantName } from "../../variants.js";
 import { MAX_BYTES, bytesOf, invalid, tooLong } from "../fields.js";
@@ -7,7 +7,10 @@ import { retitled, signature, variantTitle } from "./naming.js";
 
 /** @typedef {import("../types.js").Item} Item */
 /** @typedef {import("./draft.js").Row} Row */
-/** @typedef {{row: Row, values: Record<string, any>}} Change All values of a new variant, or those that change for a stored one. */
+/**
+ * The values to save for one row: all values for a new variant, or the changed values for an existing variant.
+ * @typedef {{row: Row, values: Record<string, any>}} Change
+ */
 
 /** @type {(a: unknown, b: unknown) => boolean} */
 export const isSame = (a, b) => JSON.stringify(a ?? null) === JSON.stringify(b ?? null);
@@ -16,10 +19,11 @@ export const isSame = (a, b) => JSON.stringify(a ?? null) === JSON.stringify(b ?
 const differing = (values, stored) => Object.fromEntries(Object.entries(values).filter(([name, value]) => !isSame(value, stored[name])));
 
 /**
- * Throws `Invalid`.
+ * Reads the product form, and returns what to save for each variant. Throws `Invalid` for invalid input.
  * @param {Row[]} rows
- * @param {{title: string, shared: import("./shared-fields.js").SharedFields, table: import("./variant-table.js").VariantTable}} form
- * @param {Record<string, any>} more further edits of all stored variants
+ * @param {{title: string, shared: import("./shared-fields.js").SharedFields, table:
+ *   import("./variant-table.js").VariantTable}} form
+ * @param {Record<string, any>} more extra edits to apply to all existing variants
  * @returns {Change[]} one for each row
  */
 export function readChanges(rows, { title, shared, table }, more) {
@@ -30,13 +34,13 @@ export function readChanges(rows, { title, shared, table }, more) {
     const options = optionsOf(row);
     const wanted = { ...own[index], options: row.choice.size ? options : null };
     if (!item) {
-      // Defaults are left out: until an upgrade is finished, the store refuses even that of a new switch.
+      // Omit default values: until an upgrade is finished, the store rejects a new boolean field even at its default.
       const isGiven = (/** @type {[string, unknown]} */ [, value]) => value !== null && value !== true;
       const values = Object.entries({ title: variantTitle(title, options), ...inherited, ...wanted }).filter(isGiven);
       return withinLimits({ row, values: Object.fromEntries(values) });
     }
     const values = differing({ title: retitled(item, options, { from: shared.storedTitle, to: title }), ...edits, ...more, ...wanted }, item);
-    // The store refuses to switch the tracking of a kit, which follows its parts.
+    // The store rejects changes to a kit's `tracked`, which is derived from the kit's parts.
     if (item.parts) delete values.tracked;
     const newAttributes = differing(attributes, item.attributes ?? {});
     return withinLimits({ row, values: Object.keys(newAttributes).length ? { ...values, attributes: newAttributes } : values });
@@ -52,7 +56,8 @@ function withinLimits(change) {
 }
 
 /**
- * Two changes that give the same key. Stored variants may repeat each other for as long as the form leaves that field alone.
+ * Finds two variants that would have the same key in `field`. Existing duplicates are tolerated as long as the form
+ * does not change that field.
  * @type {(changes: Change[], field: "options" | "sku", keyOf: (value: any) => string) => Change[] | undefined}
  */
 function repeated(changes, field, keyOf) {
@@ -65,7 +70,10 @@ function repeated(changes, field, keyOf) {
   return undefined;
 }
 
-/** @type {(changes: Change[], table: import("./variant-table.js").VariantTable) => void} Throws `Invalid`. */
+/**
+ * Throws `Invalid` if two variants would have the same options or the same SKU.
+ * @type {(changes: Change[], table: import("./variant-table.js").VariantTable) => void}
+ */
 export function checkDistinct(changes, table) {
   const [equal] = repeated(changes, "options", signature) ?? [];
   if (equal) invalid(`Two variants would be “${nameOf(equal.row)}”. Give them different values, with “Edit variant” on the page of one of them.`);
@@ -75,7 +83,10 @@ export function checkDistinct(changes, table) {
   invalid(`“${nameOf(first.row)}” and “${nameOf(second.row)}” have the same SKU, “${first.values.sku}”. Give each variant its own, or none.`);
 }
 
-/** @type {(options: Record<string, string> | null | undefined, others: Item[]) => void} Throws `Invalid` if one of `others` is the same variant. */
+/**
+ * Throws `Invalid` if one of the variants in `others` already has these options.
+ * @type {(options: Record<string, string> | null | undefined, others: Item[]) => void}
+ */
 export function checkNoTwin(options, others) {
   const twin = options && others.find((item) => signature(item.options) === signature(options));
   if (twin) invalid(`Not saved: this product has the variant “${variantName(twin)}” already, as item #${twin.item_number}. Case and spaces make no difference.`);

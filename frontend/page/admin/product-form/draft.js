@@ -5,20 +5,24 @@
 /** @typedef {{name: string, values: Value[], isStored?: boolean}} Option */
 
 /**
- * A variant. It refers to its values and not to their texts, so it keeps its item and what was typed when one is renamed.
+ * One variant in the product form. A row refers to `Value` objects rather than to their texts, so that it keeps its
+ * item and its typed input when a value is renamed.
  * @typedef {object} Row
- * @property {Map<Option, Value>} choice an imported variant may lack an option
+ * @property {Map<Option, Value>} choice the variant's value for each option. An imported variant may lack an option
  * @property {boolean} isIncluded
- * @property {Item} [item] as it was when the form opened. A new variant has none
+ * @property {Item} [item] the stored item, as it was when the form opened. Absent for a new variant
  */
 
-/** The most combinations in the form. A longer table could hardly be checked before it is saved. */
+/** The most variants in the product form. Nobody could check a longer table before saving it. */
 export const MAX_VARIANTS = 250;
 
 /** @type {(row: Row) => Record<string, string>} */
 export const optionsOf = ({ choice }) => Object.fromEntries([...choice].map(([option, value]) => [option.name, value.text]));
 
-/** @type {(row: Row) => string} "M / Red" */
+/**
+ * Returns a variant's name, like "M / Red", or the item's title if the variant has no options.
+ * @type {(row: Row) => string}
+ */
 export const nameOf = ({ choice, item }) => [...choice.values()].map(({ text }) => text).join(" / ") || (item?.title ?? "");
 
 export class Draft {
@@ -27,7 +31,7 @@ export class Draft {
   /** @type {Row[]} */
   rows;
 
-  /** @param {Item[]} items none for a new product */
+  /** @param {Item[]} items the product's stored variants; empty for a new product */
   constructor(items) {
     this.rows = items.map((item) => ({ item, isIncluded: true, choice: new Map(Object.entries(item.options ?? {}).map(([name, text]) => this.#stored(name, text))) }));
     this.update();
@@ -42,7 +46,7 @@ export class Draft {
     return [option, value];
   }
 
-  /** @returns {Option[]} those that have a value */
+  /** @returns {Option[]} the options that have at least one value */
   get active() {
     return this.options.filter(({ values }) => values.length > 0);
   }
@@ -59,7 +63,7 @@ export class Draft {
     return this.rows.filter((row) => row.isIncluded);
   }
 
-  /** Makes the rows follow the options. A row with an item always stays. */
+  /** Regenerates the variant rows from the current options. Rows for stored items are always kept. */
   update() {
     const { active } = this;
     const places = (/** @type {Pick<Row, "choice">} */ { choice }) => active.map((option) => option.values.findIndex((value) => value === choice.get(option)));
@@ -76,7 +80,10 @@ export class Draft {
     this.rows = rows.sort((a, b) => String(order.get(a)).localeCompare(String(order.get(b))));
   }
 
-  /** @type {(choice: Row["choice"]) => boolean} Whether the product had these values, and did without their combination. */
+  /**
+   * Whether all values of this combination are already stored, but the product has no variant that combines them.
+   * @type {(choice: Row["choice"]) => boolean}
+   */
   #wasLeftOut(choice) {
     const stored = [...choice].filter(([option]) => option.isStored);
     const exists = this.rows.some((row) => row.item && stored.every(([option, value]) => row.choice.get(option) === value));
@@ -84,7 +91,10 @@ export class Draft {
   }
 }
 
-/** @type {(options: Option[]) => Row["choice"][]} All combinations. */
+/**
+ * Returns all combinations of the options' values.
+ * @type {(options: Option[]) => Row["choice"][]}
+ */
 function choices(options) {
   if (options.length === 0) return [new Map()];
   const [first, ...others] = options;
@@ -92,7 +102,11 @@ function choices(options) {
   return first.values.flatMap((value) => rest.map((choice) => new Map([[first, value], ...choice])));
 }
 
-/** @type {(row: Row, options: Option[]) => boolean} Gives a row the first value of each new option. False if its value was removed. */
+/**
+ * Updates a row after the options have changed, giving it the first value of each new option. Returns false if the row
+ * is unsaved and one of its values was removed.
+ * @type {(row: Row, options: Option[]) => boolean}
+ */
 function adapt({ choice, item }, options) {
   [...choice.keys()].filter((option) => !options.includes(option)).forEach((option) => choice.delete(option));
   for (const option of options) {

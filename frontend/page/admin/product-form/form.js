@@ -20,24 +20,27 @@ const TOO_MANY = `This product has more than ${count(MAX_VARIANTS)} variants, wh
 
 export const addProduct = () => openProductForm([], null);
 
-/** @type {(item: Item) => Promise<Item[]>} The latest state of an item's product. */
+/**
+ * Reads the latest state of all variants of an item's product.
+ * @type {(item: Item) => Promise<Item[]>}
+ */
 async function readProduct({ product, item_number }) {
   const items = product ? await latestVariants(product, { limit: MAX_VARIANTS + 1 }) : [];
   if (items.some((item) => item.item_number === item_number)) return items;
-  // A hidden item can be read by its number with any token.
+  // The list omits hidden items for some tokens, but any token can read a hidden item by its number.
   const item = await getItem(item_number).catch(unlessMissing);
   return item && (!product || item.product === product) ? [...items, item] : items;
 }
 
 /**
- * @param {Item} item any of its variants
+ * @param {Item} item any variant of the product
  * @param {boolean} [isForNewVariant]
  */
 export async function editProduct(item, isForNewVariant = false) {
   const { hash } = location;
   try {
     const items = item.product ? await readProduct(item) : [item];
-    // A slow response must not open the form over another page, or replace one that is being filled in.
+    // After a slow response, do not open the form if the user has changed page or opened another dialog.
     if (location.hash !== hash || document.querySelector("#admin-dialog")) return;
     if (items.length === 0) toast("This item has been withdrawn or moved.");
     else if (items.length <= MAX_VARIANTS) openProductForm(items, item, isForNewVariant);
@@ -60,19 +63,26 @@ function explain({ code, facts }, { sent }, table) {
   return ["edit-conflict", "number-taken"].includes(code) ? "Not saved: this product has just changed. Save again to see how." : undefined;
 }
 
-/** @type {(dialog: HTMLDialogElement, draft: Draft) => void} One slip of a finger must not discard a whole table. */
+/**
+ * Requires a second Escape to close a form with edited variants, so that one slip cannot discard a whole table.
+ * @type {(dialog: HTMLDialogElement, draft: Draft) => void}
+ */
 function confirmEscape(dialog, draft) {
-  let hasNews = false;
-  dialog.addEventListener("input", () => (hasNews = true));
+  let isEdited = false;
+  dialog.addEventListener("input", () => (isEdited = true));
   dialog.addEventListener("cancel", (event) => {
-    if (!hasNews || !draft.hasVariants) return;
-    hasNews = false;
+    if (!isEdited || !draft.hasVariants) return;
+    isEdited = false;
     event.preventDefault();
     setText(dialog.querySelector(".refusal"), "Your changes are not saved. Press Escape again to discard them.");
   });
 }
 
-/** @type {(items: Item[], opened: Item | null, isForNewVariant?: boolean) => void} `opened`: the item whose page is open */
+/**
+ * Opens the form for the product with the variants `items`. `opened` is the item whose page is open, or `null` for a
+ * new product.
+ * @type {(items: Item[], opened: Item | null, isForNewVariant?: boolean) => void}
+ */
 function openProductForm(items, opened, isForNewVariant = false) {
   const isOpened = (/** @type {Item} */ item) => item.item_number === opened?.item_number;
   const draft = new Draft(items);

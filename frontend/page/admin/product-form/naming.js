@@ -1,4 +1,4 @@
-//! The titles of variants, the handle of their product, and what makes two of them equal.
+//! Builds the titles of variants and the handle (group id) of their product, and decides when two variants are equal.
 
 import { newKey } from "../../api.js";
 import { productTitle } from "../../variants.js";
@@ -8,26 +8,35 @@ import { getItems } from "../item-search.js";
 /** @typedef {import("../types.js").Item} Item */
 /** @typedef {Record<string, string>} Options */
 
-/** In characters, which leaves a handle within its 255 bytes. */
+/** The most characters in a generated product handle, which keeps the handle within the store's limit of 255 bytes. */
 const MAX_HANDLE = 50;
 
-/** @type {(text: string) => string} What texts have in common that differ only in case or spaces. */
+/**
+ * Normalises text for comparisons that ignore case and white space.
+ * @type {(text: string) => string}
+ */
 export const loose = (text) => text.normalize("NFKC").toLowerCase().replace(/\s/g, "");
 
-/** @type {(options?: Options | null) => string} The same for equal variants, in whatever order they have their options. */
+/**
+ * Returns a key that is equal for variants with the same options, ignoring order, case and white space.
+ * @type {(options?: Options | null) => string}
+ */
 export const signature = (options) => JSON.stringify(Object.entries(options ?? {}).map((pair) => pair.map(loose)).sort());
 
 /** @type {(options?: Options) => string} */
 const valuesOf = (options = {}) => Object.values(options).join(" / ");
 
-/** @type {(title: string, options: Options) => string} "Shirt - M / Red", as an import writes it. */
+/**
+ * Builds a variant's title, like "Shirt - M / Red", in the same format that an import uses.
+ * @type {(title: string, options: Options) => string}
+ */
 export const variantTitle = (title, options) => (valuesOf(options) ? `${title} - ${valuesOf(options)}` : title);
 
 /**
- * The title of a variant after an edit. One that was written by hand stays, except for the options at its end.
+ * Returns a variant's title after an edit. A custom title is kept, except for the option values at its end.
  * @param {Item} item
- * @param {Options} options its new ones
- * @param {{from: string, to: string}} [rename] of the product
+ * @param {Options} options the variant's new options
+ * @param {{from: string, to: string}} [rename] the product's old and new title
  * @returns {string}
  */
 export function retitled(item, options, rename = undefined) {
@@ -38,11 +47,14 @@ export function retitled(item, options, rename = undefined) {
   return ending || !item.options ? variantTitle(title, options) : title;
 }
 
-/** @type {(title: string) => Promise<string>} A handle that no product has, because the new variants would join that one. */
+/**
+ * Returns an unused product handle for a title. With a handle in use, the new variants would join the existing product.
+ * @type {(title: string) => Promise<string>}
+ */
 export async function freeHandle(title) {
   const words = title.normalize("NFKC").toLowerCase().match(/[\p{L}\p{M}\p{N}]+/gu) ?? ["product"];
   const handle = [...words.join("-")].slice(0, MAX_HANDLE).join("");
-  // Without this right, a list leaves hidden products out.
+  // Without the right `read`, lists omit hidden products, so the handle cannot be checked and gets a random suffix.
   const isFree = may("read") && (await getItems({ product: handle, read: "linearizable", limit: 1 })).rows.length === 0;
   return isFree ? handle : `${handle}-${newKey().slice(0, 8)}`;
 }

@@ -14,7 +14,10 @@ import { loose } from "./naming.js";
 const NEXT_VALUE = "Add a value";
 const EXAMPLES = [["Size", "S, M, L"], ["Colour", "Red, Blue"], ["Material", "Linen, Cotton"]];
 
-/** @type {(text: string) => string[]} A single comma between digits is a decimal comma, as in "1,5 l". */
+/**
+ * Splits comma-separated option values. A single comma between digits is kept as a decimal comma, as in "1,5 l".
+ * @type {(text: string) => string[]}
+ */
 const valuesIn = (text) => text.split(/(?<![\d,])\s*,|,(?!\d)|(?<=\d,\d+),|,(?=\d+,\d)/).map((one) => one.trim()).filter(Boolean);
 
 /** @type {(name: string, text: string) => string} */
@@ -26,7 +29,11 @@ export class OptionEditor {
   #add = button("Add option", () => this.#addOption());
   /** @type {Map<Option, {commit: () => string, entry: HTMLElement, name: HTMLElement}>} */
   #controls = new Map();
-  /** @type {Set<Option | Value>} What an import has left unclear is refused only if it was edited. */
+  /**
+   * The options and values that the user has edited. Empty or duplicate entries from an import are rejected only if
+   * they were edited.
+   * @type {Set<Option | Value>}
+   */
   #edited = new Set();
   /** @type {HTMLElement} */
   element;
@@ -43,12 +50,12 @@ export class OptionEditor {
       draft.options.map((option) => this.#optionRow(option)), this.#add);
   }
 
-  /** Goes to where the next variant is added. */
+  /** Focuses the control for adding the next variant. */
   focus() {
     ([...this.#controls.values()][0]?.entry ?? this.#add).focus();
   }
 
-  /** Takes the values that are still being typed. Throws `Invalid` unless the options can be saved. */
+  /** Commits any values that are still being typed, and throws `Invalid` if the options are not valid. */
   check() {
     /** @type {(control: HTMLElement, message: string) => never} */
     const refuse = (control, message) => {
@@ -81,7 +88,11 @@ export class OptionEditor {
     this.#controls.get(option)?.name.focus();
   }
 
-  /** @type {(option: Option, value: Value, entry: HTMLElement) => HTMLElement} A stored value cannot be removed: its variants would have to be withdrawn. */
+  /**
+   * Draws one editable option value. A stored value has no remove button, because removing the value would mean
+   * withdrawing its variants.
+   * @type {(option: Option, value: Value, entry: HTMLElement) => HTMLElement}
+   */
   #chip(option, value, entry) {
     const oninput = () => {
       value.text = input.value.trim();
@@ -135,7 +146,7 @@ export class OptionEditor {
     const name = h("input", { ...common, name: "option", value: option.name, placeholder: exampleName, "aria-label": "Option name", oninput: rename, onkeydown: onEnter(() => entry.focus()) });
     /** @type {HTMLInputElement} */
     const entry = h("input", { ...common, name: "values", placeholder: option.isStored ? NEXT_VALUE : exampleValues, "aria-label": "Add values, separated by commas", onblur: commit, onkeydown: onEnter(commit) });
-    // Without an option of several values, the stored variants could become equal.
+    // A stored option with several values cannot be removed, because the stored variants could become identical.
     const isNeeded = option.isStored && option.values.length > 1;
     const row = h("div", { class: "option", role: "group", "aria-label": option.name || "New option" },
       name, h("div", { class: "values" }, option.values.map((value) => this.#chip(option, value, entry)), entry), !isNeeded && button("Remove option", remove), note);

@@ -1,7 +1,6 @@
-//! Makes the one request that saves a product, after comparing it with what the store has now.
-//!
-//! Each change names the values that it replaces, so the store itself refuses to overwrite others. The comparison tells the user
-//! what they are, and is the only check of a batch below level 10.
+//! Builds the single request that saves a product, after comparing the edits with the store's current state. Each
+//! change includes the values that it replaces, so the store refuses to overwrite somebody else's edit. The comparison
+//! here shows the user the conflicting values. Below feature level 10, it is also the only conflict check for a batch.
 
 import { newKey } from "../../api.js";
 import { many } from "../../dom.js";
@@ -32,11 +31,17 @@ function nowIs(name, value) {
   return `${label} is now ${text ? `“${text.length > 80 ? `${text.slice(0, 80)}…` : text}”` : "empty"}.`;
 }
 
-/** @type {(wanted: Record<string, any>, seen?: Record<string, any>, now?: Record<string, any>) => string[]} Where somebody else has put a third value. */
+/**
+ * Returns the names of the fields that somebody else has changed to a value other than the `wanted` value.
+ * @type {(wanted: Record<string, any>, seen?: Record<string, any>, now?: Record<string, any>) => string[]}
+ */
 const overwritten = (wanted, seen = {}, now = {}) => Object.keys(wanted).filter((name) => !isSame(now[name], seen[name]) && !isSame(now[name], wanted[name]));
 
 export class Saving {
-  /** @type {Map<number, Item>} The variants as the user knows them: from the opening of the form, or from a refusal since. */
+  /**
+   * The variants as the user last saw them: when the form opened, or when a conflict was reported.
+   * @type {Map<number, Item>}
+   */
   #seen;
   #readAgain;
   /** @type {Change[]} The rows of the last request. */
@@ -55,9 +60,10 @@ export class Saving {
   }
 
   /**
-   * Throws `Invalid` once for each change by somebody else that is in the way.
+   * Builds the write that saves the product. If somebody else has made a conflicting change, throws `Invalid` once;
+   * saving again overwrites that change.
    * @param {Change[]} changes one for each variant
-   * @param {string} title that of the product
+   * @param {string} title the product's title
    * @returns {Promise<Write>}
    */
   async write(changes, title) {
@@ -84,14 +90,18 @@ export class Saving {
   /** @type {(changes: Change[]) => Omit<Write, "done">} */
   #batch(changes) {
     const isUpdate = changes.some(({ row }) => row.item);
-    // Each row needs a key. In an update, a SKU as the key would take over another item that has it.
+    // Each batch row needs a key. An update must not use a new variant's SKU as its key, because the row would then
+    // overwrite any other item with that SKU.
     const keyOf = (/** @type {Change} */ { row, values }) => (row.item ? { item_number: row.item.item_number } : (isUpdate || !values.sku) && { source_id: `admin:${newKey()}` });
     const unguarded = { existing: isUpdate ? "update" : "refuse", items: changes.map((change) => ({ ...keyOf(change), ...change.values })) };
     const items = changes.map(({ row: { item }, values }, index) => ({ ...unguarded.items[index], if_unchanged: item && this.#replaced(item, values) }));
     return { method: "POST", path: "/v1/items:batch", body: { ...unguarded, items }, olderBodies: isUpdate ? [unguarded] : [] };
   }
 
-  /** @type {(item: Item, values: Record<string, any>) => Record<string, any>} What the user has seen in place of these values. */
+  /**
+   * Returns the values that the user saw for the fields in `values`, to be sent as `if_unchanged`.
+   * @type {(item: Item, values: Record<string, any>) => Record<string, any>}
+   */
   #replaced(item, values) {
     const seen = this.#seen.get(item.item_number) ?? item;
     const replaced = pick(seen, Object.keys(values));
@@ -124,7 +134,7 @@ export class Saving {
     if (!item) return [`“${nameOf(row)}” has been withdrawn${may("read") ? "" : ", hidden"} or moved, and will not be saved.`];
     const { attributes = {}, ...fields } = values;
     return [
-      // After a restore, the number can be another item's. So a new title counts also where the user has not edited it.
+      // Always compare the title, even if it was not edited: after a restore, the number may belong to another item.
       ...overwritten({ title: seen.title, ...fields }, seen, item).map((name) => nowIs(name, item[name])),
       ...overwritten(attributes, seen.attributes, item.attributes).map((name) => nowIs(`“${name}”`, item.attributes?.[name])),
     ].map((remark) => (isNamed ? `“${nameOf(row)}”: ${remark}` : remark));

@@ -1,4 +1,5 @@
-//! The fields that all variants of a product share. One in which they differ starts empty, and changes nothing until it is filled in.
+//! The form fields that apply to all variants of a product. A field whose value differs between variants starts empty,
+//! and changes nothing until it is filled in.
 
 import { many } from "../../dom.js";
 import { hasShipments } from "../../settings.js";
@@ -24,7 +25,10 @@ export const switchFields = (item) => offeredFor(item)
   .filter(({ isSwitch }) => isSwitch)
   .map(({ name, label, hint }) => checkField(name, label, item[name] !== false, hint));
 
-/** @type {(item: Record<string, any>) => Field[]} The texts that each variant has for itself. */
+/**
+ * Returns the text fields that each variant has on its own, such as SKU and barcode.
+ * @type {(item: Record<string, any>) => Field[]}
+ */
 export const codeFields = (item) => offeredFor(item)
   .filter(({ isSwitch }) => !isSwitch)
   .map(({ name, label, hint }) => textField(name, label, item[name], { hint, "data-scanned": true, maxBytes: MAX_BYTES.identifier }));
@@ -36,25 +40,37 @@ export const attributesField = (attributes) => pairsField("attributes", "More de
 export const groupField = (product) =>
   textField("product", "Variant group", product, { hint: "Items with the same group, such as “linen-shirt”, are variants of one product.", maxBytes: MAX_BYTES.identifier });
 
-/** @type {(values: Record<string, any>, names: string[]) => Record<string, any>} Absent values become `null`. */
+/**
+ * Copies the properties `names` from `values`, with `null` for absent properties.
+ * @type {(values: Record<string, any>, names: string[]) => Record<string, any>}
+ */
 export const pick = (values, names) => Object.fromEntries(names.map((name) => [name, Object.hasOwn(values, name) ? values[name] ?? null : null]));
 
-/** @type {(before: Record<string, string>, after: Record<string, string>) => Record<string, string | null>} The store merges attributes by name. */
+/**
+ * Returns only the attributes that changed, with `null` for removed attributes, because the store merges by name.
+ * @type {(before: Record<string, string>, after: Record<string, string>) => Record<string, string | null>}
+ */
 export function attributeChanges(before, after) {
   return pick(after, Object.keys({ ...before, ...after }).filter((name) => before[name] !== after[name]));
 }
 
-/** @type {(items: Item[]) => string} The one that most variants have. Among equals, that of the first. */
+/**
+ * Returns the product title that most variants have. In a tie, the earliest variant wins.
+ * @type {(items: Item[]) => string}
+ */
 function commonTitle(items) {
   const titles = items.map(productTitle);
   const uses = titles.map((title) => titles.filter((other) => other === title).length);
   return titles[uses.indexOf(Math.max(...uses))] ?? "";
 }
 
-/** @type {(field: Field) => Field} A box for a setting in which the variants differ. */
+/**
+ * Makes a checkbox indeterminate, for a setting whose value differs between variants.
+ * @type {(field: Field) => Field}
+ */
 function undecided(field) {
   const input = inputOf(field);
-  // The first click ticks it.
+  // `checked` is false, so that the first click ticks the box.
   Object.assign(input, { indeterminate: true, checked: false });
   const remark = new Text(" (some variants)");
   field.element.querySelector("label")?.append(remark);
@@ -67,7 +83,7 @@ export class SharedFields {
   #common;
   #template;
 
-  /** @param {Item[]} items with the one whose page is open first */
+  /** @param {Item[]} items the stored variants, starting with the variant whose page is open */
   constructor(items) {
     /** @type {Record<string, any>[]} */
     const all = items;
@@ -92,14 +108,21 @@ export class SharedFields {
     for (const name of Object.keys(KNOWN_ATTRIBUTES).filter(attributeVaries)) this.attributes.element.querySelector(`[name=${name}]`)?.setAttribute("placeholder", VARIES);
   }
 
-  /** @returns {Record<string, any>} the values that were edited, without the title and the price. Throws `Invalid` */
+  /**
+   * Reads the edited values, except the title and the price. Throws `Invalid` for invalid input.
+   * @returns {Record<string, any>}
+   */
   edits() {
     const edited = [this.topic, ...this.switches].filter((field) => field.isChanged());
     const attributes = this.attributes.isChanged() ? attributeChanges(this.#common.attributes, this.attributes.read() ?? {}) : {};
     return { ...Object.fromEntries(edited.map(({ name, read }) => [name, read()])), attributes };
   }
 
-  /** @returns {Record<string, any>} what a new variant gets. That includes a limited sale, or it could be bought before the others */
+  /**
+   * Returns the values that a new variant inherits. They include the opening time and the limit per customer, so that
+   * the new variant cannot be bought before the other variants.
+   * @returns {Record<string, any>}
+   */
   forNewVariant() {
     const { attributes: changes, ...edits } = this.edits();
     const attributes = Object.entries({ ...this.#common.attributes, ...changes }).filter(([, value]) => value !== null);

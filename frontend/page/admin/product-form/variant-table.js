@@ -1,4 +1,4 @@
-//! The price, SKU, barcode and first stock of each variant. A product without options has them as plain fields.
+//! The table with each variant's price, SKU, barcode and initial stock. A product without options shows plain fields.
 
 import { count, h, many, setAttr, setText } from "../../dom.js";
 import { productTitle } from "../../variants.js";
@@ -8,9 +8,15 @@ import { MAX_VARIANTS, nameOf } from "./draft.js";
 
 /** @typedef {import("../fields.js").Field} Field */
 /** @typedef {import("./draft.js").Row} Row */
-/** @typedef {{cost: Field, sku: Field, barcode: Field, quantity?: Field}} Cells An edit has no field for the stock. */
+/**
+ * The input fields of one variant. Only a new variant has a field for its stock.
+ * @typedef {{cost: Field, sku: Field, barcode: Field, quantity?: Field}} Cells
+ */
 
-/** @type {(event: KeyboardEvent & {target: HTMLInputElement, currentTarget: Element}) => void} Enter goes down a column, so a scanner can fill it. */
+/**
+ * Makes Enter move to the next field in the same column, so that a scanner can fill a column.
+ * @type {(event: KeyboardEvent & {target: HTMLInputElement, currentTarget: Element}) => void}
+ */
 function moveDown(event) {
   if (event.key !== "Enter") return;
   event.preventDefault();
@@ -33,8 +39,8 @@ export class VariantTable {
 
   /**
    * @param {import("./draft.js").Draft} draft
-   * @param {Field} price for all variants
-   * @param {string} title that of the product
+   * @param {Field} price the field with the price for all variants
+   * @param {string} title the product's title
    */
   constructor(draft, price, title) {
     this.#draft = draft;
@@ -44,7 +50,10 @@ export class VariantTable {
     this.draw();
   }
 
-  /** @type {(row: Row) => Record<string, any>} What was entered for a new variant, or changed for a stored one. Throws `Invalid`. */
+  /**
+   * Reads all values of a new variant, or the changed values of a stored variant. Throws `Invalid` for invalid input.
+   * @type {(row: Row) => Record<string, any>}
+   */
   read(row) {
     const cells = { ...this.#cellsOf(row), ...(!this.#draft.hasVariants && { cost: this.#price }) };
     return Object.fromEntries(Object.entries(cells).filter(([, field]) => !row.item || field.isChanged()).map(([name, field]) => [name, field.read()]));
@@ -58,7 +67,7 @@ export class VariantTable {
 
   /** @type {(row: Row) => void} */
   focusSku(row) {
-    // The form unlocks its fields after it has shown the refusal.
+    // Focus after a timeout, because the form's fields stay disabled until the error has been shown.
     setTimeout(() => inputOf(this.#cellsOf(row).sku).focus());
   }
 
@@ -118,7 +127,10 @@ export class VariantTable {
     return element;
   }
 
-  /** @type {(row: Row) => Cells} With the variant's current name for screen readers. */
+  /**
+   * Returns a variant's fields, after updating their screen-reader labels to the variant's current name.
+   * @type {(row: Row) => Cells}
+   */
   #labelled(row) {
     const cells = this.#cellsOf(row);
     Object.values(cells).forEach((field) => setAttr(inputOf(field), "aria-label", this.#draft.hasVariants && `${field.label} of ${nameOf(row)}`));
@@ -143,7 +155,10 @@ export class VariantTable {
     return cells;
   }
 
-  /** @type {(cells: Cells) => void} An empty price for all gives each variant its own back. */
+  /**
+   * Copies the price for all variants into one variant's field, or restores the variant's own price if that is empty.
+   * @type {(cells: Cells) => void}
+   */
   #takePrice({ cost }) {
     const input = inputOf(cost);
     input.value = inputOf(this.#price).value.trim() || input.defaultValue;

@@ -1,4 +1,4 @@
-//! The codes with which a scanner works the screen, and the sheet on which they are printed.
+//! Command barcodes, which operate the scan screen without a keyboard, and the printable sheet that lists them.
 
 import { h } from "../../dom.js";
 import { Panel } from "../live.js";
@@ -7,17 +7,25 @@ import { actions, button, link, titleBar } from "../widgets.js";
 import { barcode } from "./code128.js";
 import { MODES } from "./draft.js";
 
-/** Scanners type a full stop correctly in more keyboard layouts than other signs. */
+/**
+ * The prefix of command barcodes. A full stop is typed correctly under more keyboard layouts than other punctuation.
+ */
 const PREFIX = "CMD.";
 const ANSWERS = 6;
 
-/** @type {(code: string) => string | undefined} "save" for "CMD.SAVE". Caps Lock does not matter. */
+/**
+ * Returns the command in a scanned code, such as "save" for "CMD.SAVE", ignoring case. Undefined for other codes.
+ * @type {(code: string) => string | undefined}
+ */
 export const commandIn = (code) => (code.toUpperCase().startsWith(PREFIX) ? code.slice(PREFIX.length).toLowerCase() : undefined);
 
 /** @type {(mode: string) => string} */
 export const modeCommand = (mode) => mode.replace("-", "");
 
-/** @type {(title: string, commands: string[][]) => HTMLElement} `commands`: each with its label */
+/**
+ * Draws a group of command barcodes. `commands` are pairs of a command and its label.
+ * @type {(title: string, commands: string[][]) => HTMLElement}
+ */
 const group = (title, commands) => h("section", { class: "card", "data-key": title }, h("h2", {}, title),
   h("ul", { class: "commands" }, commands.map(([command, label]) => {
     const code = `${PREFIX}${command.toUpperCase()}`;

@@ -1,4 +1,4 @@
-//! The questions about scans that name no item, or more than one.
+//! Asks the user about ambiguous scans ("doubts"): codes that match no item, or more than one item.
 
 import { newKey } from "../../api.js";
 import { count, many } from "../../dom.js";
@@ -22,7 +22,10 @@ const whyNoStock = ({ title, parts }) => (parts
   ? `“${title}” is a kit, so it has no stock of its own. Scan its parts instead: ${parts}.`
   : `“${title}” is not tracked, so it has no stock. To track it, count it on its own page.`);
 
-/** @type {(id: string, change: (next: Draft, entry: Entry) => Entry | undefined) => void} Another tab may have answered already. */
+/**
+ * Applies `change` to an ambiguous scan, unless another tab has resolved the scan already.
+ * @type {(id: string, change: (next: Draft, entry: Entry) => Entry | undefined) => void}
+ */
 function resolve(id, change) {
   /** @type {Entry | undefined} */
   let changed;
@@ -33,7 +36,10 @@ function resolve(id, change) {
   if (changed) say(describe(changed));
 }
 
-/** @type {(entry: Entry) => Choices} None unless the code can be a quantity, and there is an item for it. */
+/**
+ * Offers to treat an ambiguous code as a quantity, if the code is a valid quantity and there is an item to apply it to.
+ * @type {(entry: Entry) => Choices}
+ */
 function asQuantity(entry) {
   const units = parseAmount(entry.code, 0);
   const last = scanBefore(draft(), entry);
@@ -48,7 +54,10 @@ export function removeScans(ids, text) {
   say({ tone: "good", text });
 }
 
-/** @param {Entry[]} scans They go through the queue again, with the quantities that were typed for them. */
+/**
+ * Puts scans back in the queue for another lookup, together with any quantities typed for them.
+ * @param {Entry[]} scans
+ */
 export function lookAgain(scans) {
   update((next) => {
     const open = next.entries.filter(({ id }) => scans.some((scan) => scan.id === id));
@@ -60,14 +69,17 @@ export function lookAgain(scans) {
   });
 }
 
-/** @type {(mode: import("./draft.js").Mode) => import("./signals.js").Question | null} The latest, whose item may still be in the user's hand. */
+/**
+ * Returns the question about the latest ambiguous scan, whose item the user may still be holding, or `null`.
+ * @type {(mode: import("./draft.js").Mode) => import("./signals.js").Question | null}
+ */
 export function doubtQuestion(mode) {
   const open = doubtsOf(mode).filter(({ isParked }) => !isParked);
   const entry = open.at(-1);
   if (!entry) return null;
   const { code, doubt, choices = [] } = entry;
   const isNamed = doubt === "shared" || doubt === "number";
-  // Each scan of a shared barcode may be another item.
+  // If several items share a barcode, ask about each scan separately, because each scan may be a different item.
   const scans = isNamed ? [entry] : open.filter((one) => one.code === code && one.doubt === doubt);
   const ids = scans.map(({ id }) => id);
   const details = open.length > scans.length ? [`${many(open.length - scans.length, "earlier scan")} to answer after this.`] : [];

@@ -1,33 +1,37 @@
-//! What was scanned and not yet saved. The browser keeps it, and all tabs show the same draft.
-//!
-//! An input joins the queue the moment it is scanned or typed, and becomes an entry once the store has said which item it means.
-//! Only the tab that was used last works on the queue, so that no two tabs write at the same time.
+//! The draft: scans that have not been saved to the store yet. It is kept in `localStorage`, and shared by all tabs. A
+//! scanned or typed input first joins the queue, and becomes an entry once its item has been looked up. Only the most
+//! recently used tab processes the queue, so that two tabs never write at the same time.
 
 import { newKey } from "../../api.js";
 
 /** @typedef {"count" | "receive" | "write-off"} Mode */
-/** @typedef {{mode: Mode, at: string}} Place `at`: a location's code, empty until it is known */
-
 /**
- * @typedef {object} Seen An item as the store had it when it was first scanned.
- * @property {number} number
- * @property {string} title
- * @property {string} [sku]
- * @property {boolean} isTracked whether it has stock of its own
- * @property {string} [parts] those of a kit, as text
- * @property {number} stock what a count should have found at the location
- * @property {number} revision
- * @property {boolean} [isLate] the stock was read long after the scan
+ * A mode and a location. `at` is the location's code, or empty while the location is unknown.
+ * @typedef {{mode: Mode, at: string}} Place
  */
 
 /**
- * @typedef {object} Consent What the user has answered during one save, and how far it has come.
+ * A snapshot of an item, taken when the item was first scanned.
+ * @typedef {object} Seen
+ * @property {number} number
+ * @property {string} title
+ * @property {string} [sku]
+ * @property {boolean} isTracked whether the item has stock of its own
+ * @property {string} [parts] a kit's parts, as text
+ * @property {number} stock what a count should have found at the location
+ * @property {number} revision
+ * @property {boolean} [isLate] true if the stock was read long after the scan
+ */
+
+/**
+ * The user's answers to the questions of one save, and the progress of that save.
+ * @typedef {object} Consent
  * @property {boolean} [huge]
  * @property {boolean} [late]
  * @property {boolean} [difference]
  * @property {boolean} [shortage]
  * @property {Record<string, boolean>} [arrived] by line: whether a delivery brings promised units
- * @property {number[]} [saved] the units and the items of a long list that are saved already
+ * @property {number[]} [saved] how many units and items were saved by earlier batches
  * @property {number} [races] how often the stock has changed between the last read and the write
  */
 
@@ -35,8 +39,8 @@ import { newKey } from "../../api.js";
  * @typedef {object} Action
  * @property {"code" | "number" | "remove" | "undo" | "save"} kind
  * @property {string} [text]
- * @property {boolean} [isSure] a number that cannot be a code
- * @property {Seen} [target] the item whose total a number sets. Without it, a number belongs to the last scan
+ * @property {boolean} [isSure] true if the number is certainly a quantity, and not a code
+ * @property {Seen} [target] the item whose total the number sets. Without a target, a number applies to the last scan
  * @property {Consent} [consent]
  */
 
@@ -45,20 +49,26 @@ import { newKey } from "../../api.js";
 /**
  * @typedef {object} Scan
  * @property {string} id
- * @property {string} code empty unless scanning it again can only mean the same item
+ * @property {string} code the scanned code, kept only if scanning it again must mean the same item
  * @property {number} [units] 1 unless a number was typed
- * @property {boolean} [isTotal] it replaces the item's earlier entries
- * @property {number} [item] missing while there is a doubt
+ * @property {boolean} [isTotal] true if the entry replaces the item's earlier entries
+ * @property {number} [item] the item's number; absent while the scan is ambiguous
  * @property {"unknown" | "shared" | "untracked" | "number"} [doubt]
  * @property {Seen[]} [choices]
  * @property {Seen} [target]
- * @property {number} [time] of a scan with a doubt
- * @property {boolean} [isParked] it stays in the draft, and does not hold up a save
+ * @property {number} [time] when an ambiguous scan was made
+ * @property {boolean} [isParked] true if the ambiguous scan stays in the draft without blocking a save
  */
 
 /** @typedef {Place & Scan} Entry */
-/** @typedef {Place & {key: string, seen: Seen, units: number}} Line The sum of an item's entries. */
-/** @typedef {{key: string, body: object, lines: string[], time: number, revision: number, input: Input}} Sent A write without a final answer. */
+/**
+ * The sum of the draft's entries for one item, mode and location.
+ * @typedef {Place & {key: string, seen: Seen, units: number}} Line
+ */
+/**
+ * A write that was sent, or is about to be sent, and has no final response yet.
+ * @typedef {{key: string, body: object, lines: string[], time: number, revision: number, input: Input}} Sent
+ */
 /** @typedef {{queue: Input[], entries: Entry[], seen: Record<string, Seen>, reasons: Record<string, string>, sent: Sent | null}} Draft */
 
 const DRAFT_KEY = "admin-scan.draft";
@@ -80,7 +90,7 @@ let current = empty();
 let stored = null;
 let isKept = true;
 
-/** Fires `change` when there is something new to draw, and before that `elsewhere` if another tab has caused it. */
+/** Fires `change` when the scan screen needs redrawing, preceded by `elsewhere` if another tab caused the change. */
 export const changes = new EventTarget();
 export const redraw = () => changes.dispatchEvent(new Event("change"));
 addEventListener("storage", ({ key }) => key === DRAFT_KEY && changes.dispatchEvent(new Event("elsewhere")) && redraw());
@@ -95,7 +105,7 @@ export function draft() {
     const text = isKept ? localStorage.getItem(DRAFT_KEY) : stored;
     if (text !== stored) [current, stored] = [{ ...empty(), ...JSON.parse(text ?? "{}") }, text];
   } catch {
-    // The copy in memory is all there is.
+    // `localStorage` is unavailable, so use the draft in memory.
   }
   return current;
 }
@@ -112,22 +122,22 @@ export function update(change) {
   } catch {
     isKept = false;
     try {
-      // An older draft must not come back after a reload: it may have been saved since.
+      // Remove the outdated draft, so that a reload cannot bring back scans that may have been saved since.
       localStorage.removeItem(DRAFT_KEY);
     } catch {
-      // Then none was stored.
+      // `localStorage` is unavailable, so no older draft exists.
     }
   }
   redraw();
 }
 
-/** Makes this the tab that works on the queue. */
+/** Makes this tab the only tab that processes the queue of scans. */
 export function takeOver() {
   try {
     localStorage.removeItem(TAB_KEY);
     localStorage.setItem(TAB_KEY, TAB);
   } catch {
-    // A tab that cannot store anything has a draft of its own.
+    // A tab without `localStorage` has a private draft, and needs no coordination with other tabs.
   }
 }
 
@@ -140,10 +150,16 @@ export function isInCharge() {
   }
 }
 
-/** @type {(entry: Place & {item?: number}) => string} Names a line. */
+/**
+ * Returns the key that identifies a line of the draft: its mode, location and item.
+ * @type {(entry: Place & {item?: number}) => string}
+ */
 export const keyOf = ({ mode, at, item }) => `${mode} ${at} ${item}`;
 
-/** @type {(mode: Mode) => Line[]} In the order of their first scans. */
+/**
+ * Sums the draft's entries for `mode` into one line per item and location, in the order of their first scans.
+ * @type {(mode: Mode) => Line[]}
+ */
 export function linesOf(mode) {
   const { entries, seen } = draft();
   /** @type {Map<string, Line>} */
@@ -162,10 +178,16 @@ export const sizeOf = (lines) => [lines.reduce((sum, { units }) => sum + units, 
 /** @type {(mode: Mode) => Entry[]} */
 export const doubtsOf = (mode) => draft().entries.filter((entry) => entry.mode === mode && entry.doubt);
 
-/** @type {(line: Line) => number} The stock that a line leads to, if nothing else changes it. */
+/**
+ * Returns the stock that saving this line would produce, if nothing else changes the stock.
+ * @type {(line: Line) => number}
+ */
 export const resultOf = ({ mode, seen, units }) => (mode === "count" ? units : seen.stock + (mode === "receive" ? units : -units));
 
-/** @type {(draft: Draft, entry: Entry, seen: Seen) => void} Says which item an entry means. */
+/**
+ * Assigns the item `seen` to a draft entry, or marks the entry as a doubt if the item has no stock of its own.
+ * @type {(draft: Draft, entry: Entry, seen: Seen) => void}
+ */
 export function assign(draft, entry, seen) {
   Object.assign(entry, { item: seen.isTracked ? seen.number : undefined, doubt: seen.isTracked ? undefined : "untracked" });
   Object.assign(entry, { choices: seen.isTracked ? undefined : [seen], target: undefined });
@@ -178,13 +200,19 @@ export function removeLines(draft, keys) {
   draft.entries = draft.entries.filter((entry) => !gone.has(keyOf(entry)));
 }
 
-/** @type {(draft: Draft, entry: Entry) => Entry | undefined} The scan to which a number belongs. */
+/**
+ * Returns the entry just before `entry`, if it has the same mode and location. A typed quantity applies to that entry.
+ * @type {(draft: Draft, entry: Entry) => Entry | undefined}
+ */
 export function scanBefore({ entries }, entry) {
   const last = entries.slice(0, entries.findIndex(({ id }) => id === entry.id)).pop();
   return last?.mode === entry.mode && last.at === entry.at ? last : undefined;
 }
 
-/** @type {(draft: Draft, entry: Entry, units: number) => Entry | undefined} Takes an entry as a quantity. Returns the one that has it then. */
+/**
+ * Treats an entry as a quantity for its target or for the previous scan, and returns the entry that gets the quantity.
+ * @type {(draft: Draft, entry: Entry, units: number) => Entry | undefined}
+ */
 export function useAsQuantity(draft, entry, units) {
   if (entry.target) {
     assign(draft, Object.assign(entry, { code: "", units, isTotal: true }), entry.target);

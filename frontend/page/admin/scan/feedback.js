@@ -1,4 +1,4 @@
-//! The part of the scan screen that shows the last result, the open question, and what still waits for the store.
+//! The part of the scan screen that shows the last result, the open question, and the scans still being processed.
 
 import { h, many, setText } from "../../dom.js";
 import { isolateQuoted } from "../format.js";
@@ -56,7 +56,7 @@ export function feedback(mode) {
     if (said !== screen.message) {
       said = screen.message;
       const { text, tone, detail, figure } = said ?? { text: "Ready to scan", detail: "Each scan adds one. Type a number and Enter for more." };
-      // New nodes, so that a screen reader repeats an equal message.
+      // Replace the nodes, so that a screen reader announces the message even if its text is unchanged.
       result.replaceChildren(h("div", { "data-tone": tone },
         h("div", {}, h("p", { dir: "auto" }, isolateQuoted(text)), detail && h("p", { class: "detail", dir: "auto" }, detail)), figure && h("b", {}, figure)));
     }

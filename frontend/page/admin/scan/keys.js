@@ -1,18 +1,26 @@
-//! Tells a scanner's keys from a person's, by the times at which they were pressed.
+//! Distinguishes a barcode scanner's keystrokes from a person's by their timing.
 
-/** A scanner's keys are closer than this on average. */
+/** Keystrokes count as a scan if their average gap is at most this long. */
 const SCANNER_GAP_MS = 50;
-/** No scanner is this slow. */
+/** Keystrokes with a longer average gap certainly come from a person, not from a scanner. */
 const PERSON_GAP_MS = 150;
-/** A longer pause separates what was typed from a scan that follows it. */
+/** A pause of at least this length separates typed text from a scan that follows it. */
 const PAUSE_MS = 300;
-/** Some scanners wait before their Enter, so a code of this length is judged without it. */
+/**
+ * For a code with this many characters or more, the timing of the final Enter is ignored, because some scanners delay
+ * it.
+ */
 const LONG_ENOUGH = 3;
 
 /** @typedef {{at: number, length: number}} Stroke */
-/** @typedef {{typed: string, scanned: string, isSlow: boolean}} Keys `isSlow`: only a person can have typed it */
+/**
+ * A field's text, split into the typed and the scanned part. `isSlow` means that it was too slow for a scanner.
+ * @typedef {{typed: string, scanned: string, isSlow: boolean}} Keys
+ */
 
-/** The time of a key event is that of the device. That of an input event is later on a busy phone. */
+/**
+ * The time of the current key press. It is more accurate than an input event's time, which is delayed on a busy phone.
+ */
 let pressedAt = 0;
 addEventListener("keydown", (event) => (pressedAt = event.timeStamp), true);
 addEventListener("keyup", () => (pressedAt = 0), true);
@@ -20,7 +28,10 @@ addEventListener("keyup", () => (pressedAt = 0), true);
 /** @type {(strokes: Stroke[]) => number} */
 const lengthOf = (strokes) => strokes.reduce((sum, { length }) => sum + length, 0);
 
-/** @type {(strokes: Stroke[], end: number) => number} The mean time between two characters. */
+/**
+ * Returns the mean time between two characters, in milliseconds.
+ * @type {(strokes: Stroke[], end: number) => number}
+ */
 function pace(strokes, end) {
   const length = lengthOf(strokes);
   if (length === 0) return Infinity;
@@ -28,9 +39,10 @@ function pace(strokes, end) {
 }
 
 /**
- * Notes the keys that go into a field.
+ * Records the timing of the keystrokes in a field.
  * @param {HTMLInputElement} input
- * @returns {(end: KeyboardEvent | null) => Keys} splits the field's text when a key, or else the loss of the focus, ends it
+ * @returns {(end: KeyboardEvent | null) => Keys} a function that splits the field's text into typed and scanned parts.
+ *   `end` is the key that ended the input, or `null` if the field lost the focus
  */
 export function watchKeys(input) {
   /** @type {Stroke[]} */
@@ -55,19 +67,25 @@ export function watchKeys(input) {
   };
 }
 
-/** @type {(event: KeyboardEvent) => boolean} Scanners end a code with one of these. */
+/**
+ * Whether the key is Enter or Tab, which scanners send at the end of a code.
+ * @type {(event: KeyboardEvent) => boolean}
+ */
 export const endsCode = ({ key, isComposing }) => (key === "Enter" || key === "Tab") && !isComposing;
 
 /** @type {WeakSet<HTMLInputElement>} */
 const edited = new WeakSet();
 
-/** @type {(input: HTMLInputElement, text: string) => void} Does nothing to a field in which somebody is typing. */
+/**
+ * Sets a field's text, unless the user is typing in the field.
+ * @type {(input: HTMLInputElement, text: string) => void}
+ */
 export function showText(input, text) {
   if (!edited.has(input) && input.value !== text) input.value = text;
 }
 
 /**
- * Makes a field hand over its text on Enter, Tab or the loss of the focus.
+ * Calls `onKeys` with a field's text on Enter, on Tab, and when the field loses the focus.
  * @param {HTMLInputElement} input
  * @param {(keys: Keys) => void} onKeys
  * @param {() => void} [onEnter] called after an Enter that a person has pressed
@@ -82,7 +100,7 @@ export function takeKeys(input, onKeys, onEnter) {
     return Boolean(keys.scanned);
   };
   input.addEventListener("input", () => edited.add(input));
-  // A field keeps the focus, and its half-typed number, while another window is in front.
+  // Ignore the blur event from switching windows: the field is still the active element, and keeps its partial input.
   input.addEventListener("blur", () => document.activeElement === input || take(null));
   input.addEventListener("keydown", (event) => {
     if (!endsCode(event)) return;

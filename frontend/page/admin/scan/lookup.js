@@ -1,4 +1,4 @@
-//! Reads the items that scanned codes and the lines of a draft name, with their latest stock.
+//! Looks up items, with their latest stock, by scanned code or by item number.
 
 import { partsText } from "../../sold.js";
 import { fullTitle } from "../../variants.js";
@@ -11,9 +11,9 @@ import { recorded } from "./units.js";
 /** @typedef {{items: Item[], revision: number}} Found */
 
 const RETRIES = 3;
-/** Keeps the address of a read short. */
+/** Limits the item numbers per request, to keep the URL short. */
 const NUMBERS_PER_READ = 200;
-/** A stock that is a second old could lack a sale. */
+/** Reads are linearizable, because cached stock can be a second old and miss a sale. */
 const LATEST = { read: "linearizable", attributes: "false", limit: NUMBERS_PER_READ };
 
 /** @type {(query: import("../page-types.js").Query) => Promise<Found>} */
@@ -22,7 +22,10 @@ async function list(query) {
   return { items: rows, revision };
 }
 
-/** @type {(name: string | number) => Promise<Item[]>} Without the right `read`, lists leave hidden items out. */
+/**
+ * Reads one item directly, by number or "sku:…". Tokens without the right `read` get no hidden items in lists.
+ * @type {(name: string | number) => Promise<Item[]>}
+ */
 async function hidden(name) {
   if (may("read")) return [];
   const item = await retrying(RETRIES, () => get(`/v1/items/${name}`)).catch(unlessMissing);
@@ -30,13 +33,20 @@ async function hidden(name) {
   return stock ? [{ ...item, ...stock, quantity: stock.available }] : [];
 }
 
-/** @type {(code: string) => string[]} Scanners send a UPC-A with or without the zero that makes it an EAN-13. */
+/**
+ * Returns the barcodes to look up for a scan. Scanners send a UPC-A with or without the leading zero of its EAN-13
+ * form.
+ * @type {(code: string) => string[]}
+ */
 function barcodesFor(code) {
   if (/^\d{12}$/.test(code)) return [code, `0${code}`];
   return /^0\d{12}$/.test(code) ? [code, code.slice(1)] : [code];
 }
 
-/** @type {(code: string) => Promise<Found>} Exact matches of a SKU, a barcode or "#12". */
+/**
+ * Finds the items whose SKU, barcode or number (written like "#12") equals `code`.
+ * @type {(code: string) => Promise<Found>}
+ */
 export async function findByCode(code) {
   const numbers = /^#([1-9]\d{0,14})$/.exec(code)?.[1];
   try {
@@ -45,13 +55,16 @@ export async function findByCode(code) {
     const items = [...new Map(found.flatMap((one) => one.items).map((item) => [item.item_number, item])).values()];
     return { items: items.length ? items : await hidden(numbers ?? `sku:${encodeURIComponent(code)}`), revision: found[0].revision };
   } catch (error) {
-    // No item can have a code that the store refuses, such as the long text of a QR code.
+    // If the store rejects the code as invalid, such as the long text of a QR code, then no item has that code.
     if (error instanceof Problem && [400, 414, 422, 431].includes(error.status)) return { items: [], revision: 0 };
     throw error;
   }
 }
 
-/** @type {(numbers: number[]) => Promise<Found>} Withdrawn items are missing. */
+/**
+ * Reads items by number, with their latest stock. Withdrawn items are omitted.
+ * @type {(numbers: number[]) => Promise<Found>}
+ */
 export async function findByNumbers(numbers) {
   /** @type {Found} */
   const all = { items: [], revision: 0 };

@@ -1,4 +1,4 @@
-//! The form that gives an unknown barcode to an item.
+//! The form that assigns an unknown barcode to an item.
 
 import { h, setText } from "../../dom.js";
 import { fullTitle } from "../../variants.js";
@@ -19,7 +19,10 @@ export function giveBarcode(code, onDone) {
   const status = h("p", { class: "hint", role: "status" });
   /** @type {Item[]} */
   let found = [];
-  /** @type {Item | undefined} The item whose barcode the user has been told of. */
+  /**
+   * The item for which the user was already warned that its existing barcode will be replaced.
+   * @type {Item | undefined}
+   */
   let warned;
   let reading = new AbortController();
 

@@ -22,7 +22,7 @@ import { MAIN } from "./units.js";
 /** @typedef {import("./draft.js").Place} Place */
 /** @typedef {import("./keys.js").Keys} Keys */
 
-/** A longer number is more likely a code that somebody has typed from a label. */
+/** The largest typed number that counts as a quantity. A larger number is more likely a code typed from a label. */
 const MAX_TYPED = 9999;
 const SHOWN_LINES = 50;
 const LOCATIONS_INTERVAL_MS = 30_000;
@@ -52,7 +52,10 @@ function confirmDiscard(mode) {
 }
 
 class ScanScreen {
-  /** @type {import("../types.js").Location[] | undefined} Empty if there is nothing to choose from. */
+  /**
+   * The shop's locations: empty if the shop has only one location, and undefined until they are loaded.
+   * @type {import("../types.js").Location[] | undefined}
+   */
   #locations;
   #shownLines = SHOWN_LINES;
   #wasSending = false;
@@ -88,7 +91,8 @@ class ScanScreen {
       if (document.activeElement instanceof HTMLInputElement) document.activeElement.blur();
       record(this.#place(), { kind });
     };
-    // A field hands its number over when it loses the focus. The new line would move the button away in the middle of the click.
+    // Keep the focus on mouse down. A field submits its number on blur, and the new line would move the button
+    // mid-click.
     const onmousedown = (/** @type {Event} */ event) => event.preventDefault();
     this.element = h("div", { class: "stack scan" },
       titleBar(page.title("Stockroom"), actions(
@@ -117,7 +121,10 @@ class ScanScreen {
     return { mode: ALL_MODES.find((one) => one === mode) ?? "count", at: at ?? "" };
   }
 
-  /** @param {HTMLInputElement} search No field keeps a scan, wherever the focus is. */
+  /**
+   * Installs the listeners that treat a scan as a scan whichever field has the focus, so that no field keeps the code.
+   * @param {HTMLInputElement} search the search field of the item list
+   */
   #listen(search) {
     const { signal } = this.page;
     changes.addEventListener("change", () => this.#draw(), { signal });
@@ -129,7 +136,8 @@ class ScanScreen {
     }, { signal, capture: true });
     takeKeys(this.#code, ({ typed, scanned }) => {
       this.#code.value = "";
-      // Only a quantity is typed before a scan. Anything else is one code, with a hitch in the middle.
+      // Text typed before a scan can only be a quantity. Any other text is the start of the same code, split by a
+      // delay.
       if (scanned && !isQuantity(typed)) this.#scan(typed + scanned);
       else this.#enter(this.#place(), { typed, scanned, isSlow: false });
     });
@@ -173,7 +181,10 @@ class ScanScreen {
     this.#draw();
   }
 
-  /** @param {Record<string, string>} change of the mode or the location. The page stays, so that no key is lost */
+  /**
+   * Switches the mode or the location without reloading the page, so that no keystroke is lost.
+   * @param {Record<string, string>} change
+   */
   #choose(change) {
     Object.assign(this.page.query, change);
     this.page.addressBar.replace(address(this.page.path, this.page.query), history.state);
@@ -183,7 +194,7 @@ class ScanScreen {
     this.#arrive();
   }
 
-  /** Gives the location to what was scanned before it was known. */
+  /** Assigns the current location to the scans that were queued before a location was known. */
   #arrive() {
     const { at } = this.#place();
     takeOver();
@@ -192,12 +203,18 @@ class ScanScreen {
     work();
   }
 
-  /** @type {(code: string) => string} Empty in a shop with one location. */
+  /**
+   * Returns a location's name, or "" if the shop has only one location.
+   * @type {(code: string) => string}
+   */
   #placeName(code) {
     return this.#locations?.length ? locationName(this.#locations, code) : "";
   }
 
-  /** @type {import("./tables.js").TotalField} Enter leads to the next row, and from the last to the scan field. */
+  /**
+   * Creates the field for an item's total. Enter moves to the next row, and from the last row to the scan field.
+   * @type {import("./tables.js").TotalField}
+   */
   #totalField(place, target, name, label) {
     const key = keyOf({ ...place, item: target().number });
     const input = h("input", { name, "data-line": key, inputmode: "numeric", enterkeyhint: "next", "aria-label": label.trim(), ...PLAIN, onfocus: () => input.select() });

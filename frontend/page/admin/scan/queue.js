@@ -1,4 +1,4 @@
-//! Records each scan at once, and works through them in order, however slow the store is.
+//! Records each scan immediately, and processes the scans in order, however slow the store is.
 
 import { newKey } from "../../api.js";
 import { count } from "../../dom.js";
@@ -15,7 +15,7 @@ import { isHuge } from "./units.js";
 /** @typedef {import("./draft.js").Seen} Seen */
 
 const RETRY_MS = 2000;
-/** The stock that is read later than this may not be the one that was counted. */
+/** If an item's stock is read more than this long after the scan, it may no longer be the stock that was counted. */
 const LATE_MS = 30_000;
 
 let isWorking = false;
@@ -29,7 +29,7 @@ export function record(place, action) {
   work();
 }
 
-/** Goes on with the queue in this tab. */
+/** Resumes processing the queue of scans, in this tab. */
 export function work() {
   takeOver();
   run().catch(reportError);
@@ -80,7 +80,10 @@ async function step() {
   return true;
 }
 
-/** @type {(input: Input) => Promise<Seen[]>} The items that its text names. */
+/**
+ * Looks up the items that match the input's text.
+ * @type {(input: Input) => Promise<Seen[]>}
+ */
 async function matchesOf({ text, isSure, mode, at, time }) {
   if (!text || isSure) return [];
   const { entries, seen } = draft();
@@ -115,7 +118,10 @@ function apply(next, { id, kind, mode, at, time, text = "", target }, matches) {
   return describe(entry);
 }
 
-/** @type {(entry: Entry) => import("./signals.js").Message} How its line stands now. */
+/**
+ * Returns the message to show for a draft entry, with the current total of the entry's line.
+ * @type {(entry: Entry) => import("./signals.js").Message}
+ */
 export function describe(entry) {
   const { mode, code, doubt, units = 1, isTotal } = entry;
   if (doubt) return doubt === "unknown" ? { tone: "bad", text: `Unknown code “${code}”` } : { tone: "warn", text: `“${code}” needs an answer` };

@@ -1,4 +1,4 @@
-//! Compares the lines of a draft with the store's latest stock, and finds what to ask before they are saved.
+//! Compares a draft of scans with the store's latest stock, and builds the questions to ask before saving.
 
 import { count, many } from "../../dom.js";
 import { removeLines, resultOf, update } from "./draft.js";
@@ -8,10 +8,16 @@ import { MAIN, isHuge, measureOf, recorded, stockAt } from "./units.js";
 /** @typedef {import("./draft.js").Line} Line */
 /** @typedef {import("./draft.js").Consent} Consent */
 /** @typedef {import("./signals.js").Question} Question */
-/** @typedef {Line & {item: import("../types.js").Item, now: number}} Row `now`: what a count should find now */
-/** @typedef {(consent?: Consent) => void} GoOn saves again, with a further answer */
+/**
+ * A line of the draft with its current item. `now` is the stock that a count should find now.
+ * @typedef {Line & {item: import("../types.js").Item, now: number}} Row
+ */
+/**
+ * Retries the save, with any further answers from the user.
+ * @typedef {(consent?: Consent) => void} GoOn
+ */
 
-/** Sales do not raise the revision this far during the life of a draft, and a restore does. */
+/** A jump in the revision of more than this value indicates a restore. Ordinary writes cannot cause such a jump. */
 const RESTORE_JUMP = 1e9;
 const REASONS = ["Damaged", "Lost or stolen", "Expired", "Own use"];
 
@@ -24,32 +30,47 @@ export const isOtherHistory = (then, now) => now < then || now - then > RESTORE_
 /** @type {(line: Line) => string} */
 export const nameOf = ({ seen, at }) => `“${seen.title}”${at === MAIN ? "" : ` at ${at}`}`;
 
-/** @type {(row: Row) => number} The count, with what has come or gone since. */
+/**
+ * Returns the counted units, adjusted by the stock changes since the item was scanned.
+ * @type {(row: Row) => number}
+ */
 const countedNow = ({ units, now, seen }) => units + now - seen.stock;
 
-/** @type {(row: Row) => number} The sold and held units that a count does not find, beyond those that are owed already. */
+/**
+ * Returns how many sold or held units the count fails to cover, not counting units already recorded as owed.
+ * @type {(row: Row) => number}
+ */
 export function shortfall(row) {
   const { held = 0, committed = 0, promised = 0, owed = 0 } = stockAt(row.item, row.at);
   return held + committed - promised - (measureOf(row.item) === "on_shelf" ? owed : 0) - Math.max(countedNow(row), 0);
 }
 
-/** @type {(row: Row) => number} The units that can be removed without taking a customer's. */
+/**
+ * Returns how many units can be removed without touching sold or held units.
+ * @type {(row: Row) => number}
+ */
 const removable = ({ item, at, now }) => Math.min(stockAt(item, at).available ?? 0, now);
 
-/** @type {(lines: Line[], found: import("./lookup.js").Found) => Row[]} Without the lines whose item can no longer be counted. */
+/**
+ * Joins the draft's lines with their current items, dropping lines whose item can no longer be counted.
+ * @type {(lines: Line[], found: import("./lookup.js").Found) => Row[]}
+ */
 export function rowsOf(lines, { items, revision }) {
   const byNumber = new Map(items.map((item) => [item.item_number, item]));
   return lines.flatMap((line) => {
     const item = byNumber.get(line.seen.number);
     if (!item || item.tracked === false || item.parts) return [];
-    // After a restore, a number may have gone to another item.
+    // After a restore from a backup, the item number may belong to a different item.
     const { sku, title } = seenAs(item, line.at, revision);
     if (isOtherHistory(line.seen.revision, revision) && (sku ? sku !== line.seen.sku : title !== line.seen.title)) return [];
     return [{ ...line, item, now: recorded(item, line.at) }];
   });
 }
 
-/** @type {(rows: Row[], revision: number) => void} Takes the latest stock as that which was there during the count. */
+/**
+ * Makes the latest stock the baseline for these rows, as if they had been counted just now.
+ * @type {(rows: Row[], revision: number) => void}
+ */
 const startFromNow = (rows, revision) => update(({ seen }) => rows.forEach((row) => (seen[row.key] = seenAs(row.item, row.at, revision))));
 
 /** @type {(lines: Line[], rows: Row[], revision: number, goOn: GoOn) => Question | undefined} */
@@ -140,14 +161,18 @@ export function aboutWriteOff(rows, reason, goOn) {
   return reason ? undefined : { text: "Why are these written off? Choose a reason, or type your own under Reason and save again.", choices: REASONS.map((text) => [text, give(text)]) };
 }
 
-/** @type {(row: Row, consent: Consent) => object} A row of `/v1/stock:batch`. */
+/**
+ * Converts a line of the draft to a row for `/v1/stock:batch`.
+ * @type {(row: Row, consent: Consent) => object}
+ */
 export function requestRow(row, { arrived, races, difference: isAllowed }) {
   const { mode, item, at, units, now, seen, key } = row;
   const place = { item_number: item.item_number, location: item.locations || at !== MAIN ? at : undefined };
   if (mode === "receive") return { ...place, add_quantity: units, arrived: arrived?.[key] };
   if (mode === "write-off") return { ...place, add_quantity: -units };
   const difference = units - seen.stock;
-  // A count is refused if a sale comes between the read and the write, so a busy till could hold it up for ever. An adjustment is not.
+  // A count is refused if a sale happens between the read and the write, so a busy till could block the count for ever.
+  // After such a refusal, send the difference as an adjustment, which has no such condition.
   if (isAllowed && races && -difference <= removable(row)) return { ...place, add_quantity: difference, arrived: difference > 0 && stockAt(item, at).promised ? false : undefined };
   return { ...place, [measureOf(item)]: Math.max(countedNow(row), 0), [`if_${measureOf(item)}`]: now };
 }

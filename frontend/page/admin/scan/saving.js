@@ -1,4 +1,4 @@
-//! Saves the lines of one mode exactly once: a write is stored with its idempotency key before it is sent.
+//! Saves the scanned lines of one mode exactly once, by storing each write and its idempotency key before sending it.
 
 import { newKey } from "../../api.js";
 import { count, many } from "../../dom.js";
@@ -13,22 +13,31 @@ import { ask, say } from "./signals.js";
 /** @typedef {import("./draft.js").Input} Input */
 /** @typedef {import("./draft.js").Sent} Sent */
 
-/** The store's limit for one batch. */
+/** The most rows that the store accepts in one batch. */
 const MAX_ROWS = 1000;
-/** Refusals that another look at the stock explains, or gets past. */
+/** Error codes that a concurrent stock change can cause. The save then reads the stock again and retries. */
 const RACES = ["stock-changed", "below-zero", "delivery-unclear", "no-such-item", "item-is-kit"];
 const MAX_RACES = 5;
 
-/** The key that this tab has just made. The store was read a moment before, so it needs no check for a restore. */
+/**
+ * The idempotency key that this tab has just created. Its write needs no check for a restore, because the store was
+ * read a moment before.
+ */
 let freshKey = "";
 
-/** @type {(input: Input) => import("./review.js").GoOn} The save goes before whatever was scanned after it. */
+/**
+ * Returns a function that queues the save again, ahead of any later scans.
+ * @type {(input: Input) => import("./review.js").GoOn}
+ */
 const againWith = (input) => (consent) => update(({ queue }) => queue.unshift({ ...input, id: newKey(), consent: { ...input.consent, ...consent } }));
 
 /** @type {(mode: import("./draft.js").Mode) => Promise<import("./lookup.js").Found>} */
 export const readLines = (mode) => findByNumbers([...new Set(linesOf(mode).map(({ seen }) => seen.number))]);
 
-/** @type {(input: Input, found: import("./lookup.js").Found) => void} Takes a save off the queue, and either asks or stores the write. */
+/**
+ * Takes a save off the queue, and either asks the user a question or stores the write to be sent.
+ * @type {(input: Input, found: import("./lookup.js").Found) => void}
+ */
 export function beginSave(input, found) {
   const { mode, consent = {} } = input;
   const [lines, reason, goOn] = [linesOf(mode), draft().reasons[mode] ?? "", againWith(input)];
@@ -65,7 +74,7 @@ function finish({ lines, input }) {
   update((next) => {
     removeLines(next, lines);
     next.sent = null;
-    // A second press of Save would replace the confirmation by "There is nothing to save".
+    // Drop repeated presses of Save, which would replace the confirmation with "There is nothing to save".
     while (next.queue[0]?.kind === "save" && next.queue[0].mode === mode) next.queue.shift();
     if (left > 0) next.queue.unshift({ ...input, id: newKey(), consent: { ...input.consent, saved: [units, items] } });
     else delete next.reasons[mode];
@@ -75,7 +84,10 @@ function finish({ lines, input }) {
   refreshPanels();
 }
 
-/** @type {(sent: Sent, why: string) => false} Sending again could count twice, and only a person can find out. */
+/**
+ * Asks the user whether an unconfirmed save took effect. Retrying could apply the save twice, so a person must check.
+ * @type {(sent: Sent, why: string) => false}
+ */
 function askWhetherSaved(sent, why) {
   const ifOpen = (/** @type {() => void} */ act) => () => draft().sent?.key === sent.key && act();
   ask({
@@ -85,14 +97,17 @@ function askWhetherSaved(sent, why) {
   return false;
 }
 
-/** @type {(sent: Sent, problem: Problem) => Promise<() => void>} Returns how to go on after a refusal. */
+/**
+ * Decides how to continue after the store has refused a save, and returns the function that does so.
+ * @type {(sent: Sent, problem: Problem) => Promise<() => void>}
+ */
 async function afterRefusal({ input }, { code, facts, message }) {
   const { races = 0 } = input.consent ?? {};
   const goOn = againWith(input);
   if (RACES.includes(code) && races < MAX_RACES) return () => goOn({ races: races + 1 });
   if ((code !== "below-held" && code !== "below-committed") || input.consent?.shortage) return () => say({ tone: "bad", text: `Not saved. ${message}` });
   const found = await readLines(input.mode);
-  // The consent covers all rows, so every short one is named, and not only the one that was refused.
+  // Accepting a shortage applies to all rows, so list every row that is short, and not only the refused row.
   const short = rowsOf(linesOf(input.mode), found).filter((row) => shortfall(row) > 0 || (row.seen.number === facts.item_number && row.at === (facts.location ?? row.at)));
   return () => ask({
     text: "More units are held or still to ship than you counted. Count those too, or record the missing units as owed.",
@@ -101,7 +116,11 @@ async function afterRefusal({ input }, { code, facts, message }) {
   });
 }
 
-/** @type {(sent: Sent) => Promise<boolean>} Sends the stored write. `false` if only the user can settle it. Throws a `Problem` without a final answer. */
+/**
+ * Sends the stored write. Returns false if the user must decide whether it took effect. Throws a `Problem` if no final
+ * response arrives.
+ * @type {(sent: Sent) => Promise<boolean>}
+ */
 export async function settle(sent) {
   const isFresh = sent.key === freshKey;
   freshKey = "";

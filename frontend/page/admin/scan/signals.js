@@ -1,4 +1,4 @@
-//! Tells somebody who is looking at a shelf what became of a scan: in words, by sound and by vibration.
+//! Reports the result of a scan by text, sound and vibration, because the user may be looking at a shelf.
 
 import { changes, redraw } from "./draft.js";
 
@@ -6,7 +6,10 @@ import { changes, redraw } from "./draft.js";
 /** @typedef {{text: string, tone: Tone, detail?: string, figure?: string}} Message */
 /** @typedef {{text: string, details?: string[], choices: [label: string, choose: () => void][]}} Question */
 
-/** @type {Record<Tone, {hertz: number, pattern: number[]}>} The pattern has the milliseconds of sound and of silence, in turn. */
+/**
+ * The sound for each kind of result. `pattern` alternates between milliseconds of sound and of silence.
+ * @type {Record<Tone, {hertz: number, pattern: number[]}>}
+ */
 const SIGNALS = {
   good: { hertz: 1320, pattern: [50] },
   warn: { hertz: 660, pattern: [120, 80, 120] },
@@ -14,13 +17,19 @@ const SIGNALS = {
 };
 const VOLUME = 0.1;
 
-/** What this tab says about the draft. It is not stored, since a save finds its questions again. */
+/**
+ * This tab's current message and question about the draft. They are not stored, because saving asks its questions
+ * again.
+ */
 export const screen = {
   /** @type {Message | null} */
   message: null,
-  /** @type {Question | null} It holds only for the draft as it was when it was asked. */
+  /**
+   * The open question. It is discarded when the draft changes.
+   * @type {Question | null}
+   */
   question: null,
-  /** Why the queue is not moving. */
+  /** The error that is blocking the queue of scans, or "". */
   obstacle: "",
 };
 
@@ -31,7 +40,7 @@ let audio;
 
 /** @param {Tone} tone */
 export function sound(tone) {
-  // Browsers allow neither before the first key or tap.
+  // Browsers allow neither sound nor vibration before the user's first key press or tap.
   if (/** @type {any} */ (navigator).userActivation?.hasBeenActive === false) return;
   const { hertz, pattern } = SIGNALS[tone];
   if (tone !== "good") navigator.vibrate?.(pattern);
