@@ -1,4 +1,4 @@
-//! Tables of plain text. Each row is one line of a terminal, whatever its cells contain.
+//! Plain-text tables. Each row takes exactly one line, because control characters in cells are escaped.
 
 use std::borrow::Cow;
 
@@ -9,13 +9,13 @@ use crate::text::shown;
 /// How the cells of a column are aligned.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Align {
-    /// Text.
+    /// Left-aligned, for text.
     Left,
-    /// Numbers.
+    /// Right-aligned, for numbers.
     Right,
 }
 
-/// The rows under their headings, each column as wide as its widest cell.
+/// Formats `rows` as a table under `headings`. Each column is as wide as its widest cell.
 pub fn table<const N: usize>(headings: [&str; N], rows: &[[String; N]]) -> String {
     Columns::new(headings.map(|heading| (heading, Align::Left))).part(rows)
 }
@@ -34,7 +34,7 @@ impl<'a, const N: usize> Columns<'a, N> {
         Self { headings: Some(headings), aligned: columns.map(|(_, align)| align), widths: headings.map(|h| h.width()) }
     }
 
-    /// The next rows, with the headings before the first. There is no line feed at the end.
+    /// Formats the next rows of the table. The first call also outputs the headings. The result has no final newline.
     pub fn part(&mut self, rows: &[[String; N]]) -> String {
         let rows: Vec<_> = rows.iter().map(|row| row.each_ref().map(|cell| shown(cell))).collect();
         for row in &rows {
@@ -50,7 +50,7 @@ impl<'a, const N: usize> Columns<'a, N> {
     fn line(&self, cells: [&str; N]) -> String {
         let mut line = String::new();
         for ((cell, width), align) in cells.iter().zip(self.widths).zip(self.aligned) {
-            // `format!` pads by characters, and some are two columns wide.
+            // Pad by display width: `format!` counts characters, and some characters are two columns wide.
             let padding = " ".repeat(width.saturating_sub(cell.width()));
             match align {
                 Align::Left => line.extend([cell, padding.as_str(), "  "]),

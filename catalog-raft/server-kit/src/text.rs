@@ -1,22 +1,23 @@
-//! Escapes what would control a terminal in text from users and other servers, as `\u{1b}`.
+//! Formats text for terminals. Control characters in text from users and other servers are escaped, such as `\u{1b}`.
 
 use std::{borrow::Cow, fmt::Write};
 
-/// Text on one line: line breaks are escaped too.
+/// Escapes the characters in `text` that could control a terminal, including line breaks.
 pub fn shown(text: &str) -> Cow<'_, str> {
     written_out(text, |c| is_active(c).then(|| c.escape_default().to_string()))
 }
 
-/// Text that may have several lines.
+/// Escapes the characters in `text` that could control a terminal, but keeps line breaks.
 pub fn shown_lines(text: &str) -> Cow<'_, str> {
-    // Sales are logged many lines at a time. Without an early exit, this loop is vectorized.
+    // A fast path for the log of sales, which writes many lines at once. `fold` has no early exit, so it is vectorized.
     if text.bytes().fold(true, |is_plain, byte| is_plain & matches!(byte, b' '..=b'~' | b'\n')) {
         return Cow::Borrowed(text);
     }
     written_out(text, |c| (is_active(c) && c != '\n').then(|| c.escape_default().to_string()))
 }
 
-/// A JSON document that still parses to the same value: the characters in question only occur in strings.
+/// Escapes the characters in a JSON document that could control a terminal. They occur only inside strings, so the
+/// document still parses to the same value.
 pub fn shown_json(text: &str) -> Cow<'_, str> {
     written_out(text, |c| (is_active(c) && !c.is_ascii_whitespace()).then(|| format!("\\u{:04x}", u32::from(c))))
 }
@@ -31,14 +32,14 @@ pub fn shell_word(word: &str) -> String {
     }
 }
 
-/// A list of numbers for a message: `1, 4, 9`, or its start and how many follow.
+/// Formats `numbers` for a message, such as `1, 4, 9`. A long list is cut off with a count of the rest.
 pub fn first_of(numbers: &[u64]) -> String {
     const SHOWN: usize = 100;
     let first = numbers.iter().take(SHOWN).map(u64::to_string).collect::<Vec<_>>().join(", ");
     if numbers.len() > SHOWN { format!("{first} and {} more", numbers.len() - SHOWN) } else { first }
 }
 
-/// A whole number for people: `1,000,000`.
+/// Formats `number` with thousands separators, such as `1,000,000`.
 pub fn grouped(number: u64) -> String {
     let digits = number.to_string();
     let mut text = String::new();
@@ -51,14 +52,15 @@ pub fn grouped(number: u64) -> String {
     text
 }
 
-/// Control characters move the cursor, set colours and give commands. Overrides and isolates of direction make the text after them
-/// read as something else; plain marks of direction are part of the text.
+/// Whether `c` could control a terminal. Control characters move the cursor, set colours and issue commands.
+/// Bidirectional overrides and isolates reorder the text after them. Plain direction marks count as ordinary text.
 fn is_active(c: char) -> bool {
     c.is_control() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
 fn written_out(text: &str, instead: impl Fn(char) -> Option<String>) -> Cow<'_, str> {
-    // A quick check first, since each sale is logged: every such character contains one of these bytes.
+    // A fast path, because every sale is logged: the UTF-8 form of each character to escape contains one of these
+    // bytes.
     if !text.bytes().any(|byte| byte < b' ' || matches!(byte, 0x7f | 0xc2 | 0xe2)) {
         return Cow::Borrowed(text);
     }

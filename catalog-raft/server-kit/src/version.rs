@@ -1,4 +1,5 @@
-//! The version of this program. Only each `main` reads the commit from the build, so a new commit recompiles no library.
+//! This program's version. Only each program's `main` reads the commit id at build time, so that a new commit does not
+//! recompile the libraries.
 
 use std::sync::OnceLock;
 
@@ -19,7 +20,7 @@ pub fn text() -> &'static str {
     TEXT.get().map_or(RELEASE, String::as_str)
 }
 
-/// The commit, if it is known.
+/// The commit that this program was built from, if known.
 pub fn commit() -> Option<&'static str> {
     Some(text().split_once('+')?.1)
 }

@@ -1,8 +1,8 @@
-//! The files of an authority, and the folders that it fills.
+//! The files of a cluster's certificate authority, and the folders of certificates that it issues.
 //!
-//! The layout's folder, `tls`, gets what this machine needs: the certificates of tools and of servers on loopback. Beside it,
-//! `tls-authority` has the authority's key, and below `hosts` a folder for each other machine. Every step can be interrupted and
-//! done again.
+//! The layout's TLS folder, `tls`, gets the certificates for this machine: those of tools and of servers on loopback.
+//! Next to it, `tls-authority` holds the authority's key, and under `hosts` one folder for each other machine. Every
+//! step can be interrupted and repeated.
 
 use std::{
     collections::BTreeMap,
@@ -21,39 +21,39 @@ use rustix::fs::{FlockOperation, flock};
 
 use crate::signer::{EARLY, Signer};
 
-/// How long certificates last by default, and at most, in days.
+/// The default and maximum lifetime of a certificate, in days.
 pub const TEN_YEARS: u32 = 3650;
 
-/// The authority that signs, the one that will, and the one that did.
+/// The file of the authority that signs. `NEXT` and `PREVIOUS` exist only while the authority is being replaced.
 const CURRENT: &str = "current.pem";
 const NEXT: &str = "next.pem";
 const PREVIOUS: &str = "previous.pem";
-/// Further names of all front ends, one per line.
+/// The file with extra host names for the certificates of all front ends, one per line.
 const NAMES: &str = "names.txt";
-/// Modes of new files.
+/// The file mode of new private keys.
 const SECRET: u32 = 0o600;
 const PUBLIC: u32 = 0o644;
 
-/// How far an exchange of the authority is.
+/// The progress of an exchange, which replaces the certificate authority with a new one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Exchange {
     Done,
-    /// The new authority is trusted beside the old one.
+    /// Both the new and the old authority are trusted. The old authority still signs.
     BothTrusted,
-    /// It has signed all certificates, and the old one is still trusted.
+    /// The new authority has reissued all certificates, and the old authority is still trusted.
     Reissued,
 }
 
-/// A machine, and what it needs.
+/// A machine, with the folder and the holders of the certificates that it needs.
 #[derive(Debug, Clone)]
 pub struct Host {
-    /// Its name or address. `None` for this machine, where nothing has to be copied.
+    /// The machine's name or address. `None` for the local machine, to which nothing has to be copied.
     pub name: Option<String>,
     pub folder: PathBuf,
     pub holders: Vec<String>,
 }
 
-/// The authority of a cluster. No other program changes it while this lives.
+/// A cluster's certificate authority. A lock keeps other programs from changing its files while this value exists.
 #[derive(Debug)]
 pub struct Authority<'a> {
     layout: &'a Layout,
@@ -63,7 +63,7 @@ pub struct Authority<'a> {
 }
 
 impl<'a> Authority<'a> {
-    /// Opens the authority of `layout`, or makes one if the cluster has no certificates yet.
+    /// Opens the certificate authority of `layout`, or creates one if the cluster has no certificates yet.
     pub fn open_or_make(layout: &'a Layout) -> anyhow::Result<Self> {
         let (folder, home) = folders(layout)?;
         if !folder.join(AUTHORITIES).exists() {
@@ -77,7 +77,7 @@ impl<'a> Authority<'a> {
         Self::open(layout)
     }
 
-    /// Opens the authority of `layout`.
+    /// Opens and locks the existing certificate authority of `layout`.
     pub fn open(layout: &'a Layout) -> anyhow::Result<Self> {
         let (folder, home) = folders(layout)?;
         ensure!(
@@ -90,12 +90,12 @@ impl<'a> Authority<'a> {
         Ok(Self { layout, folder, _lock: lock(&home)?, home })
     }
 
-    /// The folder with its key.
+    /// The folder that holds the authority's private key.
     pub fn home(&self) -> &Path {
         &self.home
     }
 
-    /// This machine, then the others.
+    /// The machines that need certificates: the local machine first, then the others.
     pub fn hosts(&self) -> Vec<Host> {
         let mut hosts = BTreeMap::from([(None, tool_holders(self.layout))]);
         for node in self.layout.names() {
@@ -108,13 +108,13 @@ impl<'a> Authority<'a> {
         hosts.into_iter().map(|(name, holders)| Host { folder: folder(&name), name, holders }).collect()
     }
 
-    /// Issues the certificates that are missing or no longer right. Returns whose they are. Without `days`, each lasts as long
-    /// as the one that it replaces, or else as the operator's.
+    /// Issues the certificates that are missing, expired or outdated, and returns their holders. Without `days`, each
+    /// gets the lifetime of the certificate that it replaces, or else that of the operator's certificate.
     pub fn complete(&self, days: Option<u32>) -> anyhow::Result<Vec<String>> {
         self.fill(days, false)
     }
 
-    /// Reissues all certificates, with new keys. Returns whose they are.
+    /// Reissues all certificates with new keys, and returns their holders.
     pub fn renew(&self, days: impl Into<Option<u32>>) -> anyhow::Result<Vec<String>> {
         self.fill(days.into(), true)
     }
@@ -144,7 +144,7 @@ impl<'a> Authority<'a> {
         Ok(text.split_whitespace().map(str::to_owned).collect())
     }
 
-    /// How far an exchange is.
+    /// The progress of the current exchange of the authority; `Done` if none is under way.
     pub fn exchange(&self) -> Exchange {
         match [NEXT, PREVIOUS].map(|name| self.home.join(name).exists()) {
             [true, _] => Exchange::BothTrusted,
@@ -153,7 +153,8 @@ impl<'a> Authority<'a> {
         }
     }
 
-    /// Takes the next step of an exchange, or the first. All servers must have the files of the step before.
+    /// Starts or continues the exchange of the authority by one step. All servers must already use the previous step's
+    /// files.
     pub fn advance(&self, days: Option<u32>) -> anyhow::Result<Exchange> {
         let [current, next, previous] = [CURRENT, NEXT, PREVIOUS].map(|name| self.home.join(name));
         match self.exchange() {
@@ -169,7 +170,7 @@ impl<'a> Authority<'a> {
         Ok(self.exchange())
     }
 
-    /// Credentials that connect only to a server that has the files of the last step.
+    /// Returns test credentials that can connect only to servers that use the files of the exchange's latest step.
     pub fn probe(&self) -> anyhow::Result<Credentials> {
         let newest = self.newest()?;
         let authorities = match self.exchange() {
@@ -180,7 +181,7 @@ impl<'a> Authority<'a> {
         Ok(Credentials::unchecked(&self.layout.cluster, Pems { authorities, own, public: None })?)
     }
 
-    /// The key that signs once any exchange is over.
+    /// The authority that will sign once the current exchange, if any, is finished.
     pub fn newest(&self) -> anyhow::Result<Signer> {
         self.signer(if self.exchange() == Exchange::BothTrusted { NEXT } else { CURRENT })
     }
@@ -210,13 +211,13 @@ impl<'a> Authority<'a> {
         Ok(issued)
     }
 
-    /// The certificate in `files`, if it is there with its key.
+    /// The certificate in `files`, if both the certificate and its key can be loaded.
     fn usable(&self, files: &KeyFiles, authorities: &str) -> Option<Certificate> {
         let pems = Pems { authorities: authorities.to_owned(), own: files.read().ok()?, public: None };
         Some(Credentials::unchecked(&self.layout.cluster, pems).ok()?.configs().own.clone())
     }
 
-    /// The role, and for a server the hosts that HTTP clients ask for.
+    /// The names for the certificate of `holder`: its role name, and for a server the host names that HTTP clients use.
     fn names(&self, holder: &str) -> anyhow::Result<Vec<String>> {
         let is_frontend = matches!(Principal::parse(holder), Some(Principal::Frontend(_)));
         let added = if is_frontend { self.added_names()? } else { Vec::new() };
@@ -258,7 +259,7 @@ fn check_name(name: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The `--days` with which a certificate was made.
+/// The `--days` value with which the certificate in `files` was issued.
 fn days_of(files: &KeyFiles) -> Option<u32> {
     let lifetime = Certificate::from_pem(&fs::read(&files.chain).ok()?).ok()?.lifetime().saturating_sub(EARLY);
     let days = u32::try_from((lifetime.as_secs() + 43_200) / 86_400).ok()?;
@@ -269,7 +270,7 @@ fn after(days: u32) -> SystemTime {
     SystemTime::now() + Duration::from_secs(86_400) * days
 }
 
-/// The layout's folder, and the authority's.
+/// The layout's TLS folder, and the folder of the authority's key next to it.
 fn folders(layout: &Layout) -> anyhow::Result<(PathBuf, PathBuf)> {
     let tls =
         layout.tls.as_ref().context("the layout has no [tls]: add that line at its end; for a local cluster, cluster-config up --secure does it all")?;
@@ -285,14 +286,15 @@ fn lock(home: &Path) -> anyhow::Result<File> {
     Ok(folder)
 }
 
-/// Replaces files of one folder, right after one another. All are synced first, so that a key and its certificate differ only briefly.
+/// Replaces several files in one folder. All are written and synced before the first is renamed, so that a key and its
+/// certificate mismatch only briefly.
 fn write(files: &[(&Path, &str, u32)]) -> anyhow::Result<()> {
     let replace = || {
         let mut staged = Vec::new();
         for (path, text, mode) in files {
             let mut new = Replacement::begin(path, *mode)?;
             if !path.exists() {
-                // Whatever the umask is, servers and clients must be able to read certificates.
+                // Override the umask, because servers and clients must be able to read certificates.
                 new.file().set_permissions(Permissions::from_mode(*mode))?;
             }
             new.write_all(text.as_bytes())?;

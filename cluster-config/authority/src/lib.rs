@@ -1,4 +1,5 @@
-//! A cluster's certificate authority: makes, renews and exchanges the certificates of a layout. Tools use it, servers do not.
+//! A cluster's certificate authority: issues and renews the certificates of a layout, and can be replaced by a new
+//! authority. Only tools use this crate, not servers.
 
 mod authority;
 mod signer;

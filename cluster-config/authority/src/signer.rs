@@ -1,4 +1,4 @@
-//! The key of an authority, and the certificates that it signs. All keys are ECDSA P-256.
+//! A certificate authority's key, and the signing of certificates. All keys are ECDSA P-256.
 
 use std::time::{Duration, SystemTime};
 
@@ -9,16 +9,16 @@ use rcgen::{
     PKCS_ECDSA_P256_SHA256,
 };
 
-/// Certificates begin a day early, for machines whose clocks are behind.
+/// How far a new certificate is backdated, for machines whose clocks are behind.
 pub(crate) const EARLY: Duration = Duration::from_secs(86_400);
-/// An authority outlasts two renewals of ten years each.
+/// The lifetime of a certificate authority: enough for a ten-year certificate and two renewals.
 const LASTS: Duration = Duration::from_secs(31 * 365 * 86_400);
 
-/// The key and the certificate of an authority.
+/// The private key and the certificate of a certificate authority.
 #[derive(Debug)]
 pub struct Signer {
     key: KeyPair,
-    /// Its own certificate, in PEM form.
+    /// The authority's self-signed certificate, in PEM format.
     pub certificate: String,
 }
 
@@ -33,17 +33,17 @@ impl Signer {
         Ok(Self { key: KeyPair::from_pem(key)?, certificate: certificate.to_owned() })
     }
 
-    /// Key and certificate in one text, so that they are replaced together.
+    /// The key and the certificate as one PEM text, so that both are stored in one file and replaced together.
     pub(crate) fn pem(&self) -> String {
         self.key.serialize_pem() + &self.certificate
     }
 
-    /// The issuer that its certificates name.
+    /// The authority's name, which is the issuer of the certificates that it signs.
     pub fn name(&self) -> String {
         name(&self.key)
     }
 
-    /// A new key with a certificate for `names`: a role, then hosts.
+    /// Generates a key and a certificate that is valid until `ends`. `names` is the role name, followed by host names.
     pub fn issue(&self, names: &[String], ends: SystemTime) -> anyhow::Result<KeyPem> {
         self.issue_between(names, SystemTime::now() - EARLY, ends)
     }
@@ -64,7 +64,8 @@ impl Signer {
     }
 }
 
-/// Each authority has its own name: some clients try only the first of two that share one.
+/// The name of the authority with `key`. Names are unique, because some clients try only the first of two authorities
+/// with the same name.
 fn name(key: &KeyPair) -> String {
     format!("catalog-store {:.12}", sha256(key.public_key_raw()))
 }

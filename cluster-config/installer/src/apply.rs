@@ -1,12 +1,13 @@
-//! `apply`: makes the machines match the operator's folder. It is a loop of steps over ssh, and keeps no state of its own: each run
-//! asks the machines what they have, so an interrupted one can be repeated.
+//! `apply`: makes the machines match the operator's folder. It runs a sequence of steps over ssh and keeps no state:
+//! each run queries the machines, so an interrupted run can be repeated.
 //!
 //! # Invariants
 //!
-//! - No machine is changed before all have checked their bundles. The one exception is the removal of a token, which waits for nothing.
-//! - No firewall rules are installed before a new ssh connection has come through them.
-//! - Nothing is changed from a folder that has missed a change.
-//! - While the store sells, one machine restarts at a time, and only if the others have the majority without it.
+//! - No machine is changed before all machines have checked their bundles. The only exception is the removal of a
+//!   token, which is applied even if a check fails.
+//! - Firewall rules are installed only after a new ssh connection has passed through them.
+//! - Nothing is changed from an outdated copy of the operator's folder.
+//! - While the store is serving, one machine restarts at a time, and only if the others form a majority without it.
 
 mod aside;
 mod firewall;
@@ -54,7 +55,8 @@ pub struct Apply {
     /// Installs this Debian package or tarball, as a rolling upgrade.
     #[arg(long, value_name = "FILE")]
     package: Option<PathBuf>,
-    /// Replaces the machine OLD with the one at the address NEW, or with an empty one at the same address.
+    /// Replaces the machine OLD with a machine at the address NEW. Without NEW, with an empty machine at the same
+    /// address.
     #[arg(long, value_name = "OLD[=NEW]", value_parser = Replacement::parse, conflicts_with_all = ["restore", "put_back"])]
     replace: Option<Replacement>,
     /// Leaves out a machine that is down. Can be repeated.
@@ -63,12 +65,13 @@ pub struct Apply {
     /// Starts a new, empty store. The first `apply` after `init` does not need this option.
     #[arg(long, conflicts_with_all = ["restore", "put_back"])]
     new_store: bool,
-    /// How long a machine may take to serve again, before its old files are put back.
+    /// How long to wait for a changed machine to serve again. After that, its old files are restored.
     #[arg(long, value_name = "SECONDS", default_value_t = health::TIMEOUT_SECONDS)]
     timeout: u64,
     #[command(flatten)]
     restore: Restore,
-    /// Undoes a restore: starts the store from the data that was set aside in this folder, such as before.2026-12-24T143000Z.
+    /// Undoes a restore: starts the store from the data that the restore moved to FOLDER, such as
+    /// before.2026-12-24T143000Z.
     #[arg(long, value_name = "FOLDER", conflicts_with = "restore")]
     put_back: Option<String>,
 }
@@ -94,13 +97,14 @@ impl Apply {
         let mut has_begun = false;
         let applied = self.survey(loaded, path, package).and_then(|fleet| {
             let applied = self.apply(&fleet, path, &mut has_begun);
-            for member in fleet.members.iter().filter(|_| package.is_some()) {
-                // The next upload removes what stays.
-                let _ = ssh::remove_upload(member.host());
+            if package.is_some() {
+                // Ignore errors: the next upload removes any leftover package.
+                fleet.members.iter().for_each(|member| drop(ssh::remove_upload(member.host())));
             }
             applied
         });
-        if let Some(replacement) = self.replace.as_ref().filter(|_| !has_begun)
+        if !has_begun
+            && let Some(replacement) = &self.replace
             && fs::read_to_string(path)? != original
         {
             edit::save(path, &original)?;
@@ -141,11 +145,8 @@ impl Apply {
         let marker = path.with_file_name(NEW_STORE);
         let aside = Aside::of(fleet);
         let checked = self.check(fleet, marker.exists()).and_then(|plan| {
-            let request = self
-                .restore
-                .restore
-                .as_ref()
-                .map(|_| restore::request(fleet, &self.restore, path.parent().unwrap_or(path)));
+            let folder = path.parent().unwrap_or(path);
+            let request = self.restore.restore.is_some().then(|| restore::request(fleet, &self.restore, folder));
             Ok((plan, request.transpose()?))
         });
         if let Ok((plan, _)) = &checked {
@@ -175,7 +176,7 @@ impl Apply {
             fs::remove_file(marker)?;
         }
         changed.map_err(|error| anyhow!("{error:#}\napply has stopped: correct the cause, and run it again"))?;
-        // The store sells, so the backup of a rescue is out of date.
+        // The store is serving again, so a backup left by `rescue` is out of date.
         let rescue = path.with_file_name(crate::rescue::FOLDER);
         if rescue.join(crate::rescue::BACKUP).exists() {
             crate::rescue::forget(&rescue)?;
@@ -217,10 +218,8 @@ impl Apply {
         say!("the store starts from {source}{until}, without any later order");
         let is_back = |name: &String| !fleet.members.iter().any(|member| member.report.aside.names.contains(name));
         if fleet.has_data() && !self.put_back.as_ref().is_some_and(is_back) {
-            say!(
-                "today's data is set aside, and this brings it back: cluster-config apply --put-back {}",
-                aside.shared
-            );
+            let folder = &aside.shared;
+            say!("today's data is set aside, and this brings it back: cluster-config apply --put-back {folder}");
         }
         let earlier = fleet.members.iter().filter_map(|member| member.report.aside.unfinished.as_ref()).max();
         if let Some(earlier) = earlier.filter(|name| self.put_back.is_none() && **name != aside.shared) {
@@ -230,7 +229,8 @@ impl Apply {
         }
     }
 
-    /// Returns whether a token was removed. Fails if a machine may still accept it.
+    /// Applies token removals on all reachable machines, and returns whether there were any. Fails if some machine may
+    /// still accept a removed token.
     fn revoke_tokens(&self, fleet: &Fleet) -> anyhow::Result<bool> {
         let mut missed = self.without.clone();
         let mut has_removed = false;
@@ -273,14 +273,12 @@ impl Apply {
             say!("changing {} ({} of {})", member.host(), done + 1, plan.rolling.len());
             install(member, Start::AsItIs, Some(self.timeout))?;
         }
-        fleet
-            .members
-            .iter()
-            .try_for_each(|member| member.run(Step::Confirm { timeout_seconds: self.timeout, is_archived: false }))?;
-        fleet.members.iter().try_for_each(|member| member.run(Step::Finish))
+        fleet.run_on_all(|| Step::Confirm { timeout_seconds: self.timeout, is_archived: false })?;
+        fleet.run_on_all(|| Step::Finish)
     }
 
-    /// The last checks. They undo nothing, because the store sells.
+    /// Runs the final checks of the archive and prints the result. A failure undoes nothing, because the store is
+    /// serving.
     fn confirm(&self, fleet: &Fleet) -> anyhow::Result<()> {
         if let Some((host, why)) =
             fleet.members.iter().find_map(|it| Some((it.host(), it.report.archive_problem.as_ref()?)))
@@ -295,10 +293,8 @@ impl Apply {
             bail!("the machines match the folder and serve, but archiving {finding}: {error:#}");
         }
         let hosts = Vec::from_iter(fleet.members.iter().map(|member| member.host())).join(", ");
-        say!(
-            "done: the folder is applied to {hosts}. The store sells{}",
-            if archiving.is_some() { " and is archived" } else { "" }
-        );
+        let archived = if archiving.is_some() { " and is archived" } else { "" };
+        say!("done: the folder is applied to {hosts}. The store sells{archived}");
         if !self.without.is_empty() {
             say!("run this again when {} is back, because it has its old files", self.without.join(" and "));
         }
@@ -306,7 +302,8 @@ impl Apply {
     }
 }
 
-/// Stops the servers of the machines that have left the layout. They would keep selling, with tokens that no later change reaches.
+/// Stops the servers on machines that are no longer in the layout. Otherwise they would keep taking orders, with a
+/// token file that is never updated.
 fn retire(fleet: &Fleet) -> anyhow::Result<()> {
     let request = Request::Retire { cluster: fleet.layout.cluster.clone(), hosts: bundle::hosts(&fleet.layout) };
     for (host, bundle) in fleet.former() {

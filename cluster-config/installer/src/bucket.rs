@@ -1,4 +1,5 @@
-//! `archive.env`: the variables with which archivers reach their bucket. Both systemd and a shell can read it.
+//! `archive.env`: the environment variables with which archivers access their S3 bucket. Both systemd and a shell can
+//! read the file.
 
 use std::{env, fs, path::Path};
 
@@ -22,7 +23,8 @@ fn variable(name: &str) -> Option<String> {
     env::var(name).ok().map(|value| value.trim().to_owned()).filter(|value| !value.is_empty())
 }
 
-/// Saves this process's variables in `folder`. It ignores `~/.aws`, whose personal keys do not belong on servers.
+/// Saves this process's `AWS_*` variables as `archive.env` in `folder`. Ignores `~/.aws`, because personal keys do not
+/// belong on servers.
 pub(crate) fn save(folder: &Path) -> anyhow::Result<()> {
     ensure!(
         CREDENTIALS.iter().all(|name| variable(name).is_some()),
@@ -51,19 +53,22 @@ pub(crate) fn save(folder: &Path) -> anyhow::Result<()> {
     Ok(replace(&folder.join(ARCHIVE_ENV), text, 0o600)?)
 }
 
-/// The variables in `folder`, which is the operator's or an unpacked bundle. If they have a key, none comes from the environment.
+/// Loads `archive.env` from `folder`, which is the operator's folder or an unpacked bundle. If the file has
+/// credentials, the environment's `AWS_*` variables are overridden.
 pub(crate) fn load(folder: &Path) -> Variables {
     let own = environment_file::parse(&fs::read_to_string(folder.join(ARCHIVE_ENV)).unwrap_or_default());
     let has_key = own.iter().any(|(name, _)| CREDENTIALS.contains(&name.as_str()));
-    let others = [CREDENTIALS, REGIONS, ENDPOINTS, [SESSION, AUTHORITY]].concat().into_iter().filter(|_| has_key);
+    let others = if has_key { [CREDENTIALS, REGIONS, ENDPOINTS, [SESSION, AUTHORITY]].concat() } else { Vec::new() };
     let authority = Some(folder.join(ARCHIVE_CA)).filter(|file| file.exists());
     let authority = authority.map(|file| (AUTHORITY.into(), file.display().to_string()));
-    Variables(others.map(|name| (name.into(), String::new())).chain(own).chain(authority).collect())
+    Variables(others.into_iter().map(|name| (name.into(), String::new())).chain(own).chain(authority).collect())
 }
 
-/// The variables beside `layout`, unless the environment names credentials.
+/// The bucket's variables from the `archive.env` next to `layout`. Empty if the environment already selects
+/// credentials.
 pub fn for_tool(layout: &Layout) -> Variables {
-    let is_named =
-        [CREDENTIALS[0], "AWS_SHARED_CREDENTIALS_FILE", "AWS_PROFILE"].iter().any(|it| variable(it).is_some());
-    layout.file.as_deref().and_then(Path::parent).filter(|_| !is_named).map(load).unwrap_or_default()
+    if [CREDENTIALS[0], "AWS_SHARED_CREDENTIALS_FILE", "AWS_PROFILE"].iter().any(|it| variable(it).is_some()) {
+        return Variables::default();
+    }
+    layout.file.as_deref().and_then(Path::parent).map(load).unwrap_or_default()
 }

@@ -1,5 +1,5 @@
-//! A bundle is one file with all that a machine needs in `/etc/catalog-store`. Bundles are derived from the operator's folder, which
-//! has the layout and the authority, and are kept in its subfolder `machines`.
+//! A bundle is one file with everything that a machine needs in `/etc/catalog-store`. Bundles are generated from the
+//! operator's folder, which holds the layout and the certificate authority, and are kept in its subfolder `machines`.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -20,19 +20,19 @@ use server_kit::text::shell_word;
 use crate::environment_file;
 
 pub const LAYOUT: &str = "layout.toml";
-/// The variables for the archive's bucket, and the authority of its server.
+/// The file with the environment variables for the archive's bucket.
 pub const ARCHIVE_ENV: &str = "archive.env";
 pub const ARCHIVE_CA: &str = "archive-ca.crt";
-/// The private key of the archive, in the operator's folder and on a machine that makes drills.
+/// The archive's private key. It is in the operator's folder, and on the machine that runs drills (trial recoveries).
 pub const ARCHIVE_KEY: &str = "archive.key";
-/// A key that the operator gives to the machine with the weekly drill.
+/// An optional archive key in the operator's folder, for the machine that runs the weekly drill (a trial recovery).
 const DRILL_KEY: &str = "drill.key";
 pub const FIREWALL: &str = "firewall.nft";
-/// An operator's folder has this file until its store is founded.
+/// A marker file in the operator's folder. It exists until the store has been started for the first time.
 pub(crate) const NEW_STORE: &str = "new-store";
-/// The layout of the systemd units.
+/// The path of the layout that the systemd units use.
 pub const INSTALLED_LAYOUT: &str = "/etc/catalog-store/layout.toml";
-/// Beside it, on a machine that was installed from a bundle.
+/// The record of the last installation, next to the layout on a machine that was installed from a bundle.
 pub const INSTALLED_BUNDLE: &str = "installed.json";
 pub(crate) const MACHINES: &str = "machines";
 const MAX_BYTES: u64 = 16 << 20;
@@ -40,21 +40,22 @@ const MAX_BYTES: u64 = 16 << 20;
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Bundle {
     pub host: String,
-    /// Grows with each change.
+    /// The bundle's version number, which increases with each change.
     pub serial: u64,
-    /// The ids of the earlier bundles of this machine in the same folder. A copy of the folder that has missed a change lacks that
-    /// change's id, so it cannot undo it. Version 1.2.0 wrote none.
+    /// The ids of this machine's earlier bundles from the same operator's folder. A copy of the folder that has missed
+    /// a change lacks that change's id, so machines refuse its bundles. Release 1.2.0 did not write this field.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ancestors: Option<Vec<String>>,
-    /// By their paths below the layout's folder.
+    /// The contents of the bundle's files, by their paths relative to the layout's folder.
     pub files: BTreeMap<PathBuf, String>,
-    /// Up to 1.3.0, a bundle removed a token by lacking it.
+    /// Whether token removals are listed explicitly. In bundles of 1.3.0 and older, a token was removed by omitting it.
     #[serde(default)]
     pub records_removals: bool,
 }
 
 impl Bundle {
-    /// The successor of `old`, unless that has these files. `now` is in Unix time.
+    /// Creates the bundle that succeeds `old`, or returns `None` if `old` already has these files. `now` is in Unix
+    /// seconds.
     pub(crate) fn after(old: Option<&Self>, host: String, files: BTreeMap<PathBuf, String>, now: u64) -> Option<Self> {
         if old.is_some_and(|old| old.files == files) {
             return None;
@@ -66,7 +67,7 @@ impl Bundle {
 
     pub fn read(path: &Path) -> anyhow::Result<Self> {
         let file = File::open(path).with_context(|| format!("cannot read {}", path.display()))?;
-        // The parser's message could quote a key.
+        // Discard the parser's error, because its message could quote a private key.
         let bundle = serde_json::from_reader::<_, Self>(BufReader::new(file.take(MAX_BYTES))).ok();
         bundle.filter(Self::is_whole).with_context(|| {
             format!(
@@ -84,7 +85,7 @@ impl Bundle {
         self.files.iter().map(|(name, text)| (name.clone(), sha256(text.as_bytes()))).collect()
     }
 
-    /// The ids of its ancestors, and its own.
+    /// The ids of this bundle's ancestors, followed by its own id.
     pub(crate) fn lineage(&self) -> Vec<String> {
         self.ancestors.iter().flatten().cloned().chain([id(self.serial, &self.hashes())]).collect()
     }
@@ -98,10 +99,10 @@ impl Bundle {
     }
 }
 
-/// The SHA-256 of each file.
+/// The SHA-256 hash of each file of a bundle, by path.
 pub(crate) type Hashes = BTreeMap<PathBuf, String>;
 
-/// A bundle's id. It follows from what a machine of 1.2.0 has recorded too.
+/// Computes a bundle's id. It uses only values that machines installed by release 1.2.0 have also recorded.
 pub(crate) fn id(serial: u64, hashes: &Hashes) -> String {
     format!("{:.16}", sha256(serde_json::json!([serial, hashes]).to_string().as_bytes()))
 }
@@ -110,27 +111,23 @@ pub(crate) fn is_inside(path: &Path) -> bool {
     path.components().all(|part| matches!(part, Component::Normal(_)))
 }
 
-/// The machine of a server.
+/// The host of the server `node`. A non-loopback address is preferred.
 pub fn host_of<'a>(layout: &'a Layout, node: &'a str) -> &'a str {
     layout.hosts_of(node).min_by_key(|host| is_loopback(host)).unwrap_or_default()
 }
 
 pub fn hosts(layout: &Layout) -> Vec<String> {
     let mut seen = BTreeSet::new();
-    layout
-        .names()
-        .iter()
-        .map(|node| host_of(layout, node).to_owned())
-        .filter(|host| seen.insert(host.clone()))
-        .collect()
+    let all = layout.names().into_iter().map(|node| host_of(layout, &node).to_owned());
+    all.filter(|host| seen.insert(host.clone())).collect()
 }
 
-/// The machine with the weekly drill.
+/// The host that runs the weekly drill (a trial recovery): the last replica's. `None` if the layout has no archive.
 pub(crate) fn drill_host(layout: &Layout) -> Option<&str> {
-    Some(host_of(layout, &layout.catalogs.last().filter(|_| layout.archive.is_some())?.name))
+    if layout.archive.is_some() { Some(host_of(layout, &layout.catalogs.last()?.name)) } else { None }
 }
 
-/// The layout of the operator's folder: the one that is named, or that of the folder `shop`, or that of this folder.
+/// The path of the operator's layout: `named` if given, or else `shop/layout.toml` or `layout.toml`, whichever exists.
 pub fn operators_layout(named: Option<&str>) -> anyhow::Result<&str> {
     let found = ["shop/layout.toml", LAYOUT].into_iter().find(|path| Path::new(path).exists());
     named.or(found).context("name the operator's layout: -c shop/layout.toml. cluster-config init writes one")
@@ -140,19 +137,19 @@ pub fn nodes_on(layout: &Layout, host: &str) -> Vec<String> {
     layout.names().into_iter().filter(|node| host_of(layout, node) == host).collect()
 }
 
-/// scp would take what precedes a colon for a host.
+/// The file name of the bundle for `host`. Colons are replaced, because scp treats the text before a colon as a host.
 pub fn file_name(host: &str) -> String {
     format!("{}.bundle", host.replace(':', "_"))
 }
 
-/// The folder of the layout's bundles, if it has any.
+/// The folder of the layout's bundles, or `None` if the layout has no bundles.
 pub fn folder(layout: &Layout) -> Option<PathBuf> {
     let folder = layout.file.as_ref()?.with_file_name(MACHINES);
     let mut files = folder.read_dir().ok()?.flatten();
     files.any(|file| file.path().extension().is_some_and(|it| it == "bundle")).then_some(folder)
 }
 
-/// Issues missing certificates, and writes each machine's bundle unless it is up to date. Returns their folder.
+/// Issues missing certificates, and writes each machine's bundle unless it is up to date. Returns the bundles' folder.
 pub fn write_all(layout: &Layout, authority: &Authority<'_>) -> anyhow::Result<PathBuf> {
     let file = layout.file.as_deref().context("an included layout has no bundles: run cluster-config init")?;
     let top = file.parent().unwrap_or(Path::new(""));
@@ -182,7 +179,8 @@ pub fn write_all(layout: &Layout, authority: &Authority<'_>) -> anyhow::Result<P
                 files.insert(tls.join(&name), read(&issued.join(name))?);
             }
         }
-        // A public certificate that the folder lacks is kept on the machine, as by certbot.
+        // A certificate for browsers that is not in the operator's folder is managed on the machine, for example by
+        // certbot.
         let public =
             layout.frontends.iter().filter(|it| nodes.contains(&it.name)).flat_map(|it| [&it.certificate, &it.key]);
         for path in public.flatten().filter(|path| path.exists()) {
@@ -199,7 +197,7 @@ pub fn write_all(layout: &Layout, authority: &Authority<'_>) -> anyhow::Result<P
     Ok(folder)
 }
 
-/// What to do with the bundles in `folder`.
+/// Returns the instructions for installing the bundles in `folder`.
 pub fn directions(folder: &Path) -> String {
     format!(
         "run cluster-config -c {} apply; or copy to each machine its bundle in {}, and run there: sudo cluster-config install BUNDLE",
@@ -208,7 +206,7 @@ pub fn directions(folder: &Path) -> String {
     )
 }
 
-/// Updates the layout's bundles, if it has any, and returns what to do next.
+/// Regenerates the layout's bundles, if it has any, and returns the instructions for installing them.
 pub fn refresh(layout: &Layout) -> anyhow::Result<Option<String>> {
     let written = folder(layout).map(|_| write_all(layout, &Authority::open(layout)?)).transpose();
     Ok(written.context("the bundles lack this change until cluster-config bundle succeeds")?.as_deref().map(directions))

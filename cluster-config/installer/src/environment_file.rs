@@ -1,6 +1,7 @@
-//! The syntax of `archive.env`.
+//! Parses `archive.env`, a file of `NAME=value` lines.
 
-/// `text` as systemd reads it. People save the file from editors, and paste lines from a shell.
+/// Makes `text` readable for systemd: removes what editors and shells add, namely a byte order mark, carriage returns,
+/// indentation and `export`.
 pub(crate) fn for_systemd(text: &str) -> String {
     let lines = text.trim_start_matches('\u{feff}').split_inclusive('\n');
     lines.map(|line| line.trim_start_matches([' ', '\t']).trim_start_matches("export ").replace('\r', "")).collect()

@@ -1,10 +1,10 @@
-//! A machine's name or address, as a person types it.
+//! Parses and formats the host name or IP address of a machine.
 
 use std::net::{IpAddr, ToSocketAddrs, UdpSocket};
 
 use anyhow::Context;
 
-/// Returns the one spelling by which hosts can be compared. IPv6 addresses have no brackets.
+/// Parses a host name or IP address into a canonical form, so that hosts can be compared. IPv6 has no brackets.
 pub fn parse(text: &str) -> Result<String, &'static str> {
     let text = text.trim();
     let name = text.trim_end_matches('.').to_ascii_lowercase();
@@ -16,14 +16,13 @@ pub fn parse(text: &str) -> Result<String, &'static str> {
     }
 }
 
-/// The host as it stands before a port.
+/// Formats `host` for use in `host:port`, with brackets around an IPv6 address.
 pub fn bracketed(host: &str) -> String {
     if host.contains(':') { format!("[{host}]") } else { host.to_owned() }
 }
 
 pub fn is_this_machine(host: &str) -> anyhow::Result<bool> {
-    let mut addresses = (host, 1)
-        .to_socket_addrs()
-        .with_context(|| format!("{host} cannot be resolved: add it to DNS or /etc/hosts"))?;
+    let resolved = (host, 1).to_socket_addrs();
+    let mut addresses = resolved.with_context(|| format!("{host} cannot be resolved: add it to DNS or /etc/hosts"))?;
     Ok(addresses.any(|at| at.ip().is_loopback() || UdpSocket::bind((at.ip(), 0)).is_ok()))
 }

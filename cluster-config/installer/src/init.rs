@@ -25,7 +25,7 @@ use crate::{
     machine::units::check_archive_path,
 };
 
-/// An item file without rows, beside the layout.
+/// The name of an item file with only a header row, next to the layout. It makes a new store start without items.
 pub const EMPTY_FILE: &str = "no-items.csv";
 pub const HEADER: &str = "item_number,title,topic,cost,quantity\n";
 const TOKENS: &str = "tokens.toml";
@@ -42,8 +42,8 @@ pub struct Init {
     /// The currency of all prices, such as EUR.
     #[arg(long, value_name = "CODE")]
     currency: Option<money::Currency>,
-    /// Where every write is backed up: s3://BUCKET/PREFIX, with the AWS_* variables of this shell, or file:///FOLDER, which all
-    /// machines have mounted.
+    /// Where every write is backed up: s3://BUCKET/PREFIX, which uses this shell's AWS_* variables, or file:///FOLDER,
+    /// which must be mounted on all machines.
     #[arg(long, value_name = "URL")]
     archive: Option<ArchiveUrl>,
     /// The folder to create.
@@ -70,10 +70,8 @@ impl Init {
 
     fn check(&self) -> anyhow::Result<()> {
         for (at, host) in self.hosts.iter().enumerate() {
-            ensure!(
-                !self.hosts[..at].contains(host),
-                "{host} is given twice: name three different machines, or only one"
-            );
+            let is_new = !self.hosts[..at].contains(host);
+            ensure!(is_new, "{host} is given twice: name three different machines, or only one");
         }
         match self.hosts.len() {
             1 => {}
@@ -89,7 +87,7 @@ impl Init {
         if let Some(ArchiveUrl::Folder(path)) = &self.archive { check_archive_path(path) } else { Ok(()) }
     }
 
-    /// Returns the tokens of the shop's server and of staff.
+    /// Writes the operator's folder and the bundles. Returns the new tokens for the shop's server and for staff.
     fn write(&self) -> anyhow::Result<[String; 2]> {
         if let Some(ArchiveUrl::S3 { .. }) = self.archive {
             bucket::save(&self.out)?;
@@ -112,7 +110,7 @@ impl Init {
     }
 
     fn layout(&self, recipient: &str) -> anyhow::Result<String> {
-        // The random name lets `install` tell this store's bundles from those of another run.
+        // The random cluster name lets `install` distinguish this store's bundles from those of another `init` run.
         let mut text = format!(
             "# Edit the operator's copy. Then run cluster-config apply.\n\n\
              cluster = \"shop-{:08x}\"\nallow_new_store = false\nitems = \"{}\"\n",
@@ -183,7 +181,7 @@ impl Init {
     }
 }
 
-/// Writes a private key as age-keygen does, and returns the public one.
+/// Writes a new private key to `path` in the format of age-keygen, and returns the public key.
 #[expect(deprecated, reason = "the age of Debian 12 reads only X25519 keys")]
 fn write_key(path: &Path) -> anyhow::Result<String> {
     let key = age::x25519::Identity::generate();

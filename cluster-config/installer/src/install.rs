@@ -1,5 +1,5 @@
-//! `install`: makes this machine what its bundle says. The checks and a recovery come first, so a refusal changes nothing. It restarts
-//! no server, because it cannot know what happens on the other machines.
+//! `install`: makes this machine match its bundle. All checks, and the recovery for a restore, come first, so a refusal
+//! changes nothing. It restarts no running server, because it cannot know what is happening on the other machines.
 
 use std::{
     fs::File,
@@ -25,7 +25,7 @@ use crate::{
     },
 };
 
-/// How long a machine waits before it looks for others that have not been installed yet.
+/// How long to wait for this machine to serve before checking whether other machines are not installed yet.
 const ABSENT_AFTER: Duration = Duration::from_secs(5);
 
 #[derive(Debug, clap::Args)]
@@ -42,7 +42,8 @@ pub struct Install {
 impl Install {
     pub async fn run(&self) -> anyhow::Result<()> {
         let bundle = Bundle::read(&self.bundle)?;
-        let (_lock, user) = (system::lock()?, system::prepare()?);
+        let _lock = system::lock()?;
+        let user = system::prepare()?;
         let machine = Machine::open(bundle, Edits::Keep)?;
         machine.ensure_current()?;
         machine.token_change()?.ensure_none_is_lost()?;
@@ -52,7 +53,7 @@ impl Install {
         if start != Start::AsItIs || !units::servers_run()? {
             checks::temporary_folders()?;
         } else if let Err(error) = checks::temporary_folders() {
-            // No server restarts here, and the bundle may remove a token.
+            // Only warn: no server restarts here, and the bundle may remove a token, which must not be delayed.
             say!("WARNING: {error:#}");
         }
         let backup = match start {
@@ -66,7 +67,8 @@ impl Install {
 
         let folder = aside::new_name();
         let layout = &machine.install(user, start, backup, &aside::Target { shared: folder.clone(), folder })?;
-        // By hand, each machine has a folder of its own, which a later `apply` must not continue.
+        // A manual `install` picks its own folder name for the old data, so a later `apply` must not resume this
+        // restore.
         aside::finish()?;
         let host = machine.bundle.host.clone();
         drop(machine);
@@ -106,7 +108,8 @@ impl Install {
         facts.decide()
     }
 
-    /// A checked backup, if this machine has the replica that founds groups.
+    /// Returns the verified backup to restore. Returns `None` unless this machine has the first replica, which starts
+    /// the restored Raft group.
     async fn backup(&self, machine: &Machine) -> anyhow::Result<Option<File>> {
         let layout = &machine.layout;
         let url = self.restore.url()?;
@@ -135,7 +138,7 @@ impl Install {
     }
 }
 
-/// Waits until the machine serves, or says which machines it waits for.
+/// Waits until this machine serves. If other machines are not installed yet, prints their names and returns instead.
 async fn wait(layout: &Layout, host: &str) -> anyhow::Result<()> {
     let began = Instant::now();
     let mut absent = Vec::new();

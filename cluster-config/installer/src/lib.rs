@@ -1,9 +1,10 @@
-//! Sets up a store for production, and changes it: the commands `init`, `bundle`, `install`, `apply`, `rescue` and `pull` of
+//! Sets up and changes a production store: the commands `init`, `bundle`, `install`, `apply`, `rescue` and `pull` of
 //! the program `cluster-config`.
 //!
-//! `machine` has what is done on one machine. `install` does that by hand, and `apply` on all machines, through `step`.
+//! The module `machine` has the work on a single machine. An operator runs it locally with `install`, or on all
+//! machines with `apply`, which calls `step` over ssh.
 //!
-//! The operator's folder, bundles and `installed.json` are stored data: every later release must read them.
+//! The operator's folder, bundles and `installed.json` are stored formats: every later release must read them.
 
 pub mod apply;
 pub mod bucket;

@@ -1,4 +1,5 @@
-//! What is done on one machine, as root. A [`Machine`] compares a bundle with what is installed, and installs it.
+//! The work that runs as root on a single machine. A [`Machine`] compares a bundle with the installed files, and
+//! installs it.
 
 pub mod aside;
 pub mod checks;
@@ -38,22 +39,22 @@ use crate::{
     host,
 };
 
-/// Bundles are unpacked into memory, in folders with this prefix.
+/// Where bundles are unpacked: the parent folder, which is in memory, and the prefix of the temporary folder's name.
 const UNPACKED: (&str, &str) = ("/run", "catalog-store.");
 
 pub struct Machine {
     pub bundle: Bundle,
-    /// The bundle's, with its files in `unpacked`.
+    /// The bundle's layout. Its paths point into `unpacked`.
     pub layout: Layout,
     pub unpacked: TempDir,
-    /// The installed layout and its record, if they are of the same store.
+    /// The layout that is currently installed, if it belongs to the same store as the bundle.
     pub before: Option<Layout>,
     pub installed: Option<Installed>,
     pub edits: Edits,
 }
 
 impl Machine {
-    /// The caller holds [`system::lock`].
+    /// Unpacks `bundle` and reads the current installation. The caller must hold [`system::lock`].
     pub fn open(bundle: Bundle, edits: Edits) -> anyhow::Result<Self> {
         let host = &bundle.host;
         ensure!(
@@ -78,7 +79,8 @@ impl Machine {
         Ok(machine)
     }
 
-    /// Lets the checks see the files that the servers need, and that are kept on this machine instead of in the bundle.
+    /// Symlinks into the unpacked bundle the files that the servers need but that exist only on this machine, so that
+    /// the checks can see them.
     fn link_own_files(&self) -> anyhow::Result<()> {
         let public = self.layout.frontends.iter().flat_map(|node| [&node.certificate, &node.key]).flatten();
         let names = public.filter_map(|path| self.name_of(path)).chain([ARCHIVE_ENV, ARCHIVE_CA].map(PathBuf::from));
@@ -93,7 +95,7 @@ impl Machine {
         Ok(())
     }
 
-    /// The name in the bundle of a file of the layout.
+    /// Converts a `path` from the unpacked layout to the file's name in the bundle. `None` if it is outside the bundle.
     pub fn name_of(&self, path: &Path) -> Option<PathBuf> {
         path.strip_prefix(&self.unpacked).ok().filter(|name| bundle::is_inside(name)).map(Path::to_owned)
     }
@@ -110,26 +112,28 @@ impl Machine {
         self.layout.catalogs.iter().find(|node| bundle::host_of(&self.layout, &node.name) == self.host())
     }
 
-    /// Whether the installation writes the bundle's file `name`.
+    /// Whether installing the bundle would write its file `name`.
     pub fn changes(&self, name: impl AsRef<Path>) -> bool {
         let name = name.as_ref();
-        let (Some(new), old) = (self.bundle.files.get(name), fs::read(Path::new(ETC).join(name))) else { return false };
+        let Some(new) = self.bundle.files.get(name) else { return false };
         let is_kept = self.edits == Edits::Keep
             && self.installed.as_ref().is_some_and(|it| it.has_installed(name, new.as_bytes()));
-        old.ok().is_none_or(|old| old != new.as_bytes() && !is_kept)
+        fs::read(Path::new(ETC).join(name)).ok().is_none_or(|old| old != new.as_bytes() && !is_kept)
     }
 
-    /// The files that the installation removes, because they take effect by being there.
+    /// The installed files that the new bundle lacks and that must be deleted, because their mere presence has an
+    /// effect.
     pub fn dropped(&self) -> Vec<&'static str> {
         let is_dropped = |name: &&str| {
-            let (name, old) = (Path::new(name), fs::read(Path::new(ETC).join(name)).unwrap_or_default());
-            !self.bundle.files.contains_key(name)
-                && self.installed.as_ref().is_some_and(|it| it.has_installed(name, &old))
+            let old = fs::read(Path::new(ETC).join(name)).unwrap_or_default();
+            !self.bundle.files.contains_key(Path::new(name))
+                && self.installed.as_ref().is_some_and(|it| it.has_installed(Path::new(name), &old))
         };
         [ARCHIVE_KEY, FIREWALL].into_iter().filter(is_dropped).collect()
     }
 
-    /// Refuses the bundle of another store, unless that one's data may be set aside.
+    /// Refuses the bundle if this machine belongs to another store, unless that store is stopped and its data is absent
+    /// or may be moved aside.
     pub fn ensure_same_store(&self, may_set_aside: bool) -> anyhow::Result<()> {
         let is_same = self.installed.is_some() || self.before.is_some();
         ensure!(
@@ -140,15 +144,15 @@ impl Machine {
         Ok(())
     }
 
-    /// Refuses a bundle from an outdated folder.
+    /// Refuses a bundle from an outdated copy of the operator's folder.
     pub fn ensure_current(&self) -> anyhow::Result<()> {
         let Some(installed) = &self.installed else { return Ok(()) };
         installed.admit(&self.bundle)?;
         self.token_change()?.ensure_none_returns()
     }
 
-    /// Puts the files in place, and lets the replica begin as `start` says. A restore moves the old data to `target`.
-    /// Returns the installed layout. It starts nothing.
+    /// Installs the bundle's files, and prepares the replica's data as `start` requests. A restore moves the old data
+    /// to `target`. Returns the installed layout. Starts no server.
     pub fn install(
         &self,
         user: User,
@@ -164,11 +168,14 @@ impl Machine {
         }
         let has_moved = start == Start::Restore && aside::set_aside(aside)?;
         if start == Start::Restore {
-            // On a full disk, the staging below fails too, and moves the data back.
+            // Only warn: if the disk is full, staging the backup fails too, and that moves the old data back.
             aside::note_unfinished(target).unwrap_or_else(|error| say!("WARNING: {error:#}"));
         }
-        if let Some(replica) = self.replica().filter(|_| start == Start::NewStore || backup.is_some()) {
-            // On a new machine, the user did not exist when the bundle was opened.
+        if (start == Start::NewStore || backup.is_some())
+            && let Some(replica) = self.replica()
+        {
+            // Unpack again with the right group: on a new machine, the servers' user did not exist when the bundle was
+            // opened.
             unpack(&self.bundle, self.unpacked.path(), user.gid)?;
             let staged = data::stage(&self.layout, replica, backup, user);
             if staged.is_err() && has_moved {
@@ -197,7 +204,8 @@ impl Machine {
     }
 }
 
-/// The checks and the staging of data run as the servers' user, whose `group` must read these files.
+/// Writes the bundle's files to `folder`, readable by `group`, because the checks and the staging of data run as the
+/// servers' user.
 fn unpack(bundle: &Bundle, folder: &Path, group: u32) -> anyhow::Result<()> {
     files::place(&bundle.files, None, Edits::Replace, folder, group)?;
     chown(folder, None, Some(group))?;

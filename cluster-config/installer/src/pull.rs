@@ -1,5 +1,5 @@
-//! `pull`: brings the operator's folder up to date from the machines, or makes a new one if it is lost. The machines have everything
-//! but the authority's key and the archive's.
+//! `pull`: updates the operator's folder from the machines, or recreates it if it is lost. The machines have everything
+//! except the private keys of the certificate authority and the archive.
 
 pub(crate) mod tokens;
 
@@ -33,7 +33,7 @@ pub struct Pull {
 }
 
 impl Pull {
-    /// `layout` need not exist.
+    /// Updates the operator's folder around the layout file `layout`, which need not exist yet.
     pub fn run(&self, layout: &Path) -> anyhow::Result<()> {
         let own = layout.exists().then(|| Layout::load(&layout.to_string_lossy())).transpose()?;
         let hosts = self.host.iter().cloned().chain(own.iter().flat_map(bundle::hosts));
@@ -41,7 +41,7 @@ impl Pull {
         if let Some(own) = &own {
             exports.retain(|(_, its)| its.cluster == own.cluster);
         }
-        // The newest is last, so that its files win.
+        // Sort the newest bundle last, so that its files take precedence.
         exports.sort_by_key(|(export, _)| export.bundle.serial);
         let (_, newest) = exports
             .last()
@@ -77,14 +77,12 @@ impl Pull {
         merged.iter().flat_map(|merged| &merged.notes).for_each(|note| say!("{note}"));
         for Export { bundle, .. } in &exports {
             Bundle { records_removals: true, ..bundle.clone() }.write(&folder.join(MACHINES))?;
-            // Otherwise the next apply would undo a renewal.
+            // Copy the machine's certificates too, or the next `apply` would undo a renewal.
             let issued = authority.as_ref().map(|home| home.join("hosts").join(&bundle.host)).filter(|it| it.exists());
             for (name, text) in bundle.files.iter().filter(|(name, _)| folder.join(name).starts_with(&tls)) {
-                issued
-                    .as_ref()
-                    .zip(name.file_name())
-                    .map(|(to, name)| replace(&to.join(name), text, 0o600))
-                    .transpose()?;
+                if let Some((to, name)) = issued.as_ref().zip(name.file_name()) {
+                    replace(&to.join(name), text, 0o600)?;
+                }
             }
         }
         let _ = fs::remove_file(folder.join(NEW_STORE));
@@ -100,7 +98,8 @@ impl Pull {
     }
 }
 
-/// Asks `hosts`, and the other machines that their layouts name. Each layout is read as if it were at `path`.
+/// Fetches the installed files from `hosts`, and from the other machines in their layouts. Each layout is parsed as if
+/// it were at `path`.
 fn collect(mut hosts: Vec<String>, path: &Path) -> anyhow::Result<Vec<(Export, Layout)>> {
     let mut exports = Vec::new();
     let mut asked = Vec::new();
@@ -108,7 +107,7 @@ fn collect(mut hosts: Vec<String>, path: &Path) -> anyhow::Result<Vec<(Export, L
         say!("reading {host}");
         match ssh::ask::<Option<Export>>(&host, &Request::Export, io::empty()) {
             Ok(Some(export)) => {
-                ensure!(export.bundle.is_whole(), "{host} has sent a bundle that is not whole");
+                ensure!(export.bundle.is_whole(), "{host} has sent an incomplete bundle: install its bundle again");
                 let layout = Layout::parse(&export.bundle.files[Path::new(LAYOUT)], path)?;
                 asked.push(export.bundle.host.clone());
                 hosts.extend(bundle::hosts(&layout));

@@ -1,7 +1,7 @@
-//! `rescue`: makes a store sell again that has halted at a log entry, or has lost most of its disks. It restores a backup of
-//! the most advanced replica's folder, and blocks the request on which the rules panic.
+//! `rescue`: brings back a store that has halted at a log entry or has lost most of its disks. It restores a backup
+//! made from the replica with the newest data, and blocks the request that makes the rules panic.
 //!
-//! This module has what a rescue on this machine and one over ssh share: how folders are read, and the decision.
+//! This module has what a local rescue and a rescue over ssh share: examining the data folders, and choosing one.
 
 mod decision;
 
@@ -21,18 +21,22 @@ use server_kit::{examination::Examination, failed_entry::blocked_line, say};
 pub use self::decision::{Folder, Plan, Survey, refuse_missing};
 pub use crate::machine::aside::new_name as new_aside_name;
 
-/// The folder of an unfinished rescue, beside the layout or in the run folder.
+/// The name of the folder that holds an unfinished rescue, next to the layout or in the run folder.
 pub const FOLDER: &str = "rescue";
-/// The [`Plan`] in that folder. It is written last, so the backup beside it is complete.
+/// The file with a rescue's [`Plan`]. It is written after the backup, so its presence proves that the backup is
+/// complete.
 pub const PLAN: &str = "plan.json";
 pub const BACKUP: &str = "rescued.backup";
 
-/// The exit status of `catalog-raft --rescue` for a backup that leaves something out. The examination has shown what.
+/// The exit status of `catalog-raft --rescue` when the backup omits some log entries. The earlier examination has
+/// already reported which.
 const INCOMPLETE: i32 = 3;
-/// Sales wait meanwhile, and `--force` goes on without the archive.
+/// How long a rescue retries reading the archive. It is short, because the store is down meanwhile and `--force` can
+/// proceed without the archive.
 const ARCHIVE_RETRIES: Duration = Duration::from_secs(10);
 
-/// What a rescue of `folder` would find, or why it cannot be read. `program` is `catalog-raft`, which works beside `scratch`.
+/// Examines the data folder `folder` for a rescue. The inner error says why the folder cannot be read. `program` is
+/// `catalog-raft`, which puts its temporary files next to `scratch`.
 pub fn examine(mut program: Command, folder: &Path, scratch: &Path) -> anyhow::Result<Result<Examination, String>> {
     let output = program.arg("--rescue").args([folder, scratch]).arg("--examine").stderr(Stdio::piped()).output();
     let output = output.context("cannot run catalog-raft")?;
@@ -44,24 +48,25 @@ pub fn examine(mut program: Command, folder: &Path, scratch: &Path) -> anyhow::R
     serde_json::from_slice(&output.stdout).context("catalog-raft is of another release: install one package").map(Ok)
 }
 
-/// Calls `examine` for all replicas at the same time, because each loads a whole state while sales wait. Prints the results.
+/// Calls `examine` for all replicas in parallel, and prints the results. Each call loads a replica's whole state, and
+/// the store is down meanwhile.
 pub fn examine_all<T: Sync>(
     replicas: &[T],
     examine: impl Fn(&T) -> anyhow::Result<Folder> + Sync,
 ) -> anyhow::Result<Vec<Folder>> {
     say!("examining the replicas' folders");
-    let folders: Vec<Folder> = thread::scope(|scope| {
+    let folders = thread::scope(|scope| -> anyhow::Result<Vec<Folder>> {
         let running = Vec::from_iter(replicas.iter().map(|replica| scope.spawn(|| examine(replica))));
         running
             .into_iter()
-            .map(|one| one.join().unwrap_or_else(|_| bail!("a thread panicked")))
-            .collect::<anyhow::Result<_>>()
+            .map(|one| one.join().unwrap_or_else(|_| bail!("a thread panicked: report this bug")))
+            .collect()
     })?;
     folders.iter().for_each(Folder::print);
     Ok(folders)
 }
 
-/// Writes a backup of `folder` that must end at `revision`.
+/// Writes a backup of the data folder `folder` to `backup`, and checks that it ends at `revision`.
 pub fn write_backup(mut program: Command, folder: &Path, backup: &Path, revision: u64) -> anyhow::Result<()> {
     let output = program.arg("--rescue").args([folder, backup]).stderr(Stdio::piped()).output();
     let output = output.context("cannot run catalog-raft")?;
@@ -75,7 +80,7 @@ pub fn write_backup(mut program: Command, folder: &Path, backup: &Path, revision
     Ok(())
 }
 
-/// The last revision that the archive has of the store `group`; 0 if it has none.
+/// The archive's last revision of the store whose Raft group id is `group`; 0 if the archive has none.
 pub async fn last_archived(url: &ArchiveUrl, variables: archive::Variables, group: &str) -> anyhow::Result<u64> {
     let store = Store::open_with(url, variables)?.retrying_for(ARCHIVE_RETRIES, |line| say!("{line}"));
     let group: HistoryId = group.parse().ok().context("the id of the store is not understood")?;
@@ -85,7 +90,7 @@ pub async fn last_archived(url: &ArchiveUrl, variables: archive::Variables, grou
     Ok(history.last_object())
 }
 
-/// Follows a rescue, when the store of `layout` sells.
+/// Prints what the operator should do after a successful rescue.
 pub fn print_next_steps(layout: &Layout) {
     say!("the store is rescued. Work through \"After a restore\" in docs/operations/backup.md");
     if let Some(line) = blocked_line([&layout.blocked_requests[..]]) {
@@ -93,9 +98,9 @@ pub fn print_next_steps(layout: &Layout) {
     }
 }
 
-/// Removes the folder of a rescue, whose backup has customers' names.
+/// Removes the folder of a rescue, because its backup contains customers' names.
 pub fn forget(folder: &Path) -> anyhow::Result<()> {
-    // The plan goes first, because it vouches for the backup.
+    // Remove the plan first, because its presence means that the backup is complete.
     let removed =
         ignore_missing(fs::remove_file(folder.join(PLAN))).and_then(|()| ignore_missing(fs::remove_dir_all(folder)));
     removed.with_context(|| format!("cannot remove {}", folder.display()))
@@ -105,12 +110,12 @@ fn ignore_missing(result: io::Result<()>) -> io::Result<()> {
     result.or_else(|error| if error.kind() == io::ErrorKind::NotFound { Ok(()) } else { Err(error) })
 }
 
-/// Reads the plan in the folder of a rescue, if there is one.
+/// Reads the plan from the folder of a rescue. Returns `None` if there is no plan.
 pub fn read_plan<T: serde::de::DeserializeOwned>(folder: &Path) -> anyhow::Result<Option<T>> {
     let path = folder.join(PLAN);
     let bytes = crate::machine::files::read(&path)?;
     let plan = bytes.map(|bytes| serde_json::from_slice(&bytes)).transpose();
-    plan.with_context(|| format!("{} is damaged", path.display()))
+    plan.with_context(|| format!("{} is damaged: remove it, and run the rescue again", path.display()))
 }
 
 pub fn write_plan(folder: &Path, plan: &impl serde::Serialize) -> anyhow::Result<()> {

@@ -1,6 +1,8 @@
-//! Runs a step on a machine, with the system's `ssh`, so that the operator's own users, keys, jump hosts and host keys apply.
+//! Runs a step on a machine with the system's `ssh`, so that the operator's own users, keys, jump hosts and host keys
+//! apply.
 //!
-//! Each remote command is one of the constant scripts below. Host names, paths and secrets travel on standard input.
+//! Each remote command consists only of the constant scripts in this module. Host names, paths and secrets are sent on
+//! standard input.
 
 mod failure;
 mod fresh;
@@ -25,7 +27,7 @@ use crate::{
     step::messages::{RESPONSE, Request},
 };
 
-// The scripts have one line and no backslash, so that any login shell passes them on unchanged.
+// Each script is a single line without backslashes, so that any login shell passes it on unchanged.
 const AS_ROOT: &str =
     r#"if [ "$(id -u)" = 0 ]; then exec sh -c "$1"; fi; exec sudo -n sh -c "$1" sh "$SSH_CONNECTION""#;
 const BEGIN: &str = "exec 2>&1; set -e; umask 022; export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; \
@@ -35,36 +37,38 @@ const UNPACK_DEBIAN: &str =
     "cat >$folder/package.deb; dpkg-deb --extract $folder/package.deb $folder/root; bin=$folder/root/usr/bin";
 const UNPACK_TARBALL: &str =
     "tar --extract --gzip --no-same-owner --strip-components=1 --directory $folder/root --file -; bin=$folder/root/bin";
-/// Defines `knows`: whether the folder `$1` has a program that knows the steps. One that does not run at all ends the script.
+/// Defines the shell function `knows`, which tests whether the folder `$1` has a `cluster-config` that supports the
+/// subcommand `machine`. If that program does not run at all, the script fails.
 const KNOWS: &str = "knows() { [ -e $1/cluster-config ] || return 1; \
     said=$($1/cluster-config --version 2>&1) || { echo; echo cluster-config-failure; echo \"$1/cluster-config does not run: $said\"; \
     if findmnt -no OPTIONS -T $1 | grep -qw noexec; then \
     echo \"$(findmnt -no TARGET -T $1) is mounted noexec: remount it with exec, or mount another folder at $cache\"; fi; exit 1; }; \
     $1/cluster-config machine --help >/dev/null 2>&1; }";
-/// Keeps a program that knows the steps. The package's does not, in a rollback to 1.2.0.
+/// A script that caches a `cluster-config` that supports the subcommand `machine`. It falls back to the installed
+/// program, because in a rollback to release 1.2.0 the package's program lacks that subcommand.
 const KEEP_PROGRAM: &str = "for at in $bin /usr/local/bin /usr/bin; do if knows $at; \
     then cp --remove-destination $at/cluster-config $cache/cluster-config; break; fi; done";
-/// What a script prints after this line is its error.
+/// A marker line in a remote script's output. Everything after it is the script's error message.
 const FAILURE: &str = "cluster-config-failure";
-/// What a script prints after this line is a backup.
+/// A marker line in a remote script's output. Everything after it is the bytes of a backup.
 const BACKUP_FOLLOWS: &str = "cluster-config-backup";
-/// These override the operator's configuration. A second connection could not bind the forwarded ports again, and the log level keeps
-/// the causes of failures while it drops banners.
+/// ssh options that override the operator's configuration. Port forwardings are cleared because a second connection
+/// could not bind the ports again. The log level keeps the causes of failures but hides banners.
 const OPTIONS: [&str; 5] =
     ["ConnectTimeout=10", "ServerAliveInterval=10", "RemoteCommand=none", "ClearAllForwardings=yes", "LogLevel=ERROR"];
 const NO_PROGRAM: &str =
     "it has no release that knows cluster-config apply: add --package with the Debian package or the tarball";
-/// ssh's own exit status.
+/// The exit status with which ssh reports its own failure, as opposed to that of the remote command.
 const NOT_CONNECTED: i32 = 255;
 
 #[derive(Debug, Clone, Copy)]
 pub enum Route {
     Shared,
-    /// A new connection, whatever the operator's configuration says.
+    /// A new ssh connection, even if the operator's configuration shares connections.
     Fresh,
 }
 
-/// Unpacks a package on `host`, and installs nothing.
+/// Uploads and unpacks a package on `host`, without installing it.
 pub fn upload(host: &str, package: Package, file: &Path) -> anyhow::Result<()> {
     let unpack = if package == Package::Debian { UNPACK_DEBIAN } else { UNPACK_TARBALL };
     let script = format!("{LOCK}; rm -rf $folder; mkdir -p $folder/root; {unpack}; {KNOWS}; {KEEP_PROGRAM}");
@@ -75,24 +79,25 @@ pub fn remove_upload(host: &str) -> anyhow::Result<()> {
     run(host, Route::Shared, &format!("{LOCK}; rm -rf $folder"), io::empty()).map(drop)
 }
 
-/// Sends a request and then `rest`, and prints the machine's progress.
+/// Sends `request` and then `rest` to `cluster-config machine` on `host`, prints its progress, and returns its
+/// response.
 pub fn ask<T: DeserializeOwned>(host: &str, request: &Request, rest: impl Read + Send) -> anyhow::Result<T> {
     let places = match request {
         Request::Step { package: Some(_), .. } => "$cache",
         Request::Step { .. } => "/usr/local/bin /usr/bin",
-        // They must work after a refused upgrade of 1.2.0 too.
+        // Also try the cached program: these requests must work even after a refused upgrade from release 1.2.0.
         Request::Export | Request::Retire { .. } => "/usr/local/bin /usr/bin $cache",
     };
     let script =
         format!("{KNOWS}; for at in {places}; do if knows $at; then exec $at/cluster-config machine; fi; done");
     let line = serde_json::to_string(request)? + "\n";
     let response = run(host, Route::Shared, &script, line.as_bytes().chain(rest))?.context(NO_PROGRAM)?;
-    // The parser's message could quote a key.
+    // Discard the parser's error, because its message could quote a private key.
     let response: Option<Result<T, String>> = serde_json::from_str(&response).ok();
-    response.context("its response is not understood: use the same release here")?.map_err(anyhow::Error::msg)
+    response.context("the machine's response is not understood: use the same release here")?.map_err(anyhow::Error::msg)
 }
 
-/// Copies the backup that a step has written on `host`. Returns its length.
+/// Downloads the staged backup from `host` into `to`. Returns its length in bytes.
 pub fn download_backup(host: &str, to: &mut File) -> anyhow::Result<u64> {
     let script = format!("echo; echo {BACKUP_FOLLOWS}; cat {}", recovery::staged().display());
     let mut ssh = spawn(command(host, &shared::options(host)?).arg(as_root(&script)))?;
@@ -100,7 +105,7 @@ pub fn download_backup(host: &str, to: &mut File) -> anyhow::Result<u64> {
     let (from, errors) = ssh.stdout.take().zip(ssh.stderr.take()).context("both are pipes")?;
     let complaint = thread::spawn(|| read_all(errors));
     let mut from = BufReader::new(from);
-    // A login script may print before the command does.
+    // Skip everything before the marker, because a login script may print before the command does.
     (&mut from).split(b'\n').map_while(Result::ok).find(|line| line == BACKUP_FOLLOWS.as_bytes());
     let copied = io::copy(&mut from, to);
     drop(from);
@@ -111,7 +116,7 @@ pub fn download_backup(host: &str, to: &mut File) -> anyhow::Result<u64> {
     Ok(copied)
 }
 
-/// Runs a script of any length, and returns its response.
+/// Runs a shell script of any length on `host`, and returns the script's response line.
 pub fn evaluate(host: &str, route: Route, script: &str) -> anyhow::Result<String> {
     run(host, route, r#"eval "$(cat)""#, script.as_bytes())?.context("the script has ended without a response")
 }
@@ -137,7 +142,7 @@ fn read_all(mut pipe: impl Read) -> String {
     String::from_utf8_lossy(&bytes).into_owned()
 }
 
-/// Returns the response, if there is one.
+/// Runs `script` as root on `host`, with `input` on its standard input. Returns the script's response line, if any.
 fn run(host: &str, route: Route, script: &str, mut input: impl Read + Send) -> anyhow::Result<Option<String>> {
     let options = match route {
         Route::Shared => shared::options(host)?,
@@ -148,7 +153,7 @@ fn run(host: &str, route: Route, script: &str, mut input: impl Read + Send) -> a
         ssh.stdin.take().zip(ssh.stdout.take()).zip(ssh.stderr.take()).context("all three are pipes")?;
     let mut complaint = String::new();
     let output = thread::scope(|scope| {
-        // If ssh ends early, its status says why.
+        // Ignore write errors: if ssh exits early, its exit status gives the reason.
         scope.spawn(move || io::copy(&mut input, &mut to));
         scope.spawn(|| complaint = read_all(errors));
         Output::follow(host, from)
@@ -172,7 +177,7 @@ struct Output {
 }
 
 impl Output {
-    /// Prints the progress as it arrives.
+    /// Reads a remote script's output: prints progress lines as they arrive, and collects the response and the error.
     fn follow(host: &str, from: impl Read) -> Self {
         let mut output = Self::default();
         let lines = BufReader::new(from).split(b'\n').map_while(Result::ok);

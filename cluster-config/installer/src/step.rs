@@ -1,7 +1,8 @@
-//! `cluster-config machine`: does one step of `apply` or `pull` on this machine.
+//! `cluster-config machine`: runs one step of `apply` or `pull` on this machine.
 //!
-//! A step that has begun runs to its end, also if the connection is lost: without a terminal it gets no signal, and its output is
-//! dropped. So an interrupted `apply` leaves each machine changed and healthy, or as it was. The next one waits for the lock.
+//! A step always runs to its end, even if the ssh connection is lost: without a terminal it gets no signal, and its
+//! output is dropped. So an interrupted `apply` leaves each machine either changed and healthy, or unchanged. The next
+//! `apply` waits for the installation lock.
 
 mod change;
 mod check;
@@ -37,20 +38,21 @@ use crate::{
     },
 };
 
-/// How long servers may take to read their tokens.
+/// How long to wait for the servers to reload their tokens.
 const RELOAD_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// `set_members` makes the replicas of a layout the voters of their group.
+/// Reads one request from standard input, runs it, and prints the response. `set_members` makes a layout's replicas the
+/// voters of the Raft group.
 pub async fn serve(set_members: impl AsyncFnOnce(Layout) -> anyhow::Result<()>) {
     let response = respond(set_members).await.map_err(|error| format!("{error:#}"));
-    // A login script may have left a line unfinished.
+    // Start with a newline, because a login script may have printed an unfinished line.
     say!("\n{RESPONSE}{}", shown_json(&json!(response).to_string()));
 }
 
 async fn respond(set_members: impl AsyncFnOnce(Layout) -> anyhow::Result<()>) -> anyhow::Result<Value> {
     let mut line = String::new();
     stdin().lock().read_line(&mut line)?;
-    // The parser's message could quote a key.
+    // Discard the parser's error, because its message could quote a private key.
     let request = serde_json::from_str(&line).ok();
     let request =
         request.context("this machine's release does not understand the request: upgrade it with --package")?;
@@ -59,7 +61,7 @@ async fn respond(set_members: impl AsyncFnOnce(Layout) -> anyhow::Result<()>) ->
         Request::Export => Ok(json!(export().await?)),
         Request::Retire { cluster, hosts } => Ok(json!(retire(&cluster, &hosts)?)),
         Request::Step { bundle, package, step } => {
-            ensure!(bundle.is_whole(), "the bundle is not whole");
+            ensure!(bundle.is_whole(), "the bundle is incomplete: run cluster-config bundle, and try again");
             if let Some(package) = package {
                 system::PROGRAMS.get_or_init(|| package.unpacked());
             }
@@ -75,7 +77,7 @@ async fn run(
     set_members: impl AsyncFnOnce(Layout) -> anyhow::Result<()>,
 ) -> anyhow::Result<Value> {
     if !matches!(step, Step::Check { .. }) {
-        // Another operator may have been faster.
+        // Check again: another operator may have installed a newer bundle since this run's first step.
         machine.ensure_current()?;
     }
     let host = machine.host();
@@ -129,7 +131,7 @@ async fn export() -> anyhow::Result<Option<Export>> {
     let layout = Layout::load(INSTALLED_LAYOUT)?;
     let host = bundle::hosts(&layout).into_iter().find(|host| host::is_this_machine(host).unwrap_or(false));
     let host = host.context("this machine has none of its layout's addresses")?;
-    // A firewall that was made on the machine belongs in the folder too.
+    // Also export a `firewall.nft` that was created on the machine, so that it reaches the operator's folder.
     let names = installed.hashes.keys().cloned().chain([bundle::FIREWALL.into()]);
     let files =
         names.filter_map(|name| Some((name.clone(), fs::read_to_string(Path::new(ETC).join(name)).ok()?))).collect();

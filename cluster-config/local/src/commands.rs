@@ -1,4 +1,4 @@
-//! The commands of the program, one file each, and how they resolve node names.
+//! The commands of `cluster-config`, and the resolution of the node names in their arguments.
 
 mod archiver;
 pub mod clean;
@@ -19,13 +19,13 @@ pub mod status;
 pub mod supervisor;
 pub mod up;
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, bail};
 use cluster_config::hint::TOOL;
 use local_cluster::launch::{ARCHIVER, Cluster};
 
 use crate::probe;
 
-/// Resolves `name`: a node, `all`, or `leader`.
+/// Resolves `name` to node names. It is a node's name, `archiver`, `all` or `leader`.
 async fn resolve(cluster: &Cluster, name: &str) -> anyhow::Result<Vec<String>> {
     let nodes = cluster.nodes();
     match name {
@@ -38,13 +38,7 @@ async fn resolve(cluster: &Cluster, name: &str) -> anyhow::Result<Vec<String>> {
             })?;
             Ok(vec![leader.to_owned()])
         }
-        _ => {
-            ensure!(
-                nodes.iter().any(|node| node == name),
-                "there is no node `{name}`: name one of {}, leader or all",
-                nodes.join(", ")
-            );
-            Ok(vec![name.to_owned()])
-        }
+        _ if nodes.iter().any(|node| node == name) => Ok(vec![name.to_owned()]),
+        _ => bail!("there is no node `{name}`: name one of {}, leader or all", nodes.join(", ")),
     }
 }

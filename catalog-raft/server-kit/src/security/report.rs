@@ -1,8 +1,10 @@
 //! Reports which certificates, tokens and settings a running server uses, and which peers it can reach. The server
 //! writes the report to `/metrics`, and tools parse it from there.
 
-use std::collections::BTreeSet;
-use std::time::{Duration, SystemTime};
+use std::{
+    collections::BTreeSet,
+    time::{Duration, SystemTime},
+};
 
 use cluster_config::{Layout, Right};
 use cluster_tls::{Certificate, CertificateKind};

@@ -1,4 +1,5 @@
-//! `--check-config`: reads what a start would read, so that a running server is not stopped for one that cannot start.
+//! `--check-config`: loads everything that a server loads at startup, so that an operator does not stop a running
+//! server only to find that it cannot restart.
 
 use std::time::SystemTime;
 
@@ -16,7 +17,8 @@ pub fn check_config(layout: &Layout, node: &str) -> anyhow::Result<()> {
     super::log::log_filter()?;
     let mut checked = vec!["layout"];
     if let Some(configs) = transport::of(layout, node)?.credentials().map(|credentials| credentials.configs()) {
-        // The running server may still have a valid one, which a restart would lose.
+        // Fail on an invalid certificate for browsers: the running server may still hold a valid one, and a restart
+        // would lose it.
         if let Some(public) = configs.public_validity {
             public.check(SystemTime::now()).context("get a valid certificate for browsers from its issuer")?;
         }

@@ -1,7 +1,8 @@
-//! A server of a dev store: it runs only in the throw-away folder of `cluster-config dev`, and ends with that launcher.
+//! Support for the servers of a dev store, which run only in the temporary folder of `cluster-config dev` and exit with
+//! that launcher.
 //!
 //! The launcher holds the other end of each server's standard input. The kernel closes that pipe however the launcher
-//! ends, so the servers can clean up even after a SIGKILL.
+//! exits, so the servers can clean up even after the launcher gets a SIGKILL.
 
 use std::{
     fs,
@@ -17,16 +18,17 @@ use rustix::process::{Signal, getpid, kill_process};
 
 use super::Args;
 
-/// How the name of a dev store's folder begins.
+/// The prefix of the name of a dev store's temporary folder.
 pub const FOLDER_PREFIX: &str = "catalog-store-dev-";
-/// The layout in that folder.
+/// The name of the layout file in a dev store's folder.
 pub const LAYOUT_FILE: &str = "dev-store.toml";
 
-/// Other servers may still add files, so a removal can need several attempts.
+/// How often to try removing a dev store's folder. Other servers may still be adding files to it.
 const REMOVAL_ATTEMPTS: u32 = 100;
 const REMOVAL_PAUSE: Duration = Duration::from_millis(10);
 
-/// Refuses all but the launcher's own folder and kind of layout, so that no real store gets a test clock or is removed.
+/// Checks that the folder and layout are those that `cluster-config dev` creates, so that `--dev-store` can never give
+/// a real store a test clock or delete its data.
 pub(super) fn check(layout: &Layout, run_dir: &Path) -> anyhow::Result<()> {
     let has_prefix = run_dir.file_name().is_some_and(|name| name.to_string_lossy().starts_with(FOLDER_PREFIX));
     let is_own_layout = layout.file == Some(run_dir.join(LAYOUT_FILE));
@@ -39,7 +41,7 @@ pub(super) fn check(layout: &Layout, run_dir: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// In a dev store, removes the run folder and ends this process as soon as the launcher has ended.
+/// In a dev store, starts a thread that removes the run folder and kills this process when the launcher exits.
 pub fn end_with_launcher(args: &Args) -> io::Result<()> {
     if !args.dev_store {
         return Ok(());
@@ -48,7 +50,7 @@ pub fn end_with_launcher(args: &Args) -> io::Result<()> {
     let watch = move || {
         let _ended = io::copy(&mut io::stdin(), &mut io::sink());
         remove(&folder);
-        // Nothing is worth saving, and `exit` would run RocksDB's destructors beside its threads.
+        // Use SIGKILL: nothing needs saving, and `exit` would run RocksDB's destructors while its threads still run.
         let _killed = kill_process(getpid(), Signal::KILL);
     };
     thread::Builder::new().name("launcher".to_owned()).spawn(watch).map(drop)

@@ -18,15 +18,16 @@ use tracing_subscriber::{
 use super::spans::SpanFields;
 use crate::text::{shown, shown_lines};
 
-/// The time in UTC (RFC 3339) with milliseconds, the level, the thread, the message, and its fields as `name=value`. Of a field
-/// `lines` each line is an entry of its own, under the same head.
+/// Formats a log entry: the time in UTC (RFC 3339, with milliseconds), the level, the thread, the message, and the
+/// fields as `name=value`. Each line of a field called `lines` becomes a separate entry with the same prefix.
 ///
-/// An order server logs each sale on the thread that handles orders, and spent a sixth of its time in the library's own format.
+/// The default format of `tracing` is too slow: an order server logs each sale on the thread that handles orders, and
+/// would spend a sixth of its time on formatting.
 #[derive(Debug)]
 pub(super) struct Entry {
     pub format: LogFormat,
     pub server: String,
-    /// Whether each line begins with its priority in the journal.
+    /// Whether each line starts with a priority prefix for the systemd journal, such as `<6>`.
     pub has_priority: bool,
 }
 
@@ -57,7 +58,7 @@ impl Entry {
         let mut fields = Fields::default();
         event.record(&mut fields);
         span.record(&mut fields);
-        // Titles and requests are logged: a line break in them would look like another entry.
+        // Escape control characters: a line break in a logged title or request would look like a new log entry.
         let text = shown(&fields.text);
         let text = Some(text.trim_start()).filter(|text| !text.is_empty());
         for line in text.into_iter().chain(shown_lines(&fields.lines).lines()) {

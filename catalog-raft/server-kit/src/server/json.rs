@@ -1,4 +1,5 @@
-//! Log entries as JSON, one object per line. The library's own format cannot split the field `lines` into entries.
+//! Formats log entries as JSON, one object per line. The JSON format of `tracing` is not used because it cannot split
+//! the field `lines` into separate entries.
 
 use std::{fmt, time::SystemTime};
 

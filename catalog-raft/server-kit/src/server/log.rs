@@ -1,5 +1,5 @@
-//! The log of a server. Each destination has a lossy queue and a thread, so that a full pipe or a hung disk stops neither orders nor
-//! the exit of the process.
+//! A server's log. Each destination has its own lossy queue and thread, so that a full pipe or a hung disk blocks
+//! neither orders nor the exit of the process.
 
 use std::{
     backtrace::{Backtrace, BacktraceStatus},
@@ -20,18 +20,18 @@ use crate::{log_file::LogFile, output::note, security::audit};
 
 /// A log file is rotated when it is this large, in bytes.
 pub const LOG_FILE_BYTES: usize = 10 << 20;
-/// How many messages may wait for a destination. Further ones are dropped.
+/// The maximum number of log messages queued for one destination. Further messages are dropped.
 const LOG_QUEUE: usize = 8_192;
-/// A message of many lines should have no more bytes than this, so that what waits for the disk is bounded in bytes too.
+/// The size that a multi-line log message should stay under, so that the log queue is also bounded in bytes.
 pub const LOG_MESSAGE_BYTES: usize = 4 << 10;
-/// Lines that wait together are written together, up to this many bytes. None waits for more.
+/// The maximum size of one write to the log file. Lines that are already queued are combined, but none is delayed.
 const LOG_WRITE_BYTES: usize = 64 << 10;
-/// How long an ending process waits for its last messages to be written.
+/// How long an exiting process waits for its last log messages to be written.
 const LAST_WRITE: Duration = Duration::from_millis(1_500);
 
-/// The threads that write. Dropping one writes what waits.
+/// The guards of the log's writer threads. Dropping a guard flushes its queue.
 static WRITERS: Mutex<Writers> = Mutex::new(Writers { file: None, stderr: None });
-/// Set when the log is started.
+/// The counters of dropped log messages, one for each destination. Set when the log is started.
 static LOST: OnceLock<Vec<ErrorCounter>> = OnceLock::new();
 
 #[derive(Default)]
@@ -40,7 +40,7 @@ struct Writers {
     stderr: Option<WorkerGuard>,
 }
 
-/// Writes what waits in the log when it is dropped; drop it last.
+/// Flushes the queued log messages when dropped. Drop this guard last.
 #[derive(Debug)]
 pub struct LogGuard(());
 
@@ -50,8 +50,9 @@ impl Drop for LogGuard {
     }
 }
 
-/// Logs to `<run-dir>/<node>.log`, rotated by size, and to standard error when that is a terminal or the arguments say so.
-/// The level comes from `RUST_LOG`, default `info`. Panics are logged too, and SIGHUP no longer ends the process.
+/// Starts logging to `<run-dir>/<node>.log`, which is rotated by size. Also logs to standard error if that is a
+/// terminal or `--log-stderr` is given. The level comes from `RUST_LOG` and defaults to `info`. Also logs panics, and
+/// stops SIGHUP from terminating the process.
 pub fn start_log(args: &Args, node: &str, format: LogFormat) -> anyhow::Result<LogGuard> {
     let filter = log_filter()?;
     let entry = |has_priority| Entry { format, server: node.to_owned(), has_priority };
@@ -62,23 +63,20 @@ pub fn start_log(args: &Args, node: &str, format: LogFormat) -> anyhow::Result<L
     let to_stderr = io::stderr().is_terminal() || args.log_stderr;
     let (stderr, stderr_writer) = to_stderr.then(|| queued("log-stderr", io::stderr())).unzip();
     let lost = stderr.iter().chain([&file]).map(NonBlocking::error_counter).collect();
+    let is_journal = systemd::is_journal();
     tracing_subscriber::registry()
         .with(filter)
         .with(RequestSpans)
         .with(fmt::layer().event_format(entry(false)).with_ansi(false).with_writer(file))
-        .with(
-            stderr.map(|stderr| {
-                fmt::layer().event_format(entry(systemd::is_journal())).with_ansi(false).with_writer(stderr)
-            }),
-        )
+        .with(stderr.map(|stderr| fmt::layer().event_format(entry(is_journal)).with_ansi(false).with_writer(stderr)))
         .try_init()
         .context("logging was started twice in one process")?;
     LOST.get_or_init(|| lost);
     *WRITERS.lock().unwrap_or_else(PoisonError::into_inner) =
         Writers { file: Some(file_writer), stderr: stderr_writer };
-    // The standard hook would wait for standard error without a bound.
+    // Replace the default panic hook, which could block forever on standard error.
     std::panic::set_hook(Box::new(|panic| {
-        // The message has several lines, but a log entry is one.
+        // A panic message has several lines, but a log entry must be a single line.
         tracing::error!("{}", panic.to_string().replace('\n', " "));
         let mut text = format!("thread '{}' {panic}", thread::current().name().unwrap_or("?"));
         let backtrace = Backtrace::capture();
@@ -91,21 +89,22 @@ pub fn start_log(args: &Args, node: &str, format: LogFormat) -> anyhow::Result<L
     Ok(LogGuard(()))
 }
 
-/// Ends the log, and writes `text` to standard error. A server waits only briefly for either.
+/// Flushes and closes the log, then writes `text` to standard error. If the log was started, waits only briefly for
+/// both.
 pub fn last_words(text: String) {
     let text =
         if systemd::is_journal() { systemd::with_priority(tracing::Level::ERROR, text.trim_end()) } else { text };
     if LOST.get().is_some() { finish(Some(text)) } else { note(text) }
 }
 
-/// Standard error behind such a queue, for a daemon that writes its own lines. Each write must be a whole line.
+/// Returns standard error behind a lossy queue, for a daemon that formats its own log. Each write must be a whole line.
 pub fn queued_stderr() -> (Box<dyn Write>, LogGuard) {
     let (queue, writer) = queued("log-stderr", io::stderr());
     WRITERS.lock().unwrap_or_else(PoisonError::into_inner).stderr = Some(writer);
     (Box::new(queue), LogGuard(()))
 }
 
-/// Messages that were dropped because a queue was full.
+/// The number of log messages that were dropped because a queue was full.
 pub(crate) fn lost_log_messages() -> u64 {
     LOST.get().into_iter().flatten().map(|lost| lost.dropped_lines() as u64).sum()
 }
@@ -125,17 +124,17 @@ fn finish(text: Option<String>) {
     ]);
 }
 
-/// Runs each write on a thread of its own, and waits for them at most [`LAST_WRITE`].
+/// Runs each of `writes` on its own thread, and waits at most [`LAST_WRITE`] for all of them.
 fn briefly<const N: usize>(writes: [Box<dyn FnOnce() + Send>; N]) {
     let (running, all_ended) = mpsc::channel::<()>();
     for (write, running) in writes.into_iter().zip(std::iter::repeat_n(running, N)) {
-        // If the system has no thread left, the write is lost.
+        // If no thread can be started, the write is skipped.
         let _ = thread::Builder::new().spawn(move || {
             write();
             drop(running);
         });
     }
-    // Nothing is ever sent: this returns when the last sender is dropped.
+    // Nothing is sent on this channel: the call returns when the last sender is dropped, or after the timeout.
     let _ = all_ended.recv_timeout(LAST_WRITE);
 }
 

@@ -1,6 +1,6 @@
-//! What a server needs of the operating system: listeners, signals and a clock.
+//! A server's interface to the operating system: listeners, signals and a clock.
 
-use std::{net::SocketAddr, time::Duration};
+use std::{io::ErrorKind, net::SocketAddr, time::Duration};
 
 use anyhow::{Context, bail, ensure};
 use cluster_config::layout::Layout;
@@ -13,15 +13,17 @@ use tokio::{
 
 use crate::port::Holder;
 
-/// Connections that may wait to be accepted.
+/// The listen backlog: how many connections may wait to be accepted.
 const BACKLOG: u32 = 4096;
-/// How long a bind waits for an address that is still in use: by the process before it, or as the near end of an
-/// outgoing connection, since the default ports lie in the range from which the kernel takes those.
+/// How long to retry binding an address that another program listens on, such as this server's previous process. The
+/// wait is longer if a connection occupies the port, which can happen because the default ports lie in the kernel's
+/// ephemeral range.
 const BIND_TIMEOUT: Duration = Duration::from_secs(3);
-/// Between two tries to bind.
+/// The pause between two attempts to bind an address.
 const BIND_PAUSE: Duration = Duration::from_millis(50);
 
-/// Binds a listener, with `SO_REUSEADDR`; refuses an address beyond loopback unless the layout has TLS or says `insecure`.
+/// Binds a listener with `SO_REUSEADDR`. Refuses a non-loopback address unless the layout requires TLS or sets
+/// `insecure`.
 pub async fn bind(layout: &Layout, address: &str) -> anyhow::Result<TcpListener> {
     let resolved: Vec<SocketAddr> = tokio::net::lookup_host(address)
         .await
@@ -49,24 +51,22 @@ pub async fn bind(layout: &Layout, address: &str) -> anyhow::Result<TcpListener>
     loop {
         match listen(at) {
             Ok(listener) => return Ok(listener),
-            Err(error) if error.kind() == std::io::ErrorKind::AddrInUse && began.elapsed() < BIND_TIMEOUT => {
-                sleep(BIND_PAUSE).await
-            }
-            Err(error) if error.kind() == std::io::ErrorKind::AddrInUse => {
+            Err(error) if error.kind() == ErrorKind::AddrInUse && began.elapsed() < BIND_TIMEOUT => {}
+            Err(error) if error.kind() == ErrorKind::AddrInUse => {
                 let holder = Holder::of(at);
                 ensure!(
                     !holder.stays(began.elapsed()),
                     "cannot listen on {address}: it is taken by {holder}; stop that program or give this server another port in the layout"
                 );
-                sleep(BIND_PAUSE).await;
             }
-            Err(error) if error.kind() == std::io::ErrorKind::AddrNotAvailable => {
+            Err(error) if error.kind() == ErrorKind::AddrNotAvailable => {
                 bail!(
                     "cannot listen on {address}: it is not an address of this machine; correct the layout, or start this server on its own machine"
                 )
             }
             Err(error) => return Err(error).with_context(|| format!("cannot listen on {address}")),
         }
+        sleep(BIND_PAUSE).await;
     }
 }
 
@@ -77,11 +77,11 @@ fn listen(at: SocketAddr) -> std::io::Result<TcpListener> {
     socket.listen(BACKLOG)
 }
 
-/// How long this machine has been up, including the time that it was suspended. `Instant` stops then, and cached answers would look
-/// fresh after a night.
+/// The machine's uptime, including time spent suspended. `Instant` stops during suspension, so old cached responses
+/// would look fresh after the machine wakes up.
 pub fn up_for() -> Duration {
     let since = clock_gettime(ClockId::Boottime);
-    // The kernel's clock is neither negative nor denormal.
+    // The kernel never returns a negative time, and the nanoseconds are always less than a second.
     Duration::new(since.tv_sec.unsigned_abs(), since.tv_nsec as u32)
 }
 
@@ -90,7 +90,7 @@ pub fn terminated() -> impl Future<Output = ()> {
     let handlers = (signal(SignalKind::terminate()), signal(SignalKind::interrupt()));
     async move {
         let (Ok(mut term), Ok(mut int)) = handlers else {
-            // Without handlers both signals keep their default effect, which ends the process as well.
+            // Without handlers, SIGTERM and SIGINT keep their default action, which also terminates the process.
             return std::future::pending().await;
         };
         tokio::select! {
@@ -100,8 +100,9 @@ pub fn terminated() -> impl Future<Output = ()> {
     }
 }
 
-/// Keeps SIGHUP from ending the process. What it asks for happens unasked too: logs are reopened as soon as they have moved, and
-/// certificates and tokens are polled. It has a runtime of its own, to be in place before the server's.
+/// Stops SIGHUP from terminating the process. The signal needs no other handling: logs are reopened whenever they have
+/// been moved, and certificates and tokens are polled. The handler has its own runtime, so that it is installed before
+/// the server's runtime starts.
 pub(super) fn handle_hangups() -> std::io::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
     let mut hangups = {
@@ -116,17 +117,17 @@ pub(super) fn handle_hangups() -> std::io::Result<()> {
     std::thread::Builder::new().name("hangup".to_owned()).spawn(listen).map(drop)
 }
 
-/// SIGUSR1, by which an operator asks a catalog for a snapshot.
+/// The signal SIGUSR1, with which an operator requests a snapshot from a replica.
 #[derive(Debug)]
 pub struct SnapshotSignal(Option<Signal>);
 
 impl SnapshotSignal {
-    /// Listens from now on; before, the signal ends the process.
+    /// Installs the handler for SIGUSR1. Until then, the signal terminates the process.
     pub fn listen() -> Self {
         Self(signal(SignalKind::user_defined1()).ok())
     }
 
-    /// Returns when it arrives. May be dropped and called again.
+    /// Waits for the next SIGUSR1. The future is cancel-safe.
     pub async fn arrives(&mut self) {
         match &mut self.0 {
             Some(signal) => {

@@ -1,4 +1,4 @@
-//! The same in a simulation.
+//! Replaces the operating system's listeners, signals and clock in a simulation.
 
 use std::time::Duration;
 
@@ -7,38 +7,38 @@ use anyhow::Context;
 use catalog_net::TcpListener;
 use cluster_config::layout::Layout;
 
-/// Binds a listener on the host that runs.
+/// Binds a listener to the port of `address` on the current simulated host.
 pub async fn bind(_layout: &Layout, address: &str) -> anyhow::Result<TcpListener> {
     let port = address.rsplit(':').next().and_then(|port| port.parse::<u16>().ok()).context("an address has a port")?;
     TcpListener::bind(("0.0.0.0", port)).await.with_context(|| format!("cannot listen on {address}"))
 }
 
-/// The time of the simulation: its hosts never sleep.
+/// The elapsed time of the simulation. Simulated hosts are never suspended.
 pub fn up_for() -> Duration {
     turmoil::sim_elapsed().unwrap_or_default()
 }
 
-/// Never: hosts of a simulation are crashed.
+/// Never completes: simulated hosts are stopped by crashing them, not by signals.
 pub async fn terminated() {
     std::future::pending().await
 }
 
-/// A simulation has no signals.
+/// Does nothing, because a simulation has no signals.
 pub(super) fn handle_hangups() -> std::io::Result<()> {
     Ok(())
 }
 
-/// The signal that asks for a snapshot, which never comes.
+/// Stands in for SIGUSR1, the request for a snapshot, which never arrives in a simulation.
 #[derive(Debug)]
 pub struct SnapshotSignal;
 
 impl SnapshotSignal {
-    /// Listens for nothing.
+    /// Does nothing, because a simulation has no signals.
     pub fn listen() -> Self {
         Self
     }
 
-    /// Never returns.
+    /// Never returns, because a simulation has no signals.
     pub async fn arrives(&mut self) {
         std::future::pending().await
     }

@@ -1,5 +1,5 @@
-//! Adds the fields of the span `request` to each entry within it. Spans of libraries are left out: they repeat whole
-//! messages.
+//! Adds the fields of the tracing span `request` to each log entry inside that span. The spans of libraries are
+//! ignored, because their fields contain whole messages.
 
 use std::fmt::Debug;
 
@@ -15,7 +15,7 @@ use tracing_subscriber::{
     registry::LookupSpan,
 };
 
-/// The layer that keeps the fields with their span.
+/// A tracing layer that stores the fields of each `request` span in the span's extensions.
 pub(super) struct RequestSpans;
 
 #[derive(Debug, Clone, Default)]
@@ -32,7 +32,7 @@ impl<S: Subscriber + for<'a> LookupSpan<'a>> Layer<S> for RequestSpans {
 }
 
 impl SpanFields {
-    /// Those of the event that is being formatted.
+    /// The fields of the `request` span around the log event that is being formatted. Empty outside a request.
     pub fn of<S, N>(context: &FmtContext<'_, S, N>) -> Self
     where
         S: Subscriber + for<'a> LookupSpan<'a>,

@@ -1,5 +1,5 @@
-//! Names the folders into which a restore moves the old data. `--put-back` needs the old store under one name on all machines, also
-//! if the restore was interrupted and repeated.
+//! Chooses the folders into which a restore moves the old data. `--put-back` needs the old store under the same folder
+//! name on all machines, even if the restore was interrupted and repeated.
 
 use super::fleet::Fleet;
 use crate::{
@@ -8,9 +8,9 @@ use crate::{
 };
 
 pub(super) struct Aside {
-    /// The folder of the old store.
+    /// The name of the folder that holds the old store's data on every machine.
     pub shared: String,
-    /// The folder for what an interrupted run has restored.
+    /// A new folder name, for data that an interrupted earlier run has already restored.
     new: String,
 }
 
@@ -20,7 +20,7 @@ impl Aside {
     }
 
     fn choose(reports: &[&Report], new: String) -> Self {
-        // The names sort by time.
+        // Folder names contain a timestamp, so the greatest name is the newest.
         let newest = reports.iter().filter_map(|report| report.aside.unfinished.clone()).max();
         let is_split = |name: &String| reports.iter().any(|report| report.has_any_data && !report.aside.has(name));
         Self { shared: newest.filter(is_split).unwrap_or_else(|| new.clone()), new }

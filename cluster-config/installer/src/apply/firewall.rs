@@ -1,11 +1,12 @@
-//! Tries a machine's firewall rules before they are installed, so that they cannot lock the operator out.
+//! Tests a machine's firewall rules before they are installed, so that they cannot lock the operator out.
 //!
 //! # Invariants
 //!
-//! - Rules on trial are only in the kernel and in `/run`, so a reboot ends the trial.
-//! - A transient unit loads them, and puts the old ones back however it ends. It needs neither `apply` nor the ssh session.
-//! - Only a connection that was opened during the trial passes it. Even then the old rules come back: the new ones are installed
-//!   with the machine's other files, after all machines have passed.
+//! - Rules under test exist only in the kernel and in `/run`, so a reboot ends the test.
+//! - A transient systemd unit loads the rules, and restores the old rules however it ends. It depends on neither
+//!   `apply` nor the ssh session.
+//! - The test passes only if a new ssh connection is opened while it runs. Even then the old rules are restored: the
+//!   new rules are installed with the machine's other files, after all machines have passed.
 
 use std::{
     path::Path,
@@ -23,12 +24,13 @@ use crate::{
     ssh::{self, Failure, Route},
 };
 
-/// It leaves time to type a password or to touch a key.
+/// How long the firewall rules under test stay loaded. Long enough to type a password or touch a security key.
 const WINDOW: Duration = Duration::from_secs(45);
-/// Quicker attempts would keep a rate limit such as ufw's closed.
+/// The pause between ssh attempts. Faster attempts would keep triggering a rate limit such as ufw's.
 const RETRY_PAUSE: Duration = Duration::from_secs(10);
 
-/// Each installation loads the rules, also unchanged ones, which somebody may have unloaded because they had locked them out.
+/// Tests the firewall rules of every machine that `plan` installs. Unchanged rules are included, because every
+/// installation loads them, and an operator may have unloaded them after being locked out.
 pub(super) fn try_all(plan: &Plan<'_>) -> anyhow::Result<()> {
     for member in plan.together.iter().map(|(member, _)| member).chain(&plan.rolling) {
         if let Some(rules) = member.bundle.files.get(Path::new(FIREWALL)) {
@@ -69,7 +71,8 @@ impl Trial<'_> {
         self.explain(&seen)
     }
 
-    /// The new rules are to blame only if a new connection succeeds without them.
+    /// Ends a failed firewall test, and returns an error that explains it. The new rules are blamed only if a new
+    /// connection succeeds without them. `seen` describes how the test's connection failed.
     fn explain(&self, seen: &str) -> anyhow::Result<()> {
         let end = |route| self.call(route, &format!("end {}", self.unit), "");
         let deadline = Instant::now() + WINDOW + RETRY_PAUSE;

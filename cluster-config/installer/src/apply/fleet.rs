@@ -1,4 +1,4 @@
-//! The machines of the operator's folder, each with its bundle and its report.
+//! The machines in the operator's layout, each with its bundle and the report from its check.
 
 use std::{
     io::{self, Read},
@@ -21,7 +21,7 @@ use crate::{
 pub(super) struct Member {
     pub bundle: Bundle,
     pub package: Option<Package>,
-    /// Its replica in the layout.
+    /// The layout's replica on this machine, if any.
     pub replica: Option<CatalogNode>,
     pub report: Report,
 }
@@ -45,15 +45,15 @@ pub(super) struct Fleet {
     pub layout: Layout,
     /// The folder of the bundles.
     pub bundles: PathBuf,
-    /// Those that have been checked, in the layout's order.
+    /// The machines that returned a report, in the layout's order.
     pub members: Vec<Member>,
-    /// The others, with the reason.
+    /// The machines that could not be checked, each with its error.
     pub failed: Vec<(String, anyhow::Error)>,
 }
 
 impl Fleet {
-    /// Writes the bundles, and has each machine but those of `without` check its own. `uploaded` has the machines that have the
-    /// package already.
+    /// Writes the bundles, and runs the step `check` on every machine except those in `without`. `uploaded` lists the
+    /// machines that already have the package, and is updated.
     pub fn survey(
         layout: &Path,
         without: &[String],
@@ -66,7 +66,7 @@ impl Fleet {
         let mut members = Vec::new();
         let mut failed = Vec::new();
         for host in bundle::hosts(&layout).into_iter().filter(|host| !without.contains(host)) {
-            let upload = package.filter(|_| !uploaded.contains(&host));
+            let upload = if uploaded.contains(&host) { None } else { package };
             say!("{} {host}", if upload.is_some() { "uploading the package, and checking" } else { "checking" });
             let mut member = Member {
                 bundle: Bundle::read(&bundles.join(bundle::file_name(&host)))?,
@@ -87,24 +87,28 @@ impl Fleet {
         Ok(Self { layout, bundles, members, failed })
     }
 
-    /// Whether the store sells.
+    /// Whether any machine reports a ready replica, which means that the store is serving.
     pub fn has_quorum(&self) -> bool {
         self.members.iter().any(|member| member.report.is_ready)
     }
 
-    /// The group's voters, as the leader or else another running replica knows them.
+    /// The ids of the Raft group's voters, as reported by the leader or else by another running replica.
     pub fn voters(&self) -> &[u64] {
         let reports = self.members.iter().map(|member| &member.report);
-        reports
-            .max_by_key(|it| (it.is_leader, it.is_ready, it.voters.iter().max().copied()))
-            .map_or(&[], |it| &it.voters)
+        let best = reports.max_by_key(|it| (it.is_leader, it.is_ready, it.voters.iter().max().copied()));
+        best.map_or(&[], |it| &it.voters)
+    }
+
+    /// Runs a step on each machine in turn, and stops at the first error.
+    pub fn run_on_all(&self, step: impl Fn() -> Step) -> anyhow::Result<()> {
+        self.members.iter().try_for_each(|member| member.run(step()))
     }
 
     pub fn has_data(&self) -> bool {
         self.members.iter().any(|member| member.report.has_any_data)
     }
 
-    /// The bundles of machines that the layout no longer has.
+    /// The host and bundle path of each machine that is no longer in the layout.
     pub fn former(&self) -> Vec<(String, PathBuf)> {
         let hosts = bundle::hosts(&self.layout);
         let files = self.bundles.read_dir().into_iter().flatten().flatten();

@@ -9,16 +9,17 @@ use super::fleet::{Fleet, Member};
 use crate::machine::plan::{Contents, Facts, Start};
 
 pub(super) struct Plan<'a> {
-    /// These cannot serve before others are installed too, so nothing waits for one of them.
+    /// The machines that are installed without waiting for each to serve, because they cannot serve until others are
+    /// installed too.
     pub together: Vec<(&'a Member, Start)>,
-    /// The machine that changes the voters, if they are not the layout's.
+    /// The machine on which the Raft group's voters are changed. `None` if the voters already match the layout.
     pub sets_members: Option<&'a Member>,
-    /// These change one at a time: first those that do not serve, and the leader last.
+    /// The machines that are changed one at a time: those that are not serving first, and the leader last.
     pub rolling: Vec<&'a Member>,
 }
 
 impl<'a> Plan<'a> {
-    /// With `stops`, the store is stopped before the first installation.
+    /// Plans the installation from the machines' reports. `stops` means that the whole store is stopped first.
     pub fn of(fleet: &'a Fleet, wanted: Start, may_set_aside: bool, stops: bool) -> anyhow::Result<Self> {
         let layout = &fleet.layout;
         let voters = if stops { &[] } else { fleet.voters() };
@@ -61,10 +62,8 @@ impl<'a> Plan<'a> {
             say!("a new, empty store is founded");
         }
         if self.sets_members.is_some() {
-            say!(
-                "the voters become {}",
-                Vec::from_iter(fleet.layout.catalogs.iter().map(|node| node.name.as_str())).join(", ")
-            );
+            let names = Vec::from_iter(fleet.layout.catalogs.iter().map(|node| node.name.as_str()));
+            say!("the voters become {}", names.join(", "));
         }
         if fleet.layout.catalogs.len() < 3 && self.rolling.iter().any(|member| member.report.restarts_replica) {
             say!("sales pause while a replica restarts, because there are fewer than three");

@@ -1,4 +1,5 @@
-//! `apply --replace`: gives a machine's replica a new id in the layout, because a new disk must not vote under the old one.
+//! `apply --replace`: gives a machine's replica a new id in the layout, because a replica with an empty disk must not
+//! vote under the old id.
 
 use std::{fs, path::Path};
 
@@ -11,7 +12,7 @@ use crate::{bundle, host, machine::plan::Contents};
 #[derive(Debug, Clone)]
 pub(super) struct Replacement {
     pub old: String,
-    /// `None` if the address stays.
+    /// The address of the replacement machine. `None` if the address stays the same.
     pub new: Option<String>,
 }
 
@@ -22,7 +23,8 @@ impl Replacement {
         Ok(Self { new: new.map(host::parse).transpose()?.filter(|new| *new != old), old })
     }
 
-    /// Whether the machine lacks the data of a replica that the group counts on. If not, an earlier run has replaced it.
+    /// Whether the old machine is empty although its replica has joined the Raft group. If not, an earlier run has
+    /// already replaced the replica.
     pub fn is_lost(&self, fleet: &Fleet) -> bool {
         let member = fleet.members.iter().find(|member| member.host() == self.old);
         member.is_some_and(|member| {
@@ -31,9 +33,11 @@ impl Replacement {
         })
     }
 
-    /// Edits the layout, unless an earlier run has moved the machine already.
+    /// Gives the replica a new id and address in the layout at `path`, unless an earlier run has already moved the
+    /// machine.
     pub fn edit(&self, path: &Path) -> anyhow::Result<()> {
-        let (mut text, Self { old, new }) = (fs::read_to_string(path)?, self);
+        let Self { old, new } = self;
+        let mut text = fs::read_to_string(path)?;
         let layout = Layout::parse(&text, path)?;
         let hosts = bundle::hosts(&layout);
         let has_new = new.as_ref().is_some_and(|new| hosts.contains(new));

@@ -1,7 +1,8 @@
-//! `rescue` over ssh: fetches a backup of the most advanced folder, and then runs `apply --restore` with that.
+//! `rescue` over ssh: makes a backup from the replica with the newest data, and then runs `apply --restore` with it.
 //!
-//! The backup and the plan stay in the operator's folder until the store sells, because an interrupted restore has set some
-//! folders aside already. A repeated run examines the machines again, so it never restores a backup that is out of date.
+//! The backup and the plan stay in the operator's folder until the store is serving, because an interrupted restore may
+//! already have moved some data folders aside. A repeated run examines the machines again, so it never restores an
+//! outdated backup.
 
 use std::{
     fs::{self, DirBuilder, File},
@@ -26,7 +27,7 @@ use crate::{
     step::messages::{RescueStep, Step},
 };
 
-/// `package` is installed too, and its programs read the folders.
+/// Rescues the store over ssh. If `package` is given, it is installed too, and its programs examine the data folders.
 pub fn rescue(layout: &str, package: Option<&Path>, is_forced: bool) -> anyhow::Result<()> {
     let loaded = Layout::load(layout)?;
     let path = operators_path(&loaded)?;
@@ -72,7 +73,8 @@ pub fn rescue(layout: &str, package: Option<&Path>, is_forced: bool) -> anyhow::
 
 enum Next {
     Nothing,
-    /// An interrupted rescue has restored the store, which may have sold since.
+    /// An interrupted rescue has already restored the store, which may have taken orders since. Only finish the
+    /// installation.
     Finish,
     Restore(Plan),
 }
@@ -101,7 +103,8 @@ fn prepare(fleet: &Fleet, folder: &Path, is_forced: bool) -> anyhow::Result<Next
     next
 }
 
-/// Not even `--force` helps here: a restored group is founded only when all its replicas are up.
+/// Fails unless every machine is reachable and has passed its check. `--force` does not override this, because a
+/// restored Raft group starts only when all its replicas are up.
 fn ensure_all_can_restore(fleet: &Fleet) -> anyhow::Result<()> {
     let unreachable = fleet.failed.iter().map(|(_, error)| {
         format!("{error:#}. Bring this machine back, or prepare a new one, with its address in the layout")
@@ -129,11 +132,11 @@ fn examine(fleet: &Fleet) -> anyhow::Result<Vec<Folder>> {
     })
 }
 
-/// How an interrupted rescue continues. `None` if its backup is out of date.
+/// Decides how to continue an interrupted rescue. Returns `None` if its backup is out of date.
 fn resumed(plan: Plan, folders: &[Folder]) -> Option<Next> {
     let readable = folders.iter().filter_map(|folder| folder.found.as_ref().ok());
     let (old, restored): (Vec<_>, Vec<_>) = readable.partition(|found| found.group == plan.group);
-    // Only a majority can have sold.
+    // The restored store can have taken orders only if a majority of its replicas was restored.
     if restored.len() > folders.len() / 2 {
         return restored.iter().all(|found| found.failed.is_none()).then_some(Next::Finish);
     }
@@ -142,7 +145,9 @@ fn resumed(plan: Plan, folders: &[Folder]) -> Option<Next> {
 
 fn fetch_backup(fleet: &Fleet, folders: &[Folder], folder: &Path, is_forced: bool) -> anyhow::Result<Plan> {
     let survey = Survey::of(folders)?;
-    let (_, source) = replicas(fleet).find(|(name, _)| *name == survey.source()).context("it was examined")?;
+    let (_, source) = replicas(fleet)
+        .find(|(name, _)| *name == survey.source())
+        .context("the chosen replica is not in the layout")?;
     let mut archived = Ok(0);
     if let (Some(_), Some(group)) = (&fleet.layout.archive, survey.group()) {
         let step = Step::Rescue(RescueStep::LastArchived { group: group.to_owned() });

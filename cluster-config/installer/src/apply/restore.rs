@@ -1,4 +1,5 @@
-//! The part of `apply --restore` and `--put-back` that comes before the installations. Nothing is stopped before the backup is staged.
+//! The steps of `apply --restore` and `--put-back` that precede the installations. A restore stops nothing until the
+//! backup is ready on the first machine.
 
 use std::{
     fs::{self, File},
@@ -16,7 +17,7 @@ use crate::{
     step::messages::{Recover, Step},
 };
 
-/// The request to the first replica's machine. `folder` is the operator's.
+/// Builds the recovery request for the first replica's machine. `folder` is the operator's folder.
 pub(super) fn request(fleet: &Fleet, restore: &Restore, folder: &Path) -> anyhow::Result<Recover> {
     let source = restore.restore.as_deref().unwrap_or_default();
     let is_archive = restore.url()?.is_some();
@@ -39,7 +40,7 @@ pub(super) fn request(fleet: &Fleet, restore: &Restore, folder: &Path) -> anyhow
     Ok(Recover { restore, keys, group, is_new_site: !fleet.has_data(), if_erased_after: None })
 }
 
-/// Stages the backup, and then stops the store.
+/// Puts the backup on the first machine, and then stops the store.
 pub(super) fn stage(fleet: &Fleet, request: Recover) -> anyhow::Result<()> {
     let founder = fleet.members.first().context("the layout has a replica")?;
     say!("getting the backup on {}", founder.host());
@@ -49,29 +50,28 @@ pub(super) fn stage(fleet: &Fleet, request: Recover) -> anyhow::Result<()> {
     };
     stop(fleet)?;
     if last_revision.is_some() {
-        // The store has sold meanwhile, and may have erased a customer whom the backup still has.
+        // The store kept running during the recovery, and may have erased a customer who is still in the backup.
         let again = Step::Recover(Recover { if_erased_after: last_revision, ..request }.into());
-        founder
-            .ask::<Option<u64>>(again, io::empty())
-            .context("the store is stopped, with its data: cluster-config apply starts it")?;
+        let recovered = founder.ask::<Option<u64>>(again, io::empty());
+        recovered.context("the store is stopped, with its data: cluster-config apply starts it")?;
     }
     Ok(())
 }
 
 pub(super) fn put_back(fleet: &Fleet, name: &str, aside: &Aside) -> anyhow::Result<()> {
     stop(fleet)?;
-    fleet
-        .members
-        .iter()
-        .try_for_each(|member| member.run(Step::PutBack { name: name.to_owned(), aside: aside.target(&member.report) }))
-        .context("the store is stopped: run this command again")
+    for member in &fleet.members {
+        let step = Step::PutBack { name: name.to_owned(), aside: aside.target(&member.report) };
+        member.run(step).context("the store is stopped: run this command again")?;
+    }
+    Ok(())
 }
 
 pub(super) fn stop(fleet: &Fleet) -> anyhow::Result<()> {
     if fleet.members.iter().any(|member| member.report.was_installed) {
         say!("stopping the store");
-        fleet.members.iter().try_for_each(|member| member.run(Step::StopSelling))?;
-        fleet.members.iter().try_for_each(|member| member.run(Step::Stop))?;
+        fleet.run_on_all(|| Step::StopSelling)?;
+        fleet.run_on_all(|| Step::Stop)?;
     }
     Ok(())
 }

@@ -1,4 +1,5 @@
-//! Brings the removals that a machine or the data knows into the operator's folder, and so to all machines.
+//! Copies token removals that a machine or the replicated data has recorded into the operator's folder, from where they
+//! reach all machines.
 
 use std::{io, path::Path};
 
@@ -13,7 +14,8 @@ use crate::{
     step::messages::Step,
 };
 
-/// Records in the folder's `file` those of `known` that it lacks. Returns what to tell the operator, if there are any.
+/// Adds to the operator's token file `file` the removals in `known` that it lacks. Returns a message for the operator
+/// if any were missing.
 pub(crate) fn record_missing(file: &Path, known: &Removals, is_dry_run: bool) -> anyhow::Result<Option<String>> {
     let own = Contents::read(file)?;
     let count = known.difference(&own.removed).count();
@@ -29,10 +31,11 @@ pub(crate) fn record_missing(file: &Path, known: &Removals, is_dry_run: bool) ->
     Ok(Some(format!("{} {verb} the store's removals of tokens, of which it lacks {count}{dropped}", file.display())))
 }
 
-/// If that changes the bundles, the machines `check` them again. An outdated folder stays as it is.
+/// Adds the token removals that the machines report to the operator's folder. If that changes the bundles, runs `check`
+/// on the machines again. An outdated operator's folder is left unchanged.
 pub(super) fn adopt_removals(mut fleet: Fleet, is_dry_run: bool, check: impl Fn() -> Step) -> anyhow::Result<Fleet> {
     let is_current = fleet.members.iter().all(|member| member.report.stale.is_none());
-    let Some(roles) = fleet.layout.roles.as_ref().filter(|_| is_current) else { return Ok(fleet) };
+    let (Some(roles), true) = (&fleet.layout.roles, is_current) else { return Ok(fleet) };
     let known = fleet.members.iter().flat_map(|member| member.report.removals.clone()).collect();
     let Some(news) = record_missing(&roles.tokens, &known, is_dry_run)? else { return Ok(fleet) };
     say!("{news}");
@@ -46,11 +49,11 @@ pub(super) fn adopt_removals(mut fleet: Fleet, is_dry_run: bool, check: impl Fn(
     Ok(fleet)
 }
 
-/// Restored data may know more removals. The folder and the machines keep them, in case older data is restored later.
-/// Later steps must use the returned bundles, because the machines now refuse one that has such a token.
+/// Copies the token removals in restored data to the operator's folder and the machines, in case older data is restored
+/// later. Later steps must use the returned bundles, because the machines now refuse a bundle with a removed token.
 pub(super) fn adopt_after_restore(layout: &Path) -> anyhow::Result<Fleet> {
     let check = || Step::Check { is_dry_run: true, may_set_aside: false, put_back: None };
     let mut fleet = adopt_removals(Fleet::survey(layout, &[], None, &mut Vec::new(), check)?, false, check)?;
-    fleet.members.iter().try_for_each(|member| member.run(Step::RevokeTokens))?;
+    fleet.run_on_all(|| Step::RevokeTokens)?;
     fleet.failed.pop().map_or(Ok(fleet), |(_, error)| Err(error))
 }

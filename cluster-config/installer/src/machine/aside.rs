@@ -1,4 +1,5 @@
-//! Data that a restore has replaced. It stays on its disk, in a folder with a date, because the data folder may be a mount point.
+//! Keeps the data that a restore replaces. It is moved to a dated folder inside the data folder, not elsewhere, because
+//! the data folder may be a mount point.
 
 use std::{
     fs::{self, DirBuilder},
@@ -13,23 +14,25 @@ use serde::{Deserialize, Serialize};
 use super::{data, plan::Contents, system::DATA};
 
 const PREFIX: &str = "before.";
-/// The file in the data folder that has [`Target::shared`] until all machines serve.
+/// A marker file in the data folder. It contains [`Target::shared`] from the start of a restore until all machines
+/// serve.
 const UNFINISHED: &str = ".unfinished-restore";
 
-/// Where a restore moves the data of one machine.
+/// The folder into which a restore moves one machine's old data.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Target {
     pub folder: String,
-    /// The folder that has the old store on all machines. It differs from `folder` where an interrupted run has filled it already.
+    /// The folder name that holds the old store on all machines. It differs from `folder` on a machine where an
+    /// interrupted restore has already filled it.
     pub shared: String,
 }
 
-/// What a machine has set aside.
+/// The folders of old data that restores have left on a machine.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Folders {
-    /// Only those that are not empty.
+    /// The names of the non-empty folders of old data.
     pub names: Vec<String>,
-    /// The shared folder of a restore that has changed this machine and was not completed.
+    /// If a restore on this machine was interrupted: the name of its folder for the old store, [`Target::shared`].
     pub unfinished: Option<String>,
 }
 
@@ -46,7 +49,8 @@ impl Folders {
     }
 }
 
-/// As `before.2026-12-24T143000Z`. scp would take what precedes a colon for a host.
+/// A new folder name, such as `before.2026-12-24T143000Z`. It has no colons, because scp treats the text before a colon
+/// as a host.
 pub fn new_name() -> String {
     format!("{PREFIX}{}", humantime::format_rfc3339_seconds(SystemTime::now())).replace(':', "")
 }
@@ -72,7 +76,8 @@ pub fn set_aside(name: &str) -> anyhow::Result<bool> {
     Ok(!folders.is_empty())
 }
 
-/// The reverse of [`set_aside`]. The empty folder stays, and tells a repeated `--put-back` that this machine is done.
+/// Moves the data in the folder `name` back, undoing [`set_aside`]. The empty folder stays, so that a repeated
+/// `--put-back` can see that this machine is done.
 pub fn move_back(name: &str) -> anyhow::Result<()> {
     for entry in fs::read_dir(path(name)?)? {
         let entry = entry?;
@@ -86,7 +91,8 @@ pub fn move_back(name: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Whether the folder `name` still has to be moved back. Fails unless it has or had the data of `replica`.
+/// Whether the data in the folder `name` still has to be moved back; false if the folder is empty. Fails if the folder
+/// is missing or lacks the data of `replica`.
 pub fn waits(name: &str, replica: &str) -> anyhow::Result<bool> {
     let aside = path(name)?;
     if fs::read_dir(&aside).is_ok_and(|mut entries| entries.next().is_none()) {
@@ -108,15 +114,15 @@ fn all() -> Vec<String> {
     names.filter(|name| name.starts_with(PREFIX)).collect()
 }
 
-/// Tells a repeated `apply` where the old store's data goes.
+/// Records the folder of the old store's data, so that `apply` uses the same folder if the restore is repeated.
 pub fn note_unfinished(target: &Target) -> anyhow::Result<()> {
     let file = Path::new(DATA).join(UNFINISHED);
     fs::write(&file, &target.shared).with_context(|| format!("cannot write {}", file.display()))
 }
 
-/// Removes the hints for a repeated `apply`.
+/// Removes the marker file and the empty folders that let `apply` resume an interrupted restore.
 pub fn finish() -> anyhow::Result<()> {
-    // This succeeds only for an empty folder.
+    // `remove_dir` removes only empty folders, so old data is kept.
     all().iter().for_each(|name| drop(fs::remove_dir(Path::new(DATA).join(name))));
     let file = Path::new(DATA).join(UNFINISHED);
     if file.exists() {

@@ -1,4 +1,4 @@
-//! Finds out, before anything is changed, whether a bundle would work on this machine.
+//! Checks, before anything is changed, whether a bundle would work on this machine.
 
 use std::{
     fs,
@@ -23,18 +23,17 @@ use crate::{
     bundle::{ARCHIVE_CA, ARCHIVE_ENV, FIREWALL},
 };
 
-/// The room that a temporary folder must have.
+/// The free space that `/tmp` and `/var/tmp` must each have.
 const TEMPORARY_BYTES: usize = 1 << 20;
 
-/// Returns why this machine cannot archive, if the bundle does not change that. An outage of the bucket must not hold up other changes.
+/// Runs all checks of the bundle. If the archive is inaccessible and the bundle leaves its settings unchanged, returns
+/// that problem instead of failing, because an outage of the bucket must not block other changes.
 pub async fn all(machine: &Machine) -> anyhow::Result<Option<String>> {
     servers(machine)?;
     if machine.bundle.files.contains_key(Path::new(FIREWALL)) {
         firewall::check(&machine.unpacked.path().join(FIREWALL))?;
     }
-    let Some(archive) = machine.layout.archive.as_ref().filter(|_| machine.replica().is_some()) else {
-        return Ok(None);
-    };
+    let (Some(archive), Some(_)) = (&machine.layout.archive, machine.replica()) else { return Ok(None) };
     Recipients::parse(&archive.recipients)?;
     let Err(error) = access(machine, &archive.url).await else { return Ok(None) };
     let url_before = machine.before.as_ref().and_then(|before| Some(&before.archive.as_ref()?.url));
@@ -43,19 +42,19 @@ pub async fn all(machine: &Machine) -> anyhow::Result<Option<String>> {
     Ok(Some(format!("this machine cannot archive: {error:#}")))
 }
 
-/// apt writes there, and systemd starts no server without a private folder in both.
+/// Checks that `/tmp` and `/var/tmp` have free space. apt writes there, and systemd cannot start a server without
+/// creating a private folder in both.
 pub fn temporary_folders() -> anyhow::Result<()> {
     for parent in ["/tmp", "/var/tmp"] {
-        tempfile::tempdir_in(parent)
-            .and_then(|folder| fs::write(folder.path().join("test"), vec![1; TEMPORARY_BYTES]))
-            .with_context(|| {
-                format!("installing and starting servers needs room in {parent}, which cannot be written")
-            })?;
+        let unwritable = || format!("installing and starting servers needs room in {parent}, which cannot be written");
+        let folder = tempfile::tempdir_in(parent).with_context(unwritable)?;
+        fs::write(folder.path().join("test"), vec![1; TEMPORARY_BYTES]).with_context(unwritable)?;
     }
     Ok(())
 }
 
-/// Has each server read its layout, certificates and tokens, as its user.
+/// Runs `--check-config` for each of the machine's servers, as the servers' user. Also refuses a new peer address for a
+/// replica that has data.
 fn servers(machine: &Machine) -> anyhow::Result<()> {
     for node in machine.nodes() {
         let (kind, id) = node.split_once('-').context("a server's name has its id")?;
@@ -83,7 +82,7 @@ async fn access(machine: &Machine, url: &ArchiveUrl) -> anyhow::Result<()> {
     if let ArchiveUrl::Folder(path) = url {
         return folder(path, User::find(), false);
     }
-    if !machine.unpacked.path().join(ARCHIVE_ENV).exists() && units::archiver_runs() {
+    if !machine.unpacked.path().join(ARCHIVE_ENV).exists() && units::runs(units::ARCHIVER) {
         say!("the bucket was not checked, because its key is not in {ARCHIVE_ENV}");
         return Ok(());
     }
@@ -99,21 +98,22 @@ pub fn open(machine: &Machine, url: &ArchiveUrl) -> anyhow::Result<Store> {
     Store::open_with(url, bucket::load(machine.unpacked.path()))
 }
 
-/// Checks an archive's folder. If it is empty and root's, `hands_over` gives it to the user.
+/// Checks that `user` can write to the archive's folder. With `hands_over`, an empty folder owned by root is first
+/// given to `user`.
 fn folder(path: &Path, user: Option<User>, hands_over: bool) -> anyhow::Result<()> {
     check_archive_path(path)?;
-    // The archiver creates its folder there.
+    // Under `BACKUPS` the archiver creates a missing folder itself, so check `BACKUPS` instead.
     let path = if path.starts_with(BACKUPS) && !path.exists() { Path::new(BACKUPS) } else { path };
     let shown = path.display();
     ensure!(path.exists() || path == Path::new(BACKUPS), "mount or create the archive's folder {shown}");
-    // The package has yet to create the user.
+    // The servers' user does not exist until the package is installed, so there is nothing more to check.
     let Some(user) = user else { return Ok(()) };
     let folder = fs::metadata(path).with_context(|| format!("cannot read {shown}"))?;
     if folder.uid() == 0 && path.read_dir().is_ok_and(|mut entries| entries.next().is_none()) {
         if !hands_over {
             return Ok(());
         }
-        // A file server may refuse this, and allow writes all the same.
+        // Ignore errors: a file server may refuse `chown` and still allow writes.
         let _ = chown(path, Some(user.uid), Some(user.gid));
     }
     ensure!(
@@ -126,7 +126,7 @@ fn folder(path: &Path, user: Option<User>, hands_over: bool) -> anyhow::Result<(
     Ok(())
 }
 
-/// Gives the archiver an empty folder that root has mounted.
+/// Makes the servers' user the owner of the archive's folder, if the folder is empty and owned by root.
 pub fn prepare_folder(machine: &Machine, user: User) -> anyhow::Result<()> {
     match machine.layout.archive.as_ref().map(|archive| &archive.url) {
         Some(ArchiveUrl::Folder(path)) if machine.replica().is_some() => folder(path, Some(user), true),

@@ -1,4 +1,4 @@
-//! What a replica's folder has, and what it begins with. `catalog-raft` does the work.
+//! Inspects a replica's data folder and stages its initial data, by running `catalog-raft`.
 
 use std::{
     fs::{self, File},
@@ -14,7 +14,7 @@ use super::{
     system::{DATA, User, output, program},
 };
 
-/// The program shows its progress, and can ask questions.
+/// Runs `command` with inherited input and output, so that it can show progress and prompt the user.
 pub(super) fn run(command: &mut Command) -> anyhow::Result<()> {
     let status = command.status().with_context(|| format!("cannot run {}", command.get_program().display()))?;
     ensure!(status.success(), "no data was moved or replaced: correct that, and run this again");
@@ -29,7 +29,7 @@ pub fn contents(folder: &Path) -> anyhow::Result<Contents> {
     })
 }
 
-/// The folders of replicas that have data.
+/// The replica folders on this machine that contain data.
 pub fn folders() -> anyhow::Result<Vec<PathBuf>> {
     let mut found = Vec::new();
     if !Path::new(DATA).try_exists()? {
@@ -45,11 +45,12 @@ pub fn folders() -> anyhow::Result<Vec<PathBuf>> {
     Ok(found)
 }
 
-/// Lets the replica's next start begin with `backup`, or else with a new store.
+/// Prepares the replica's folder so that its next start restores `backup`, or creates a new store if `backup` is
+/// `None`.
 pub fn stage(layout: &Layout, replica: &CatalogNode, backup: Option<File>, user: User) -> anyhow::Result<()> {
     let mut command = user.command(program("catalog-raft")?);
     command.arg("-c").args(&layout.file).args(["-i", &replica.id.to_string(), "--run-dir", DATA]);
-    // It then leaves out its advice to start the replicas.
+    // This variable makes `catalog-raft` omit its advice to start the replicas.
     command.env("RUN_BY_CLUSTER_CONFIG", "1");
     run(match backup {
         Some(backup) => command.args(["--restore", "-"]).stdin(backup),

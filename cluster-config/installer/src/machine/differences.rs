@@ -1,4 +1,5 @@
-//! Describes what a bundle changes in a machine's files. It shows no secret: only the layout's lines, and names.
+//! Describes what a bundle changes in a machine's files. To keep secrets out, it shows only lines of the layout and the
+//! firewall rules, and otherwise only names.
 
 use std::{collections::BTreeMap, fs, path::Path};
 
@@ -10,7 +11,7 @@ use crate::{
     environment_file,
 };
 
-/// A new machine's table in the layout fits.
+/// The maximum number of changed lines shown per file. Enough for a new machine's tables in the layout.
 const MAX_LINES: usize = 40;
 
 pub fn describe(machine: &Machine) -> anyhow::Result<Vec<String>> {
@@ -56,14 +57,11 @@ fn of_names<T: PartialEq>(old: Vec<(String, T)>, new: Vec<(String, T)>) -> Vec<S
     let new = BTreeMap::from_iter(new);
     let removed = old.keys().filter(|name| !new.contains_key(*name)).map(|name| format!("{name} is removed"));
     let others = new.iter().filter(|(name, value)| old.get(*name) != Some(value));
-    removed
-        .chain(
-            others.map(|(name, _)| format!("{name} is {}", if old.contains_key(name) { "changed" } else { "added" })),
-        )
-        .collect()
+    let verb = |name| if old.contains_key(name) { "changed" } else { "added" };
+    removed.chain(others.map(|(name, _)| format!("{name} is {}", verb(name)))).collect()
 }
 
-/// The lines that only one text has, without comments, in which people keep secrets.
+/// The lines removed from `old` and added in `new`. Comments are left out, because people put secrets in them.
 fn of_lines(old: &str, new: &str) -> Vec<String> {
     let lines = |text: &str| {
         let lines = text.lines().map(|line| line.split('#').next().unwrap_or_default().trim().to_owned());

@@ -1,4 +1,5 @@
-//! Puts a bundle's files in place. A file that was edited on the machine is never lost: it stays, or is kept as a copy.
+//! Installs a bundle's files. A file that was edited on the machine is never lost: it is left in place or saved as a
+//! copy.
 
 use std::{
     collections::BTreeMap,
@@ -20,7 +21,7 @@ use tempfile::TempDir;
 use super::record::Installed;
 use crate::bundle::{ARCHIVE_ENV, ARCHIVE_KEY, LAYOUT};
 
-/// What becomes of a file that was edited on the machine, if the bundle's has not changed.
+/// What to do with a file that was edited on the machine, when the bundle's version of that file has not changed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Edits {
     Keep,
@@ -34,13 +35,13 @@ pub fn read(path: &Path) -> anyhow::Result<Option<Vec<u8>>> {
     }
 }
 
-/// A new folder in `parent` that only this user can enter.
+/// Creates a temporary folder in `parent` that only the current user can access.
 pub fn private_folder(parent: &str, prefix: &str) -> anyhow::Result<TempDir> {
     let made = tempfile::Builder::new().prefix(prefix).permissions(Permissions::from_mode(0o700)).tempdir_in(parent);
     made.with_context(|| format!("cannot write to {parent}"))
 }
 
-/// Removes the folders in `parent` that an interrupted run has left.
+/// Removes the folders in `parent` whose names start with `prefix`, which an interrupted run has left behind.
 pub fn remove_left(parent: &str, prefix: &str) -> anyhow::Result<()> {
     for entry in fs::read_dir(parent).into_iter().flatten().flatten() {
         if entry.file_name().to_string_lossy().starts_with(prefix) && entry.file_type()?.is_dir() {
@@ -50,14 +51,15 @@ pub fn remove_left(parent: &str, prefix: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Saves `old`, which was at `path`, beside it. Returns the copy's path.
+/// Saves `old`, the previous contents of `path`, in a file next to `path`. Returns the copy's path.
 pub fn keep_copy(path: &Path, old: &[u8]) -> anyhow::Result<String> {
     let copy = format!("{}.before-{:.8}", path.display(), sha256(old));
     replace(copy.as_ref(), old, 0o600).with_context(|| format!("cannot write {copy}"))?;
     Ok(copy)
 }
 
-/// Gives `group` access to what the servers need.
+/// Writes `files` into `folder`, and lets `group` read those that the servers need. Files that were edited on the
+/// machine are kept or saved as copies, according to `edits`.
 pub fn place(
     files: &BTreeMap<PathBuf, String>,
     installed: Option<&Installed>,
@@ -100,14 +102,14 @@ pub fn stage(folder: &Path, name: &Path, bytes: &[u8], group: u32) -> anyhow::Re
 
 fn mode(name: &Path) -> Permissions {
     Permissions::from_mode(match name.to_str().unwrap_or_default() {
-        // systemd reads them as root.
+        // Only root needs these files, because systemd reads them for the servers.
         ARCHIVE_ENV | ARCHIVE_KEY => 0o600,
         name if name == LAYOUT || name.ends_with(".crt") => 0o644,
         _ => 0o640,
     })
 }
 
-/// Whether this is the layout that the tarball or the package has installed.
+/// Whether `bytes` is the example layout that the tarball or the Debian package installs.
 pub fn is_example(bytes: &[u8]) -> bool {
     ["3", "4"].into_iter().flat_map(Layout::text).any(|(text, _)| text.as_bytes() == bytes)
 }

@@ -1,4 +1,5 @@
-//! The store's own nftables table, if the operator's folder has one. The machine's other rules are never touched.
+//! Manages the store's own nftables table, if the operator's folder has a `firewall.nft`. The machine's other firewall
+//! rules are never touched.
 
 use std::{path::Path, process::Command};
 
@@ -39,23 +40,24 @@ pub fn check(file: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Whether the installed file has a table that is not loaded.
+/// Whether the installed `firewall.nft` declares a table that is not loaded in the kernel.
 pub fn is_missing() -> bool {
     Firewall::of_machine(output(Command::new("nft").args(["list", "tables"])).ok().as_deref()) == Firewall::Missing
 }
 
-/// Whether [`load`] would repair something.
+/// Whether [`load`] is needed: a firewall table is not loaded, or a firewall unit is disabled or stopped.
 pub fn needs_loading() -> bool {
     let has = |unit| systemctl(["cat", unit]).is_ok();
     is_missing() || (has(UNIT) && systemctl(["is-enabled", UNIT]).is_err()) || (has(WATCH) && !runs(WATCH))
 }
 
-/// Returns whether the table existed. It does not if the file has named its table otherwise; that one stays until the next boot.
+/// Deletes the nftables table `inet catalog_store`, and returns whether it existed. A table that `firewall.nft` gave
+/// another name stays until the next boot.
 pub fn unload() -> bool {
     output(Command::new("nft").args(["delete", "table", "inet", "catalog_store"])).is_ok()
 }
 
-/// Loads the installed file, now and at each boot.
+/// Loads the installed `firewall.nft`, now and at each boot. If there is no such file, removes the store's firewall.
 pub fn load() -> anyhow::Result<()> {
     let file = Path::new(ETC).join(FIREWALL);
     let has_unit = systemctl(["cat", UNIT]).is_ok();

@@ -1,4 +1,4 @@
-//! Whether a machine serves, and whether the others can do without it.
+//! Checks whether a machine is serving, and whether the other machines keep a majority while it restarts.
 
 use std::time::{Duration, Instant};
 
@@ -21,12 +21,13 @@ pub const TIMEOUT_SECONDS: u64 = 300;
 const POLL: Duration = Duration::from_millis(300);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 const LOG_INTERVAL: Duration = Duration::from_secs(5);
-/// An election or a slow response makes a healthy replica fail a single check.
+/// How long to retry a replica's check, because an election or a slow response can make a healthy replica fail once.
 const ELECTION: Duration = Duration::from_secs(3);
-/// How long other replicas get to become ready before this one restarts.
+/// How long to wait for the other replicas to become ready before this machine's replica may restart.
 const OTHERS_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Repeats `check` until it succeeds. Its error says what is awaited.
+/// Repeats `check` until it returns `Ok(Ok(()))`, for at most `limit`. An inner error names what is being waited for;
+/// an outer error ends the wait.
 pub async fn wait(
     limit: Duration,
     mut check: impl AsyncFnMut() -> anyhow::Result<Result<(), String>>,
@@ -44,7 +45,8 @@ pub async fn wait(
     Ok(())
 }
 
-/// Fails if a unit has ended. Otherwise it says which server is not ready, or does not use the installed tokens and certificates.
+/// Checks that the servers of `host` are ready and use the installed tokens and certificates. The inner error names a
+/// server that does not yet. The outer error means that a systemd unit has stopped.
 pub async fn serves(layout: &Layout, host: &str) -> anyhow::Result<Result<(), String>> {
     let checked = async {
         for node in bundle::nodes_on(layout, host) {
@@ -56,7 +58,8 @@ pub async fn serves(layout: &Layout, host: &str) -> anyhow::Result<Result<(), St
     units::ensure_running(&units::of_host(layout, host)).map(|()| checked)
 }
 
-/// Says which running server of `host` does not use the installed tokens and authorities. Only a replica's certificate may ask.
+/// Checks that the running servers of `host` use the installed tokens and certificate authorities; the error names one
+/// that does not. Passes on a machine without a replica, which has no certificate that may query them.
 pub async fn has_reloaded(layout: &Layout, host: &str) -> Result<(), String> {
     let Ok(transport) = transport::of_tool(layout) else { return Ok(()) };
     let nodes = bundle::nodes_on(layout, host);
@@ -80,7 +83,8 @@ pub async fn has_reloaded(layout: &Layout, host: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// Says which server of another machine cannot open a connection to a running one of `host`, as after a mistake in its firewall.
+/// Checks that the servers of other machines can connect to the running servers of `host`, which a mistake in its
+/// firewall would prevent. The error names the two servers.
 pub async fn is_reached(layout: &Layout, host: &str) -> Result<(), String> {
     let Ok(transport) = transport::of_tool(layout) else { return Ok(()) };
     let own =
@@ -94,10 +98,10 @@ pub async fn is_reached(layout: &Layout, host: &str) -> Result<(), String> {
     Ok(())
 }
 
-/// Says why the store is not archived, as the replica of `host` knows it.
+/// Checks that the store is being archived, according to the replica on `host`. The error names what is missing.
 pub async fn is_archived(layout: &Layout, host: &str) -> Result<(), String> {
     let replica = layout.catalogs.iter().find(|node| bundle::host_of(layout, &node.name) == host);
-    let Some(replica) = replica.filter(|_| layout.archive.is_some()) else { return Ok(()) };
+    let (Some(replica), Some(_)) = (replica, &layout.archive) else { return Ok(()) };
     let status = probe::status(layout, &replica.name).await.ok_or("the replica's status")?;
     let archive = status.archive.ok_or("a restart of the replica")?;
     let problem =
@@ -105,7 +109,8 @@ pub async fn is_archived(layout: &Layout, host: &str) -> Result<(), String> {
     problem.map_or(Ok(()), |problem| Err(format!("the archive: {problem}")))
 }
 
-/// Whether the replica `name` is ready. During a change, some replicas have the installed layout and others the new one.
+/// Whether the replica `name` is ready. Tries both the installed and the new layout, because during a change different
+/// replicas use different layouts.
 async fn is_ready(machine: &Machine, name: &str) -> bool {
     let asked = machine.before.iter().chain([&machine.layout]).map(|layout| probe::ready(layout, name));
     join_all(asked).await.iter().any(Result::is_ok)
@@ -117,7 +122,8 @@ pub async fn replica_is_ready(machine: &Machine) -> bool {
     wait(ELECTION, check).await.is_ok()
 }
 
-/// Fails if a restart of this machine's replica would stop the sales. With fewer than three replicas each restart does.
+/// Fails if restarting this machine's replica would cost the store its majority. Passes with fewer than three replicas,
+/// where every restart does.
 pub async fn ensure_majority_without(machine: &Machine) -> anyhow::Result<()> {
     let all = &machine.layout.catalogs;
     if all.len() < 3 || !replica_is_ready(machine).await {
@@ -141,16 +147,15 @@ async fn listens(address: &str) -> bool {
     matches!(timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await, Ok(Ok(_)))
 }
 
-/// The machines whose replicas do not listen.
+/// The hosts whose replicas do not accept connections on their peer port.
 pub async fn absent(layout: &Layout) -> Vec<&str> {
-    let tried = layout
-        .catalogs
-        .iter()
-        .map(async |node| (!listens(&node.peer).await).then(|| bundle::host_of(layout, &node.name)));
+    let replicas = layout.catalogs.iter();
+    let tried = replicas.map(async |node| (!listens(&node.peer).await).then(|| bundle::host_of(layout, &node.name)));
     join_all(tried).await.into_iter().flatten().collect()
 }
 
-/// Whether the first replica has a backup, and waits for the others. Only then does it listen without responding.
+/// Whether the first replica has staged a backup and is waiting for the other replicas. That is the only state in which
+/// it listens on its peer port but does not respond to status requests.
 pub async fn founder_waits(layout: &Layout) -> bool {
     let founder = &layout.catalogs[0];
     let began = Instant::now();

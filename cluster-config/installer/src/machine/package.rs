@@ -1,4 +1,5 @@
-//! A Debian package or a tarball that `apply` has uploaded and unpacked, so that its programs can check a bundle before it is installed.
+//! A Debian package or tarball that `apply` has uploaded and unpacked, so that its programs can check a bundle before
+//! the package is installed.
 
 use std::{
     fs,
@@ -13,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{health, system::output};
 
-/// Where the scripts of `ssh.rs` put it.
+/// The folder into which the scripts of `ssh.rs` upload and unpack the package.
 const FOLDER: &str = "/var/cache/catalog-store/package";
 const DPKG_LOCKS: [&str; 2] = ["/var/lib/dpkg/lock-frontend", "/var/lib/dpkg/lock"];
 const DPKG_TIMEOUT: Duration = Duration::from_secs(300);
@@ -35,8 +36,8 @@ impl Package {
         Path::new(if self == Self::Debian { "/usr/bin" } else { "/usr/local/bin" })
     }
 
-    /// The version, unless this machine has these very programs. It compares their bytes, because a failed upgrade leaves the old
-    /// programs under the new package's name.
+    /// The package's version, or `None` if its programs are already installed. Compares the programs' bytes, because
+    /// after a failed upgrade the package manager reports the new version although the old programs are back.
     pub fn pending(self) -> anyhow::Result<Option<String>> {
         let other = if self == Self::Debian { Self::Tarball } else { Self::Debian };
         ensure!(
@@ -54,16 +55,17 @@ impl Package {
         Ok(version.context("the package's programs do not run on this machine")?.rsplit(' ').next().map(str::to_owned))
     }
 
-    /// apt would wait too, but its output is not shown.
+    /// Waits until dpkg's locks are free, and prints which process holds them. apt would wait too, but its output is
+    /// hidden.
     pub async fn wait_for_dpkg(self) -> anyhow::Result<()> {
         let check = async || {
-            let holder = DPKG_LOCKS.into_iter().filter(|_| self == Self::Debian).find_map(holder_of);
+            let holder = if self == Self::Debian { DPKG_LOCKS.into_iter().find_map(holder_of) } else { None };
             Ok(holder.map_or(Ok(()), |holder| Err(format!("dpkg's lock, which {holder} holds"))))
         };
         health::wait(DPKG_TIMEOUT, check).await
     }
 
-    /// It restarts nothing.
+    /// Installs the package, without restarting any server.
     pub fn install(self) -> anyhow::Result<()> {
         let mut command = match self {
             Self::Debian => Command::new("apt-get"),
@@ -72,15 +74,13 @@ impl Package {
         if self == Self::Debian {
             command.args(["install", "--yes", "--reinstall", "--allow-downgrades", "-o", "DPkg::Lock::Timeout=300"]);
             command.arg(Path::new(FOLDER).join("package.deb")).env("DEBIAN_FRONTEND", "noninteractive");
-            // An earlier package has no exception for its units.
+            // Stop needrestart from restarting the servers: the packages of older releases do not exempt their units
+            // from it.
             command.env("NEEDRESTART_SUSPEND", "1");
         }
         output(command.stdin(Stdio::null()))?;
-        ensure!(
-            self.pending()?.is_none(),
-            "{} does not have the package's programs after its installation",
-            self.destination().display()
-        );
+        let folder = self.destination().display();
+        ensure!(self.pending()?.is_none(), "{folder} does not have the package's programs after its installation");
         Ok(())
     }
 }

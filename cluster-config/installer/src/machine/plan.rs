@@ -1,4 +1,4 @@
-//! Decides how a machine's replica may start.
+//! Decides whether a machine's replica starts with its own data, as a new store, or from a backup.
 
 use anyhow::{bail, ensure};
 use cluster_config::CatalogNode;
@@ -8,13 +8,13 @@ use super::system::DATA;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Start {
-    /// With its data, or as a new member of a running group.
+    /// The replica starts with the data that it has, or joins a running Raft group as a new member.
     AsItIs,
     NewStore,
     Restore,
 }
 
-/// What `catalog-raft --inspect` says of a folder.
+/// The state of a replica's data folder, as `catalog-raft --inspect` reports it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Contents {
     Data,
@@ -28,12 +28,12 @@ pub struct Facts<'a> {
     pub host: &'a str,
     pub wanted: Start,
     pub contents: Contents,
-    /// Of this replica or another.
+    /// Whether the machine has the data of any replica, not only of `replica`.
     pub has_any_data: bool,
     pub may_set_aside: bool,
-    /// Whether this machine or the layout shows that the store has been started before.
+    /// Whether the machine's state or the layout shows that the store has been started before.
     pub has_existed: bool,
-    /// `None` unless a replica responds that belongs to a group.
+    /// The highest id among the Raft group's voters. `None` if no member of a group responds.
     pub newest_voter: Option<u64>,
 }
 

@@ -1,7 +1,7 @@
-//! A machine's files before a change by `apply`, so that a change from which it does not recover can be undone.
+//! Saves a machine's files before `apply` changes them, so that the change can be undone if the machine stops serving.
 //!
-//! They are kept until a change has succeeded or is undone. After a loss of power, the next change therefore still returns to the last
-//! files that worked.
+//! The saved files are kept until a change has succeeded or been undone. So even after a power failure, the next change
+//! can roll back to the last files that worked.
 
 use std::{
     collections::BTreeMap,
@@ -20,18 +20,19 @@ use super::{
     system::{ETC, User},
 };
 
-/// It has keys, so it is beside them.
+/// The file with the saved files. It contains private keys, so it is in the same folder as the keys.
 const SAVED: &str = "/etc/catalog-store/previous.json";
 const SAVED_PROGRAMS: &str = "/var/cache/catalog-store/previous";
 
 #[derive(Default, Serialize, Deserialize)]
 pub struct Previous {
     record: Option<Installed>,
-    /// `None` for a file that did not exist.
+    /// The old contents of each changed file; `None` for a file that did not exist.
     files: BTreeMap<PathBuf, Option<Vec<u8>>>,
-    /// The package that replaces the saved programs.
+    /// The kind of package whose installation replaces the saved programs. `None` if no programs were saved.
     pub package: Option<Package>,
-    /// Whether the old firewall was not loaded. It has passed no trial then, and may lock the operator out.
+    /// Whether the old firewall rules were not loaded. If so, they are untested and might lock the operator out, so a
+    /// rollback does not load them.
     #[serde(default)]
     pub lacked_firewall: bool,
 }
@@ -44,7 +45,8 @@ impl Previous {
             lacked_firewall: firewall::is_missing(),
             ..Self::default()
         });
-        // Tokens need no restart, and undoing a change must not bring one back.
+        // Do not save the token file: a change of tokens needs no restart, and a rollback must not restore a removed
+        // token.
         let tokens = machine.token_file().map(|file| file.name);
         let names = machine.bundle.files.keys().filter(|name| machine.changes(name) && Some(*name) != tokens.as_ref());
         for name in names.cloned().chain(machine.dropped().into_iter().map(PathBuf::from)) {
@@ -95,7 +97,7 @@ pub fn forget() {
 
 fn copy_programs(from: &Path, to: &Path) -> anyhow::Result<()> {
     let copy = |name: &&str| {
-        // A running program cannot be overwritten.
+        // Copy and then rename, because a running program's file cannot be overwritten.
         let draft = to.join(format!(".{name}.new"));
         fs::create_dir_all(to).and_then(|()| fs::copy(from.join(name), &draft))?;
         fs::File::open(&draft)?.sync_all().and_then(|()| fs::rename(draft, to.join(name)))

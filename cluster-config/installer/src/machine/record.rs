@@ -1,4 +1,5 @@
-//! What a machine remembers of its bundles, and which bundles it therefore refuses: none may undo a change in silence.
+//! A machine's record of its installed bundle. With it, the machine refuses any bundle that would silently undo a
+//! change.
 
 use std::{
     collections::BTreeSet,
@@ -22,11 +23,11 @@ const CATCH_UP: &str = "Use the copy of the operator's folder that made the last
 pub struct Installed {
     pub cluster: String,
     pub serial: u64,
-    /// Of the files as they were installed.
+    /// The hashes of the bundle's files at the time of installation.
     pub hashes: Hashes,
-    /// Version 1.2.0 wrote none of the fields below.
+    /// The installed bundle's id. Release 1.2.0 did not write this field, nor `tokens` and `removed_tokens`.
     id: Option<String>,
-    /// The hashes of the tokens that were accepted after the last installation.
+    /// The hashes of the tokens that the machine accepted after the last installation.
     pub(super) tokens: Option<BTreeSet<String>>,
     #[serde(default)]
     pub removed_tokens: Removals,
@@ -56,7 +57,8 @@ impl Installed {
         self.hashes.get(name) == Some(&sha256(bytes))
     }
 
-    /// Refuses a bundle from a folder that has missed the installed one.
+    /// Refuses a bundle that does not descend from the installed bundle, because it comes from an outdated operator's
+    /// folder.
     pub fn admit(&self, bundle: &Bundle) -> anyhow::Result<()> {
         if bundle.hashes() == self.hashes || bundle.lineage().contains(&self.id()) {
             return Ok(());
@@ -69,7 +71,8 @@ impl Installed {
         Ok(())
     }
 
-    /// Notes that these files are those of `old` again. The tokens stay as they are.
+    /// Records that `files` were rolled back to their state in the record `old`. The record of tokens is left
+    /// unchanged.
     pub fn go_back_to<'a>(&mut self, old: &Self, files: impl Iterator<Item = &'a PathBuf>) {
         self.serial = old.serial;
         self.id = Some(old.id());

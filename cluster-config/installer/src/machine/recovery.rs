@@ -1,4 +1,4 @@
-//! Gets the backup with which a restore begins, on the machine of the first replica. It changes no replica's data.
+//! Obtains the backup for a restore, on the first replica's machine. This module changes no replica's data.
 
 use std::{
     fs::{DirBuilder, File},
@@ -20,7 +20,7 @@ use super::{
 };
 use crate::bucket;
 
-/// Begins the names of the folders in which recoveries work.
+/// The name prefix of the temporary folders that recoveries use inside the data folder.
 const WORK: &str = ".recovery.";
 
 #[derive(Debug, Clone, Default, clap::Args, Serialize, Deserialize)]
@@ -29,16 +29,18 @@ pub struct Restore {
     /// Starts the store from an archive or a backup. Only the first replica's machine reads the source.
     #[arg(long, value_name = "URL|BACKUP")]
     pub restore: Option<String>,
-    /// The archive's private key. Can be repeated. `apply` takes the folder's archive.key by default.
+    /// A file with the archive's private key. Can be repeated. `apply` uses archive.key in the operator's folder by
+    /// default.
     #[arg(long, value_name = "KEY", requires = "restore")]
     pub identity: Vec<PathBuf>,
-    /// The last revision of the archive to include, or a time such as 2026-12-24T14:30:00Z.
+    /// Restores the archive only up to this revision, or up to a time such as 2026-12-24T14:30:00Z.
     #[arg(long, value_name = "TIME|REVISION", requires = "restore")]
     pub until: Option<String>,
-    /// The id of a history or its beginning, if the archive has several. `apply` takes the running store's by default.
+    /// The history to restore, if the archive has several: its id, or the first characters of it. `apply` uses the
+    /// running store's history by default.
     #[arg(long, value_name = "ID", requires = "restore")]
     pub history: Option<String>,
-    /// If the archive does not reach the target, restores the last state before it.
+    /// If the archive does not reach the target of --until, restores the last state that it has, instead of failing.
     #[arg(long, requires = "restore")]
     allow_partial: bool,
     /// Moves existing data into a subfolder, instead of refusing to restore. Nothing is deleted.
@@ -47,16 +49,13 @@ pub struct Restore {
 }
 
 impl Restore {
-    /// The archive, or `None` for a backup.
+    /// The archive's URL, or `None` if the source of the restore is not an archive.
     pub fn url(&self) -> anyhow::Result<Option<ArchiveUrl>> {
         let url = self.restore.as_deref().filter(|source| source.contains("://"));
         let url = url.map(str::parse).transpose().map_err(anyhow::Error::msg)?;
         let options = self.options();
-        ensure!(
-            url.is_some() || options.is_empty(),
-            "a backup has only one state: {} needs an archive's URL",
-            options[0]
-        );
+        let is_valid = url.is_some() || options.is_empty();
+        ensure!(is_valid, "a backup has only one state: {} needs an archive's URL", options[0]);
         Ok(url)
     }
 
@@ -67,7 +66,8 @@ impl Restore {
         options
     }
 
-    /// Writes the archive's state to [`staged`]. `unpacked` has the bundle's files, and `keys` private keys beside those of `identity`.
+    /// Recovers a backup from the archive at `url`, and writes it to [`staged`]. `unpacked` is the folder with the
+    /// bundle's files. `keys` holds private keys in addition to those of `--identity`.
     pub fn recover(&self, url: &ArchiveUrl, unpacked: &Path, keys: &str) -> anyhow::Result<()> {
         let mut recover = Command::new(program("catalog-raft")?);
         recover.arg("--recover").arg(url.to_string()).arg(begin()?).args(self.options());
@@ -75,7 +75,7 @@ impl Restore {
             recover.arg("--identity").arg(key);
         }
         if !keys.is_empty() {
-            // The keys are in no argument, and on no disk.
+            // Pass the keys in an in-memory file, so that they appear neither in the arguments nor on a disk.
             let mut memory = File::from(memfd_create("keys", MemfdFlags::CLOEXEC)?);
             memory.write_all(keys.as_bytes()).and_then(|()| memory.rewind())?;
             recover.arg("--identity=/dev/stdin").stdin(memory);
@@ -84,7 +84,7 @@ impl Restore {
     }
 }
 
-/// Copies a backup to [`staged`], and checks it.
+/// Copies `backup` to [`staged`], and verifies the copy.
 pub fn receive(backup: &mut impl Read) -> anyhow::Result<()> {
     let path = begin()?;
     let copied = File::create(&path).and_then(|mut file| io::copy(backup, &mut file));
@@ -101,7 +101,7 @@ pub fn staged() -> PathBuf {
     Path::new(DATA).join(format!("{WORK}staged/recovered.backup"))
 }
 
-/// Makes an empty folder for [`staged`], and returns that path.
+/// Creates an empty folder for the backup of a restore, and returns the backup's path, [`staged`].
 pub fn begin() -> anyhow::Result<PathBuf> {
     clear()?;
     DirBuilder::new().recursive(true).mode(0o750).create(DATA)?;
@@ -109,13 +109,13 @@ pub fn begin() -> anyhow::Result<PathBuf> {
     Ok(staged())
 }
 
-/// The backup that was recovered or received. It leaves the disk when it is closed.
+/// Opens the staged backup and unlinks it, so that it disappears from the disk when the returned file is closed.
 pub fn take() -> anyhow::Result<File> {
     let file = File::open(staged()).context("the recovered backup is gone: run this again")?;
     clear().map(|()| file)
 }
 
-/// An interrupted recovery has left customers' names there, which no erasure would reach.
+/// Removes the files that an interrupted recovery has left. They contain customers' names that no erasure would reach.
 pub fn clear() -> anyhow::Result<()> {
     files::remove_left(DATA, WORK)
 }

@@ -1,4 +1,4 @@
-//! The user, folders and programs that the package gives a machine.
+//! The system user, folders and programs that the package installs on a machine.
 
 use std::{
     ffi::OsStr,
@@ -22,13 +22,13 @@ use server_kit::say;
 pub const ETC: &str = "/etc/catalog-store";
 pub const DATA: &str = "/var/lib/catalog-store";
 pub const BACKUPS: &str = "/var/backups/catalog-store";
-/// The scripts of `ssh.rs` take it too.
+/// The lock file that serializes installations on a machine. The scripts of `ssh.rs` lock it too.
 const LOCK: &str = "/run/catalog-store.lock";
 
-/// The folder of the programs that are run, if they are not beside this one.
+/// The folder from which the store's other programs are run, if not the folder of this executable.
 pub static PROGRAMS: OnceLock<PathBuf> = OnceLock::new();
 
-/// The user of the servers.
+/// The system user that the servers run as.
 #[derive(Debug, Clone, Copy)]
 pub struct User {
     pub uid: u32,
@@ -36,7 +36,7 @@ pub struct User {
 }
 
 impl User {
-    /// `None` before the package is installed.
+    /// Looks up the user `catalog-store`. Returns `None` before the package is installed.
     pub fn find() -> Option<Self> {
         let id = |kind| output(Command::new("id").args([kind, "catalog-store"])).ok()?.parse().ok();
         Some(Self { uid: id("-u")?, gid: id("-g")? })
@@ -49,17 +49,14 @@ impl User {
     }
 }
 
-/// Checks that a bundle can be installed here, and waits until no other installation runs.
+/// Checks that this process runs as root on a machine with systemd, and takes the installation lock, waiting if
+/// necessary.
 pub fn lock() -> anyhow::Result<File> {
     ensure!(process::geteuid().is_root(), "this needs root: run it with sudo");
     ensure!(Path::new("/run/systemd/system").exists(), "this needs systemd; without it, use cluster-config up");
     process::umask(Mode::from(0o022));
-    let lock = File::options()
-        .create(true)
-        .append(true)
-        .mode(0o600)
-        .open(LOCK)
-        .with_context(|| format!("cannot write {LOCK}"))?;
+    let opened = File::options().create(true).append(true).mode(0o600).open(LOCK);
+    let lock = opened.with_context(|| format!("cannot write {LOCK}"))?;
     if flock(&lock, FlockOperation::NonBlockingLockExclusive).is_err() {
         say!("waiting for another installation on this machine");
         flock(&lock, FlockOperation::LockExclusive)?;
@@ -74,18 +71,16 @@ pub fn prepare() -> anyhow::Result<User> {
     let user = User::find().context(missing)?;
     std::fs::create_dir_all(ETC)?;
     for (folder, mode) in [(DATA, 0o750), (BACKUPS, 0o700)] {
-        DirBuilder::new()
-            .recursive(true)
-            .mode(mode)
-            .create(folder)
-            .with_context(|| format!("cannot create {folder}"))?;
-        // A new disk that is mounted there belongs to root. A file server may refuse this; the units then say what they lack.
+        let created = DirBuilder::new().recursive(true).mode(mode).create(folder);
+        created.with_context(|| format!("cannot create {folder}"))?;
+        // A newly mounted disk belongs to root. Ignore errors: a file server may refuse `chown`, and the systemd units
+        // then report any missing access.
         let _ = chown(folder, Some(user.uid), Some(user.gid));
     }
     Ok(user)
 }
 
-/// Another program of the package.
+/// The path of the package's program `name`.
 pub fn program(name: &str) -> anyhow::Result<PathBuf> {
     Ok(match PROGRAMS.get() {
         Some(folder) => folder.join(name),
@@ -93,7 +88,7 @@ pub fn program(name: &str) -> anyhow::Result<PathBuf> {
     })
 }
 
-/// Runs a command, and returns what it has printed. Its message becomes the error.
+/// Runs `command`, and returns its trimmed standard output. If it fails, the error contains its standard error.
 pub fn output(command: &mut Command) -> anyhow::Result<String> {
     let name = command.get_program().display().to_string();
     let output = command.output().with_context(|| format!("cannot run {name}"))?;

@@ -1,10 +1,11 @@
-//! What a bundle does to a machine's tokens.
+//! Works out how a bundle changes a machine's tokens.
 //!
 //! # Invariants
 //!
-//! - A machine forgets no removal, and refuses a bundle with a token that it knows to be removed.
-//! - A token that only the bundle or only the machine has lost is a question for the operator: the bundle is refused. The
-//!   exception is a bundle of 1.3.0 or before, which has no other way to remove one.
+//! - A machine never forgets that a token was removed, and refuses a bundle that contains a removed token.
+//! - If a token has disappeared from only the bundle or only the machine, without a recorded removal, the bundle is
+//!   refused and the operator must decide. The exception is a bundle of release 1.3.0 or older, which can remove a
+//!   token only by omitting it.
 
 #[cfg(test)]
 mod histories;
@@ -29,27 +30,28 @@ use server_kit::security::{
 
 use super::{Machine, record::Installed, system::ETC, units};
 
-/// A machine's file of tokens.
+/// A machine's token file.
 pub struct TokenFile {
-    /// Below the layout's folder.
+    /// The file's path, relative to the layout's folder.
     pub name: PathBuf,
     hash: String,
     pub contents: Contents,
 }
 
 impl TokenFile {
-    /// `None` if it is missing, empty or broken, which says nothing of any token.
+    /// Reads a token file. Returns `None` if it is missing, empty or invalid, which does not mean that any token was
+    /// removed.
     fn read(folder: &Path, name: &Path) -> Option<Self> {
         let text = fs::read_to_string(folder.join(name)).ok().filter(|text| !text.trim().is_empty())?;
         Some(Self { name: name.into(), hash: sha256(text.as_bytes()), contents: Contents::parse(&text, name).ok()? })
     }
 }
 
-/// A machine's tokens before an installation, and those of the bundle.
+/// A machine's tokens before an installation, and the tokens of the bundle to be installed.
 pub struct TokenChange {
     record: Installed,
     file: Option<TokenFile>,
-    /// `None` for a layout without roles.
+    /// The token file after the installation. `None` if the layout has no `[roles]`.
     wanted: Option<TokenFile>,
     records_removals: bool,
 }
@@ -67,24 +69,25 @@ impl TokenChange {
         self.wanted.as_ref().is_some_and(|wanted| !wanted.contents.has(hash))
     }
 
-    /// The removals that the machine knows after the installation.
+    /// The hashes of all tokens that the machine will know to be removed after the installation.
     pub fn removals(&self) -> Removals {
         let mut removals = self.record.removed_tokens.clone();
         removals.extend(self.file.iter().chain(&self.wanted).flat_map(|file| file.contents.removed.clone()));
-        // That is all that `token remove` of 1.3.0 leaves behind: in its bundle, or here and in the folder.
+        // `token remove` of release 1.3.0 records no removal. It only drops the token: from a bundle of that release,
+        // or from both this machine and the operator's folder.
         let is_removed = |hash: &&String| self.bundle_lacks(hash) && (!self.records_removals || self.file_lacks(hash));
         let had = self.record.tokens.iter().flatten().chain(self.accepted().map(|token| &token.sha256));
         removals.extend(had.filter(is_removed).cloned());
         removals
     }
 
-    /// The names of the tokens that the machine still accepts, and must not.
+    /// The names of the tokens that the machine still accepts although they are removed.
     pub fn revoked_names(&self) -> Vec<String> {
         let removals = self.removals();
         self.accepted().filter(|token| removals.contains(&token.sha256)).map(|token| token.name.clone()).collect()
     }
 
-    /// Refuses a bundle with a token that was removed here, or may have been.
+    /// Refuses a bundle that contains a token that was, or may have been, removed on this machine.
     pub fn ensure_none_returns(&self) -> anyhow::Result<()> {
         let names = |is_meant: &dyn Fn(&str) -> bool| {
             let wanted = self.wanted.iter().flat_map(|wanted| &wanted.contents.tokens);
@@ -99,7 +102,7 @@ impl TokenChange {
         );
         let Some(file) = &self.file else { return Ok(()) };
         let is_edited = self.record.hashes.get(&file.name).is_some_and(|hash| *hash != file.hash);
-        // Version 1.2.0 did not note its tokens.
+        // Release 1.2.0 did not record the machine's tokens, so any edit of the file may have removed one.
         let may_have_had = |hash: &str| self.record.tokens.as_ref().map_or(is_edited, |all| all.contains(hash));
         let deleted = names(&|hash| may_have_had(hash) && self.file_lacks(hash));
         ensure!(
@@ -111,7 +114,7 @@ impl TokenChange {
         Ok(())
     }
 
-    /// Refuses a bundle that lacks a token of this machine, and has no removal of it.
+    /// Refuses a bundle that lacks a token that this machine accepts, unless the token's removal is recorded.
     pub fn ensure_none_is_lost(&self) -> anyhow::Result<()> {
         let removals = self.removals();
         let lost =
@@ -127,19 +130,20 @@ impl TokenChange {
         Ok(())
     }
 
-    /// Removes the removed tokens in the machine's `folder`, and changes nothing else.
+    /// Applies the token removals to the token file and the installation record in `folder`, and changes nothing else.
     fn revoke(&self, folder: &Path) -> anyhow::Result<()> {
         let mut record = self.record.clone();
         self.note(self.file.as_ref(), &mut record, folder)?;
         record.write(folder)
     }
 
-    /// Follows when the bundle's files are in `folder`, and noted in `record`.
+    /// Records the token removals. Call this after the bundle's files are in `folder` and are noted in `record`.
     pub fn note_installed(&self, record: &mut Installed, folder: &Path) -> anyhow::Result<()> {
         self.note(self.wanted.as_ref(), record, folder)
     }
 
-    /// Writes all removals to the record, and to the file, from which the replica takes them into the data.
+    /// Writes all token removals to `record` and to the token file, from which the replica copies them to the
+    /// replicated data.
     fn note(&self, file: Option<&TokenFile>, record: &mut Installed, folder: &Path) -> anyhow::Result<()> {
         record.removed_tokens = self.removals();
         let Some(file) = file else { return Ok(()) };
@@ -192,8 +196,8 @@ impl Machine {
     }
 }
 
-/// `known`, and the removals in the data if a replica of the `installed` layout runs here. The servers refuse those tokens
-/// whether or not this finds them.
+/// Returns `known` plus the token removals in the replicated data, if a replica of the `installed` layout runs on this
+/// machine. Errors are ignored: the servers refuse those tokens whether or not they are found here.
 pub async fn with_those_of_data(mut known: Removals, installed: Option<&Layout>) -> Removals {
     let runs_here = |layout: &&Layout| layout.catalogs.iter().any(|node| units::runs(&units::of_node(&node.name)));
     if let Some(layout) = installed.filter(runs_here)

@@ -1,4 +1,5 @@
-//! Makes `catalog-store.service` cover the units that the layout gives a host, and finds those that need a restart.
+//! Manages a machine's systemd units: makes `catalog-store.service` start the units that the layout assigns to the
+//! machine, and finds the units that need a restart.
 
 use std::{
     fs,
@@ -33,7 +34,7 @@ pub fn stop_all() -> anyhow::Result<()> {
     systemctl(["stop", ALL].into_iter().chain(SERVERS)).map(drop)
 }
 
-/// Ends sales, and leaves the archiver time for the last of them.
+/// Stops the order servers and front ends only, so that the archiver has time to archive the last orders.
 pub fn stop_selling() -> anyhow::Result<()> {
     systemctl(["stop"].into_iter().chain(SERVERS.into_iter().skip(1))).map(drop)
 }
@@ -46,18 +47,14 @@ pub fn runs(unit: &str) -> bool {
     systemctl(["is-active", unit]).is_ok()
 }
 
-pub fn archiver_runs() -> bool {
-    runs(ARCHIVER)
-}
-
 pub fn of_node(node: &str) -> String {
     unit(node) + ".service"
 }
 
-/// The units of `host`. That of a replica is the first.
+/// The systemd units that `host` should run. The replica's unit, if any, comes first.
 pub fn of_host(layout: &Layout, host: &str) -> Vec<String> {
     let mut units = Vec::from_iter(bundle::nodes_on(layout, host).iter().map(|node| of_node(node)));
-    // Backups use the replica's certificate.
+    // Only a machine with a replica archives or makes backups, because both use the replica's certificate.
     if units.first().is_some_and(|first| is_replica(first)) {
         units.push(if layout.archive.is_some() { ARCHIVER } else { TIMER }.to_owned());
     }
@@ -73,7 +70,8 @@ pub fn shown(units: &[String]) -> String {
     units.join(", ").replace(".service", "")
 }
 
-/// The files that the archiver reads at its start, beside the layout, by their names in a bundle. Unlike the servers, it reloads none.
+/// The names in the bundle of the files, other than the layout, that the archiver reads at startup. Unlike the servers,
+/// the archiver does not reload them.
 pub fn archivers_files(layout: &Layout, host: &str) -> Vec<PathBuf> {
     let top = layout.file.as_deref().and_then(Path::parent).unwrap_or(Path::new(""));
     let folder = layout.tls.as_ref().and_then(|tls| tls.folder.strip_prefix(top).ok()).unwrap_or(Path::new(""));
@@ -82,8 +80,8 @@ pub fn archivers_files(layout: &Layout, host: &str) -> Vec<PathBuf> {
     certificates.into_iter().chain([ARCHIVE_ENV, ARCHIVE_CA].map(PathBuf::from)).collect()
 }
 
-/// The running units whose settings are not those of `layout`, or whose program was replaced. It asks the processes and not a record,
-/// so it is right after an interrupted change too.
+/// The running units whose settings differ from `layout`, or whose program was replaced. Inspects the running processes
+/// instead of a record, so the result is also correct after an interrupted change.
 pub fn outdated(layout: &Layout, host: &str) -> anyhow::Result<Vec<String>> {
     let servers = bundle::nodes_on(layout, host).into_iter().map(|node| (of_node(&node), node));
     let archiver = layout.archive.as_ref().map(|_| (ARCHIVER.to_owned(), "archiver".to_owned()));
@@ -107,27 +105,25 @@ pub fn outdated(layout: &Layout, host: &str) -> anyhow::Result<Vec<String>> {
     Ok(found)
 }
 
-/// Refuses a folder that the archiver's unit cannot use.
+/// Refuses an archive folder that the archiver's systemd unit cannot access or name.
 pub fn check_archive_path(path: &Path) -> anyhow::Result<()> {
     let is_hidden = ["/home", "/root", "/run/user", "/tmp", "/var/tmp"].iter().any(|top| path.starts_with(top));
     ensure!(
         !is_hidden,
         "services cannot see temporary and home folders: put the archive elsewhere, as in file:///mnt/backups"
     );
-    let is_special = |c: char| c.is_control() || "\"\\%".contains(c);
-    ensure!(
-        !path.to_string_lossy().contains(is_special),
-        "name the archive's folder without quotes, backslashes and %"
-    );
+    let has_special = path.to_string_lossy().contains(|c: char| c.is_control() || "\"\\%".contains(c));
+    ensure!(!has_special, "name the archive's folder without quotes, backslashes and %");
     Ok(())
 }
 
-/// Starts what does not run, restarts the units `restarts`, and stops what the layout no longer has. Returns the units.
+/// Starts the units of `host` that are not running, restarts those in `restarts`, and stops those that are no longer in
+/// the layout. Returns the host's units.
 pub fn start(layout: &Layout, host: &str, restarts: &[String]) -> anyhow::Result<Vec<String>> {
     let units = of_host(layout, host);
     let servers = Vec::from_iter(bundle::nodes_on(layout, host).iter().map(|node| of_node(node)));
     if let Some((replica, others)) = servers.split_first().filter(|(first, _)| is_replica(first)) {
-        // Units stop in reverse order, so the last orders are archived.
+        // systemd stops units in reverse order, so the archiver outlives the front ends and archives the last orders.
         let order = format!("[Unit]\nAfter={replica}\nBefore={}\n", others.join(" "));
         let folder = match layout.archive.as_ref().map(|archive| &archive.url) {
             Some(ArchiveUrl::Folder(path)) if !path.starts_with(BACKUPS) => {
@@ -135,7 +131,7 @@ pub fn start(layout: &Layout, host: &str, restarts: &[String]) -> anyhow::Result
             }
             _ => String::new(),
         };
-        // Sales must not wait for a mount.
+        // If the archiver needs a mount, do not order the other servers after it: sales must not wait for a mount.
         let first = if folder.is_empty() { &order } else { &format!("[Unit]\nAfter={replica}\n{folder}") };
         configure(ARCHIVER, &format!("{first}[Service]\nEnvironment=CATALOG_STORE_TAKE_TURNS=true\n"))?;
         configure("catalog-store-verify.service", &folder)?;
@@ -170,7 +166,7 @@ fn configure(unit: &str, settings: &str) -> anyhow::Result<()> {
         .with_context(|| format!("cannot write to {}", folder.display()))
 }
 
-/// Fails with the log of a unit that has ended.
+/// Fails if any of `units` is not running. The error includes the end of that unit's log.
 pub fn ensure_running(units: &[String]) -> anyhow::Result<()> {
     for unit in units {
         if !runs(unit) {

@@ -1,4 +1,5 @@
-//! The tokens after a `pull`: all that any machine or the folder has, less those whose removal any of them knows.
+//! Merges the tokens for `pull`: all tokens of any machine or of the operator's folder, except those that any of them
+//! knows to be removed.
 
 use std::path::Path;
 
@@ -8,22 +9,25 @@ use crate::step::messages::Export;
 
 pub(crate) struct Merged {
     pub text: String,
-    /// For the operator: how it differs from the newest machine's file and from the folder's.
+    /// Messages for the operator on how the merged file differs from the newest machine's file and from the operator's
+    /// own.
     pub notes: Vec<String>,
 }
 
-/// The newest of `exports` is last, and its settings of a token win.
+/// Merges the machines' token files with the operator's file `own`. `exports` is sorted with the newest last; where a
+/// token's settings differ, the newest wins.
 pub(crate) fn merge(exports: &[Export], own: &Contents, path: &Path) -> anyhow::Result<Merged> {
     let texts = exports.iter().rev().filter_map(|export| export.bundle.files.get(&export.tokens.as_ref()?.0));
     let mut text = texts.clone().next().cloned().unwrap_or_default();
     let newest = Contents::parse(&text, path)?;
     let mut sources = texts.map(|text| Contents::parse(text, path)).collect::<anyhow::Result<Vec<_>>>()?;
     let machines = sources.len();
-    // A machine of 1.3.0 does not tell its removals, so a token that only the folder has may be one of them.
+    // A machine of release 1.3.0 does not report its removals, so a token that only the operator has might be a removed
+    // one.
     if exports.iter().all(|export| export.removals.is_some()) {
         sources.push(own.clone());
     }
-    // The removals come first, which frees their names.
+    // Merge the removals first, so that the names of removed tokens become free.
     let recorded = exports.iter().filter_map(|export| export.removals.as_ref());
     let removed =
         sources.iter().chain([own]).map(|source| &source.removed).chain(recorded).flatten().cloned().collect();

@@ -1,8 +1,9 @@
-//! Decides which folder a rescue takes, and whether that could lose an acknowledged write.
+//! Decides which replica's data folder a rescue uses, and whether that could lose an acknowledged write.
 //!
-//! A client gets its response only after a replica has applied the entry. So a failed entry, and all later ones, can be
-//! dropped if no replica has applied it. A stored state does not prove that, because responses leave before the state is
-//! synced. The proof is that every replica has run only builds that panic on the entry since it was written.
+//! A client gets its response only after a replica has applied the log entry. So a failed entry, and all later entries,
+//! can be dropped if no replica has applied it. The stored state does not prove that, because responses are sent before
+//! the state is synced. The proof is that, since the entry was written, every replica has run only builds that panic on
+//! it.
 
 #[cfg(test)]
 mod tests;
@@ -17,11 +18,11 @@ use server_kit::{
     text::grouped,
 };
 
-/// The folder of one replica of the layout.
+/// One replica's data folder, with the result of examining it.
 #[derive(Debug, Clone)]
 pub struct Folder {
     pub replica: String,
-    /// The error says why it cannot be examined.
+    /// What the examination found, or why the folder cannot be examined.
     pub found: Result<Examination, String>,
 }
 
@@ -41,19 +42,20 @@ impl Folder {
     }
 }
 
-/// What a rescue has decided. An interrupted rescue continues from it.
+/// A rescue's decision. It is saved, so that an interrupted rescue can continue.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Plan {
-    /// The replica whose folder becomes the backup.
+    /// The name of the replica from whose data folder the backup is made.
     pub source: String,
     pub group: Option<String>,
-    /// The revision of the backup.
+    /// The revision at which the backup ends.
     pub revision: u64,
-    /// What to add to the layout's `blocked_requests`.
+    /// The request ids and fingerprints to add to the layout's `blocked_requests`.
     pub blocked: Vec<String>,
 }
 
-/// Refuses before anything is stopped, if replicas have no data. Their disks may only be missing for a while.
+/// Fails if `replicas`, which lists those without data, is not empty, unless the rescue is forced. Their disks may only
+/// be missing temporarily. Call this before anything is stopped.
 pub fn refuse_missing(replicas: &[&str], is_forced: bool) -> anyhow::Result<()> {
     ensure!(
         is_forced || replicas.is_empty(),
@@ -72,7 +74,7 @@ pub struct Survey<'a> {
 }
 
 impl<'a> Survey<'a> {
-    /// Chooses the most advanced folder.
+    /// Chooses the data folder with the newest data.
     pub fn of(folders: &'a [Folder]) -> anyhow::Result<Self> {
         let mut candidates = Vec::from_iter(readable(folders));
         let mut groups = candidates.iter().filter_map(|(_, found)| found.group.as_ref());
@@ -81,13 +83,14 @@ impl<'a> Survey<'a> {
             groups.all(|group| Some(group) == first),
             "the folders belong to different stores, as after a restore: move those of the wrong store aside"
         );
-        // Among the logs of any majority, the greatest has all committed entries.
+        // Within any majority of undamaged logs, the most advanced log has all committed entries.
         if has_sound_majority(folders) {
             candidates.retain(|(_, found)| found.damage.is_none());
         }
         let first_failed = failures(folders).map(|failed| failed.index).min().unwrap_or(0);
         let rank = |found: &Examination| {
-            // A state that includes the failed entry keeps it, whereas a longer log would fail on it again.
+            // Prefer a state that has already applied the failed entry: a longer log would only fail on that entry
+            // again.
             (found.applied >= first_failed, found.last_log, found.damage.is_none(), found.applied)
         };
         let (source, found) = candidates
@@ -97,17 +100,18 @@ impl<'a> Survey<'a> {
         Ok(Self { folders, source, found })
     }
 
-    /// The replica whose folder was chosen.
+    /// The name of the replica whose data folder was chosen.
     pub fn source(&self) -> &str {
         self.source
     }
 
-    /// The id of the store, by which its history is found in the archive.
+    /// The id of the store's Raft group, which identifies the store's history in the archive.
     pub fn group(&self) -> Option<&str> {
         self.found.group.as_deref()
     }
 
-    /// `archived` is the archive's last revision, 0 without an archive, or why it cannot be read.
+    /// Makes the plan for the rescue. Fails if it could lose acknowledged writes, unless `is_forced`. `archived` is the
+    /// archive's last revision (0 without an archive), or why the archive cannot be read.
     pub fn decide(&self, archived: Result<u64, String>, is_forced: bool) -> anyhow::Result<Plan> {
         let failure = self.found.failed.as_ref().or(failures(self.folders).next());
         ensure!(
@@ -151,7 +155,8 @@ impl<'a> Survey<'a> {
         }
         let mut blocked = Vec::new();
         if let Some(request) = failure.and_then(FailedEntry::request) {
-            // If the backup keeps the entry, a retry under its id must get its result.
+            // Block the request's id only if the entry is dropped. If the backup keeps the entry, a retry must get its
+            // result.
             blocked.extend(self.found.failed.is_some().then(|| request.id.clone()));
             blocked.push(request.fingerprint.clone());
         }

@@ -1,4 +1,5 @@
-//! Why ssh or sudo has not run a command. Both say so only in words; what is not recognised is quoted without advice.
+//! Explains why ssh or sudo did not run a command. Both report the cause only as text, so their messages are matched
+//! against known phrases. An unknown message is quoted without advice.
 
 use std::fmt;
 
@@ -14,7 +15,7 @@ enum Cause {
     SudoRights,
 }
 
-/// The first match counts.
+/// Phrases in the messages of ssh and sudo, with the cause that each indicates. The first match wins.
 const SIGNS: [(&str, Cause); 17] = [
     ("HOST IDENTIFICATION HAS CHANGED", Cause::ChangedHostKey),
     ("Host key verification failed", Cause::UnknownHostKey),
@@ -34,10 +35,10 @@ const SIGNS: [(&str, Cause); 17] = [
     ("may not run sudo", Cause::SudoRights),
     ("sudo: not found", Cause::SudoRights),
 ];
-/// ssh prints nothing in these cases.
+/// The message to use when ssh fails without printing anything.
 const LOST: &str = "the connection was lost, or the command was killed";
 
-/// The machine has given no response, so nothing is known about what it was asked.
+/// A failure of ssh or sudo. The machine sent no response, so it is unknown whether the request was carried out.
 #[derive(Debug)]
 pub struct Failure {
     pub said: String,

@@ -1,31 +1,32 @@
-//! A connection that shares nothing with an earlier one.
+//! Builds the options for an ssh connection that reuses no existing connection.
 //!
-//! ssh does not pass `-S none` on to the ssh for a jump host, and that host may be the very machine whose firewall is on trial. So each
-//! jump is spelled out as a `ProxyCommand`.
+//! ssh does not pass `-S none` on to its connection to a jump host, and the jump host may be the machine whose firewall
+//! is being tested. So each jump is written as an explicit `ProxyCommand`.
 
 use std::process::{Command, Stdio};
 
 use server_kit::text::shell_word;
 
-/// It ends a configuration in which jump hosts name each other.
+/// The maximum number of jump hosts to follow. It stops the recursion if jump hosts refer to each other.
 const MAX_JUMPS: usize = 6;
 
 pub(super) fn options(host: &str) -> Vec<String> {
     let configuration = |arguments: &[String]| {
-        // If this fails, so does the connection, which then says why.
+        // Ignore errors: if `ssh -G` fails, the connection fails too and reports the reason.
         let output = Command::new("ssh").arg("-G").args(arguments).stdin(Stdio::null()).output();
         output.map(|output| String::from_utf8_lossy(&output.stdout).into_owned()).unwrap_or_default()
     };
     unshared(&["--".to_owned(), host.to_owned()], MAX_JUMPS, &configuration)
 }
 
-/// `configuration` returns what `ssh -G` prints for some arguments.
+/// The ssh options that disable connection sharing for `target` and its jump hosts. `configuration` returns the output
+/// of `ssh -G` for the given arguments.
 fn unshared(target: &[String], jumps_left: usize, configuration: &dyn Fn(&[String]) -> String) -> Vec<String> {
     let settings = configuration(target);
     let setting = |name| settings.lines().find_map(|line| line.strip_prefix(name));
-    let proxy = match setting("proxyjump ").filter(|_| jumps_left > 0) {
-        Some(jumps) => Some(jump_command(jumps, jumps_left - 1, configuration)),
-        None => setting("proxycommand ").and_then(|command| {
+    let proxy = match setting("proxyjump ") {
+        Some(jumps) if jumps_left > 0 => Some(jump_command(jumps, jumps_left - 1, configuration)),
+        _ => setting("proxycommand ").and_then(|command| {
             let (program, rest) = command.trim_start_matches("exec ").split_once(' ')?;
             (program.rsplit('/').next() == Some("ssh")).then(|| format!("{program} -S none {rest}"))
         }),
@@ -40,7 +41,7 @@ fn jump_command(jumps: &str, jumps_left: usize, configuration: &dyn Fn(&[String]
     let mut hop = Vec::from_iter((!user.is_empty()).then(|| format!("-l{user}")));
     hop.push(format!("ssh://{address}"));
     let target = Vec::from_iter((!earlier.is_empty()).then(|| format!("-J{earlier}")).into_iter().chain(hop.clone()));
-    // The placeholders of an inner command are for the inner ssh.
+    // Escape `%`, so that the placeholders of a nested `ProxyCommand` are expanded by the nested ssh.
     let options = unshared(&target, jumps_left, configuration).into_iter().map(|option| option.replace('%', "%%"));
     let words = Vec::from_iter(options.chain(hop).map(|word| shell_word(&word)));
     format!("ssh -o ConnectTimeout=10 -W '[%h]:%p' {}", words.join(" "))

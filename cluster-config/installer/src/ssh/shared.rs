@@ -1,7 +1,7 @@
-//! One connection to each machine for all its steps, because firewalls limit the rate of new ones.
+//! Shares one ssh connection per machine between all steps, because firewalls limit the rate of new connections.
 //!
-//! Its ssh is a child that waits for the end of its standard input. So it ends with this program, even if that is killed, whereas
-//! `ControlPersist` would leave an open door to the machine.
+//! The master ssh is a child process that runs until its standard input closes. So it exits with this program, even if
+//! this program is killed, whereas `ControlPersist` would leave an authenticated connection open.
 
 use std::{
     collections::BTreeMap,
@@ -21,7 +21,8 @@ use tempfile::TempDir;
 use super::{Failure, command, read_all, spawn};
 
 const CONNECTED: &str = "cluster-config-connected";
-/// A socket's path has about 100 bytes, of which the folder and ssh's names need 45.
+/// The longest usable path of the temporary folder. A Unix socket's path is limited to about 100 bytes, of which the
+/// subfolder and ssh's socket names need 45.
 const MAX_PARENT_BYTES: usize = 55;
 
 static POOL: Mutex<Option<Pool>> = Mutex::new(None);
@@ -36,12 +37,12 @@ struct Master {
     socket: String,
 }
 
-/// Connections are shared until this is dropped.
+/// A guard: ssh connections are shared until it is dropped.
 pub struct Sharing(());
 
 impl Sharing {
     pub fn begin() -> Self {
-        // ssh expands some characters in the path.
+        // Allow only plain characters in the socket's path, because ssh expands some others, such as `%`.
         let is_plain = |c: char| c.is_ascii_alphanumeric() || "/._-".contains(c);
         let fits =
             |path: &PathBuf| path.to_str().is_some_and(|it| it.len() <= MAX_PARENT_BYTES && it.chars().all(is_plain));
@@ -66,7 +67,7 @@ fn pool() -> MutexGuard<'static, Option<Pool>> {
     POOL.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// The options with which ssh uses the shared connection to `host`. It is opened if there is none, or if it was lost.
+/// The ssh options for using the shared connection to `host`. Opens that connection if it does not exist or was lost.
 pub(super) fn options(host: &str) -> anyhow::Result<Vec<String>> {
     let mut pool = pool();
     let Some(Pool { masters, sockets }) = pool.as_mut() else { return Ok(Vec::new()) };
@@ -81,7 +82,7 @@ pub(super) fn options(host: &str) -> anyhow::Result<Vec<String>> {
     Ok(["-o", "ControlMaster=no", "-S", &masters[host].socket].map(str::to_owned).into())
 }
 
-/// The operator may have opened a connection beforehand, to enter a second factor only once.
+/// Whether the operator already has a master connection to `host`, for example to enter a second factor only once.
 fn operator_has_master(host: &str) -> bool {
     command(host, &["-O", "check"]).stdin(Stdio::null()).output().is_ok_and(|output| output.status.success())
 }
@@ -94,7 +95,7 @@ impl Master {
         let errors = thread::spawn(move || read_all(errors));
         let mut said = String::new();
         for line in BufReader::new(master.ssh.stdout.as_mut().context("it is a pipe")?).split(b'\n') {
-            // An account without a shell says so here.
+            // Keep the last line for the error: an account without a shell prints its refusal on standard output.
             said = String::from_utf8_lossy(&line?).trim_end().to_owned();
             if said.ends_with(CONNECTED) {
                 return Ok(master);
@@ -106,7 +107,7 @@ impl Master {
 
 impl Drop for Master {
     fn drop(&mut self) {
-        // An orderly end would wait for a machine that no longer responds.
+        // Kill ssh, because a clean shutdown would hang on a machine that no longer responds.
         let _ = self.ssh.kill();
         let _ = self.ssh.wait();
     }

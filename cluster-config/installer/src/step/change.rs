@@ -1,4 +1,4 @@
-//! The steps of `apply` that change a machine. If the machine does not recover, they put its old files back.
+//! The steps of `apply` that change a machine. If the machine does not serve afterwards, they restore its old files.
 
 use std::{collections::BTreeMap, path::PathBuf, time::Duration};
 
@@ -24,13 +24,14 @@ use crate::{
     },
 };
 
-/// Running servers read new certificates within this time. Before that, their health says nothing about them.
+/// How long running servers take to reload their certificates. An earlier health check would not test the new ones.
 const RELOAD: Duration = Duration::from_secs(1);
 /// How long the other machines may take to connect through a new firewall.
 const FIREWALL_TIMEOUT: Duration = Duration::from_secs(10);
 const HANDOVER_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Without a `timeout` it does not wait, and undoes nothing: the machine cannot serve before others are installed too.
+/// Installs the bundle and `package`, and waits up to `timeout` for the machine to serve, or else rolls back. Without a
+/// `timeout`, neither waits nor rolls back, because the machine cannot serve until others are installed too.
 pub(super) async fn install(
     machine: &Machine,
     package: Option<Package>,
@@ -40,7 +41,7 @@ pub(super) async fn install(
 ) -> anyhow::Result<()> {
     let host = machine.host();
     let pending = package.map(Package::pending).transpose()?.flatten();
-    let package = package.filter(|_| pending.is_some());
+    let package = if pending.is_some() { package } else { None };
     let restarts = restarts(machine, pending.is_some())?;
     if let Some(package) = package {
         package.wait_for_dpkg().await?;
@@ -50,15 +51,15 @@ pub(super) async fn install(
     }
     let is_founder = bundle::host_of(&machine.layout, &machine.layout.catalogs[0].name) == host;
     let backup = (start == Start::Restore && is_founder).then(recovery::take).transpose()?;
-    let previous =
-        timeout.filter(|_| machine.before.is_some()).map(|_| Previous::save(machine, package)).transpose()?;
+    let can_undo = timeout.is_some() && machine.before.is_some();
+    let previous = can_undo.then(|| Previous::save(machine, package)).transpose()?;
     let changed = async {
         if let Some((package, version)) = package.zip(pending) {
             say!("installing version {version}");
             package.install()?;
         }
         let user = system::prepare()?;
-        // A mount that has failed by itself does not hold up this change. The last step reports it.
+        // Only warn: a broken mount of the archive must not block this change. The last step of `apply` reports it.
         checks::prepare_folder(machine, user).unwrap_or_else(|error| say!("WARNING: {error:#}"));
         let layout = &machine.install(user, start, backup, aside)?;
         if !restarts.is_empty() {
@@ -80,9 +81,8 @@ pub(super) async fn install(
 pub(super) async fn open_firewall(machine: &Machine) -> anyhow::Result<()> {
     let before = machine.before.as_ref().context("no layout is installed")?;
     let user = system::prepare()?;
-    let file = BTreeMap::from_iter(
-        machine.bundle.files.get_key_value(&PathBuf::from(FIREWALL)).map(|(name, text)| (name.clone(), text.clone())),
-    );
+    let rules = machine.bundle.files.get(&PathBuf::from(FIREWALL));
+    let file = BTreeMap::from_iter(rules.map(|text| (PathBuf::from(FIREWALL), text.clone())));
     take_over_from_leaving_leader(&machine.layout, before).await?;
     let previous = Previous::save(machine, None)?;
     let changed = async {
@@ -92,7 +92,7 @@ pub(super) async fn open_firewall(machine: &Machine) -> anyhow::Result<()> {
             record.write(ETC.as_ref())?;
         }
         firewall::load()?;
-        // Only the machines that stay must get through.
+        // Only the machines that stay in the layout need to connect through the new firewall.
         let mut staying = before.clone();
         let stays = |name: &str| machine.layout.hosts_of(name).eq(before.hosts_of(name));
         staying.catalogs.retain(|node| stays(&node.name));
@@ -103,11 +103,15 @@ pub(super) async fn open_firewall(machine: &Machine) -> anyhow::Result<()> {
     conclude(machine, changed, Some((previous, FIREWALL_TIMEOUT))).await
 }
 
-/// The new rules may shut out a machine that leaves. As the leader, it could then not send its data to its successor.
+/// If the leader's machine is leaving the layout, transfers leadership to a replica that stays. The new firewall rules
+/// may block the leaving machine, which then could not send its data to its replacement.
 async fn take_over_from_leaving_leader(layout: &Layout, before: &Layout) -> anyhow::Result<()> {
     let stays = |id| layout.catalogs.iter().any(|node| node.id == id);
     let catalog = transport::catalog_client(before, "cluster-config", &transport::of_tool(before)?);
-    let members = catalog.members(Instant::now() + HANDOVER_TIMEOUT).await.context("the group has no leader")?;
+    let members = catalog
+        .members(Instant::now() + HANDOVER_TIMEOUT)
+        .await
+        .context("the group has no leader: see catalogctl status")?;
     if catalog.leader().is_none_or(stays) {
         return Ok(());
     }
@@ -153,7 +157,7 @@ async fn put_back(host: &str, previous: &Previous, timeout: Duration) -> anyhow:
         firewall::load()?;
     }
     let layout = &Layout::load(INSTALLED_LAYOUT)?;
-    // A unit that keeps crashing would wait for its next turn.
+    // Also restart units that are down: a unit that keeps crashing would otherwise wait for systemd's restart delay.
     let mut restarts = units::outdated(layout, host)?;
     restarts.extend(units::of_host(layout, host).into_iter().filter(|unit| !units::runs(unit)));
     units::start(layout, host, &restarts)?;

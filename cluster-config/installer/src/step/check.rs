@@ -1,4 +1,4 @@
-//! The first step of `apply`: what a bundle would change on this machine, and whether it would work.
+//! The first step of `apply`: reports what a bundle would change on this machine, and whether it would work.
 
 use std::path::Path;
 
@@ -50,7 +50,7 @@ pub(super) async fn report(
         report.archive_problem = checks::all(machine).await?;
         look_at_replica(machine, &mut report).await?;
         if waits == Some(true) {
-            // The replica starts with the data that is put back, also where a failed restore has left it none.
+            // With `--put-back` the replica will have data, even if a failed restore has left its folder empty.
             report.contents = Some(Contents::Data);
         }
         anyhow::Ok(())
@@ -81,7 +81,7 @@ fn describe(machine: &Machine, package: Option<Package>, report: &mut Report) ->
     Ok(())
 }
 
-/// The units that must restart once the bundle, and perhaps a package, is installed.
+/// The running units that must be restarted after the bundle, and possibly a package, is installed.
 pub(super) fn restarts(machine: &Machine, has_new_programs: bool) -> anyhow::Result<Vec<String>> {
     let layout = &machine.layout;
     let host = machine.host();
@@ -94,13 +94,11 @@ pub(super) fn restarts(machine: &Machine, has_new_programs: bool) -> anyhow::Res
     Ok(units::of_host(layout, host).into_iter().filter(restarts).collect())
 }
 
-/// Servers reload certificates at once, and would be cut off from those of the other machines.
+/// Refuses a bundle that shares no certificate authority with the running servers. They would reload the new
+/// certificates at once, and lose their connections to the other machines.
 fn ensure_common_authority(machine: &Machine) -> anyhow::Result<()> {
-    let Some(((_, old), (_, new))) =
-        machine.before.as_ref().and_then(local_authorities).zip(local_authorities(&machine.layout))
-    else {
-        return Ok(());
-    };
+    let Some((_, old)) = machine.before.as_ref().and_then(local_authorities) else { return Ok(()) };
+    let Some((_, new)) = local_authorities(&machine.layout) else { return Ok(()) };
     ensure!(
         old.iter().any(|authority| new.contains(authority)) || !units::servers_run()?,
         "the folder has another certificate authority than this machine. If the old one is lost, stop all machines first: sudo \
@@ -117,10 +115,11 @@ async fn look_at_replica(machine: &Machine, report: &mut Report) -> anyhow::Resu
         report.not_new = checks::ensure_archive_is_empty(machine).await.err().map(|error| format!("{error:#}"));
     }
     report.is_ready = health::replica_is_ready(machine).await;
-    let Some(before) = machine.before.as_ref().filter(|_| units::runs(&units::of_node(&replica.name))) else {
+    let Some(before) = &machine.before else { return Ok(()) };
+    if !units::runs(&units::of_node(&replica.name)) {
         return Ok(());
-    };
-    // A busy machine can miss the short timeout of one request.
+    }
+    // Try three times, because a busy machine can miss the short timeout of a status request.
     for _ in 0..3 {
         if let Some(status) = probe::status(before, &replica.name).await {
             report.is_leader = status.role == "leader";

@@ -1,4 +1,5 @@
-//! The step of `apply --restore` that gets the backup. It runs while the store still sells, so that a wrong option costs nothing.
+//! The step of `apply --restore` that obtains the backup. It runs while the store is still serving, so that a wrong
+//! option causes no downtime.
 
 use std::{io::stdin, time::Duration};
 

@@ -1,4 +1,4 @@
-//! The steps of `cluster-config rescue` on one machine. Only starting the servers changes anything.
+//! The steps of `cluster-config rescue` on one machine. None of them changes the replica's data.
 
 use std::{path::Path, process::Command};
 

@@ -1,4 +1,4 @@
-//! `clean`: removes what a cluster has made in its run folder, and nothing else.
+//! `clean`: removes the files that a cluster has created in its run folder, and nothing else.
 
 use std::{fs, io, path::Path};
 
@@ -9,15 +9,16 @@ use server_kit::say;
 
 use super::down::running_in;
 
-/// Made by the launcher and the demo.
+/// The files and folders that the launcher and the demo create in the run folder.
 const LAUNCHER_FILES: [&str; 8] =
     ["cluster.json", "group.lock", "keeper.lock", "keeper.out", "rescue", "rescue.lock", "demo", "demo.txt"];
-/// The cluster's copy of a shipped layout, and what it refers to. Beside a user's layout, these are the user's.
+/// The cluster's copy of an included layout, and the files that it refers to. If the layout is the user's own, files
+/// with these names belong to the user and are kept.
 const LAYOUT_FILES: [&str; 5] = ["layout.toml", "no-items.csv", "tokens.toml", "tls", "tls-authority"];
-/// What follows a server's name and a dot. A rotated log has a number after that.
+/// The extensions of a server's files, as in `catalog-1.log`. A rotated log has a number after the extension.
 const SERVER_FILES: [&str; 7] = ["log", "out", "pid", "pid.new", "lock", "audit.jsonl", "audit-refused.jsonl"];
 
-/// Lists what it keeps, except for the programs.
+/// Removes the cluster's files from `run_dir`, and prints the other files that it keeps, except for the built programs.
 pub fn clean(run_dir: &Path) -> anyhow::Result<()> {
     if !run_dir.exists() {
         say!("nothing to clean");
@@ -31,16 +32,13 @@ pub fn clean(run_dir: &Path) -> anyhow::Result<()> {
             "{node} of a demo is running: let it end, or run {TOOL} demo, which ends what an earlier one left; nothing was removed"
         );
     }
-    ensure!(
-        is_run_folder(run_dir),
-        "{} does not look like the run folder of a cluster; nothing was removed",
-        run_dir.display()
-    );
+    let shown = run_dir.display();
+    ensure!(is_run_folder(run_dir), "{shown} does not look like the run folder of a cluster; nothing was removed");
     let has_own_layout = run_folder::has_layout_copy(run_dir);
     let names: io::Result<Vec<_>> =
         fs::read_dir(run_dir).and_then(|entries| entries.map(|entry| Ok(entry?.file_name())).collect());
-    let mut names = names.with_context(|| format!("cannot read {}", run_dir.display()))?;
-    // Last, so that an interrupted run can be repeated.
+    let mut names = names.with_context(|| format!("cannot read {shown}"))?;
+    // Remove `cluster.json` last: it marks the run folder, so an interrupted `clean` can be repeated.
     names.sort_by_key(|name| (name == "cluster.json", name.clone()));
     let (data, kept): (Vec<_>, Vec<_>) =
         names.iter().partition(|name| name.to_str().is_some_and(|name| is_clusters(name, has_own_layout)));
@@ -56,10 +54,10 @@ pub fn clean(run_dir: &Path) -> anyhow::Result<()> {
         removed.with_context(|| format!("cannot remove {}", path.display()))?;
     }
     if kept.is_empty() {
-        fs::remove_dir(run_dir).with_context(|| format!("cannot remove {}", run_dir.display()))?;
-        say!("removed {}", run_dir.display());
+        fs::remove_dir(run_dir).with_context(|| format!("cannot remove {shown}"))?;
+        say!("removed {shown}");
     } else {
-        say!("removed the data in {}", run_dir.display());
+        say!("removed the data in {shown}");
     }
     Ok(())
 }

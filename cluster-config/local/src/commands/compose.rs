@@ -15,7 +15,7 @@ use super::serving::{Progress, TIMEOUT};
 use crate::{deadline::Deadline, probe};
 
 const POLL: Duration = Duration::from_millis(100);
-/// Log lines shown with a failure.
+/// How many lines of a server's log are shown when the server does not become ready.
 const LOG_LINES: usize = 15;
 
 /// Starts the containers, waits until all servers are ready, and prints their addresses.
@@ -24,14 +24,8 @@ pub async fn up(compose: &Compose) -> anyhow::Result<()> {
     compose.up(&[])?;
     wait(compose, &mut cluster).await?;
     say!("the containers of {} are up", compose.project);
-    let rows: Vec<[String; 2]> = cluster
-        .nodes()
-        .into_iter()
-        .map(|node| {
-            let address = cluster.address(&node).unwrap_or("-").to_owned();
-            [node, address]
-        })
-        .collect();
+    let row = |node: &String| [node.clone(), cluster.address(node).unwrap_or("-").to_owned()];
+    let rows = Vec::from_iter(cluster.nodes().iter().map(row));
     say!("{}", table(["NODE", "ADDRESS"], &rows));
     for front_end in &cluster.layout.frontends {
         say!("open {}://{}/", cluster.layout.scheme(), front_end.address);
@@ -39,14 +33,14 @@ pub async fn up(compose: &Compose) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The same with TLS and tokens, whose files go into `folder`.
+/// Starts the containers with TLS and tokens, whose files are written to `folder`, and prints how to connect.
 pub async fn up_secure(compose: &mut Compose, folder: &Path) -> anyhow::Result<()> {
     let token = compose.secure(folder)?;
     let brought_up = up(compose).await;
     let mut layout = compose.layout()?;
     layout.frontends.iter_mut().for_each(|front| front.address = compose.publish.replace("0.0.0.0:", "127.0.0.1:"));
     let catalogctl = format!("catalogctl -c {}", folder.join(secure::CONTAINERS_LAYOUT).display());
-    // Also after a failure: nobody can learn the token later.
+    // Print the token even after a failure, because it cannot be shown again later.
     say!("{}", secure::directions(&layout, token.as_deref(), &catalogctl));
     brought_up
 }
@@ -54,15 +48,12 @@ pub async fn up_secure(compose: &mut Compose, folder: &Path) -> anyhow::Result<(
 /// Removes the containers and networks, and with `volumes` the data too.
 pub fn down(compose: &Compose, volumes: bool) -> anyhow::Result<()> {
     compose.down(volumes)?;
-    say!(
-        "the containers of {} are down; {}",
-        compose.project,
-        if volumes { "their data is removed" } else { "their data is kept in its volumes" }
-    );
+    let data = if volumes { "their data is removed" } else { "their data is kept in its volumes" };
+    say!("the containers of {} are down; {data}", compose.project);
     Ok(())
 }
 
-/// The cluster of a Compose project. Its processes are not started by this program.
+/// The cluster of a Compose project. Docker runs its servers, not this program.
 pub fn in_containers(compose: &Compose) -> anyhow::Result<Cluster> {
     Ok(Cluster { layout: compose.layout()?, selector: String::new(), run_dir: "run".into(), is_installed: false })
 }
@@ -90,7 +81,7 @@ pub async fn wait(compose: &Compose, cluster: &mut Cluster) -> anyhow::Result<()
     }
 }
 
-/// A Compose project with a name that no other run uses.
+/// Creates a Compose project whose name includes this process's id, so that no other run uses it.
 pub fn own_project(file: &Path, name: &str, tag: &str) -> anyhow::Result<Compose> {
     let file = std::fs::canonicalize(file).with_context(|| format!("cannot find {}", file.display()))?;
     let project = format!("catalog-store-{name}-{}", std::process::id());

@@ -10,7 +10,7 @@ use server_kit::say;
 use super::{signals::STOP_TIMEOUT, supervisor};
 use crate::probe;
 
-/// Stops everything and keeps the data.
+/// Stops all servers of the cluster, and keeps its data.
 pub async fn down(cluster: &Cluster) -> anyhow::Result<()> {
     let runs = cluster.nodes().iter().map(String::as_str).chain([ARCHIVER]).any(|node| cluster.process(node).is_some());
     if supervised_in(&cluster.run_dir).is_empty() && !runs {
@@ -25,22 +25,16 @@ pub async fn down(cluster: &Cluster) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Fails if a server runs that has been deleted from the layout since its start.
+/// Fails if a server is still running that was deleted from the layout after it started.
 fn ensure_none_left(cluster: &Cluster) -> anyhow::Result<()> {
-    match running_in(&cluster.run_dir).filter(|node| cluster.address(node).is_none() && cluster.process(node).is_some())
-    {
-        Some(node) => {
-            bail!(
-                "{node} still runs, and is not in layout {}: put it back, and run {TOOL} down again",
-                cluster.selector
-            )
-        }
-        None => Ok(()),
-    }
+    let is_left = |node: &String| cluster.address(node).is_none() && cluster.process(node).is_some();
+    let Some(node) = running_in(&cluster.run_dir).filter(is_left) else { return Ok(()) };
+    bail!("{node} still runs, and is not in layout {}: put it back, and run {TOOL} down again", cluster.selector)
 }
 
-/// Stops all servers and reports each through `say`. Front ends go first, so that no request is lost, then order
-/// servers, the archiver, and catalogs. The leader is the last, so that it does not hand over to a replica that stops next.
+/// Stops all servers, and reports each through `say`. Front ends stop first, so that no request is lost, then order
+/// servers, the archiver and the replicas. The leader stops last, so that it does not hand over to a replica that is
+/// about to stop.
 pub async fn stop_in_order(cluster: &Cluster, say: impl Fn(String) + Sync) -> anyhow::Result<()> {
     let layout = &cluster.layout;
     let names = |nodes: &[cluster_config::EdgeNode]| nodes.iter().map(|node| node.name.clone()).collect::<Vec<_>>();
@@ -55,8 +49,8 @@ pub async fn stop_in_order(cluster: &Cluster, say: impl Fn(String) + Sync) -> an
     stop_together(cluster, &leader, &say)
 }
 
-/// Stops the running ones of `nodes` at the same time and reports each through `say`. Nodes that have crashed stay
-/// down.
+/// Stops those of `nodes` that are running, in parallel, and reports each through `say`. Nodes that have crashed are
+/// not restarted.
 pub fn stop_together(cluster: &Cluster, nodes: &[String], say: &(impl Fn(String) + Sync)) -> anyhow::Result<()> {
     for node in nodes {
         if cluster.unsupervise(node)? {
@@ -66,7 +60,9 @@ pub fn stop_together(cluster: &Cluster, nodes: &[String], say: &(impl Fn(String)
     std::thread::scope(|scope| {
         let running = nodes.iter().filter(|node| cluster.process(node).is_some());
         let stops: Vec<_> = running.map(|node| scope.spawn(move || stop_or_kill(cluster, node, say))).collect();
-        stops.into_iter().try_for_each(|stop| stop.join().unwrap_or_else(|_| bail!("a thread panicked")))
+        stops
+            .into_iter()
+            .try_for_each(|stop| stop.join().unwrap_or_else(|_| bail!("a thread panicked: report this bug")))
     })
 }
 
@@ -82,7 +78,7 @@ fn stop_or_kill(cluster: &Cluster, node: &str, say: &impl Fn(String)) -> anyhow:
     Ok(())
 }
 
-/// A node of `folder` that runs or is about to be restarted, whatever layout it belongs to.
+/// The name of a node in the run folder `folder` that is running or about to be restarted, whichever layout it is from.
 pub fn running_in(folder: &Path) -> Option<String> {
     if let Some((node, _)) = supervised_in(folder).pop()
         && supervisor::is_running(folder)

@@ -7,7 +7,7 @@ use local_cluster::launch::Cluster;
 
 use super::resolve;
 
-/// Replaces this process by `tail -F`.
+/// Follows the logs of the nodes that `name` selects, by replacing this process with `tail -F`.
 pub async fn logs(cluster: &Cluster, name: &str) -> anyhow::Result<()> {
     let nodes = resolve(cluster, name).await?;
     let paths = nodes.iter().map(|node| cluster.run_dir.join(format!("{node}.log")));

@@ -1,4 +1,4 @@
-//! `add --host`: writes whole machines into a layout. It needs no connection to the store.
+//! `add --host`: adds the servers of new machines to a layout file. It does not connect to the store.
 
 use std::path::Path;
 

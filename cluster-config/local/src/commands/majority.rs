@@ -1,4 +1,4 @@
-//! Checks that the store keeps selling while a replica restarts.
+//! Checks that the store keeps a majority of ready replicas while one replica restarts.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -8,9 +8,9 @@ use local_cluster::launch::Cluster;
 use super::serving::Progress;
 use crate::{deadline::Deadline, probe};
 
-/// How long the other replicas get to become ready.
+/// How long to wait for the other replicas to become ready before a restart.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// The pause between two checks.
+/// The pause between two checks of the replicas' readiness.
 const POLL: Duration = Duration::from_millis(100);
 
 /// The replicas that are not ready, each with the reason.
@@ -25,11 +25,11 @@ pub async fn unready(cluster: &Cluster) -> BTreeMap<String, String> {
     join_all(checks).await.into_iter().flatten().collect()
 }
 
-/// Why stopping `node` now would stop the sales. A node that is not ready counts as lost already only if it `was_unready` before
-/// too: an election or a slow answer makes a healthy one fail a single check.
+/// Why stopping `node` now would cost the store its majority, or `None` if that is safe. An unready `node` counts as
+/// already lost only if it also `was_unready` earlier, because an election or a slow response can fail a single check.
 pub async fn at_risk(cluster: &Cluster, node: &str, was_unready: bool) -> Option<String> {
     let replicas = &cluster.layout.catalogs;
-    // Fewer than three replicas never survive the loss of one.
+    // With fewer than three replicas every restart interrupts the store, so there is nothing to check.
     if replicas.len() < 3 || replicas.iter().all(|replica| replica.name != node) {
         return None;
     }
@@ -42,7 +42,7 @@ pub async fn at_risk(cluster: &Cluster, node: &str, was_unready: bool) -> Option
     Some(format!("without {node} no majority of the replicas is ready: {}", others.join(", ")))
 }
 
-/// As [`at_risk`], after the other replicas have had some time.
+/// Like [`at_risk`], but waits up to `TIMEOUT` for the other replicas to become ready.
 pub async fn still_at_risk(cluster: &Cluster, node: &str, was_unready: bool) -> Option<String> {
     let deadline = Deadline::within(TIMEOUT);
     let mut progress = Progress::default();

@@ -1,4 +1,4 @@
-//! The steps of a membership change. Each step reports what it does, and does nothing if it was done before.
+//! The steps of a change of the Raft group's members. Each step prints what it does, and is skipped if already done.
 
 use std::{
     collections::BTreeSet,
@@ -29,28 +29,30 @@ use tokio::time::sleep;
 use super::{services, serving::log_end, supervisor};
 use crate::probe;
 
-/// How long it may take to find the leader and get its answer, including an election.
+/// The timeout for finding the leader and getting its response, including an election.
 const LEADER_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long one change may take, including elections and lost answers.
+/// The timeout for one membership change, including elections and lost responses.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(60);
-/// How long a local replica may take to answer after its start. One on another host is started by hand.
+/// How long a newly started local replica may take to respond. A replica on another machine is started by hand, and
+/// gets `ELSEWHERE_TIMEOUT`.
 pub(super) const START_TIMEOUT: Duration = Duration::from_secs(60);
 const ELSEWHERE_TIMEOUT: Duration = Duration::from_secs(600);
-/// Gives up on a replica that takes no entry for this long. A snapshot of all data may take minutes.
+/// How long a new replica may go without receiving a log entry. Transferring a snapshot of all data may take minutes.
 const STALLED: Duration = Duration::from_secs(600);
 /// How long front ends may take to see the new members.
 const SEEN_TIMEOUT: Duration = Duration::from_secs(15);
-/// A replica answers if the leader has heard from it within this time.
+/// A replica counts as alive if the leader has had a response from it within this many milliseconds.
 const ANSWERS_WITHIN_MS: u64 = 2_000;
-/// A learner has caught up if it lacks at most this many entries.
+/// A learner (a replica that does not vote yet) has caught up only if it lacks at most this many log entries.
 const CAUGHT_UP: u64 = 1_000;
-/// Entries may be long, so it must also have reached the end of the log as it was at most this long ago.
+/// A learner has caught up only if, within this time, it reached the entry that was the log's last when the time began.
+/// A count of missing entries is not enough, because entries can be large.
 const CAUGHT_UP_WITHIN: Duration = Duration::from_secs(3);
-/// Pause between two checks, and between two progress lines.
+/// The pause between two checks of a membership change's progress.
 const POLL: Duration = Duration::from_millis(100);
 const LOG_INTERVAL: Duration = Duration::from_secs(1);
 
-/// A membership change in progress. A lock keeps other programs from changing the group of this run folder.
+/// A membership change in progress. A lock prevents concurrent changes from the same run folder.
 pub(super) struct MembershipChange {
     pub cluster: Cluster,
     catalog: CatalogClient,
@@ -64,7 +66,7 @@ impl MembershipChange {
             !Path::new(&cluster.selector).with_file_name(bundle::INSTALLED_BUNDLE).exists(),
             "this machine's layout comes from a bundle: run this where cluster-config init ran, with -c shop/layout.toml"
         );
-        // Also finds a missing authority before anything is changed.
+        // Refreshing the bundles also detects a missing certificate authority before anything is changed.
         bundle::refresh(&cluster.layout)?;
         let lock = if cluster.is_installed {
             File::open(&cluster.selector).with_context(|| format!("cannot read {}", cluster.selector))?
@@ -86,7 +88,7 @@ impl MembershipChange {
         say!("{:>2}. {what}", self.steps);
     }
 
-    /// The members, as the leader sees them.
+    /// The Raft group's members, as the leader reports them.
     pub async fn members(&self) -> anyhow::Result<Members> {
         let error = match self.catalog.members(within(LEADER_TIMEOUT)).await {
             Ok(members) => return Ok(members),
@@ -107,18 +109,18 @@ impl MembershipChange {
         )
     }
 
-    /// The leader that answered last.
+    /// The id of the leader that last responded.
     pub fn leader(&self) -> Option<NodeId> {
         self.catalog.leader()
     }
 
-    /// Fails if the leader does not hear from a majority of the voters. A leader that has lost its majority still
-    /// answers, but commits nothing.
+    /// Fails unless the leader gets responses from a majority of the voters. A leader that has lost its majority still
+    /// responds, but cannot commit.
     pub async fn ensure_quorum(&self) -> anyhow::Result<()> {
         let began = Instant::now();
         loop {
             match self.check_quorum(&self.members().await?) {
-                // A leader that was just elected has not heard from its followers yet.
+                // Retry briefly: a newly elected leader has had no responses from its followers yet.
                 Err(_) if began.elapsed() < Duration::from_millis(ANSWERS_WITHIN_MS) => sleep(POLL).await,
                 checked => return checked,
             }
@@ -154,8 +156,7 @@ impl MembershipChange {
         change: impl FnOnce(&str) -> Result<String, layout::Error>,
     ) -> anyhow::Result<()> {
         run_folder::rewrite(&mut self.cluster, change)?;
-        let path = self.cluster.selector.clone();
-        self.say(format_args!("{what} in {path}"));
+        self.say(format!("{what} in {}", self.cluster.selector));
         bundle::refresh(&self.cluster.layout).map(drop)
     }
 
@@ -169,7 +170,7 @@ impl MembershipChange {
             if !lives && heard.is_none_or(|ms| ms > ANSWERS_WITHIN_MS) {
                 return Ok(());
             }
-            // A replica that was just killed was heard from a moment ago.
+            // Retry briefly: the leader's last response from a replica that was just killed is still recent.
             let name = &member.name;
             ensure!(
                 !lives && began.elapsed() < 2 * Duration::from_millis(ANSWERS_WITHIN_MS),
@@ -181,7 +182,8 @@ impl MembershipChange {
         }
     }
 
-    /// Starts `node`, adds it as a learner and waits until it has caught up. Skips what is done already.
+    /// Starts `node`, adds it as a learner (a non-voting member), and waits until it has caught up. Skips finished
+    /// steps.
     pub async fn join(&mut self, node: &CatalogNode) -> anyhow::Result<()> {
         let name = &node.name;
         if self.members().await?.votes(node.id) {
@@ -199,7 +201,8 @@ impl MembershipChange {
         self.admit(node, if self.cluster.is_local(name) { START_TIMEOUT } else { ELSEWHERE_TIMEOUT }).await
     }
 
-    /// Adds `node` as a learner once it answers, which may take `timeout`, and waits until it has caught up.
+    /// Waits up to `timeout` for `node` to respond, adds it as a learner (a non-voting member), and waits until it
+    /// catches up.
     pub async fn admit(&mut self, node: &CatalogNode, timeout: Duration) -> anyhow::Result<()> {
         let name = &node.name;
         let incarnation = self.incarnation(node, timeout).await?;
@@ -217,7 +220,7 @@ impl MembershipChange {
         self.wait_until_caught_up(node).await
     }
 
-    /// Gives a new replica its certificate, or says how.
+    /// Issues a certificate for the new replica `name`, or prints how to do so if that is not possible on this machine.
     fn certify(&self, name: &str) -> anyhow::Result<()> {
         if self.cluster.layout.tls.is_none() || bundle::folder(&self.cluster.layout).is_some() {
             return Ok(());
@@ -284,7 +287,7 @@ impl MembershipChange {
         }
     }
 
-    /// Sets the voters to those that `wanted` returns.
+    /// Changes the Raft group's voters to the ids that `wanted` returns for the current members.
     pub async fn set_voters(&mut self, wanted: impl Fn(&Members) -> BTreeSet<NodeId>) -> anyhow::Result<()> {
         let members = self
             .change(|members| {
@@ -300,10 +303,11 @@ impl MembershipChange {
         Ok(())
     }
 
-    /// Removes learners whose ids are retired. They are replacements that were lost before they could vote.
+    /// Removes the learners whose ids are retired. These are replacement replicas that were lost before they became
+    /// voters.
     pub async fn drop_retired_learners(&mut self) -> anyhow::Result<()> {
-        let learners: Vec<NodeId> = self.members().await?.learners().collect();
-        for id in learners.into_iter().filter(|id| self.cluster.layout.retired.contains(id)).collect::<Vec<_>>() {
+        let members = self.members().await?;
+        for id in Vec::from_iter(members.learners().filter(|id| self.cluster.layout.retired.contains(id))) {
             self.drop_learner(id).await?;
         }
         Ok(())
@@ -315,19 +319,19 @@ impl MembershipChange {
         Ok(())
     }
 
-    /// Requests the change that `decide` returns, until it returns none. Returns the members after that.
+    /// Repeatedly submits the membership change that `decide` returns, until it returns `None`. Returns the final
+    /// members.
     async fn change(&self, decide: impl Fn(&Members) -> Option<MemberChange>) -> anyhow::Result<Members> {
         let began = Instant::now();
         loop {
             let members = self.members().await?;
             let Some(change) = decide(&members) else { return Ok(members) };
-            ensure!(
-                began.elapsed() < CHANGE_TIMEOUT,
-                "the group does not settle: see {TOOL} status, and run this again"
-            );
+            let has_time = began.elapsed() < CHANGE_TIMEOUT;
+            ensure!(has_time, "the membership change has timed out: see {TOOL} status, and run this again");
             match self.catalog.change_members(members.index, change, within(CHANGE_TIMEOUT)).await {
                 Ok(Ok(_)) => {}
-                // A new leader may have completed a change that the previous leader had begun.
+                // Ignore the refusal if the membership has changed meanwhile: a new leader may have completed its
+                // predecessor's change.
                 Ok(Err(why)) => ensure!(self.members().await?.index != members.index, "{why}"),
                 // The change may have been committed; the next round reads the members.
                 Err(Error::Unknown) => sleep(POLL).await,
@@ -336,7 +340,7 @@ impl MembershipChange {
         }
     }
 
-    /// Waits until each front end that answers names exactly the voters.
+    /// Waits until the list of replicas of every responding front end equals the Raft group's voters.
     pub async fn wait_for_front_ends(&mut self) -> anyhow::Result<()> {
         let began = Instant::now();
         let members = self.members().await?;
