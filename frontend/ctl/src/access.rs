@@ -1,4 +1,5 @@
-//! How this program proves who it is to front ends, and whom it trusts.
+//! Authentication and TLS trust for requests to front ends: the access token, the client certificate, and the trusted
+//! certificate authorities.
 
 use std::path::{Path, PathBuf};
 
@@ -12,20 +13,21 @@ use server_kit::security::transport;
 
 use crate::failure::Failure;
 
-/// The arguments for a cluster with TLS or roles.
+/// The options for connecting to a cluster that uses TLS or access tokens.
 #[derive(Debug, Clone, Default, Args)]
 pub struct Access {
-    /// Access token. Not needed on a machine with the operator's certificate. Prefer the environment variable, because other users
-    /// can see arguments
+    /// Access token, as printed by catalogctl token add. Not needed on a machine with the operator's certificate.
+    /// Prefer the environment variable, because other users of this machine can see command-line arguments
     #[arg(long, global = true, env = "CATALOG_STORE_TOKEN", hide_env_values = true)]
     pub token: Option<String>,
-    /// Certificate authority to trust for https:// addresses, in addition to those of the system, such as the cluster's ca.crt
+    /// PEM file of a certificate authority to trust for https:// addresses, such as the cluster's ca.crt. The system's
+    /// authorities are trusted too
     #[arg(long, global = true, value_name = "FILE", env = "CATALOG_STORE_CA")]
     pub ca: Option<PathBuf>,
 }
 
 impl Access {
-    /// Gives a client its token and certificates.
+    /// Configures an HTTP client with the access token, the client certificate and the trusted certificate authorities.
     pub fn apply(
         &self,
         mut client: ClientBuilder,
@@ -40,7 +42,8 @@ impl Access {
             client = client.default_headers([(AUTHORIZATION, value)].into_iter().collect());
         }
         if !is_https {
-            // Otherwise the system's authorities are read, and a container has none.
+            // An empty list keeps reqwest from loading the system's certificate authorities, which a container may
+            // lack.
             return Ok(client.tls_certs_only([]));
         }
         if let Some(layout) = layout

@@ -48,7 +48,7 @@ pub use self::{
 };
 use crate::{failure::STATUSES, find::ClusterOptions, key, output::Format};
 
-/// The end of `--help`.
+/// The closing text of `--help`: how to restore, the exit statuses, and how retries work.
 static CLOSING: LazyLock<String> = LazyLock::new(|| {
     let mut text = format!("{}\n\nExit status:\n", help::RESTORE);
     for (status, meaning) in STATUSES {
@@ -65,17 +65,15 @@ static CLOSING: LazyLock<String> = LazyLock::new(|| {
 #[command(name = "catalogctl", version, propagate_version = true)]
 #[command(after_help = help::RESTORE, after_long_help = CLOSING.as_str())]
 pub struct Cli {
-    /// The cluster to talk to.
     #[command(flatten)]
     pub cluster: ClusterOptions,
-    /// Output format. json prints one document, and for long lists and streams one document per line, with the field names
-    /// of the HTTP interface
+    /// Output format. json prints one document, or one document per line for long lists and streams, with the field
+    /// names of the HTTP API
     #[arg(short, long, global = true, value_name = "FORMAT", default_value = "table")]
     pub output: Format,
-    /// Time limit for one request, including its retries
+    /// Timeout for one request, including its retries, from 1 to 3600 seconds
     #[arg(long, global = true, value_name = "SECONDS", default_value_t = 15, value_parser = value_parser!(u64).range(1..=3600))]
     pub timeout: u64,
-    /// The command.
     #[command(subcommand)]
     pub command: Command,
 }
@@ -87,152 +85,149 @@ impl Cli {
     }
 }
 
-/// The commands.
+/// The subcommands of `catalogctl`.
 #[derive(Debug, Subcommand)]
 pub enum Command {
     /// List items, sorted by number
     List {
-        /// Only items of this topic
+        /// List only the items of this topic (category)
         #[arg(long, value_parser = topic)]
         topic: Option<String>,
-        /// Options of all lists of items.
         #[command(flatten)]
         options: ListOptions,
     },
-    /// Show one item, with its held units and its limit
+    /// Show one item, with its held units and its limit per customer
     Show {
-        /// Number of the item, or sku:TEXT
+        /// The item: its number, such as 7, or its SKU, such as sku:MUG
         item: ItemRef,
-        /// Linearizable read: the response includes every write that was acknowledged before
+        /// Read the latest state, including every write that was acknowledged before this command. By default, the
+        /// result can come from a cache and be a second old
         #[arg(long)]
         linearizable: bool,
     },
     /// Find items by the words of their titles
     Search {
-        /// Words, or beginnings of words. The title must contain all of them
+        /// The words to search for, or their beginnings. An item's title must contain all of them
         #[arg(required = true)]
         words: Vec<String>,
-        /// Also find plurals, typos, other spacing, and words of SKUs, barcodes, topics, tags and vendors
+        /// Tolerate plurals, typos and different spacing, and also search SKUs, barcodes, topics, tags and vendors
         #[arg(long)]
         fuzzy: bool,
-        /// Only items of this topic
+        /// Search only the items of this topic (category)
         #[arg(long, value_parser = topic)]
         topic: Option<String>,
-        /// Options of all lists of items.
         #[command(flatten)]
         options: ListOptions,
     },
-    /// Buy items: all of them, or nothing if one is out of stock
+    /// Place an order. If any item is out of stock, nothing is bought
     #[command(long_about = help::BUY)]
     Buy(Buy),
-    /// Reserve units while a customer pays: all of them, or nothing if one is out of stock
+    /// Reserve units while a customer pays. If any item is out of stock, nothing is reserved
     #[command(long_about = help::HOLD)]
     Hold(Hold),
-    /// Show or list holds (reservations) and places in waiting lists
+    /// Show or list holds (reservations) and waiting-list entries
     Holds(Holds),
     /// Show the progress of an item's waiting list
     WaitingList {
-        /// Number of the item, or sku:TEXT
+        /// The item: its number, such as 7, or its SKU, such as sku:MUG
         item: ItemRef,
     },
-    /// Open the sale of an item now, and put the customers who joined early in random order
+    /// Open an item's scheduled sale now. Customers who are already on its waiting list are put in random order
     Open {
-        /// Number of the item, or sku:TEXT
+        /// The item: its number, such as 7, or its SKU, such as sku:MUG
         item: ItemRef,
     },
     /// Extend a hold, to give a customer more time to pay
     Extend {
-        /// Id of the hold, or the key under which it was sent
+        /// The hold: its id, or the idempotency key (--key) with which it was created
         #[arg(value_parser = key::parse)]
         hold: String,
-        /// The new time.
         #[command(flatten)]
         duration: HoldSeconds,
     },
     /// End a hold, so that others can buy its units at once, or leave a waiting list
     Release {
-        /// Id of the hold, or the key under which it was sent
+        /// The hold or waiting-list entry: its id, or the idempotency key (--key) with which it was created
         #[arg(value_parser = key::parse, required_unless_present = "by")]
         hold: Option<String>,
-        /// Release all holds and places that the token with this name has made. Needs the right edit
+        /// Release all holds and waiting-list entries that were created with the access token of this name. Needs the
+        /// permission edit
         #[arg(long, value_name = "NAME", conflicts_with = "hold", value_parser = values::identifier)]
         by: Option<String>,
     },
-    /// Record a return: take back units of an order
+    /// Record a return of some or all units of an order
     Return(Return),
-    /// Record money that was paid back without goods
+    /// Record a refund: money that was paid back although no goods were returned
     #[command(long_about = help::REFUND)]
     Refund(Refund),
     /// Remove a customer's id and notes from all orders and holds, permanently
     ///
-    /// The orders keep their lines and amounts, and the customer's places in waiting lists end. The replicas then rewrite their files,
-    /// but existing backups still contain the customer. The command is safe to run again.
+    /// The orders keep their lines and amounts, and the customer is removed from all waiting lists. The replicas then
+    /// rewrite their files, but existing backups still contain the customer. The command is safe to run again.
     EraseCustomer {
-        /// The customer, exactly as in the orders
+        /// The customer's id, spelled exactly as in the orders
         #[arg(value_name = "ID")]
         customer: String,
     },
     /// Remove the customer's id and the note from one order or hold, permanently
     EraseOrder {
-        /// Id of the order or hold, or the key under which it was sent
+        /// The order or hold: its id, or the idempotency key (--key) with which it was created
         #[arg(value_parser = key::parse)]
         order: String,
     },
-    /// Record and show the orders that another sales channel has taken
+    /// Record and show orders from another sales channel, such as a marketplace
     #[command(subcommand)]
     Channel(ChannelAction),
-    /// Cancel an order, whether it was placed or not
+    /// Cancel an order. If it has not reached the store yet, it can never be placed
     #[command(long_about = help::CANCEL)]
     Cancel {
-        /// Id of the order or hold, or the key under which it was sent
+        /// The order or hold: its id, or the idempotency key (--key) with which it was sent
         #[arg(value_parser = key::parse)]
         order: String,
         /// If the order was placed, leave it unchanged and exit with 1. Use this for an abandoned checkout
         #[arg(long)]
         unless_bought: bool,
-        /// Whether units that were shipped are back on the shelf. At a terminal you are asked
+        /// yes puts the order's shipped units back into stock, and no leaves them out. Without this option, you are
+        /// asked at a terminal, and a script restocks them with a warning (or is refused under shop --strict-stock yes)
         #[arg(long, value_name = "yes|no", value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
         restock_shipped: Option<bool>,
-        /// The reason.
         #[command(flatten)]
         why: ReasonOption,
     },
-    /// Record that units of an order have left the shop
+    /// Record a shipment of some or all units of an order
     Ship(Ship),
     /// List, correct and cancel the shipments of an order
     #[command(subcommand, visible_alias = "shipments")]
     Shipment(ShipmentAction),
-    /// Have another location ship units of an order: all of them, or nothing
+    /// Assign unshipped units of an order to another location. If it has too few free units, nothing changes
     Reallocate(Reallocate),
-    /// Move free units from one location to another: all of them, or nothing
+    /// Move unsold, unreserved units to another location. If there are too few, nothing moves
     Transfer(Transfer),
-    /// List, add, change and remove the places where stock is kept
+    /// List, add, change and remove stock locations, such as warehouses and shops
     #[command(visible_alias = "locations")]
     Location {
-        /// What to do. Lists them if nothing is given.
+        /// Without a subcommand, the locations are listed.
         #[command(subcommand)]
         action: Option<LocationAction>,
     },
     /// Show one order, or list and search orders, oldest first
     Orders(Orders),
-    /// List or follow every movement of stock and change of a price, oldest first
+    /// List or follow every stock movement and price change, oldest first
     Journal(Journal),
     /// Report the units and money sold, returned and refunded, by default for the last 30 days
     Sales(Sales),
     /// Set the price of an item
     SetCost {
-        /// Number of the item, or sku:TEXT
+        /// The item: its number, such as 7, or its SKU, such as sku:MUG
         item: ItemRef,
-        /// New price of one unit, in minor units: 1250
+        /// New price of one unit, in minor units such as cents: 1250 for 12.50
         #[arg(value_parser = count(), required_unless_present = "price")]
         cost: Option<u64>,
-        /// New price of one unit, in the shop's currency: 12.50
+        /// New price of one unit as a decimal in the shop's currency, such as 12.50. Use it instead of COST
         #[arg(long, conflicts_with = "cost")]
         price: Option<String>,
-        /// The reason.
         #[command(flatten)]
         why: ReasonOption,
-        /// The key of this change.
         #[command(flatten)]
         key: KeyOption,
     },
@@ -241,12 +236,12 @@ pub enum Command {
     /// Show or set how many units of an item one customer can have
     #[command(long_about = help::LIMIT)]
     Limit {
-        /// Number of the item, or sku:TEXT
+        /// The item: its number, such as 7, or its SKU, such as sku:MUG
         item: ItemRef,
-        /// The most units for one customer, or none to end the limit. Without a value, the limit is shown
+        /// The most units that one customer can hold and buy, or none to remove the limit. Without a value, the current
+        /// limit is shown
         #[arg(value_name = "UNITS|none")]
         units: Option<CustomerLimit>,
-        /// The key of this change.
         #[command(flatten)]
         key: KeyOption,
     },
@@ -257,66 +252,68 @@ pub enum Command {
     Add(Box<Add>),
     /// Change items: title, price, SKU, options, parts, limit, or whether they are on sale
     Change(Box<Change>),
-    /// Show or set the currency of all prices. No cost is converted: with EUR, 1250 reads €12.50
+    /// Show or set the shop's currency. Prices are not converted: with EUR, a cost of 1250 is shown as €12.50
     Currency {
-        /// An ISO 4217 code such as USD or EUR, or none. Without a value, the currency is shown
+        /// An ISO 4217 code such as USD or EUR, or none to remove the currency. Without a value, the current currency
+        /// is shown
         #[arg(value_name = "CODE|none")]
         code: Option<NewCurrency>,
-        /// The key of this change.
         #[command(flatten)]
         key: KeyOption,
     },
-    /// Show or change the shop's settings: name, shipments, erasure by age
+    /// Show or change the shop's settings, such as its name, shipment tracking and data retention
     Shop(Shop),
-    /// Show how far the erasure of old personal data has come
+    /// Show the progress of the automatic erasure of personal data from old orders
     Retention(Retention),
     /// Delete items permanently. Their numbers are never used again
     Withdraw(Box<Withdraw>),
-    /// Follow changes of items as they are committed. Reconnects by itself
+    /// Print changes of items as they happen. Reconnects automatically
     Watch {
-        /// Start after this revision instead of now
+        /// Print the changes after this revision, such as the last one that an earlier watch printed. By default, only
+        /// new changes are printed
         #[arg(long, value_name = "REVISION")]
         after: Option<u64>,
-        /// Stop after this many changes
+        /// Stop after printing this many changes. By default, run until Ctrl-C
         #[arg(long, value_name = "CHANGES", value_parser = value_parser!(u64).range(1..))]
         count: Option<u64>,
     },
-    /// Send events of orders, stock and items to other systems
+    /// Manage webhooks, which send order, stock and item events to other systems
     #[command(visible_alias = "webhooks")]
     Webhook {
-        /// What to do. Lists them if nothing is given.
+        /// Without a subcommand, the webhooks are listed.
         #[command(subcommand)]
         action: Option<WebhookAction>,
     },
-    /// Show the state of every server. Exits with 3 if nothing can be bought
+    /// Show the state of every server. Exits with 3 if the store cannot take orders
     Status {
-        /// Refresh every second
+        /// Refresh the status every second, until Ctrl-C
         #[arg(long)]
         watch: bool,
-        /// Only say whether the cluster is fit for production, and exit with 1 unless it is
+        /// Print only whether the cluster is fit for production, and what it lacks. Exits with 1 unless all checks pass
         #[arg(long, conflicts_with = "watch")]
         production: bool,
     },
     /// Import items, stock counts or a delivery from a file
     #[command(long_about = IMPORT)]
     Import(Import),
-    /// Write all items as CSV, which import can read
+    /// Write all items as a CSV file that catalogctl import can read
     Export {
-        /// The file to write, by default standard output. An existing file is replaced only if it is an item file, and only once the
-        /// export is complete
+        /// The file to write, by default standard output. An existing file is replaced only if it has this export
+        /// format, and only once the export is complete
         file: Option<PathBuf>,
-        /// Write a file for spreadsheets: with a byte-order mark, CR LF line ends, and an apostrophe before texts that would
-        /// be taken for formulas. import reads it as the same items
+        /// Write CSV for a spreadsheet program: with a byte-order mark, CR LF line endings, and an apostrophe before
+        /// any text that looks like a formula. catalogctl import still reads the file correctly
         #[arg(long)]
         for_spreadsheet: bool,
         /// Write decimal prices instead of minor units. point writes 12.50; comma writes 12,50, with semicolons between the cells
         #[arg(long, value_name = "point|comma", value_parser = import_plan::parse_decimal, conflicts_with = "location")]
         prices: Option<money::Decimal>,
-        /// Write the count sheet of this location instead. Correct its last column, and import it
+        /// Write a stocktake sheet for the location with this code, instead of the item list. Enter your counts in the
+        /// sheet's last column, then import it
         #[arg(long, value_name = "CODE", value_parser = values::location_code)]
         location: Option<String>,
     },
-    /// Measure throughput and latency of the store for some seconds
+    /// Measure the store's throughput and latency with a short load test
     Bench(Bench),
     /// Make a backup of everything: items, orders, holds and limits
     #[command(long_about = backup::BACKUP, after_help = help::RESTORE)]
@@ -324,13 +321,13 @@ pub enum Command {
     /// Back up continuously, to a folder or an S3 bucket
     #[command(subcommand, long_about = archive::ARCHIVE, after_help = help::RESTORE)]
     Archive(ArchiveAction),
-    /// Show which version each replica runs, and finish or hold an upgrade
+    /// Show which version each replica runs, and finish or postpone an upgrade
     Upgrade {
-        /// finish: enable the new features; no replica can be rolled back afterwards. hold: do not finish automatically after a
-        /// day
+        /// finish enables the new version's features; no replica can be rolled back afterwards. hold keeps the upgrade
+        /// from finishing automatically after a day. Without an action, the versions are shown
         action: Option<UpgradeAction>,
     },
-    /// Make replicas write a snapshot, and wait until it is complete
+    /// Make replicas write a snapshot of their state to disk, and wait until it is complete
     Snapshot {
         /// Name of a replica, such as catalog-2, or all
         #[arg(default_value = "all")]
@@ -338,13 +335,13 @@ pub enum Command {
     },
     /// Make another replica the leader
     TransferLeader {
-        /// Name of the new leader, such as catalog-2. If none is given, the replica with the longest log
+        /// Name of the new leader, such as catalog-2. By default, the replica with the most up-to-date log
         node: Option<String>,
-        /// Hand over even to a replica whose clock is far off
+        /// Transfer the leadership even if the new leader's clock is wrong
         #[arg(long)]
         force: bool,
     },
-    /// Make, renew and show the TLS certificates, or replace their authority
+    /// Create, renew and show the TLS certificates, or replace their certificate authority
     #[command(subcommand, after_help = help::DISTRIBUTE)]
     Cert(CertAction),
     /// Add, rotate, list and remove access tokens
@@ -352,15 +349,15 @@ pub enum Command {
     Token(TokenAction),
     /// Print the completion script for a shell
     Completions {
-        /// The shell
+        /// The shell to print the completion script for
         shell: Shell,
     },
     /// Print the manual page
     Man {
-        /// Print the page of this command
+        /// Print the manual page of this command, such as buy. By default, the page of catalogctl itself
         #[arg(conflicts_with = "folder")]
         command: Option<String>,
-        /// Write all pages into this folder
+        /// Write all manual pages into this folder instead of printing one
         #[arg(long, value_name = "FOLDER")]
         folder: Option<PathBuf>,
     },

@@ -1,4 +1,4 @@
-//! The commands.
+//! Runs a parsed command line, by dispatching to the module that implements the command.
 
 pub mod archive;
 pub mod backup;
@@ -55,23 +55,22 @@ use crate::{
 
 #[derive(Debug)]
 pub struct Tools {
-    /// The client of the store.
     pub store: Store,
     pub out: Output,
-    /// Whether a write has succeeded. A later failure must not have a status that means "nothing was done".
+    /// Whether a write has succeeded. If so, a later failure must not exit with a status that means "nothing was done".
     has_written: bool,
-    /// How to show costs, once that has been read.
+    /// The currency in which prices are shown, cached after the first read of the shop's settings.
     prices: Option<lookup::Prices>,
-    /// The command line that repeats this command.
+    /// The command line to suggest for a retry. Answers to prompts are added to it as options.
     arguments: Vec<String>,
 }
 
-/// The query of a linearizable read.
+/// Returns the query parameter `read=linearizable` if `linearizable` is set.
 fn read_query(linearizable: bool) -> Option<(&'static str, String)> {
     linearizable.then(|| ("read", "linearizable".to_owned()))
 }
 
-/// The body of a request.
+/// Serialises a request body as JSON.
 fn body(document: &impl Serialize) -> Vec<u8> {
     serde_json::to_vec(document).expect("a struct of text and numbers is always JSON")
 }
@@ -89,7 +88,8 @@ impl Tools {
         Ok(answer)
     }
 
-    /// The failure of a write, with the command line that repeats it with the same key.
+    /// Converts a failed write into the command's failure. If the outcome is unknown, the message includes the command
+    /// line that retries with the same idempotency key.
     fn write_failed(&self, error: RequestError, key: &Key) -> Failure {
         let again = key::again(self.arguments.clone(), &key.text);
         let hint = format!(
@@ -98,7 +98,8 @@ impl Tools {
         self.store.failed(error, Some(&hint))
     }
 
-    /// The failure of a write that has the same effect however often it is sent, without a key.
+    /// Converts the error of a naturally idempotent write, which needs no key, into the command's failure. If the
+    /// outcome is unknown, the message says to run the command again.
     fn repeatable_failed(&self, error: RequestError) -> Failure {
         let again = key::command_line(std::env::args());
         self.store.failed(error, Some(&format!("run it again, as often as you like: {again}")))
@@ -118,19 +119,12 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Archive(action) => return archive::archive(out, action, || cli.cluster.layout(environment)).await,
         Command::Cert(action) => return cert::cert(out, &cli.cluster.layout(environment)?, action, timeout).await,
         Command::Token(action) => {
-            return token::run(
-                out,
-                &cli.cluster.layout(environment)?,
-                action,
-                cli.cluster.access.token.as_deref(),
-                timeout,
-            )
-            .await;
+            let layout = cli.cluster.layout(environment)?;
+            return token::run(out, &layout, action, cli.cluster.access.token.as_deref(), timeout).await;
         }
         command => command,
     };
-    let cluster = cli.cluster.find(environment)?;
-    let store = Store::new(cluster, timeout)?;
+    let store = Store::new(cli.cluster.find(environment)?, timeout)?;
     let arguments = std::env::args_os().map(|word| word.to_string_lossy().into_owned()).collect();
     let mut tools = Tools { store, out, has_written: false, prices: None, arguments };
     let done = match command {
@@ -200,7 +194,7 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         | Command::Cert(_)
         | Command::Token(_) => Ok(()),
     };
-    // What was printed before a failure must appear too.
+    // Flush even after a failure, so that the output up to that point is not lost.
     let flushed = tools.out.flush();
     done.and(flushed).map_err(|failure| match failure {
         Failure::Exit(Exit::Refused | Exit::Unavailable, why) if tools.has_written => Failure::unknown(format_args!(

@@ -1,20 +1,21 @@
-//! CSV for spreadsheets: a byte-order mark, CR LF, and no cell that is taken for a formula.
+//! Writes CSV for spreadsheets: with a byte-order mark, CR LF line endings, and text escaped so that it is not
+//! evaluated as a formula.
 
 use std::fmt::Display;
 
 use http_api::json::Options;
 
-/// A row, built cell by cell.
+/// A CSV row that is built cell by cell.
 #[derive(Debug, Clone, Default)]
 pub struct CsvRow(Vec<u8>);
 
 impl CsvRow {
-    /// The first row of a file, with comma-separated `names`.
+    /// Returns the header row: a byte-order mark, followed by the comma-separated column `names`.
     pub fn header(names: &str) -> Self {
         Self::default().number(format_args!("\u{feff}{names}"))
     }
 
-    /// Adds a text, or an empty cell.
+    /// Appends a text cell, escaped for spreadsheets, or an empty cell for `None`.
     #[must_use]
     pub fn text<'a>(mut self, text: impl Into<Option<&'a str>>) -> Self {
         if let Some(text) = text.into() {
@@ -24,27 +25,27 @@ impl CsvRow {
         self
     }
 
-    /// Adds the options of a variant: `Color: Blue, Size: M`.
+    /// Appends a cell with a variant's options, such as `Color: Blue, Size: M`.
     #[must_use]
     pub fn options(self, options: &Options) -> Self {
         let pairs: Vec<_> = options.0.iter().map(|(name, value)| format!("{name}: {value}")).collect();
         self.text((!pairs.is_empty()).then(|| pairs.join(", ")).as_deref())
     }
 
-    /// Adds a number as it is, so that a negative one stays a number.
+    /// Appends a cell without escaping, so that a spreadsheet reads a negative number as a number.
     #[must_use]
     pub fn number(mut self, number: impl Display) -> Self {
         self.0.extend(format!("{number},").bytes());
         self
     }
 
-    /// Adds a number, or an empty cell.
+    /// Appends a number cell, or an empty cell for `None`.
     #[must_use]
     pub fn optional_number(self, number: Option<impl Display>) -> Self {
         self.number(number.map(|number| number.to_string()).unwrap_or_default())
     }
 
-    /// The row with its line break.
+    /// Returns the bytes of the row, ending in `line_break`.
     pub fn finish(mut self, line_break: &str) -> Vec<u8> {
         self.0.pop();
         self.0.extend(line_break.bytes());

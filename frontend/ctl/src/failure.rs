@@ -1,4 +1,4 @@
-//! How a command fails: with one of the documented exit statuses, and a sentence that says what to do next.
+//! The failure of a command: a documented exit status, and a message that says what to do next.
 
 use std::{fmt, io};
 
@@ -11,13 +11,13 @@ pub enum Exit {
     Usage = 2,
     /// The store cannot be reached, or cannot serve. Nothing was done, except for earlier parts of an import.
     Unavailable = 3,
-    /// It may have been done, by this run or by an earlier one with the same key.
+    /// The write may have taken effect, in this run or in an earlier run with the same idempotency key.
     Unknown = 4,
     /// Interrupted by the user: 128 + SIGINT, as in shells.
     Interrupted = 130,
 }
 
-/// Statuses and their meanings, for the help and the manual.
+/// The exit statuses and their meanings, for `--help` and the manual pages.
 pub const STATUSES: [(u8, &str); 6] = [
     (0, "done"),
     (
@@ -40,9 +40,9 @@ pub const STATUSES: [(u8, &str); 6] = [
 /// Why a command ends without success.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Failure {
-    /// With this exit status and message.
+    /// The program prints the message, and exits with the status.
     Exit(Exit, String),
-    /// The reader of the output has closed it. This is no error, so nothing is printed.
+    /// The program that reads the output has closed the pipe. This is not an error, so no message is printed.
     BrokenPipe,
 }
 
@@ -63,7 +63,7 @@ impl Failure {
         Self::Exit(Exit::Unknown, message.to_string())
     }
 
-    /// The output cannot be written.
+    /// Returns the failure for an error while writing to standard output.
     pub fn output(error: &io::Error) -> Self {
         match error.kind() {
             io::ErrorKind::BrokenPipe => Self::BrokenPipe,
@@ -73,7 +73,7 @@ impl Failure {
         }
     }
 
-    /// The same failure with more text after its message.
+    /// Appends `more` to the failure's message.
     #[must_use]
     pub fn and(self, more: impl fmt::Display) -> Self {
         match self {
@@ -90,7 +90,7 @@ impl Failure {
     }
 }
 
-/// The errors of certificates and tokens, which are about files.
+/// Treats an error from handling local files, such as certificates and tokens, as a refusal (exit status 1).
 impl From<anyhow::Error> for Failure {
     fn from(error: anyhow::Error) -> Self {
         Self::refused(format_args!("{error:#}"))

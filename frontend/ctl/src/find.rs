@@ -1,5 +1,5 @@
-//! Finds the cluster to talk to. The first of these that is given decides: `--config`, `--address`, the environment
-//! variables, the cluster that runs in this folder, the installed layout, layout 4.
+//! Finds the cluster to connect to. The first available source wins: `--config`, `--address`, the environment
+//! variables, the cluster running in `--run-dir`, the installed layout, and finally the built-in layout 4.
 
 use std::{path::PathBuf, time::Duration};
 
@@ -10,74 +10,75 @@ use reqwest::Url;
 
 use crate::{access::Access, failure::Failure};
 
-/// Environment variable with addresses of front ends.
+/// The environment variable with the comma-separated addresses of front ends.
 pub const ADDRESS: &str = "CATALOG_STORE_ADDRESS";
-/// Environment variable with a layout. Servers read it too.
+/// The environment variable that selects a layout (the cluster's configuration file). Servers read it too.
 pub const CONFIG: &str = "CATALOG_STORE_CONFIG";
-/// The layout if none is given and no cluster runs here.
+/// The built-in layout to use if no cluster is named, running locally, or installed.
 const DEFAULT_LAYOUT: &str = "4";
-/// Time limit for one attempt if the layout is unknown. The deadline of front ends is 5 s by default.
+/// Timeout for one attempt if the layout is unknown. It exceeds the front ends' default deadline of 5 s.
 const TIMEOUT: Duration = Duration::from_secs(6);
-/// Time for an answer to arrive after the deadline of the front end.
+/// Extra time for a response to arrive after the front end's own deadline.
 const GRACE: Duration = Duration::from_secs(1);
 
 /// The arguments that name a cluster.
 #[derive(Debug, Clone, Args)]
 pub struct ClusterOptions {
-    /// Layout: the number of an included one (1 to 4), or a path [default: --address, else the environment variables
-    /// CATALOG_STORE_ADDRESS and CATALOG_STORE_CONFIG, else the cluster in --run-dir, else /etc/catalog-store/layout.toml,
-    /// else 4]
+    /// The layout (the cluster's configuration file): a path, or the number of a built-in layout, 1 to 4 [default:
+    /// --address, else the environment variables CATALOG_STORE_ADDRESS and CATALOG_STORE_CONFIG, else the cluster in
+    /// --run-dir, else /etc/catalog-store/layout.toml, else 4]
     #[arg(short = 'c', long = "config", global = true, value_name = "N|PATH")]
     pub config: Option<String>,
-    /// Front ends, as host:port, http://host:port or https://host:port, separated by commas. If one is down, the next is tried
+    /// Addresses of front ends to connect to, as host:port, http://host:port or https://host:port, separated by commas.
+    /// If a front end is down, the next one is tried
     #[arg(short = 'a', long, global = true, value_name = "ADDRESS", value_delimiter = ',')]
     pub address: Vec<String>,
-    /// Data folder of a cluster that `cluster-config up` has started on this machine
+    /// The data folder of a local cluster that was started with `cluster-config up`. That cluster is used if no other
+    /// is named
     #[arg(long, global = true, value_name = "FOLDER", default_value = "run")]
     pub run_dir: PathBuf,
-    /// Where a package puts the layout.
+    /// The path at which the Debian package installs the layout.
     #[arg(skip = installer::bundle::INSTALLED_LAYOUT)]
     pub installed: PathBuf,
-    /// Token and authority.
     #[command(flatten)]
     pub access: Access,
 }
 
-/// A cluster to talk to.
+/// The addresses and settings for connecting to a cluster.
 #[derive(Debug, Clone)]
 pub struct Cluster {
-    /// Front ends, as `http://host:port` or with `https`, at least one.
+    /// The base URLs of the front ends, such as `http://host:port`. There is at least one.
     pub fronts: Vec<String>,
-    /// The layout, if it is known.
+    /// The cluster's layout, or `None` if only addresses were given.
     pub layout: Option<Layout>,
     /// Time limit for one attempt at one front end.
     pub timeout: Duration,
-    /// Its name in messages: `layout 4`, `10.0.0.1:35303`.
+    /// The cluster's name in messages, such as `layout 4` or `10.0.0.1:35303`.
     pub name: String,
-    /// Token and authority.
+    /// The access token and the trusted certificate authority.
     pub access: Access,
 }
 
 impl Cluster {
-    /// Whether it has the layout of the systemd units.
+    /// Whether the cluster's layout is the installed file that the systemd units use.
     pub fn is_installed(&self) -> bool {
         let file = self.layout.as_ref().and_then(|layout| layout.file.as_deref());
         file.is_some_and(|file| file.as_os_str() == installer::bundle::INSTALLED_LAYOUT)
     }
 
-    /// `https` if a front end is asked so, else `http`.
+    /// Returns `https` if any front end's URL uses it, and `http` otherwise.
     pub fn scheme(&self) -> &'static str {
         if self.fronts.iter().any(|front| front.starts_with("https:")) { "https" } else { "http" }
     }
 }
 
 impl ClusterOptions {
-    /// Finds the cluster. `environment` reads a variable.
+    /// Finds the cluster to connect to. `environment` looks up an environment variable by name.
     pub fn find(&self, environment: impl Fn(&str) -> Option<String>) -> Result<Cluster, Failure> {
         Ok(Cluster { access: self.access.clone(), ..self.locate(environment)? })
     }
 
-    /// The layout, for commands that work on the files beside it.
+    /// Loads the layout, for commands that work on local files next to it, such as certificates and tokens.
     pub fn layout(&self, environment: impl Fn(&str) -> Option<String>) -> Result<Layout, Failure> {
         if !self.address.is_empty() {
             return Err(Failure::usage(
@@ -91,7 +92,8 @@ impl ClusterOptions {
     fn locate(&self, environment: impl Fn(&str) -> Option<String>) -> Result<Cluster, Failure> {
         let variable = |name| environment(name).filter(|value| !value.trim().is_empty());
         if let Some(config) = &self.config {
-            // clap does not notice a conflict of two global arguments if one stands before the command and one after it.
+            // clap does not detect a conflict between two global options if one comes before the subcommand and the
+            // other after it.
             if !self.address.is_empty() {
                 return Err(Failure::usage("--config and --address both name a cluster: give one of them"));
             }
@@ -134,7 +136,7 @@ fn of_addresses(addresses: &[String]) -> Result<Cluster, Failure> {
     Ok(Cluster { fronts, layout: None, timeout: TIMEOUT, name: addresses.join(", "), access: Access::default() })
 }
 
-/// Turns an address into `http://host:port`, without a slash at its end.
+/// Validates an address, and returns it as a base URL such as `http://host:port`, without a trailing slash.
 fn front(address: &str) -> Result<String, Failure> {
     let wrong = |why: &str| Failure::usage(format_args!("`{address}` {why}; write host:port, as in 127.0.0.1:35303"));
     let scheme = if address.starts_with("https://") { "https://" } else { "http://" };
@@ -144,7 +146,7 @@ fn front(address: &str) -> Result<String, Failure> {
     if url.query().is_some() || url.fragment().is_some() || !url.username().is_empty() {
         return Err(wrong("is not the address of a front end"));
     }
-    // A URL without a port means port 80.
+    // An address without a scheme must have a port. The URL parser reports port 80 as no port, so check the text too.
     if rest.is_none() && (url.port().is_none() && !text.ends_with(":80") || url.path() != "/") {
         return Err(wrong("has no port"));
     }

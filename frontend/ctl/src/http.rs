@@ -1,7 +1,7 @@
-//! Sends requests to front ends, and repeats them until one is answered.
+//! Sends requests to front ends, and retries them until one gets a definite response.
 //!
-//! A write is always repeated with the same idempotency key. The store remembers the outcome of a key for at least a
-//! day, and of an order forever, so a repeated write takes effect once.
+//! A write is always retried with the same idempotency key. The store remembers the outcome of a key for at least a
+//! day, and of an order forever, so a retried write takes effect once.
 
 mod attempt;
 mod hedge;
@@ -30,22 +30,23 @@ use crate::{advice, failure::Failure, find::Cluster, output::note};
 const CONNECT: Duration = Duration::from_secs(2);
 /// The first and the longest pause after all front ends have been tried, in milliseconds.
 const PAUSES_MS: (u64, u64) = (50, 1_000);
-/// A request is repeated only if at least this much time is left for the answer. With less, the retry would only turn
+/// A request is retried only if at least this much time is left for the response. With less, the retry would only turn
 /// "nothing was done" into "the outcome is unknown".
 const TO_ANSWER: Duration = Duration::from_millis(200);
 
-/// A client of the store. It keeps connections open.
+/// An HTTP client for the store's front ends, with retries and failover. It keeps connections open.
 #[derive(Debug)]
 pub struct Store {
     pub cluster: Cluster,
     http: Client,
-    /// Selects the front end that is asked: the one that answered last.
+    /// The index, modulo the number of front ends, of the front end to try first. It stays at the last one that
+    /// responded.
     at: AtomicUsize,
     hedges: Hedges,
     timeout: Duration,
 }
 
-/// An HTTP client without proxies, redirects and retries.
+/// Builds an HTTP client that uses no proxy, follows no redirects, and does not retry on its own.
 pub fn client(cluster: &Cluster) -> Result<Client, Failure> {
     cluster
         .access
@@ -66,7 +67,7 @@ pub fn client(cluster: &Cluster) -> Result<Client, Failure> {
 }
 
 impl Store {
-    /// `timeout`: time limit for one request, including its retries.
+    /// Creates a client for `cluster`. `timeout` limits each request, including its retries.
     pub fn new(cluster: Cluster, timeout: Duration) -> Result<Self, Failure> {
         Ok(Self { http: client(&cluster)?, cluster, at: AtomicUsize::new(0), hedges: Hedges::default(), timeout })
     }
@@ -93,8 +94,8 @@ impl Store {
         self.send(&request).await.map_err(|error| self.failed(error, None))?.json()
     }
 
-    /// Sends a request until it is answered, or no time is left. The time starts again whenever an index that it
-    /// waits for has grown.
+    /// Sends a request, and retries until it gets a definite response or the timeout expires. While the store is
+    /// building an index that the request needs, the timeout restarts whenever the index makes progress.
     pub async fn send(&self, request: &StoreRequest) -> Result<Answer, RequestError> {
         let mut deadline = Instant::now() + self.timeout;
         let mut indexed = None;
@@ -106,11 +107,13 @@ impl Store {
             let attempt = self.attempt(request, left.min(self.cluster.timeout), &mut doubt).await;
             let (why, mut wait) = match attempt {
                 Attempt::Answered(answer) => return Ok(Answer { doubt: doubt.is_some(), ..answer }),
-                // This attempt did nothing, and the store no longer knows about the earlier one.
+                // The request is too old for duplicate detection. This attempt did nothing, but an earlier attempt may
+                // have taken effect.
                 Attempt::Refused(problem) if problem.code == "expired" && (doubt.is_some() || request.is_repeated) => {
                     return Err(request.without_outcome(doubt, &problem.detail));
                 }
-                // A token that was removed meanwhile says nothing of an earlier attempt, and neither does a block.
+                // A refusal for a missing permission or a blocked request does not show whether an earlier attempt took
+                // effect: the token may have been removed, or the block added, in between.
                 Attempt::Refused(problem)
                     if matches!(&*problem.code, "token-needed" | "not-permitted" | "request-blocked")
                         && (doubt.is_some() || request.is_repeated) =>
@@ -121,7 +124,8 @@ impl Store {
                     return Err(RequestError::Refused { problem, doubt: doubt.is_some() || request.is_repeated });
                 }
                 Attempt::NotAFrontEnd(why) => return Err(request.without_outcome(doubt, &why)),
-                // Waiting does not help, but another front end may have other files.
+                // Give up once every front end has been tried. Waiting does not fix a refused certificate, but another
+                // front end may have different certificate files.
                 Attempt::CertificateRefused(why) if doubt.is_none() && attempts + 1 >= self.cluster.fronts.len() => {
                     return Err(request.without_outcome(doubt, &why));
                 }
@@ -146,7 +150,8 @@ impl Store {
             attempts += 1;
             self.next_front();
             if attempts % self.cluster.fronts.len() == 0 {
-                // All front ends have failed. The random pause keeps clients that failed together from returning together.
+                // All front ends have failed. The pause is random, so that clients that failed together do not retry
+                // together.
                 wait = wait.max(Duration::from_millis(rand::random_range(pause / 2..=pause)));
                 pause = (pause * 2).min(PAUSES_MS.1);
             } else {
@@ -159,7 +164,8 @@ impl Store {
         }
     }
 
-    /// Asks the current front end, and the next one too if that takes long. The one whose result this is becomes the current one.
+    /// Sends the request to the current front end, and also to the next one if the first is slow. The front end whose
+    /// result is returned becomes the current one.
     async fn attempt(&self, request: &StoreRequest, timeout: Duration, doubt: &mut Option<String>) -> Attempt {
         let fronts = &self.cluster.fronts;
         let at = self.at.load(Relaxed);
@@ -169,7 +175,7 @@ impl Store {
         let second = (fronts.len() > 1 && timeout > delay + TO_ANSWER).then(|| send(true, timeout - delay));
         let Hedged { attempt, is_second, other_is_open } = self.hedges.race(delay, send(false, timeout), second).await;
         if other_is_open && request.is_write() {
-            *doubt = Some(format!("{}: no response came", front(!is_second)));
+            *doubt = Some(format!("{}: no response arrived", front(!is_second)));
         }
         if is_second {
             self.at.store(at + 1, Relaxed);
@@ -177,7 +183,8 @@ impl Store {
         attempt
     }
 
-    /// The failure of a command whose request failed. `hint`: what to do if the outcome is unknown.
+    /// Converts a request's error into the command's failure. `hint` tells the user what to do if the outcome is
+    /// unknown.
     pub fn failed(&self, error: RequestError, hint: Option<&str>) -> Failure {
         match error {
             RequestError::Refused { problem, .. } => Failure::refused(advice::of(&problem)),

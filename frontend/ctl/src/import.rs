@@ -1,5 +1,5 @@
-//! The parts of an import: reading rows, checking the file, comparing it with the store, cutting batches, sending them,
-//! setting stock, and noting progress.
+//! The steps of an import: reading rows, validating the file, comparing it with the store, splitting it into batches,
+//! sending the batches, setting stock, and saving progress.
 
 pub mod batches;
 pub mod check;

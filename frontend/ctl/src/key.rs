@@ -8,7 +8,7 @@ use uuid::Uuid;
 #[derive(Debug, Clone)]
 pub struct Key {
     pub text: String,
-    /// Whether it was given with `--key`. Then an earlier run may have used it.
+    /// Whether the user gave the key with `--key`, in which case an earlier run may already have used it.
     pub is_given: bool,
 }
 
@@ -16,25 +16,26 @@ pub fn fresh() -> String {
     CommandId::new().to_string()
 }
 
-/// Checks a key that was given.
+/// Validates an idempotency key, or an id, from the command line.
 pub fn parse(text: &str) -> Result<String, String> {
     CommandId::from_key(text)
         .map(|_| text.to_owned())
         .map_err(|_| "a key is 1 to 255 visible ASCII characters".to_owned())
 }
 
-/// The id of an order with this key.
+/// Returns the id that an order or hold gets if it is sent with this idempotency key. An id is returned unchanged.
 pub fn order_id(key: &str) -> String {
     CommandId::from_key(key).map(|id| id.to_string()).unwrap_or_default()
 }
 
-/// The path of the order or hold with this id or key. It has the id, because proxies and URL parsers rewrite keys
-/// such as `a/b` or `..`.
+/// Returns the URL path of the order or hold with this id or key. The path always contains the id, because proxies and
+/// URL parsers rewrite keys such as `a/b` or `..`.
 pub fn path(collection: &str, key: &str) -> String {
     format!("{collection}/{}", order_id(key))
 }
 
-/// Whether a text looks like an id that was cut off or mistyped. As a key, it would name an unrelated order.
+/// Whether `text` looks like a truncated or mistyped id. Such a text would otherwise be taken for an idempotency key,
+/// and refer to an unrelated order.
 pub fn is_near_id(text: &str) -> bool {
     let digits = text.bytes().filter(u8::is_ascii_hexdigit).count();
     let hyphens = text.matches('-').count();
@@ -45,17 +46,18 @@ pub fn is_near_id(text: &str) -> bool {
     CommandId::parse(text.trim_matches('"')).is_none() && (is_cut_off || is_mistyped)
 }
 
-/// The key of part number `part` of an import. It is always the same for the same part.
+/// Returns the idempotency key for batch number `part` of the import with the id `whole`. The same inputs always give
+/// the same key.
 pub fn of_part(whole: Uuid, part: u64) -> String {
     Uuid::new_v5(&whole, &part.to_be_bytes()).to_string()
 }
 
-/// The command line that repeats this command.
+/// Joins `arguments` into a command line, quoted for a shell.
 pub fn command_line(arguments: impl IntoIterator<Item = String>) -> String {
     arguments.into_iter().map(|word| shell_word(&word)).collect::<Vec<_>>().join(" ")
 }
 
-/// The command line that repeats this command with `key`.
+/// Joins `arguments` into a command line, quoted for a shell, and appends `--key` unless the option is already there.
 pub fn again(arguments: impl IntoIterator<Item = String>, key: &str) -> String {
     let mut words: Vec<String> = arguments.into_iter().map(|word| shell_word(&word)).collect();
     if !words.iter().any(|word| word == "--key" || word.starts_with("--key=")) {

@@ -1,8 +1,8 @@
-//! Sets stock below level 6, where the store has no count: reads the item, then changes its stock by the difference, on
+//! Sets stock below feature level 6, where the store has no count command: reads the item, then adds the difference, on
 //! the condition that the item has not changed.
 //!
-//! This is only correct without holds, because buying a hold does not change the item. Making one does, so it is enough
-//! to look for holds after reading the item.
+//! This is only correct if the item has no holds, because buying a hold does not change the item. Creating a hold does
+//! change it, so it is enough to check for holds after reading the item.
 
 use http_api::json::{Item, ItemChange};
 use serde::{Deserialize, Serialize};
@@ -12,21 +12,21 @@ use crate::{
     stock,
 };
 
-/// The note for a `--reason` that cannot be sent.
-pub const REASON_IGNORED: &str = "--reason is ignored, because the store is below level 6";
+/// The note that is printed if the store is too old to accept `--reason`.
+pub const REASON_IGNORED: &str = "--reason is ignored, because the store is below level 6: see catalogctl upgrade";
 
-/// An item as it was read.
+/// An item as it was read, with the entity tag that makes a later stock change conditional.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReadItem {
     pub item: Item,
-    /// The revision of the read.
+    /// The store's revision when the item was read.
     pub revision: u64,
     held: u64,
     etag: String,
 }
 
-/// A change of stock. It takes effect once, however often it is sent: the store remembers the key, and after that the
-/// condition fails.
+/// A conditional change of an item's stock. It takes effect once, however often it is sent: the store first recognises
+/// the idempotency key, and once it has forgotten the key, the condition fails.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Change {
     pub item_number: u64,
@@ -39,23 +39,23 @@ pub struct Change {
     key: String,
 }
 
-/// The result of a change.
+/// The result of a conditional change of stock.
 #[derive(Debug, Clone, PartialEq)]
 pub enum ChangeResult {
-    /// The stock has the wanted quantity.
+    /// The item now has the wanted quantity.
     Done(Box<Item>),
     /// Somebody has bought or changed the item since it was read. Nothing was done, unless the store has forgotten the
     /// key of an earlier attempt.
     Conflict,
 }
 
-/// Reads an item, linearizable. `None` if it does not exist.
+/// Reads an item and its held units with linearizable reads. Returns `None` if the item does not exist.
 pub async fn read(store: &Store, item_number: u64) -> Result<Option<ReadItem>, RequestError> {
     let answer = match store.send(&StoreRequest::get(format!("/v1/items/{item_number}?read=linearizable"))).await {
         Err(RequestError::Refused { problem, .. }) if matches!(problem.status, 404 | 410) => return Ok(None),
         other => other?,
     };
-    let unexpected = || RequestError::Unavailable("the answer is not an item: check the address".to_owned());
+    let unexpected = || RequestError::Unavailable("the response is not an item: check the address".to_owned());
     let item = answer.json().map_err(|_| unexpected())?;
     let (revision, etag) = answer.revision.zip(answer.etag).ok_or_else(unexpected)?;
     let held = stock::read(store, item_number).await?.map_or(0, |stock| stock.held);
@@ -63,7 +63,7 @@ pub async fn read(store: &Store, item_number: u64) -> Result<Option<ReadItem>, R
 }
 
 impl ReadItem {
-    /// Checks that the stock can be set.
+    /// Fails if the item has held units, because its stock then cannot be set safely below feature level 6.
     pub fn check_no_holds(&self) -> Result<(), String> {
         if self.held == 0 {
             return Ok(());
@@ -75,19 +75,18 @@ impl ReadItem {
         ))
     }
 
-    /// The change that sets the stock to `quantity`. `None` if it has that quantity.
+    /// Returns the change that sets the item's stock to `quantity`, or `None` if the item already has that quantity.
     pub fn change_to(&self, quantity: u64, key: String) -> Option<Change> {
-        // Both are at most 2^53.
+        // The casts cannot overflow, because both quantities are at most 2^53.
         let add_quantity = quantity as i64 - self.item.quantity as i64;
-        let item_number = self.item.item_number;
-        let revision = self.revision;
+        let Self { item: Item { item_number, .. }, revision, .. } = *self;
         let if_match = self.etag.clone();
         (add_quantity != 0).then_some(Change { item_number, quantity, revision, add_quantity, if_match, key })
     }
 }
 
 impl Change {
-    /// Sends the change. `was_sent`: whether an earlier run may have sent it.
+    /// Sends the stock change. `was_sent` says whether an earlier run may have sent it.
     pub async fn send(&self, store: &Store, was_sent: bool) -> Result<ChangeResult, RequestError> {
         let change = ItemChange { add_quantity: Some(self.add_quantity.into()), ..ItemChange::default() };
         let body = serde_json::to_vec(&change).expect("a struct of numbers is always JSON");
@@ -97,7 +96,7 @@ impl Change {
             Ok(answer) => answer
                 .json()
                 .map(ChangeResult::Done)
-                .map_err(|_| RequestError::Unknown("the answer is not an item".to_owned())),
+                .map_err(|_| RequestError::Unknown("the response is not an item".to_owned())),
             Err(RequestError::Refused { problem, .. }) if problem.code == "changed-since" => Ok(ChangeResult::Conflict),
             Err(error) => Err(error),
         }

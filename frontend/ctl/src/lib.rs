@@ -1,6 +1,7 @@
-//! `catalogctl`, the command line of the store, for people and for scripts.
+//! `catalogctl`, the store's command-line client, for people and for scripts.
 //!
-//! It talks to front ends over HTTP. Snapshots and changes of the leader go to the replicas' peer ports.
+//! It sends HTTP requests to front ends. Operations such as snapshots and leadership transfers use the replicas' peer
+//! ports instead.
 
 pub mod access;
 pub mod advice;

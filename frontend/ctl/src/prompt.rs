@@ -1,4 +1,4 @@
-//! Questions to a person at a terminal. Scripts are never asked.
+//! Asks the user yes/no questions at a terminal. Scripts are never prompted.
 
 use std::{
     fmt::Display,
@@ -11,13 +11,14 @@ pub fn can_ask() -> bool {
     io::stdin().is_terminal() && io::stderr().is_terminal()
 }
 
-/// There is no default: any other answer ends the command.
+/// Asks a question that has no default. Any answer other than yes or no aborts the command.
 pub fn yes_or_no(question: impl Display) -> Result<bool, Failure> {
     note(format_args!("{question} [y/n]"));
     read_answer().ok_or_else(declined)
 }
 
-/// Ends the command unless the answer is yes. A script goes on.
+/// Asks for confirmation, and aborts the command unless the answer is yes. Without a terminal, it continues without
+/// asking.
 pub fn confirm(question: impl Display) -> Result<(), Failure> {
     if !can_ask() {
         return Ok(());

@@ -1,4 +1,4 @@
-//! Signals that end a long command.
+//! Handles the signals that interrupt a long-running command.
 
 use std::io;
 

@@ -1,19 +1,19 @@
 //! A parser for Server-Sent Events (HTML living standard, section 9.2.6).
 
-/// The longest line. The event of a batch with a thousand long titles is shorter.
+/// The longest accepted line, in bytes. It exceeds the event for a batch of a thousand items with long titles.
 const MAX_LINE: usize = 64 << 20;
 
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Event {
-    /// `id:`, if it has one.
+    /// The event's `id:` field, if present.
     pub id: Option<String>,
-    /// `event:`, or empty.
+    /// The event's `event:` field, or an empty text if it is absent.
     pub kind: String,
-    /// `data:`, with its lines joined.
+    /// The event's `data:` lines, joined with line breaks.
     pub data: String,
 }
 
-/// Turns bytes into events as they arrive.
+/// An incremental parser that turns received bytes into Server-Sent Events.
 #[derive(Debug, Default)]
 pub struct Parser {
     line: Vec<u8>,
@@ -22,7 +22,7 @@ pub struct Parser {
 }
 
 impl Parser {
-    /// Takes the next bytes, and returns the events that they complete.
+    /// Parses the next bytes of the stream, and returns the events that they complete.
     pub fn feed(&mut self, bytes: &[u8]) -> Result<Vec<Event>, &'static str> {
         let mut events = Vec::new();
         for part in bytes.split_inclusive(|byte| *byte == b'\n') {

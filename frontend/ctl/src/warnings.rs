@@ -1,4 +1,4 @@
-//! Prints what the store has presumed about a write or an order.
+//! Prints the store's warnings about a write or an order, such as assumptions that it made about an ambiguous request.
 
 use http_api::json::StockWarning;
 use serde::Deserialize;
@@ -6,7 +6,8 @@ use server_kit::text::shown;
 
 use crate::{advice::with_options, http::Answer, output::warn};
 
-/// The commands have their own words for these, because servers of earlier releases do not send them.
+/// The codes of warnings that are not printed here. `set-stock` and `cancel` print their own versions, because servers
+/// of earlier releases do not send these warnings.
 const TOLD_BY_COMMANDS: [&str; 2] = ["count-unclear", "cancellation-unclear"];
 
 #[derive(Deserialize)]
@@ -21,7 +22,8 @@ pub fn print(answer: &Answer) {
     }
 }
 
-/// A stored warning has its time, because every later response repeats it.
+/// Formats a warning for the user. A warning that is stored with an order is shown with its time, because every later
+/// response repeats it.
 pub fn sentence(StockWarning { code, detail, time, .. }: &StockWarning) -> String {
     match time {
         Some(time) => format!("{} ({code}, {time})", shown(detail)),

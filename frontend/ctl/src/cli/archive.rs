@@ -16,29 +16,33 @@ AWS_REGION and AWS_ENDPOINT_URL locate the bucket. If the environment has no cre
 
 See \"Continuous backup\", docs/operations/archive.md in the manual.";
 
-/// What `archive` does.
+/// The subcommands of `archive`.
 #[derive(Debug, Clone, Subcommand)]
 pub enum ArchiveAction {
     /// Run the archiver: upload new writes every second and a base every day, repair damage, and delete expired objects
     Run {
-        /// Only validate the layout, keys, certificates and the presence of credentials
+        /// Do not start the archiver: only check the layout, the keys, the certificates, and that bucket credentials
+        /// are set
         #[arg(long)]
         check_config: bool,
-        /// Stand by while another archiver with this option works, and take over when it fails
+        /// Run as one of several archivers: stand by while another archiver with this option is active, and take over
+        /// if it fails
         #[arg(long, env = "CATALOG_STORE_TAKE_TURNS")]
         take_turns: bool,
     },
     /// Show what can be recovered, any gaps, and how far the archive is behind. Fails if the newest state cannot be recovered
     Status {
-        /// The archive to show, without a layout or a cluster [default: that of the layout]
+        /// The URL of the archive, such as s3://bucket/shop. With a URL, no layout or running cluster is needed
+        /// [default: the layout's archive]
         url: Option<ArchiveUrl>,
     },
-    /// Check the stored objects. With --identity, also recover the newest state in a scratch folder, as a drill
+    /// Verify the checksums of the archived objects. With --identity, also run a drill: a trial recovery of the newest
+    /// state in a scratch folder
     Verify(Verify),
     /// Upload a base (a full copy of the store) now
     Base {
-        /// Start a new archive: in a folder that has lost this store's archive, or for a restored store, beside the archive of the
-        /// store that it replaces
+        /// Start a new archive. Use this if the folder has lost this store's archive, or to archive a restored store
+        /// beside the archive of the store that it replaces
         #[arg(long)]
         create: bool,
     },
@@ -47,21 +51,25 @@ pub enum ArchiveAction {
 /// The arguments of `archive verify`.
 #[derive(Debug, Clone, Args)]
 pub struct Verify {
-    /// The archive to verify, without a layout or a cluster [default: that of the layout]
+    /// The URL of the archive, such as s3://bucket/shop. With a URL, no layout or running cluster is needed [default:
+    /// the layout's archive]
     pub url: Option<ArchiveUrl>,
-    /// A file with a private key, as age-keygen writes it; can be repeated
+    /// A file with a private key that decrypts the archive, as written by age-keygen. Can be repeated
     #[arg(long, value_name = "KEY", env = "CATALOG_STORE_IDENTITY")]
     pub identity: Vec<PathBuf>,
-    /// Where to recover; it needs room for a replica's data and two backups [default: the system's temporary folder]
+    /// The folder for the trial recovery. It needs room for a replica's data and two backups [default: the system's
+    /// temporary folder]
     #[arg(long, value_name = "FOLDER")]
     pub scratch: Option<PathBuf>,
-    /// The id of a history, or its beginning [default: the store's, or the one that was archived last]
+    /// The history to verify (each restore starts a new one): its id from catalogctl archive status, or a prefix of the
+    /// id [default: the running store's history, or else the one archived last]
     #[arg(long, value_name = "ID")]
     pub history: Option<String>,
-    /// Also check the objects before the newest base
+    /// Also verify the objects that are older than the newest base (full copy of the store)
     #[arg(long)]
     pub all: bool,
-    /// How long to retry a request while the bucket is unavailable. After that the exit status is 3, and the drill does not count
+    /// How many seconds to retry a request while the bucket is unavailable. After that, the command exits with 3, and
+    /// no drill is recorded
     #[arg(long, value_name = "SECONDS", default_value_t = archive::RETRY_SECONDS)]
     pub retry_seconds: u64,
 }

@@ -19,32 +19,37 @@ See \"Backup and restore\", docs/operations/backup.md in the manual.";
 /// Arguments of `backup`.
 #[derive(Debug, Args)]
 pub struct Backup {
-    /// A file, or a folder, in which the backup is named after its time and revision. - streams the backup to standard output,
-    /// whose reader may pause for up to an hour
+    /// Where to write the backup. In a folder, the file is named after its time and revision. - streams the backup to
+    /// standard output, and the reading program may pause for up to an hour
     #[arg(value_name = "FOLDER|FILE|-", default_value = ".")]
     pub target: PathBuf,
-    /// The replica that makes the backup, such as catalog-3. By default a follower, or any other if that fails
+    /// The replica that makes the backup, such as catalog-3. By default a follower, and another replica if the follower
+    /// fails
     #[arg(long, value_name = "NODE")]
     pub from: Option<String>,
-    /// Keep this many of the newest backups and remove the others. Like all --keep options, it makes the target a folder
+    /// Keep the newest COUNT backups in the target folder, and delete older ones unless another --keep option keeps
+    /// them. With any --keep option, the target must be a folder
     #[arg(long, value_name = "COUNT", value_parser = value_parser!(u32).range(1..))]
     pub keep: Option<u32>,
-    /// Keep the last backup of each of the newest COUNT hours that have one. A backup stays if any --keep option keeps it
+    /// Keep the last backup of each hour, for the most recent COUNT hours that have a backup. Backups that no --keep
+    /// option keeps are deleted
     #[arg(long, value_name = "COUNT", value_parser = value_parser!(u32).range(1..))]
     pub keep_hourly: Option<u32>,
-    /// Keep the last backup of each of the newest COUNT days (UTC) that have one
+    /// Keep the last backup of each day (UTC), for the most recent COUNT days that have a backup. Backups that no
+    /// --keep option keeps are deleted
     #[arg(long, value_name = "COUNT", value_parser = value_parser!(u32).range(1..))]
     pub keep_daily: Option<u32>,
-    /// Only check this file, or - for standard input, and reconcile its books. It needs no cluster
+    /// Make no backup, but verify this backup file (- for standard input): check that it is complete, and that its
+    /// stock, orders and journal agree. Needs no running cluster
     #[arg(long, value_name = "FILE", conflicts_with_all = ["target", "from", "keep", "keep_hourly", "keep_daily"])]
     pub check: Option<PathBuf>,
 }
 
-/// What `upgrade` does.
+/// The optional argument of `upgrade`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum UpgradeAction {
-    /// Enable the new features
+    /// Enable the new version's features. Replicas cannot be rolled back afterwards
     Finish,
-    /// Do not finish automatically
+    /// Keep the upgrade from finishing automatically, so that replicas can still be rolled back
     Hold,
 }

@@ -1,6 +1,7 @@
-//! The words that give a line its id and its amount, those that name such a line in a return, and `refund`.
+//! Parses the order lines of `buy`, `hold` and `return`, with their ids and amounts, and declares the arguments of
+//! `refund`.
 //!
-//! Each is an argument of its own, because SKUs and ids may contain any character.
+//! Each part of a line, such as `id=TEXT`, is a separate argument, because SKUs and ids may contain any character.
 
 use std::str::FromStr;
 
@@ -18,15 +19,15 @@ use crate::{failure::Failure, key};
 /// One argument of `buy` or `hold`.
 #[derive(Debug, Clone)]
 pub enum SaleWord {
-    /// `4x2`, `sku:TEXT` or `x2`
+    /// An item, a quantity, or both: `4x2`, `sku:TEXT` or `x2`.
     Units(LineWord),
-    /// `id=TEXT`
+    /// `id=TEXT`: the user's own id for the order line.
     Id(String),
-    /// `total=1000` or `unit-cost=250`
+    /// `total=1000` or `unit-cost=250`: the amount to charge for the order line.
     Charge(Charge),
 }
 
-/// What a line costs in place of its list price.
+/// The amount, in minor units, that an order line is charged instead of the item's list price.
 #[derive(Debug, Clone, Copy)]
 pub enum Charge {
     Total(u64),
@@ -34,7 +35,7 @@ pub enum Charge {
 }
 
 impl SaleWord {
-    /// The item of the line that this word begins.
+    /// Returns the item if this argument names one, and so starts a new order line.
     pub(super) fn item(&self) -> Option<&ItemRef> {
         match self {
             Self::Units(word) => word.item.as_ref(),
@@ -46,7 +47,7 @@ impl SaleWord {
 impl FromStr for SaleWord {
     type Err = String;
     fn from_str(text: &str) -> Result<Self, String> {
-        match text.split_once('=').filter(|_| !text.starts_with("sku:")) {
+        match setting(text) {
             None => text.parse().map(Self::Units),
             Some(("id", id)) => line_id(id).map(Self::Id),
             Some(("total", total)) => amount(total).map(Charge::Total).map(Self::Charge),
@@ -65,7 +66,7 @@ pub struct SaleLine {
     pub charge: Option<Charge>,
 }
 
-/// Joins each item with the words that follow it.
+/// Groups the arguments of `buy` or `hold` into order lines. Each item starts a new line.
 pub fn sale_lines(words: &[SaleWord]) -> Result<Vec<SaleLine>, Failure> {
     words.chunk_by(|_, next| next.item().is_none()).map(sale_line).collect()
 }
@@ -90,11 +91,11 @@ fn sale_line(words: &[SaleWord]) -> Result<SaleLine, Failure> {
 /// One argument of `return`.
 #[derive(Debug, Clone)]
 pub enum ReturnWord {
-    /// `4x2`, `sku:TEXT` or `x2`
+    /// An item, a quantity, or both: `4x2`, `sku:TEXT` or `x2`.
     Units(LineWord),
-    /// `line:ID`
+    /// `line:ID`: names an order line by its id.
     Line(String),
-    /// `part=ITEM`
+    /// `part=ITEM`: names one part of the kit on the preceding order line.
     Part(ItemRef),
 }
 
@@ -119,7 +120,7 @@ impl FromStr for ReturnWord {
     }
 }
 
-/// What `return` takes back: units of an item, of a line, or of one part of a line.
+/// One line of a `return` command: a quantity of an item, of an order line, or of one part of an order line's kit.
 #[derive(Debug)]
 pub struct UnitsToReturn {
     pub line: Option<String>,
@@ -127,7 +128,7 @@ pub struct UnitsToReturn {
     pub quantity: u64,
 }
 
-/// Joins each item or line with the words that follow it.
+/// Groups the arguments of `return` into lines. Each item or `line:ID` starts a new line.
 pub fn units_to_return(words: &[ReturnWord]) -> Result<Vec<UnitsToReturn>, Failure> {
     words.chunk_by(|_, next| !next.begins_line()).map(return_line).collect()
 }
@@ -157,22 +158,21 @@ fn return_line(words: &[ReturnWord]) -> Result<UnitsToReturn, Failure> {
 /// Arguments of `refund`.
 #[derive(Debug, Args)]
 pub struct Refund {
-    /// Id of the order, or the key under which it was sent
+    /// The order: its id, or the idempotency key (--key) with which it was placed
     #[arg(value_parser = key::parse)]
     pub order: String,
-    /// The amount, in minor units: 250
+    /// The refunded amount, in minor units such as cents: 250 for 2.50
     #[arg(value_parser = value_parser!(u64).range(1..=MAX_NUMBER), required_unless_present = "price")]
     pub amount: Option<u64>,
-    /// The amount, in the order's currency: 2.50
+    /// The refunded amount as a decimal in the order's currency, such as 2.50. Use it instead of AMOUNT
     #[arg(long, conflicts_with = "amount")]
     pub price: Option<String>,
-    /// The line that the refund is for, as catalogctl orders ORDER shows it. By default, the whole order
+    /// The id of the order line that the refund is for, as shown by catalogctl orders ORDER. By default, the refund is
+    /// for the whole order
     #[arg(long, value_name = "ID", value_parser = line_id)]
     pub line: Option<String>,
-    /// The reason.
     #[command(flatten)]
     pub why: ReasonOption,
-    /// The key of this refund.
     #[command(flatten)]
     pub key: KeyOption,
 }
@@ -182,6 +182,11 @@ pub(super) fn set_once<T>(slot: &mut Option<T>, value: T, name: &str) -> Result<
         None => Ok(()),
         Some(_) => Err(Failure::usage(format_args!("a line has only one {name}: begin a new line for the next"))),
     }
+}
+
+/// Splits an argument such as `total=1000` into its name and value. A SKU may contain `=`, and is never split.
+pub(super) fn setting(text: &str) -> Option<(&str, &str)> {
+    if text.starts_with("sku:") { None } else { text.split_once('=') }
 }
 
 pub(super) fn line_id(text: &str) -> Result<String, String> {

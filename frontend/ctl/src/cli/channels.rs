@@ -1,4 +1,4 @@
-//! Arguments about the orders of other sales channels.
+//! Arguments of `channel`, which records and shows the orders of other sales channels.
 
 use std::path::PathBuf;
 
@@ -11,23 +11,24 @@ use super::{
     values::{buyer_text, channel_code, count, location_code},
 };
 
-/// What `channel` does.
+/// The subcommands of `channel`.
 #[derive(Debug, Subcommand)]
 pub enum ChannelAction {
-    /// Record the current state of an order. Units that are not in stock are recorded as owed. Safe to run again
+    /// Record a new or changed order from a sales channel. Units that are not in stock are recorded as owed (oversold).
+    /// Safe to run again
     #[command(long_about = help::REPORT)]
     Report(Report),
-    /// Show an order
+    /// Show an order by its sales channel and the channel's order number
     Show(ChannelOrder),
 }
 
-/// An order as its channel names it.
+/// The arguments that identify an order by its sales channel and the channel's order number.
 #[derive(Debug, Args)]
 pub struct ChannelOrder {
-    /// The code of the channel, such as etsy
+    /// The code of the sales channel, such as etsy
     #[arg(value_parser = channel_code)]
     pub channel: String,
-    /// The channel's number for the order
+    /// The order's number at the sales channel
     #[arg(value_parser = number)]
     pub number: String,
 }
@@ -35,37 +36,39 @@ pub struct ChannelOrder {
 /// Arguments of `channel report`.
 #[derive(Debug, Args)]
 pub struct Report {
-    /// Which order.
     #[command(flatten)]
     pub order: ChannelOrder,
-    /// All lines of the order: 4x2 or sku:TEXT x2. With 4x2@50, a unit was sold for 50. Words such as id=a may follow
+    /// All lines of the order, each an item and its quantity: 4x2 for two units of item 4, or sku:MUG x2. 4x2@50 says
+    /// that each unit was sold for 50 minor units. id=, total=, unit-cost=, location=, shipped= and returned= may
+    /// follow the item
     #[arg(required_unless_present = "file", value_name = "ITEM[xQUANTITY][@COST]")]
     pub lines: Vec<ReportWord>,
-    /// Any integer that rises with each change of the order. A report with a lower version than the stored one is ignored
+    /// The version of the order: any integer that increases with each change, such as a timestamp. A report with a
+    /// lower version than the stored one is ignored
     #[arg(long, value_name = "VERSION", value_parser = count(), required_unless_present = "file")]
     pub order_version: Option<u64>,
-    /// An amount off the whole order, in minor units
+    /// A discount on the whole order, in minor units: 500 for 5.00
     #[arg(long, value_name = "AMOUNT", value_parser = amount, conflicts_with = "file")]
     pub discount: Option<u64>,
-    /// All units of the order have been shipped, except on lines with shipped=
+    /// Record all units of the order as shipped, except on lines that have their own shipped=
     #[arg(long)]
     pub shipped: bool,
-    /// The order is cancelled, which frees its unshipped units
+    /// Record the order as cancelled, which puts its unshipped units back into stock
     #[arg(long)]
     pub cancelled: bool,
-    /// Your name for the customer
+    /// Your id for the customer, such as a customer number
     #[arg(long, value_name = "NAME", value_parser = buyer_text)]
     pub customer: Option<String>,
-    /// Take the units from this location. Repeat it for several, in order of preference
+    /// Take the units from the location with this code. Repeat the option for several locations, in order of preference
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     pub location: Vec<String>,
-    /// Read the order as the JSON of the HTTP interface, which also has titles, source ids and a currency. - reads
-    /// standard input
+    /// Read the order from a JSON file in the format of the HTTP API, which also supports titles, source ids and a
+    /// currency. - reads standard input
     #[arg(long, value_name = "FILE", conflicts_with_all = ["lines", "order_version", "shipped", "cancelled", "customer", "location"])]
     pub file: Option<PathBuf>,
 }
 
 fn number(text: &str) -> Result<String, String> {
-    // URL parsers resolve these two, however they are encoded.
-    if matches!(text, "." | "..") { Err("this cannot be part of an address".to_owned()) } else { buyer_text(text) }
+    // URL parsers treat `.` and `..` as relative path segments, even if they are percent-encoded.
+    if matches!(text, "." | "..") { Err("use an order number other than . and ..".into()) } else { buyer_text(text) }
 }

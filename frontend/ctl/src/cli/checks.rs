@@ -1,4 +1,4 @@
-//! The checks of a command line that clap cannot make, and that need no server.
+//! Validates a command line beyond what clap checks, without contacting a server.
 
 use catalog_model::{MAX_LINES, MAX_TITLE};
 
@@ -42,7 +42,8 @@ impl Cli {
             {
                 Err("--ready and --waiting list orders that are left to ship: leave out --fulfilment".to_owned())
             }
-            // The store's refusal would name an item that it has not added.
+            // Refuse a kit with stock here: the store's own error would name the number of an item that was never
+            // added.
             Command::Add(new) if new.quantity > Some(0) && new.profile.has_parts() => {
                 Err("a kit has no stock of its own: leave out --quantity, and add the units to its parts".to_owned())
             }

@@ -1,11 +1,12 @@
-//! The long help of commands whose arguments are declared in one line, and the closing texts that several commands share.
+//! The long help texts of commands, and the closing texts that several commands share.
 
-/// People look for the restore beside the backup, but it works on the folders of stopped servers, which catalogctl cannot reach.
+/// Help text that points to the programs that restore. Users look for a restore command next to `backup`, but a restore
+/// works on the folders of stopped servers, which catalogctl cannot reach.
 pub(super) const RESTORE: &str = "\
 catalogctl cannot restore. For a restore or disaster recovery, use these programs:
   cluster-config apply --restore FILE|URL   restores a production store from a backup or from the archive
   cluster-config restore FILE               restores a cluster on this machine; in a clone, make restore BACKUP=FILE
-  cluster-config rescue                     makes a store sell again that has halted, or has lost most of its disks
+  cluster-config rescue                     brings back a store that has halted, or has lost most of its disks
   catalog-raft --recover URL FILE           writes a backup from the archive, up to any time or revision
   catalog-raft --rescue FOLDER FILE         writes a backup from the disk of a stopped replica
 Read the steps first: \"When something is lost\", docs/operations/recovery.md in the manual.";
@@ -15,40 +16,40 @@ These commands change the files that the layout names. If the servers run on oth
 copy the files there. No restart is needed. See docs/security.md in the manual.";
 
 pub(super) const BUY: &str = "\
-Buy items: all of them, or nothing if one is out of stock.
+Place an order. If any item is out of stock, nothing is bought.
 
-Each item begins a line, and one item may stand on several lines. These words may follow it:
+Each item starts a new order line, and the same item may appear on several lines. These arguments may follow an item:
   total=1000      what all units of the line cost together, in minor units
-  unit-cost=250   what each of them costs
+  unit-cost=250   what one unit costs, in minor units
   id=TEXT         your own id for the line, which returns and refunds can name. By default its position, from 1
 
-A line without an amount has the item's list price. Amounts need the right price. A kit takes the stock of its parts.";
+A line without an amount is charged at the item's list price. Amounts need the permission price. Buying a kit reduces the stock of its parts.";
 
 pub(super) const REPORT: &str = "\
-Record the current state of an order. Units that are not in stock are recorded as owed. Safe to run again.
+Record a new or changed order from a sales channel. Units that are not in stock are recorded as owed (oversold). Safe to run again.
 
-Give all lines in every version. Each item begins a line, and these words may follow it:
+Give all lines of the order in every report. Each item starts a new line, and these arguments may follow it:
   id=TEXT         the channel's id for the line. With it, the line keeps its item when its SKU changes
   total=1000      what all units of the line cost together, in minor units
-  unit-cost=250   what each of them costs; the same as @250
-  location=CODE   where its units come from, in place of --location
-  shipped=2       all units that have left so far
-  returned=1      all units that are back on the shelf
+  unit-cost=250   what one unit costs; the same as @250
+  location=CODE   the location that supplies the line; overrides --location
+  shipped=2       how many units of the line have been shipped in total
+  returned=1      how many units of the line are back on the shelf in total
 
-A negative quantity, as in 4x-1, takes back units of another sale, and their amount.
+A negative quantity, as in 4x-1, records the return of units from another sale, with their amount.
 
 Shipped units stay out of stock even if a later version leaves out their line. To free them, give returned= if they \
 are back, or a lower shipped= if they never left.";
 
 pub(super) const REFUND: &str = "\
-Record money that was paid back without goods.
+Record a refund: money that was paid back although no goods were returned.
 
 The store moves no money: pay it back with your payment provider. If goods come back, use only catalogctl return, \
 which records their value. Returns and refunds together never exceed what was paid, and a refund cannot be undone. \
-Needs the rights buy and price.";
+Needs the permissions buy and price.";
 
 pub(super) const HOLD: &str = "\
-Reserve units while a customer pays: all of them, or nothing if one is out of stock.
+Reserve units while a customer pays. If any item is out of stock, nothing is reserved.
 
 Nobody else can buy the units, and their prices are fixed. When the customer has paid, buy them with catalogctl buy --hold and the id of \
 the hold, which becomes the id of the order. If the hold has expired by then, the purchase takes the units from stock again, and is \
@@ -58,7 +59,7 @@ With --wait, a customer who cannot have the units now gets a place in the item's
 place becomes a hold with the same id, which lasts for --claim-seconds. Buy the hold in that time, or lengthen it with catalogctl extend.";
 
 pub(super) const CANCEL: &str = "\
-Cancel an order, whether it was placed or not.
+Cancel an order. If it has not reached the store yet, it can never be placed.
 
 This also works if you do not know whether something was bought. If the order was placed, all that is left of it goes back into stock, shipped units too \
 unless you give --restock-shipped no. If the order was not placed, it never will be: a request that is still on its way is refused. A hold with this id ends.
@@ -81,4 +82,4 @@ To have the count refused in that case, give --if-on-hand.
 In a shop with shipments, count the shelf and give --on-shelf: units that are sold and not shipped are subtracted too. If you \
 left those out, give --without-committed. If sold or held units are missing, --accept-shortage records them as owed.
 
-Until the store is at level 6 (see catalogctl upgrade), items with holds are refused.";
+Below feature level 6 (see catalogctl upgrade), the count of an item with holds is refused.";

@@ -45,51 +45,57 @@ See docs/guides/import.md and docs/item-files.md in the manual.";
 /// Arguments of `import`.
 #[derive(Debug, Args)]
 pub struct Import {
-    /// The file: CSV, .xlsx, .xls, .ods or an XML product feed. - reads standard input, but then an interrupted import cannot continue
+    /// The file to import: CSV, .xlsx, .xls, .ods or an XML product feed. - reads standard input, but then an
+    /// interrupted import cannot be resumed
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
-    /// What to do with rows whose item exists. The default is refuse, and update for a file without titles
+    /// What to do with a row whose item already exists in the store. The default is refuse, or update if the file has
+    /// no title column
     #[arg(long, value_enum)]
     pub existing: Option<Existing>,
-    /// What to do with the stock of existing items. The default is keep, and set for a file without titles. set needs
-    /// --existing update
+    /// What to do with the stock of existing items. The default is keep, or set if the file has no title column. set
+    /// needs --existing update
     #[arg(long, value_enum)]
     pub stock: Option<Stock>,
-    /// How to read it.
     #[command(flatten)]
     pub reading: ReadingOptions,
-    /// Round quantities such as 9.4 down
+    /// Accept fractional quantities such as 9.4, and round them down
     #[arg(long, value_name = "HOW", value_parser = ["down"])]
     pub fractions: Option<String>,
-    /// Round prices that have more decimals than the currency
+    /// Accept prices with more decimals than the currency has, and round them to the nearest minor unit
     #[arg(long, value_name = "HOW", value_parser = ["nearest"])]
     pub round_prices: Option<String>,
-    /// Import rows whose status is neither a yes nor a no as not on sale
+    /// If a row's status cannot be read as yes or no, import the item as not on sale
     #[arg(long, value_name = "HOW", value_parser = ["hide"])]
     pub unknown_status: Option<String>,
-    /// Take the amount alone from prices such as "20.00 plus VAT". Nothing is added to it
+    /// Ignore words in price cells: "20.00 plus VAT" is read as 20.00, and no tax is added
     #[arg(long, value_name = "HOW", value_parser = ["ignore"])]
     pub price_words: Option<String>,
-    /// Take the number alone from quantities such as "> 10" or "12 pcs"
+    /// Ignore words and signs in quantity cells: "> 10" is read as 10, and "12 pcs" as 12
     #[arg(long, value_name = "HOW", value_parser = ["ignore"])]
     pub stock_words: Option<String>,
-    /// Import a row whose price or stock is no number without that value. Without a price, even an existing item is
-    /// taken off sale. Without stock, a new item has no units
+    /// If a row's price or stock is not a number, import the row without that value. An item without a price is taken
+    /// off sale, even if it already exists. A new item without stock gets 0 units
     #[arg(long, value_name = "HOW", value_parser = ["clear"])]
     pub bad_values: Option<String>,
-    /// What a price of 0 means. At a terminal you are asked; a script gets free, with a warning
+    /// Whether a price of 0 means that the item is free, or that its price is missing. Without this option, you are
+    /// asked at a terminal, and a script uses free, with a warning
     #[arg(long, value_name = "free|missing", value_parser = parse_zero_price)]
     pub zero_price: Option<ZeroPrice>,
-    /// The stock of a new item whose stock cell is empty. At a terminal you are asked; a script gets untracked, with a warning
+    /// What an empty stock cell means for a new item: zero units, or untracked (it never runs out). Without this
+    /// option, you are asked at a terminal, and a script uses untracked, with a warning
     #[arg(long, value_name = "zero|untracked", value_parser = parse_blank_stock)]
     pub blank_stock: Option<BlankStock>,
-    /// What to do with items that have changed since the export. At a terminal you are asked; a script overwrites, with a warning
+    /// Whether to keep or overwrite items that have changed in the store since the file was exported. Without this
+    /// option, you are asked at a terminal, and a script overwrites them, with a warning
     #[arg(long, value_name = "keep|overwrite", value_parser = parse_changed_items)]
     pub changed_items: Option<ChangedItems>,
-    /// With --stock add: the name of the delivery, such as the number of its note. By default, a name is derived from the rows
+    /// With --stock add: a name for the delivery, such as the number of its delivery note, so that it is not added
+    /// twice. By default, the name is derived from the rows
     #[arg(long, value_name = "NAME", value_parser = parse_delivery)]
     pub delivery: Option<String>,
-    /// With --stock add: whether the delivery has the units that were promised
+    /// With --stock add: yes if the delivery brings units that were announced with add-stock --promised, no if it is in
+    /// addition to those units
     #[arg(long, value_name = "yes|no", value_parser = parse_arrived)]
     pub arrived: Option<bool>,
     /// Skip the rows that have errors, and list them in FILE.skipped.csv
@@ -98,67 +104,71 @@ pub struct Import {
     /// Show what would be added and changed, and change nothing
     #[arg(long, conflicts_with = "dry_run")]
     pub preview: bool,
-    /// Options of `--stock set`.
     #[command(flatten)]
     pub count: CountOptions,
-    /// Only check the file, without asking the store
+    /// Only check the file for errors, without contacting the store
     #[arg(long)]
     pub dry_run: bool,
-    /// Forget an interrupted import of this file, and start with the first row
+    /// Discard the saved progress of an interrupted import of this file, and start again at the first row
     #[arg(long)]
     pub restart: bool,
-    /// The most parts to send at the same time. New items without numbers are sent in order
+    /// How many parts of the file (up to 1,000 rows each) to send concurrently, from 1 to 16. If new items have no item
+    /// numbers, the parts are sent one at a time
     #[arg(long, value_name = "COUNT", default_value_t = 4, value_parser = value_parser!(u8).range(1..=16))]
     pub in_flight: u8,
 }
 
-/// What the user says about an item file.
+/// The options that say how to read an item file: its columns, encoding, sheet and locations.
 #[derive(Debug, Args)]
 pub struct ReadingOptions {
-    /// Say what a column means: title=Bezeichnung, by position title=2, or title= for none. May be repeated
+    /// Map an item field to a column of the file: by heading (title=Bezeichnung), by position (title=2), or to no
+    /// column (title=). Can be repeated
     #[arg(long, value_name = "FIELD=COLUMN")]
     pub column: Vec<ColumnChoice>,
-    /// Read headers in other languages even if the file can be imported without them
+    /// Recognise column headings in languages other than English, even if the file could be imported without those
+    /// columns
     #[arg(long, value_name = "HOW", value_parser = ["translated"])]
     pub headers: Option<String>,
-    /// Read cells beyond the end of the header as columns without headings
+    /// Accept rows with more cells than the header, and read the extra cells as columns without headings
     #[arg(long, value_name = "HOW", value_parser = ["columns"])]
     pub extra_cells: Option<String>,
-    /// Take rows that repeat a title or a SKU, or have no SKU, as items of their own
+    /// Treat rows that repeat a title or a SKU, or that have no SKU, as separate items
     #[arg(long, value_name = "yes", value_parser = ["yes"])]
     pub separate_rows: Option<String>,
-    /// The encoding of a file that is not Unicode, such as windows-1252
+    /// The character encoding of a file that is not Unicode, such as windows-1252
     #[arg(long, value_name = "NAME", value_parser = parse_encoding)]
     pub encoding: Option<&'static Encoding>,
-    /// The decimal separator, if the file does not show it: point or comma
+    /// The decimal separator of the file's numbers, if it cannot be detected: point (12.50) or comma (12,50)
     #[arg(long, value_name = "SEPARATOR", value_parser = parse_decimal)]
     pub decimal: Option<Decimal>,
-    /// The location that was counted. If the file has several, the others are left out
+    /// The location that the file's stock figures are for. If the file has several locations, the others are ignored
     #[arg(long, value_name = "NAME")]
     pub location: Option<String>,
-    /// all: keep the stock of each location of the file, and add those that the store lacks. sum: add them up
+    /// For a file with stock at several locations. all: import each location's stock, and add the locations that the
+    /// store lacks. sum: import the total of all locations
     #[arg(long, value_name = "all|sum", value_parser = parse_all_locations, conflicts_with = "location")]
     pub locations: Option<AllLocations>,
-    /// The sheet of a workbook. The default is the first with known columns
+    /// The name of the worksheet to read in a workbook. By default, the first sheet with recognised columns
     #[arg(long, value_name = "NAME")]
     pub sheet: Option<String>,
-    /// The store's location that gets the stock, if the file has another name for it
+    /// The code of the store's location that receives the stock, if the file calls that location something else
     #[arg(long, value_name = "CODE")]
     pub into: Option<String>,
-    /// Whether the quantities include the units that are sold and not shipped
+    /// What the file's quantities mean: on-shelf includes units that are sold but not yet shipped, and
+    /// without-committed excludes them
     #[arg(long, value_name = "on-shelf|without-committed", value_parser = parse_count_kind)]
     pub count: Option<CountKind>,
 }
 
-/// What an import does with rows whose item exists.
+/// What an import does with a row whose item already exists in the store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Existing {
-    /// Refuse the part of the file that contains the row
+    /// Stop the import with an error, and refuse the whole part (up to 1,000 rows) that contains the row
     Refuse,
-    /// Leave the item as it is
+    /// Leave the existing item unchanged
     Keep,
-    /// Give the item the values of all columns that the file has. Its stock stays
+    /// Update the existing item from the file's columns. Its stock changes only with --stock
     Update,
 }
 
@@ -167,14 +177,15 @@ pub enum Existing {
 pub enum Stock {
     /// Leave the stock as it is, because orders may have changed it since the file was written
     Keep,
-    /// Set the units on hand to those of the row. The stock is set once, even if the import is interrupted and run again
+    /// Set the units on hand to the row's quantity. The stock is set only once, even if the import is interrupted and
+    /// run again
     Set,
-    /// Add the units of the row, as for a delivery. Prices and titles stay
+    /// Add the row's quantity to the stock, as for a delivery. Prices and titles are not changed
     Add,
 }
 
 impl ReadingOptions {
-    /// The same for the reader.
+    /// Converts these command-line options to the options of the item-file reader.
     pub fn options(&self) -> Options {
         Options {
             columns: self.column.clone(),
@@ -194,7 +205,7 @@ impl ReadingOptions {
 }
 
 impl Import {
-    /// What the user says about the file.
+    /// Returns the options of the item-file reader, including how to treat unclear or invalid cells.
     pub fn options(&self) -> Options {
         Options {
             rounds_down: self.fractions.is_some(),
@@ -213,7 +224,7 @@ impl Import {
         }
     }
 
-    /// The same, with what becomes of existing items.
+    /// Returns the user's choices for planning the import: how to read the file, and what to do with existing items.
     pub fn choices(&self) -> Choices {
         Choices {
             reading: self.options(),
@@ -224,7 +235,8 @@ impl Import {
         }
     }
 
-    /// What happens to existing items and their stock, with a file of this shape.
+    /// Returns what the import does with existing items and their stock. The defaults depend on the file's `shape`,
+    /// such as whether it has titles.
     pub fn modes(&self, shape: Shape) -> (Existing, Stock) {
         let (existing, sets_stock) =
             shape.modes(self.existing.map(Into::into), self.stock.map(|stock| stock == Stock::Set));
@@ -236,7 +248,7 @@ impl Import {
         (existing, if sets_stock { Stock::Set } else { Stock::Keep })
     }
 
-    /// Checks the combinations that clap cannot check.
+    /// Rejects the combinations of import options that clap cannot check.
     pub(super) fn check(&self) -> Result<(), &'static str> {
         let sets_stock = self.stock == Some(Stock::Set);
         let is_piped = self.file.as_os_str() == "-";

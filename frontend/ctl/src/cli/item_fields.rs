@@ -1,4 +1,4 @@
-//! An option for each text and switch of an item.
+//! Generates a command-line option for each text field and yes/no field in `ITEM_FIELDS`.
 
 use catalog_model::v2::ProfilePatch;
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, ValueEnum, value_parser};
@@ -6,7 +6,7 @@ use item_files::{Access, ITEM_FIELDS, ItemField};
 
 use super::values::identifier_or_empty;
 
-/// The changes that these options ask for.
+/// The changes to an item's text and yes/no fields, parsed from options such as `--sku` and `--on-sale`.
 #[derive(Debug)]
 pub(super) struct FieldOptions(pub ProfilePatch);
 
@@ -19,19 +19,20 @@ enum YesNo {
 }
 
 fn option(field: &ItemField) -> Arg {
-    // clap takes only names that live as long as the program.
+    // clap needs `'static` option names, so the string is leaked.
     let option = Arg::new(field.name).long(&*field.name.replace('_', "-").leak());
     match field.access {
-        Access::Text { .. } => {
-            option.help(format!("{}. '' removes it", field.help)).value_name("TEXT").value_parser(identifier_or_empty)
-        }
+        Access::Text { .. } => option
+            .help(format!("{}. Pass '' to clear", field.help))
+            .value_name("TEXT")
+            .value_parser(identifier_or_empty),
         Access::Switch { .. } => {
             option.help(field.help).value_name(&*field.name.to_uppercase().leak()).value_parser(value_parser!(YesNo))
         }
     }
 }
 
-/// The options that a kit cannot have.
+/// Returns the names of the options that conflict with `--parts`, because a kit's parts determine those fields.
 pub(super) fn following_parts() -> Vec<&'static str> {
     ITEM_FIELDS.iter().filter(|field| field.follows_parts).map(|field| field.name).collect()
 }

@@ -13,40 +13,38 @@ use super::{
     values::{count, identifier, location_code, title, topic},
 };
 
-/// The items that a command is about.
+/// The arguments of `change` and `withdraw` that select items, directly or from a file.
 #[derive(Debug, Args)]
 pub struct Selection {
-    /// Number of an item, or sku:TEXT. May be repeated
+    /// One or more items, each by its number, such as 7, or its SKU, such as sku:MUG
     #[arg(value_name = "ITEM", required_unless_present = "file")]
     pub items: Vec<ItemRef>,
-    /// The items of a file: one that import reads, or a list with a number or sku:TEXT on each line. - reads standard input
+    /// Select the items named in a file: any file that import reads, or a list with one item number or sku:TEXT per
+    /// line. - reads standard input
     #[arg(long, value_name = "FILE", conflicts_with = "items")]
     pub file: Option<PathBuf>,
-    /// List the items, and change nothing
+    /// List the selected items, and change nothing
     #[arg(long)]
     pub preview: bool,
-    /// How to read the file.
     #[command(flatten, next_help_heading = "How to read --file")]
     pub reading: ReadingOptions,
 }
 
 impl Selection {
-    /// The item, if the command is simply about one.
+    /// Returns the item if the command line names exactly one and does not have `--preview`.
     pub fn single(&self) -> Option<&ItemRef> {
-        self.items.first().filter(|_| self.items.len() == 1 && !self.preview)
+        (self.items.len() == 1 && !self.preview).then(|| &self.items[0])
     }
 }
 
 /// Arguments of `withdraw`.
 #[derive(Debug, Args)]
 pub struct Withdraw {
-    /// End the holds of the item too. Otherwise they can still be extended and bought
+    /// Also end the holds on the withdrawn items. By default, those holds can still be extended and bought
     #[arg(long)]
     pub end_holds: bool,
-    /// The key of this change.
     #[command(flatten)]
     pub key: KeyOption,
-    /// Which items.
     #[command(flatten)]
     pub selection: Selection,
 }
@@ -54,54 +52,54 @@ pub struct Withdraw {
 /// Arguments of `change`.
 #[derive(Debug, Args)]
 pub struct Change {
-    /// New title
+    /// New title, 1 to 1024 bytes
     #[arg(long, value_parser = title)]
     pub title: Option<String>,
-    /// New topic
+    /// New topic (category), 1 to 256 bytes
     #[arg(long, value_parser = topic)]
     pub topic: Option<String>,
-    /// New price of one unit, in minor units: 1250
+    /// New price of one unit, in minor units such as cents: 1250 for 12.50
     #[arg(long, value_parser = count())]
     pub cost: Option<u64>,
-    /// New price of one unit, in the shop's currency: 12.50
+    /// New price of one unit as a decimal in the shop's currency, such as 12.50
     #[arg(long, conflicts_with = "cost")]
     pub price: Option<String>,
-    /// The most units that one customer can have, or none
+    /// The most units that one customer can hold and buy, or none to remove the limit
     #[arg(long, visible_alias = "limit", value_name = "UNITS|none")]
     pub per_customer: Option<CustomerLimit>,
-    /// Identifiers, texts and switches.
     #[command(flatten)]
     pub profile: ProfileOptions,
-    /// The key of this change.
     #[command(flatten)]
     pub key: KeyOption,
-    /// Which items.
     #[command(flatten)]
     pub selection: Selection,
 }
 
-/// What `add` and `change` can say of an item besides its title, price and stock.
+/// The options of `add` and `change` for an item's fields other than its title, topic, price and stock.
 #[derive(Debug, Args)]
 pub struct ProfileOptions {
     #[command(flatten)]
     fields: FieldOptions,
-    /// An option of this variant, such as Size=M. Repeat it for each option, because options that you leave out are removed
+    /// A variant option of the item, such as Size=M. Repeat it for each of the item's options: any that you leave out
+    /// are removed
     #[arg(long = "option", value_name = "NAME=VALUE", value_parser = named_text)]
     options: Vec<(String, String)>,
-    /// A text of your own: vendor=Acme. Can be repeated. NAME= removes one, and those not named stay
+    /// A custom attribute of the item, such as vendor=Acme. Can be repeated. NAME= removes an attribute, and attributes
+    /// that you do not name are kept
     #[arg(long = "attribute", value_name = "NAME=VALUE", value_parser = named_text)]
     attributes: Vec<(String, String)>,
-    /// Sell nothing before this time, and then draw the order of those who wait: 18:00, 'tomorrow 9:30' or '2030-12-01 18:00'
-    /// in this machine's time zone, 2030-12-01T18:00Z, or +10m. none opens the sale now
+    /// Schedule the start of the item's sale. Until then nothing is sold, and customers who join the waiting list are
+    /// put in random order at the start. TIME is local (18:00, 'tomorrow 9:30', '2030-12-01 18:00'), has a zone
+    /// (2030-12-01T18:00Z), or is a delay (+10m). none opens the sale now
     #[arg(long, value_name = "TIME", value_parser = opens_at)]
     opens_at: Option<OpensAt>,
-    /// Make the item a kit, whose stock is what these parts allow: '6 x CAN; 1 x BOX' by SKU, or '6 x #12' by number.
-    /// '' makes a kit an ordinary item without units
+    /// Make the item a kit (bundle) of these parts: '6 x CAN; 1 x BOX' by SKU, or '6 x #12' by item number. The stock
+    /// of the parts determines how many kits are available. '' turns a kit into an ordinary item with 0 units
     #[arg(long, value_name = "PARTS", value_parser = parts, conflicts_with_all = following_parts())]
     parts: Option<Parts>,
 }
 
-/// The value of `--parts`. clap would take a bare `Vec` for an option that is repeated.
+/// The value of `--parts`. It is a newtype because clap would treat a bare `Vec` as a repeatable option.
 #[derive(Debug, Clone)]
 struct Parts(Vec<NewPart>);
 
@@ -114,7 +112,7 @@ impl ProfileOptions {
         self.parts.as_ref().is_some_and(|parts| !parts.0.is_empty())
     }
 
-    /// The changes that these options ask for.
+    /// Returns the changes to the item that these options describe.
     pub fn patch(&self) -> ProfilePatch {
         let text = |text: &String| (!text.is_empty()).then(|| Arc::<str>::from(text.as_str()));
         let options = self.options.iter().filter_map(|(name, value)| text(name).zip(text(value)));
@@ -136,40 +134,42 @@ enum OnSale {
     Any,
 }
 
-/// Filters of lists of items.
+/// The filter options of `list` and `search`.
 #[derive(Debug, Clone, Args)]
 pub struct ItemFilter {
-    /// Only the item with this SKU
+    /// List only the item with this SKU
     #[arg(long, value_name = "TEXT", value_parser = identifier)]
     sku: Option<String>,
-    /// Only items with this barcode
+    /// List only items with this barcode
     #[arg(long, value_name = "TEXT", value_parser = identifier)]
     barcode: Option<String>,
-    /// Only the variants of this product
+    /// List only the variants of the product with this handle, as set by add --product
     #[arg(long, value_name = "HANDLE", value_parser = identifier)]
     product: Option<String>,
-    /// List the items that are on sale, the others, or both
+    /// List the items that are on sale (yes), those that are not (no), or both (any)
     #[arg(long, default_value = "yes", default_value_ifs = [("owed", "true", "any"), ("promised", "true", "any")])]
     on_sale: OnSale,
-    /// Show the quantities at this location
+    /// Show each item's quantity at the location with this code
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     location: Option<String>,
-    /// Only tracked items with at most this many units available
+    /// List only items with at most this many units available. Items whose stock is not tracked are left out
     #[arg(long, value_name = "UNITS", value_parser = count())]
     max_quantity: Option<u64>,
-    /// Only items that have units available, or are not tracked
+    /// List only items that can be supplied: those with available units, and those whose stock is not tracked
     #[arg(long)]
     in_stock: bool,
-    /// Only items with units that are sold and not there, whether they are on sale or not
+    /// List only oversold items, which have more units sold or held than in stock. Includes items that are not on sale
     #[arg(long)]
     owed: bool,
-    /// Only items with promised units, whether they are on sale or not
+    /// List only items with promised units, which are sold as preorders before they arrive. Includes items that are not
+    /// on sale
     #[arg(long)]
     promised: bool,
 }
 
 impl ItemFilter {
-    /// The parameters of the request. Defaults are `None`, because older servers know none of them.
+    /// Returns the filters as query parameters. A filter with its default value is `None` and is not sent, because
+    /// older servers reject these parameters.
     pub fn query(&self) -> [(&'static str, Option<String>); 10] {
         let Self { sku, barcode, product, on_sale, location, max_quantity, in_stock, owed, promised } = self.clone();
         let on_sale = match on_sale {
@@ -192,7 +192,7 @@ impl ItemFilter {
     }
 }
 
-/// A currency, or `none`.
+/// The argument of `currency`: a currency, or `None` for the word `none`, which removes the shop's currency.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct NewCurrency(pub Option<Currency>);
 

@@ -1,7 +1,7 @@
-//! How the command line names items, and the lines of orders, holds and returns.
+//! Parses the arguments that name items, and the lines of orders, holds and returns.
 //!
-//! All that follows `sku:` is the SKU, and its quantity is a word of its own. Asking the store whether `sku:BOARD-4x2`
-//! means two of `BOARD-4` would sell the wrong item once `BOARD-4x2` is withdrawn.
+//! Everything after `sku:` is the SKU, so its quantity is a separate argument. Guessing from the store's contents
+//! whether `sku:BOARD-4x2` means two units of `BOARD-4` would sell the wrong item once `BOARD-4x2` is withdrawn.
 
 use std::{fmt, str::FromStr};
 
@@ -16,14 +16,14 @@ pub(super) const LONE_QUANTITY: &str =
 /// An item, by number or by SKU.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum ItemRef {
-    /// `7`
+    /// An item number, written as `7`.
     Number(u64),
-    /// `sku:TEXT`
+    /// A SKU, written as `sku:TEXT`.
     Sku(String),
 }
 
 impl ItemRef {
-    /// The fields `item_number` and `sku` of a request.
+    /// Returns the request fields `item_number` and `sku`, of which exactly one is set.
     pub fn fields(&self) -> (Option<Integer>, Option<String>) {
         match self {
             Self::Number(number) => (Some((*number).into()), None),
@@ -58,16 +58,17 @@ pub(super) fn number(text: &str, min: u64) -> Option<u64> {
     text.parse().ok().filter(|number| (min..=MAX_NUMBER).contains(number))
 }
 
-/// What follows the item in a line: `x2`, `:2`, `@50`, `x2@50`, or nothing.
+/// The quantity and price limit that follow the item in an order line: `x2`, `:2`, `@50`, `x2@50`, or nothing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Units {
     pub quantity: u64,
-    /// The most that a unit may cost.
+    /// The highest acceptable price of one unit, in minor units.
     pub max_unit_cost: Option<u64>,
 }
 
 impl Units {
-    /// Parses them. `None` if the text has another form.
+    /// Parses a suffix such as `x2`, `:2`, `@50` or `x2@50`. An empty text means one unit. Returns `None` for any other
+    /// form.
     pub fn parse(text: &str) -> Option<Self> {
         let (units, max_unit_cost) = match text.split_once('@') {
             Some((units, cost)) => (units, Some(number(cost, 0)?)),
@@ -78,10 +79,10 @@ impl Units {
     }
 }
 
-/// An argument that names an item, its units, or both.
+/// A command-line argument that names an item (`sku:MUG`), a quantity (`x2`), or both (`4x2`).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LineWord {
-    /// `None` if the units belong to the SKU before this word.
+    /// `None` if the argument is only a quantity, such as `x2`, which belongs to the SKU in the previous argument.
     pub(super) item: Option<ItemRef>,
     pub(super) units: Units,
 }
@@ -97,9 +98,9 @@ impl FromStr for LineWord {
     }
 }
 
-/// The item that a word begins with, and the rest.
+/// Splits an argument such as `4x2@50` into its item, if it starts with one, and the remaining text.
 pub(super) fn split_item(text: &str) -> Result<(Option<ItemRef>, &str), String> {
-    let end = text.find(['x', ':', '@']).filter(|_| !text.starts_with("sku:"));
+    let end = if text.starts_with("sku:") { None } else { text.find(['x', ':', '@']) };
     let (item, units) = text.split_at(end.unwrap_or(text.len()));
     let item = (end != Some(0)).then(|| item.parse()).transpose()?;
     Ok((item, units))
@@ -110,7 +111,7 @@ pub(super) fn returned_word(text: &str) -> Result<LineWord, String> {
     word.ok_or_else(|| "write an item and its quantity as in 4x2, or sku:TEXT x2".to_owned())
 }
 
-/// Joins each SKU with the units that follow it.
+/// Groups arguments into lines of an item and its quantity, joining each SKU with the quantity argument after it.
 pub fn lines_of(words: &[LineWord]) -> Result<Vec<(&ItemRef, Units)>, Failure> {
     let lines = words.chunk_by(|_, next| next.item.is_none()).map(|line| match line {
         [LineWord { item: Some(item), units }]

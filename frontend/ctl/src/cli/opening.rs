@@ -1,11 +1,11 @@
-//! Reads the time of `--opens-at` as people write it.
+//! Parses the value of `--opens-at`: a local time, a time with a zone, or a delay.
 
 use jiff::{Span, Timestamp, ZonedDateTime, civil};
 
 const FORMS: &str = "write a local time such as 18:00, 'tomorrow 9:30' or '2030-12-01 18:00', one with its zone such as \
                      2030-12-01T18:00Z or '2030-12-01T18:00[Europe/Berlin]', a delay such as +10m, or none";
 
-/// Milliseconds since the Unix epoch, or `None` to remove the opening time.
+/// The value of `--opens-at`, in milliseconds since the Unix epoch. `None` removes the opening time.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct OpensAt(pub(super) Option<u64>);
 
@@ -14,11 +14,11 @@ pub(super) fn opens_at(text: &str) -> Result<OpensAt, String> {
         return Ok(OpensAt(None));
     }
     let ms = parse(text.trim(), &ZonedDateTime::now())?.as_millisecond();
-    u64::try_from(ms).map(|ms| OpensAt(Some(ms))).map_err(|_| "it must be in 1970 or later".to_owned())
+    u64::try_from(ms).map(|ms| OpensAt(Some(ms))).map_err(|_| "give a time in 1970 or later".to_owned())
 }
 
 fn parse(text: &str, now: &ZonedDateTime) -> Result<Timestamp, String> {
-    // A retry with a key may come after an exact time, so the command checks whether that has passed.
+    // An exact time may be in the past when a command is retried with its key, so `check_opening` checks it later.
     if let Ok(exact) = text.parse::<Timestamp>() {
         return Ok(exact);
     }
@@ -28,9 +28,11 @@ fn parse(text: &str, now: &ZonedDateTime) -> Result<Timestamp, String> {
         text.parse::<ZonedDateTime>().map_err(|error| error.to_string())?
     } else {
         let local = now.time_zone().to_ambiguous_zoned_datetime(local_time(text, now.date()).ok_or(FORMS)?);
-        local.unambiguous().map_err(|_| "the clocks change then: add the offset, as in 2030-10-27T02:30+01:00")?
+        local
+            .unambiguous()
+            .map_err(|_| "the clocks change at that time: add an offset, as in 2030-10-27T02:30+01:00")?
     };
-    // An opening cannot be undone, so a slip must not cause one.
+    // Opening a sale cannot be undone, so a mistyped time in the past must not open it.
     if time < *now {
         return Err(format!("{} is in the past: give a later time, or use catalogctl open", time.strftime("%F %T %Z")));
     }

@@ -1,4 +1,4 @@
-//! The lines of `channel report`. Unlike those of a purchase, they may have no units, or take some back.
+//! Parses the order lines of `channel report`. Unlike in a purchase, a quantity may be zero, or negative for a return.
 
 use std::str::FromStr;
 
@@ -7,7 +7,7 @@ use http_api::json::ReportLine;
 
 use super::{
     ItemRef,
-    baskets::{amount, line_id, set_once},
+    baskets::{amount, line_id, set_once, setting},
     lines::{LONE_QUANTITY, number, split_item},
     values::location_code,
 };
@@ -16,7 +16,7 @@ use crate::failure::Failure;
 /// One argument of `channel report`.
 #[derive(Debug, Clone)]
 pub enum ReportWord {
-    /// `4x2@50`, `4x-1`, `sku:TEXT` or `x2`
+    /// An item, a quantity with an optional unit price, or both: `4x2@50`, `4x-1`, `sku:TEXT` or `x2`.
     Units {
         item: Option<ItemRef>,
         quantity: i64,
@@ -39,7 +39,7 @@ impl ReportWord {
 impl FromStr for ReportWord {
     type Err = String;
     fn from_str(text: &str) -> Result<Self, String> {
-        match text.split_once('=').filter(|_| !text.starts_with("sku:")) {
+        match setting(text) {
             None => units_word(text),
             Some(("id", id)) => line_id(id).map(Self::Id),
             Some(("total", total)) => {
@@ -72,10 +72,11 @@ fn signed(text: &str) -> Option<i64> {
 }
 
 fn units_so_far(text: &str) -> Result<u64, String> {
-    number(text, 0).ok_or_else(|| format!("write the number of all such units so far, from 0 to {MAX_NUMBER}"))
+    number(text, 0).ok_or_else(|| format!("write the line's total number of units so far, from 0 to {MAX_NUMBER}"))
 }
 
-/// Joins each item with the words that follow it. With `is_shipped`, a line without `shipped=` has left completely.
+/// Groups the arguments of `channel report` into order lines. Each item starts a new line. With `is_shipped`, a line
+/// without `shipped=` counts as fully shipped.
 pub fn report_lines(words: &[ReportWord], is_shipped: bool) -> Result<Vec<ReportLine>, Failure> {
     words.chunk_by(|_, next| next.item().is_none()).map(|line| report_line(line, is_shipped)).collect()
 }
@@ -87,7 +88,7 @@ fn report_line(words: &[ReportWord], is_shipped: bool) -> Result<ReportLine, Fai
     let mut units = None;
     for word in words {
         match word {
-            // Its quantity is a word of its own.
+            // The quantity of a SKU follows in a separate argument.
             ReportWord::Units { item: Some(ItemRef::Sku(_)), .. } => {}
             ReportWord::Units { .. } if units.is_some() => return Err(Failure::usage(LONE_QUANTITY)),
             ReportWord::Units { quantity, unit_cost, .. } => {
@@ -109,7 +110,8 @@ fn report_line(words: &[ReportWord], is_shipped: bool) -> Result<ReportLine, Fai
     }
     let quantity = units.unwrap_or(1);
     line.quantity = quantity.into();
-    // A `shipped` of 0 would put units back on sale that an earlier version has shipped.
+    // Send `shipped` only with `--shipped`: a value of 0 would restock units that an earlier report recorded as
+    // shipped.
     if is_shipped && quantity > 0 {
         line.shipped.get_or_insert(quantity.into());
     }

@@ -18,52 +18,55 @@ use crate::{failure::Failure, output::note};
 /// Arguments of `orders`.
 #[derive(Debug, Args)]
 pub struct Orders {
-    /// Id of the order to show, or the key under which it was sent
+    /// The order to show: its id, or the idempotency key (--key) with which it was placed. Without it, orders are
+    /// listed
     #[arg(conflicts_with_all = ["limit", "after", "newest", "customer", "reference", "shipment_reference", "item", "state", "fulfilment", "location", "channel", "unmatched", "from", "to", "zone"])]
     pub id: Option<String>,
-    /// List at most this many orders
+    /// List at most this many orders. By default, all are listed
     #[arg(long, value_name = "COUNT", value_parser = value_parser!(u64).range(1..))]
     pub limit: Option<u64>,
-    /// List only orders after this position, as in the `next` of a page
+    /// Continue a list after this cursor, which is the field `next` of a response to GET /v1/orders
     #[arg(long, value_name = "REVISION.PLACE")]
     pub after: Option<String>,
     /// List the newest orders first
     #[arg(long)]
     pub newest: bool,
-    /// Only orders of this customer. Case matters
+    /// List only the orders of this customer. The id is case-sensitive
     #[arg(long, value_name = "ID", value_parser = buyer_text)]
     pub customer: Option<String>,
-    /// Only orders with this reference. Case matters
+    /// List only orders with this reference (your own order number). The text is case-sensitive
     #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
     pub reference: Option<String>,
-    /// Only orders with a shipment that has this reference, such as a tracking number
+    /// List only orders that have a shipment with this reference, such as a tracking number
     #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
     pub shipment_reference: Option<String>,
-    /// Only orders with this item or kit: its number, or sku:TEXT
+    /// List only orders that contain this item or kit: its number, such as 7, or its SKU, such as sku:MUG
     #[arg(long)]
     pub item: Option<ItemRef>,
-    /// Only orders in this state
+    /// List only orders in this state
     #[arg(long, value_parser = ["placed", "partly-returned", "returned", "cancelled"])]
     pub state: Option<String>,
-    /// Only orders that are shipped this far. unshipped lists all orders with something left to ship
+    /// List only orders with this shipping status. unshipped includes partly shipped orders
     #[arg(long, value_parser = ["unshipped", "partly-shipped", "shipped"])]
     pub fulfilment: Option<String>,
-    /// Only unshipped orders whose units are all on the shelf. With --location, only the units there count
+    /// List only unshipped orders that can be packed now, because all their units are on the shelf. With --location,
+    /// only the units at that location are considered
     #[arg(long, conflicts_with_all = ["id", "waiting"])]
     pub ready: bool,
-    /// Only unshipped orders that wait for units. The oldest orders get what is on the shelf
+    /// List only unshipped orders that cannot be packed yet, because some units are not on the shelf. Units on the
+    /// shelf are assigned to the oldest orders first
     #[arg(long, conflicts_with = "id")]
     pub waiting: bool,
-    /// Only orders with units from this location
+    /// List only orders that take units from the location with this code
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     pub location: Option<String>,
-    /// Only orders of this sales channel
+    /// List only the orders of this sales channel, such as etsy
     #[arg(long, value_name = "CODE", value_parser = channel_code)]
     pub channel: Option<String>,
-    /// Only orders of other channels with a line that names an unknown item, and would change its stock
+    /// List only reported channel orders with an unmatched line: a line that should change stock, but names an item
+    /// that the store does not have
     #[arg(long)]
     pub unmatched: bool,
-    /// When they were placed.
     #[command(flatten)]
     pub period: PeriodOptions,
 }
@@ -71,31 +74,32 @@ pub struct Orders {
 /// Arguments of `journal`.
 #[derive(Debug, Args)]
 pub struct Journal {
-    /// Keep printing new entries. Switches to another front end by itself
+    /// Keep running, and print new entries as they are written. If a front end fails, another one is used automatically
     #[arg(short, long, conflicts_with = "newest")]
     pub follow: bool,
-    /// Only this item: its number, or sku:TEXT. The sales of a kit stand under its parts
+    /// List only the entries of this item: its number, such as 7, or its SKU, such as sku:MUG. The sales of a kit are
+    /// listed under its parts
     #[arg(long)]
     pub item: Option<ItemRef>,
-    /// Only these kinds, separated by commas
+    /// List only entries of these kinds, separated by commas
     #[arg(long, value_delimiter = ',', value_parser = PossibleValuesParser::new(kind_names()))]
     pub kind: Vec<String>,
-    /// Only what concerns this location
+    /// List only the entries of the location with this code
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     pub location: Option<String>,
-    /// Only what concerns the orders of this sales channel
+    /// List only the entries for orders of this sales channel, such as etsy
     #[arg(long, value_name = "CODE", value_parser = channel_code)]
     pub channel: Option<String>,
-    /// Continue after the entry with this cursor. now is the newest entry
+    /// Start after the entry with this cursor, from the column CURSOR of an earlier list. now skips all existing
+    /// entries
     #[arg(long, value_name = "CURSOR|now", value_parser = cursor)]
     pub after: Option<String>,
-    /// Stop after this many entries
+    /// Stop after this many entries. By default, all are listed
     #[arg(long, value_name = "COUNT", value_parser = value_parser!(u64).range(1..))]
     pub limit: Option<u64>,
     /// List the newest entries first
     #[arg(long)]
     pub newest: bool,
-    /// When they were made.
     #[command(flatten)]
     pub period: PeriodOptions,
 }
@@ -103,48 +107,51 @@ pub struct Journal {
 /// Arguments of `sales`.
 #[derive(Debug, Args)]
 pub struct Sales {
-    /// One row for each day, or for each item with the best sellers first
+    /// How to group the report: one row per day, or one row per item with the best sellers first
     #[arg(long, default_value = "day", value_parser = ["day", "item"])]
     pub by: String,
-    /// Count the units and amounts of kits under their parts, or under the whole kits
+    /// How to count the sales of kits (bundles): under the items that they consist of (parts), or under the kits
+    /// themselves (whole)
     #[arg(long, default_value = "parts", value_parser = ["parts", "whole"])]
     pub kits: String,
     /// With --by item: list at most this many items
     #[arg(long, value_name = "COUNT", value_parser = value_parser!(u64).range(1..))]
     pub limit: Option<u64>,
-    /// Only the sales in this currency. If none is given, each currency with sales gets a report
+    /// Report only the sales in this currency, such as EUR. By default, there is one report for each currency with
+    /// sales
     #[arg(long, value_name = "CODE")]
     pub currency: Option<Currency>,
-    /// Only the sales of this channel
+    /// Report only the sales of this sales channel, such as etsy
     #[arg(long, value_name = "CODE", value_parser = channel_code)]
     pub channel: Option<String>,
-    /// The period.
     #[command(flatten)]
     pub period: PeriodOptions,
 }
 
-/// A period of days or times.
+/// The options `--from`, `--to` and `--zone`, which limit a list or report to a period.
 #[derive(Debug, Args)]
 pub struct PeriodOptions {
-    /// The first day: 2026-12-01, today or yesterday. Or a time: 2026-12-01T09:00:00+01:00
+    /// Start of the period, inclusive: a day (2026-12-01, today, yesterday) or a time (2026-12-01T09:00:00+01:00)
     #[arg(long, value_name = "DAY|TIME")]
     pub from: Option<String>,
-    /// The last day, which is included. Or a time, which is not
+    /// End of the period: a day, which is included (2026-12-31, today, yesterday), or a time, which is excluded
+    /// (2026-12-31T18:00:00+01:00)
     #[arg(long, value_name = "DAY|TIME")]
     pub to: Option<String>,
-    /// The time zone of days, such as Europe/Berlin. This machine's if none is given
+    /// The time zone in which days begin and end, such as Europe/Berlin. By default, this machine's time zone
     #[arg(long, value_name = "NAME")]
     pub zone: Option<String>,
 }
 
 impl PeriodOptions {
-    /// The time zone of days.
+    /// Returns the time zone of `--zone`, or else this machine's.
     pub fn time_zone(&self) -> Result<TimeZone, Failure> {
         let zone = self.zone.as_deref().map_or_else(|| Ok(TimeZone::system()), parse_zone);
         zone.map_err(|problem| Failure::usage(format_args!("--{}", problem.detail)))
     }
 
-    /// As [`PeriodOptions::query`], for a list that needs no period. Older servers know none of the parameters.
+    /// Returns the query parameters `from`, `to` and `zone`, or nothing if no period was given, because older servers
+    /// reject these parameters.
     pub fn filters(&self) -> Result<Vec<(&'static str, Option<String>)>, Failure> {
         if self.from.is_none() && self.to.is_none() {
             return Ok(Vec::new());
@@ -156,7 +163,7 @@ impl PeriodOptions {
         Ok(period.into())
     }
 
-    /// The query parameters `from`, `to` and `zone`.
+    /// Validates the period, and returns it as the query parameters `from`, `to` and `zone`.
     pub fn query(&self) -> Result<[(&'static str, Option<String>); 3], Failure> {
         let name = self.zone.clone().unwrap_or_else(local_zone);
         let zone = parse_zone(&name).map_err(|problem| Failure::usage(format_args!("--{}", problem.detail)))?;

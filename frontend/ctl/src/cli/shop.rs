@@ -11,25 +11,27 @@ use super::{
 /// Arguments of `shop`.
 #[derive(Debug, Args)]
 pub struct Shop {
-    /// The name that the shop's page shows. '' removes the name
+    /// The shop's name, as shown on its web page. '' removes the name
     #[arg(long, value_name = "TEXT", value_parser = identifier_or_empty)]
     pub name: Option<String>,
-    /// Keep sold units on the shelf until catalogctl ship records that they have left
+    /// Whether to track shipments. With yes, sold units count as on the shelf until catalogctl ship records their
+    /// shipment
     #[arg(long, value_name = "yes|no", value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
     pub shipments: Option<bool>,
-    /// Refuse requests that leave open where sold units are, or which price a returned unit had, instead of warning
+    /// Whether to refuse ambiguous stock requests, such as a count that does not say if it includes unshipped units, or
+    /// a return of an item sold at several prices. With no, the store makes an assumption and warns
     #[arg(long, value_name = "yes|no", value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
     pub strict_stock: Option<bool>,
-    /// The web page marks an item as low on stock at this many available units
+    /// The web page marks an item as low on stock when it has at most this many units available. 5 by default
     #[arg(long, value_name = "UNITS", value_parser = count())]
     pub low_stock: Option<u64>,
-    /// Erase the personal data of older orders, now and then daily. It first shows how many those are, and asks
+    /// Erase the personal data of orders that are older than DAYS days: immediately, and again every day. The command
+    /// first shows how many orders are affected, and asks for confirmation. none turns automatic erasure off
     #[arg(long, value_name = "DAYS|none", value_parser = retention_days)]
     pub erase_after_days: Option<RetentionDays>,
-    /// Set --erase-after-days without asking, as a script must
+    /// Confirm --erase-after-days without being asked. Required in scripts
     #[arg(long, requires = "erase_after_days")]
     pub yes: bool,
-    /// The key of this change.
     #[command(flatten)]
     pub key: KeyOption,
 }
@@ -37,12 +39,12 @@ pub struct Shop {
 /// Arguments of `retention`.
 #[derive(Debug, Args)]
 pub struct Retention {
-    /// Count what shop --erase-after-days DAYS would erase. This changes nothing
+    /// Count the orders whose personal data catalogctl shop --erase-after-days DAYS would erase. Nothing is changed
     #[arg(long, value_name = "DAYS", value_parser = value_parser!(u32).range(1..=i64::from(MAX_ERASE_AFTER_DAYS)))]
     pub preview: Option<u32>,
 }
 
-/// `None` turns erasure by age off.
+/// The value of `--erase-after-days`. `None` turns the automatic erasure of old orders off.
 #[derive(Debug, Clone, Copy)]
 pub struct RetentionDays(pub Option<u32>);
 

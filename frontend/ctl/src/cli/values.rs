@@ -11,14 +11,14 @@ use crate::key;
 /// The idempotency key of a write.
 #[derive(Debug, Clone, Args)]
 pub struct KeyOption {
-    /// Idempotency key, 1 to 255 visible ASCII characters. A write takes effect once for each key. If none is given, a
-    /// new key is made
+    /// Idempotency key, 1 to 255 visible ASCII characters. If you repeat the command with the same key, it takes effect
+    /// only once. By default, a new key is generated
     #[arg(long, value_parser = key::parse)]
     key: Option<String>,
 }
 
 impl KeyOption {
-    /// The given key, or a new one.
+    /// Returns the key of `--key`, or generates a new key on each call if the option is absent.
     pub fn get(&self) -> key::Key {
         key::Key { text: self.key.clone().unwrap_or_else(key::fresh), is_given: self.key.is_some() }
     }
@@ -44,16 +44,13 @@ pub(super) fn buyer_text(text: &str) -> Result<String, String> {
     if (1..=MAX_BUYER_TEXT).contains(&text.chars().count()) {
         Ok(text.to_owned())
     } else {
-        Err(format!("it must be 1 to {MAX_BUYER_TEXT} characters long"))
+        Err(format!("the text must be 1 to {MAX_BUYER_TEXT} characters long"))
     }
 }
 
 pub(super) fn check_length(text: &str, most: usize) -> Result<String, String> {
-    if (1..=most).contains(&text.len()) {
-        Ok(text.to_owned())
-    } else {
-        Err(format!("it must be 1 to {most} bytes long"))
-    }
+    let fits = (1..=most).contains(&text.len());
+    if fits { Ok(text.to_owned()) } else { Err(format!("the text must be 1 to {most} bytes long")) }
 }
 
 pub(super) fn location_code(text: &str) -> Result<String, String> {
@@ -72,22 +69,23 @@ pub(super) fn identifier_or_empty(text: &str) -> Result<String, String> {
     if text.is_empty() { Ok(String::new()) } else { identifier(text) }
 }
 
-/// Options of a stock count.
+/// The options of a stock count, shared by `set-stock` and `import --stock set`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Args, Serialize, Deserialize)]
 pub struct CountOptions {
-    /// If more units are held than counted, end the newest holds until the rest fit
+    /// If customers hold more units than you counted, end the newest holds until enough units remain for the others
     #[arg(long)]
     pub end_holds: bool,
-    /// If fewer units are counted than are sold or held, record the missing ones as owed
+    /// If you counted fewer units than are sold or held, accept the count, and record the missing units as owed
+    /// (oversold)
     #[arg(long)]
     #[serde(default)]
     pub accept_shortage: bool,
-    /// Why the stock is set, such as "annual inventory"
+    /// The reason for the count, such as "annual inventory", which is shown in the journal
     #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
     pub reason: Option<String>,
 }
 
-/// The most units for one customer.
+/// A command-line value for the most units that one customer can have. `None`, written `none`, means no limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CustomerLimit(pub Option<u64>);
 
@@ -97,17 +95,16 @@ impl FromStr for CustomerLimit {
         if text == "none" {
             return Ok(Self(None));
         }
-        let units = text.parse().ok().filter(|units| (1..=MAX_NUMBER).contains(units));
-        units
-            .map(|units| Self(Some(units)))
-            .ok_or_else(|| "write a number from 1 on, or none to end the limit".to_owned())
+        let units = super::lines::number(text, 1).ok_or("write a number of at least 1, or none to remove the limit")?;
+        Ok(Self(Some(units)))
     }
 }
 
 /// The option `--reason`.
 #[derive(Debug, Args)]
 pub struct ReasonOption {
-    /// The reason, which the journal shows. It is kept for ever, so leave personal data out
+    /// The reason for the change, which is shown in the journal. It is stored permanently, so do not include personal
+    /// data
     #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
     pub reason: Option<String>,
 }

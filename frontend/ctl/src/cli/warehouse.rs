@@ -14,21 +14,20 @@ fn sells(text: &str) -> Result<Sells, &'static str> {
     Sells::ALL.into_iter().find(|sells| sells.name() == text).ok_or("write always, when-named or never")
 }
 
-/// What `location` does.
+/// The subcommands of `location`.
 #[derive(Debug, Subcommand)]
 pub enum LocationAction {
-    /// List the locations, in the order in which they are used for sales
+    /// List the locations, in the order in which orders take units from them
     List,
-    /// Add a location. If it exists, this warns, and changes its settings
+    /// Add a location. If the code already exists, the command warns, and changes that location's settings
     Add(LocationSettings),
-    /// Change the settings of a location. If it does not exist, this warns, and adds it
+    /// Change the settings of a location. If the code does not exist, the command warns, and adds the location
     Set(LocationSettings),
-    /// Remove an empty location, permanently
+    /// Remove a location that has no units, permanently
     Remove {
-        /// The code of the location
+        /// The code of the location to remove, such as berlin
         #[arg(value_parser = location_code)]
         code: String,
-        /// The key of this change.
         #[command(flatten)]
         key: KeyOption,
     },
@@ -39,34 +38,36 @@ pub struct LocationSettings {
     /// The code of the location, such as berlin. A code is never changed or reused
     #[arg(value_parser = location_code)]
     pub code: String,
-    /// The name that people see
+    /// The display name of the location, such as "Berlin shop"
     #[arg(long, value_name = "TEXT", value_parser = identifier)]
     pub name: Option<String>,
-    /// Orders take units from the location with the lowest number first. main starts with 1, and a new location with 2
+    /// The location's rank, from 0 to 1000000: orders take units from the location with the lowest number first. The
+    /// default is 1 for main, and 2 for other locations
     #[arg(long, value_parser = value_parser!(u64).range(0..=1_000_000))]
     pub priority: Option<u64>,
-    /// Which orders get units from here. always: all. when-named: those that name it with --location, as at a till. never: none,
-    /// as for goods in transit
+    /// Which orders can take units from this location. always (the default for a new location): every order.
+    /// when-named: only orders that name it with --location, as at a till. never: no order, as for goods in transit
     #[arg(long, value_name = "always|when-named|never", value_parser = sells)]
     pub sells: Option<Sells>,
-    /// The key of this change.
     #[command(flatten)]
     pub key: KeyOption,
 }
 
-/// Where the units of an order or a hold may come from.
+/// The options that say which locations may supply an order or a hold.
 #[derive(Debug, Args)]
 pub struct SourceOptions {
-    /// Take the units from this location. Repeat it for several, in order of preference. The default is all with --sells always
+    /// Take the units from the location with this code. Repeat the option for several locations, in order of
+    /// preference. By default, all locations that are set to --sells always are used
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     location: Vec<String>,
-    /// Take all lines from one location, or nothing
+    /// Take all units from a single location. If no location has them all, the request is refused
     #[arg(long)]
     no_split: bool,
 }
 
 impl SourceOptions {
-    /// The fields `locations` and `split`. Defaults are left out, because older servers know neither.
+    /// Returns the request fields `locations` and `split`. Defaults are `None` and are not sent, because older servers
+    /// reject both fields.
     pub fn fields(&self) -> (Option<Vec<String>>, Option<bool>) {
         ((!self.location.is_empty()).then(|| self.location.clone()), self.no_split.then_some(false))
     }
@@ -75,27 +76,29 @@ impl SourceOptions {
 /// Arguments of `add-stock`.
 #[derive(Debug, Args)]
 pub struct AddStock {
-    /// Number of the item, or sku:TEXT
+    /// The item: its number, such as 7, or its SKU, such as sku:MUG
     pub item: ItemRef,
     /// How many units to add. A negative number removes units
     #[arg(allow_negative_numbers = true, value_parser = value_parser!(i64).range(-(MAX_NUMBER as i64)..=MAX_NUMBER as i64))]
     pub delta: i64,
-    /// The location. By default, units are added to main, and removed from where an order would take them
+    /// The code of the location whose stock changes. By default, units are added to main, and removed from the
+    /// locations that an order would use
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     pub location: Option<String>,
-    /// The units will arrive later, and can be sold now. A negative number takes unsold ones back
+    /// Record the units as promised: they arrive later, and can be sold now as preorders. With a negative DELTA, remove
+    /// promised units that are not sold yet
     #[arg(long)]
     pub promised: bool,
-    /// Whether the units are promised ones that have arrived. At a terminal you are asked
+    /// yes if the added units are the arrival of promised (preorder) units, no if they are additional. Without this
+    /// option, you are asked at a terminal if the item has promised units
     #[arg(long, value_name = "yes|no", conflicts_with = "promised", value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
     pub arrived: Option<bool>,
-    /// Also take back promised units that are already sold or held, and record them as owed
+    /// With --promised and a negative DELTA: also remove promised units that are already sold or held, and record them
+    /// as owed (oversold)
     #[arg(long, requires = "promised")]
     pub accept_shortage: bool,
-    /// The reason.
     #[command(flatten)]
     pub why: ReasonOption,
-    /// The key of this change.
     #[command(flatten)]
     pub key: KeyOption,
 }
@@ -103,90 +106,91 @@ pub struct AddStock {
 /// Arguments of `ship`.
 #[derive(Debug, Args)]
 pub struct Ship {
-    /// Id of the order, or the key under which it was sent
+    /// The order: its id, or the idempotency key (--key) with which it was placed
     #[arg(value_parser = key::parse)]
     pub order: String,
-    /// An item, and how many units: 4x2, 4:2 or sku:TEXT x2. All that is left to ship if no item is given. A kit
-    /// stands for its parts
+    /// An item and the quantity to ship: 4x2 or 4:2 for two units of item 4, or sku:MUG x2. Naming a kit ships its
+    /// parts. Without any item, all unshipped units of the order are shipped
     #[arg(value_name = "ITEM[xQUANTITY]", value_parser = returned_word)]
     pub lines: Vec<LineWord>,
-    /// The location that ships the units. Units that are committed elsewhere are exchanged for free ones there
+    /// The code of the location that ships the units. If the order's units are assigned to another location, available
+    /// units from this location replace them
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     pub location: Option<String>,
-    /// Only units that are committed here, as for the packer of one location
+    /// Ship only the units that are assigned to the location with this code, for example when each location packs its
+    /// own share
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     pub from: Option<String>,
-    /// A tracking number or the like. It is kept for ever
+    /// A reference for the shipment, such as a tracking number. It is stored permanently
     #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
     pub reference: Option<String>,
-    /// Only if this many units of the order have been shipped so far
+    /// Refuse the shipment unless exactly this many units of the order have been shipped so far. This keeps two people
+    /// from entering the same shipment
     #[arg(long, value_name = "UNITS", value_parser = count())]
     pub if_shipped: Option<u64>,
-    /// The key of this shipment.
     #[command(flatten)]
     pub key: KeyOption,
 }
 
 #[derive(Debug, Subcommand)]
 pub enum ShipmentAction {
-    /// List the shipments of an order, with those that were cancelled
+    /// List the shipments of an order, including cancelled shipments
     List {
-        /// Id of the order, or the key under which it was sent
+        /// The order: its id, or the idempotency key (--key) with which it was placed
         #[arg(value_parser = key::parse)]
         order: String,
     },
-    /// Add, correct or remove the reference of a shipment
+    /// Add, correct or remove a shipment's reference, such as its tracking number
     Change {
         #[command(flatten)]
         which: Correction,
-        /// A tracking number or the like. '' removes the reference
+        /// The shipment's new reference, such as a tracking number. '' removes the reference
         #[arg(long, value_name = "TEXT")]
         reference: String,
     },
-    /// Cancel a shipment: its units are on the shelf, and left to ship again
+    /// Cancel a shipment that was recorded by mistake. Its units count as unshipped and on the shelf again
     Cancel(Correction),
 }
 
 #[derive(Debug, Args)]
 pub struct Correction {
-    /// Id of the order, or the key under which it was sent
+    /// The order: its id, or the idempotency key (--key) with which it was placed
     #[arg(value_parser = key::parse)]
     pub order: String,
-    /// Number of the shipment in the order
+    /// The shipment's number within the order, as shown by catalogctl shipment list
     pub shipment: u64,
-    /// The reason.
     #[command(flatten)]
     pub why: ReasonOption,
-    /// The key of this change.
     #[command(flatten)]
     pub key: KeyOption,
 }
 
 #[derive(Debug, Args)]
 pub struct Reallocate {
-    /// Id of the order, or the key under which it was sent
+    /// The order: its id, or the idempotency key (--key) with which it was placed
     #[arg(value_parser = key::parse)]
     pub order: String,
-    /// An item, and how many units: 4x2, 4:2 or sku:TEXT x2. All that is left to ship elsewhere if no item is given
+    /// An item and the quantity to reassign: 4x2 or 4:2 for two units of item 4, or sku:MUG x2. Without any item, all
+    /// unshipped units at other locations are reassigned
     #[arg(value_name = "ITEM[xQUANTITY]", value_parser = returned_word)]
     pub lines: Vec<LineWord>,
-    /// The location that is to ship them. It must have as many free units
+    /// The code of the location that will ship the units. It must have enough available units
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     pub to: String,
-    /// Only units that are committed here
+    /// Reassign only the units that are currently assigned to the location with this code
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     pub from: Option<String>,
-    /// The units that were committed until now are missing or damaged. Otherwise they can be sold again
+    /// Write off the units at the previous location, because they are missing or damaged. By default, they can be sold
+    /// again
     #[arg(long)]
     pub no_restock: bool,
-    /// Where units are owed: yes if these were not found, no if they are damaged and leave the shelf
+    /// With --no-restock, at a location that has sold more units than it has: yes if the written-off units were not
+    /// found, no if they are damaged and are removed from the shelf. The default is yes
     #[arg(long, value_name = "yes|no", requires = "no_restock")]
     #[arg(value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
     pub missing: Option<bool>,
-    /// The reason.
     #[command(flatten)]
     pub why: ReasonOption,
-    /// The key of this change.
     #[command(flatten)]
     pub key: KeyOption,
 }
@@ -194,19 +198,17 @@ pub struct Reallocate {
 /// Arguments of `transfer`.
 #[derive(Debug, Args)]
 pub struct Transfer {
-    /// An item, and how many units: 4x2, 4:2 or sku:TEXT x2. One unit if only the item is given
+    /// An item and the quantity to move: 4x2 or 4:2 for two units of item 4, or sku:MUG x2. The quantity defaults to 1
     #[arg(required = true, value_name = "ITEM[xQUANTITY]", value_parser = returned_word)]
     pub lines: Vec<LineWord>,
-    /// The location that has the units
+    /// The code of the location that sends the units, such as main
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     pub from: String,
-    /// The location that receives the units
+    /// The code of the location that receives the units, such as berlin
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     pub to: String,
-    /// The reason.
     #[command(flatten)]
     pub why: ReasonOption,
-    /// The key of this transfer.
     #[command(flatten)]
     pub key: KeyOption,
 }

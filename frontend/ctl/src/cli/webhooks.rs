@@ -6,91 +6,92 @@ use clap::{Args, Subcommand, value_parser};
 use super::values::KeyOption;
 use crate::key;
 
-/// What `webhook` does.
+/// The subcommands of `webhook`.
 #[derive(Debug, Subcommand)]
 pub enum WebhookAction {
-    /// List the subscriptions, with their state and lag
+    /// List the webhooks, with their state and how many seconds their deliveries are behind
     List,
-    /// Subscribe a URL to events, and print the secret that signs them
+    /// Add a webhook that sends events to a URL, and print the secret that signs the events
     Add {
-        /// The URL that receives the events. The layout must allow its address, in the table webhooks
+        /// The URL that receives the events. Its address must be allowed in the layout's table `webhooks`
         url: String,
-        /// order.placed, a family such as 'order.*', '*' for the whole journal, or item.changed alone. Repeat it for several
+        /// The events to send: one type such as order.placed, a family such as 'order.*', or '*' for all journal
+        /// events. Can be repeated. item.changed cannot be combined with other types
         #[arg(long = "type", value_name = "TYPE", required = true, value_delimiter = ',')]
         types: Vec<String>,
-        /// The first events to send: those from now on (the default), all from the start, or those after a cursor
+        /// Where to start: with new events (now, the default), with the oldest event (start), or after the event with
+        /// this cursor
         #[arg(long, value_name = "now|start|CURSOR")]
         after: Option<String>,
-        /// The most events in one request. 1 by default
+        /// The most events to send in one request, from 1 (the default) to 1000
         #[arg(long, value_name = "COUNT", value_parser = batch())]
         batch: Option<u32>,
-        /// A header for each request, which is kept secret. Repeat it for several
+        /// An HTTP header to send with each request, such as 'Authorization: Bearer abc'. Its value is kept secret. Can
+        /// be repeated
         #[arg(long = "header", value_name = "NAME: VALUE")]
         headers: Vec<String>,
-        /// The key of this change.
         #[command(flatten)]
         key: KeyOption,
     },
-    /// Show one subscription, with its last failure
+    /// Show one webhook, with its last failed delivery
     Show {
-        /// Id of the subscription, from catalogctl webhook list
+        /// The id of the webhook, as shown by catalogctl webhook list
         #[arg(value_parser = key::parse)]
         id: String,
     },
-    /// Change the URL, the types, the headers or the size of batches
+    /// Change a webhook's URL, event types, headers or batch size
     #[command(group(clap::ArgGroup::new("settings").required(true).multiple(true)))]
     Change {
-        /// The subscription.
         #[command(flatten)]
         webhook: WebhookWrite,
-        /// The URL that receives the events
+        /// The new URL that receives the events
         #[arg(long, group = "settings")]
         url: Option<String>,
-        /// The event types, which replace the current ones
+        /// The event types to send, such as order.placed or 'order.*'. Can be repeated, and replaces all current types
         #[arg(long = "type", value_name = "TYPE", value_delimiter = ',', group = "settings")]
         types: Vec<String>,
-        /// The most events in one request
+        /// The most events to send in one request, from 1 to 1000
         #[arg(long, value_name = "COUNT", value_parser = batch(), group = "settings")]
         batch: Option<u32>,
-        /// The headers, which replace the current ones
+        /// An HTTP header to send with each request, such as 'Authorization: Bearer abc'. Can be repeated, and replaces
+        /// all current headers
         #[arg(long = "header", value_name = "NAME: VALUE", group = "settings")]
         headers: Vec<String>,
-        /// Remove all headers
+        /// Remove all headers that were set with --header
         #[arg(long, group = "settings", conflicts_with = "headers")]
         no_headers: bool,
     },
-    /// Stop sending. No event is lost
+    /// Pause a webhook. No event is lost: sending continues with catalogctl webhook resume
     Pause(WebhookWrite),
-    /// Continue a paused subscription where it stopped, or retry a failed delivery now
+    /// Resume a paused webhook where it stopped, or retry a failed delivery now
     Resume(WebhookWrite),
-    /// Replay events, or skip them
+    /// Move a webhook's position, to send past events again or to skip undelivered events
     Seek {
-        /// The subscription.
         #[command(flatten)]
         webhook: WebhookWrite,
-        /// now skips all that is not delivered, start replays everything, and a cursor continues after that event
+        /// The new position: now skips all undelivered events, start sends all events again, and a cursor continues
+        /// after the event with that cursor
         #[arg(value_name = "now|start|CURSOR")]
         after: String,
     },
     /// Send one event of the type webhook.test. Exits with 1 if the receiver does not accept it
     Test {
-        /// Id of the subscription, from catalogctl webhook list
+        /// The id of the webhook, as shown by catalogctl webhook list
         #[arg(value_parser = key::parse)]
         id: String,
     },
-    /// Make a new secret. For one day, events are signed with both the old and the new secret
+    /// Replace a webhook's signing secret. For one day, events are signed with both the old and the new secret
     Rotate(WebhookWrite),
-    /// Remove a subscription
+    /// Remove a webhook, so that no more events are sent to its URL
     Remove(WebhookWrite),
 }
 
-/// The subscription to change.
+/// The arguments of every subcommand that changes a webhook: its id and the idempotency key.
 #[derive(Debug, Args)]
 pub struct WebhookWrite {
-    /// Id of the subscription, from catalogctl webhook list
+    /// The id of the webhook, as shown by catalogctl webhook list
     #[arg(value_parser = key::parse)]
     pub id: String,
-    /// The key of this change.
     #[command(flatten)]
     pub key: KeyOption,
 }

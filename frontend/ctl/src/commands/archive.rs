@@ -65,11 +65,7 @@ pub async fn archive(
     let uploaded = archiver.upload_base(create).await;
     progress.finish_and_clear();
     let revision = uploaded?;
-    if out.is_json() {
-        out.json(&json!({"url": url, "revision": revision}))?;
-    } else {
-        out.line(format_args!("{url} has a base at revision {revision}"))?;
-    }
+    out.json_or_line(&json!({"url": url, "revision": revision}), format!("{url} has a base at revision {revision}"))?;
     out.flush()
 }
 

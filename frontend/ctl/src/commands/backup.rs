@@ -1,4 +1,5 @@
-//! `backup`: receives a backup from a replica, and checks it on the way. Only a file that was checked and synced gets its name.
+//! `backup`: downloads a backup from a replica, and verifies it while it arrives. The file gets its final name only
+//! after it is verified and synced to disk.
 
 mod histories;
 mod receive;
@@ -36,23 +37,23 @@ use crate::{
     signals::interrupted,
 };
 
-/// The pause before replicas that are busy with other backups are asked again.
+/// The pause before retrying replicas that are busy with other backups.
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 
-/// What was made or checked.
+/// The result that is printed after a backup was made or verified.
 #[derive(Debug, Serialize)]
 struct Summary {
-    /// `None` on standard input or output.
+    /// The path of the backup, or `None` if it was streamed through standard input or output.
     file: Option<PathBuf>,
     bytes: u64,
     orders: u64,
     revision: Revision,
     last_write: Option<String>,
     replicas: BTreeMap<String, String>,
-    /// The backup before this one, if the store is a new or a restored one since then.
+    /// The path of the previous backup, if the store has been restored or started empty since that backup was made.
     #[serde(skip_serializing_if = "Option::is_none")]
     other_history: Option<PathBuf>,
-    /// Only with `--check`.
+    /// Whether the backup's stock, orders and journal agree. Present only with `--check`.
     #[serde(skip_serializing_if = "Option::is_none")]
     reconciliation: Option<Reconciliation>,
 }
@@ -64,7 +65,7 @@ impl Summary {
     }
 }
 
-/// `backup --check`, which needs no cluster.
+/// Runs `backup --check`, which verifies a backup file without contacting a cluster.
 pub fn check(mut out: Output, path: &Path) -> Result<(), Failure> {
     let is_stdin = path.as_os_str() == "-";
     let shown = if is_stdin { "standard input".into() } else { path.to_string_lossy() };
@@ -96,15 +97,17 @@ pub fn check(mut out: Output, path: &Path) -> Result<(), Failure> {
     Ok(())
 }
 
-/// `backup`.
+/// Runs `backup`.
 ///
 /// # Errors
-/// No replica can make one, it is damaged, or it cannot be written. Nothing has its name then.
+/// Fails if no replica can make a backup, or if the backup is damaged or cannot be written. In these cases, no file
+/// gets the backup's name.
 pub async fn backup(tools: &mut Tools, wanted: &Backup) -> Result<(), Failure> {
     let retention = Retention::of(wanted);
     let target = Target::of(&wanted.target, retention.is_some())?;
     let catalog = operate::catalog(tools)?;
-    // A draft must be removed after a signal. A stream has none, and may block: there a signal ends the process.
+    // Catch signals, so that the temporary file is removed. A stream has no temporary file and its writes may block, so
+    // there a signal is left to end the process.
     let signal = OptionFuture::from((!target.is_stream()).then(interrupted));
     let Received { stream, contents, bytes, draft } = tokio::select! {
         biased;
@@ -124,7 +127,7 @@ pub async fn backup(tools: &mut Tools, wanted: &Backup) -> Result<(), Failure> {
             other_history = aside.and_then(|aside| histories::warn_if_other(aside, &contents));
         }
         (Target::Folder(folder), Some(draft)) => {
-            // Two backups that finish together must not remove each other.
+            // Lock the folder, so that two backups that finish at the same time do not prune each other.
             let _lock = target::lock(folder).map_err(failed)?;
             let cluster = &catalog.options().cluster;
             let name = retention::name(cluster, SystemTime::now(), contents.revision);
@@ -138,7 +141,7 @@ pub async fn backup(tools: &mut Tools, wanted: &Backup) -> Result<(), Failure> {
         _ => {}
     }
     if let Err(error) = stream.note_kept().await {
-        note(format_args!("the backup is complete, but the group has not noted its time: {error}"));
+        note(format_args!("the backup is complete, but catalogctl status may not show it as the last one: {error}"));
     }
     match target {
         Target::StandardOutput(_) => note(sentence(&Summary::new(None, bytes, contents))),
@@ -150,7 +153,8 @@ pub async fn backup(tools: &mut Tools, wanted: &Backup) -> Result<(), Failure> {
     })
 }
 
-/// Asks one replica after another. Those that are busy with another backup are asked again until `timeout`.
+/// Requests a backup from one replica after another until one succeeds. Replicas that are busy with another backup are
+/// retried until `timeout`.
 async fn from_any_replica(
     catalog: &CatalogClient,
     wanted: &Backup,
@@ -180,7 +184,7 @@ async fn from_any_replica(
     Err(Failure::unavailable(failures.join("\n")))
 }
 
-/// The replicas to ask, at least one. Followers come first, since the leader has more to do.
+/// Returns the replicas to request a backup from, at least one. Followers come first, because the leader is busier.
 async fn candidates(
     catalog: &CatalogClient,
     from: Option<&str>,
@@ -188,7 +192,7 @@ async fn candidates(
 ) -> Result<Vec<ReplicaAddress>, Failure> {
     let address = |id| {
         let known = catalog.replicas().find(|replica| replica.id == id).cloned();
-        known.ok_or_else(|| Failure::unavailable("the group has changed: run it again"))
+        known.ok_or_else(|| Failure::unavailable("the set of replicas has changed: run the backup again"))
     };
     let known = operate::replicas(catalog, timeout).await;
     if let Some(name) = from {
@@ -217,7 +221,7 @@ fn unwritable(path: &Path, error: &io::Error) -> Failure {
 }
 
 fn say(out: &mut Output, summary: &Summary) -> Result<(), Failure> {
-    if out.is_json() { out.json(summary) } else { out.line(sentence(summary)) }
+    out.json_or_line(summary, sentence(summary))
 }
 
 fn sentence(summary: &Summary) -> String {

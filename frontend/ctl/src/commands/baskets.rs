@@ -8,7 +8,7 @@ use server_kit::table::{Align, Columns};
 use super::lookup::Prices;
 use crate::csv::CsvRow;
 
-/// There is no column for the cost of a unit, because the units of one line may differ by a cent.
+/// The columns of a basket's table. There is no unit price, because the units of one line may differ by a cent.
 const COLUMNS: [(&str, Align); 6] = [
     ("LINE", Align::Left),
     ("ITEM", Align::Right),
@@ -18,7 +18,7 @@ const COLUMNS: [(&str, Align); 6] = [
     ("TITLE", Align::Left),
 ];
 
-/// `rows` are the `lines` of the same order or hold.
+/// Formats a basket as a table, with each kit's parts under it. `rows` is the field `lines` of the same order or hold.
 pub fn table(basket: &[BasketLine], rows: &[OrderLine], prices: Prices) -> String {
     let mut cells = Vec::new();
     for line in basket {
@@ -47,7 +47,8 @@ fn line_cells(line: &BasketLine, rows: &[OrderLine], prices: Prices) -> [String;
     ]
 }
 
-/// The quantity is that of all kits of the line, which is what a packer picks.
+/// Returns the table row for one part of a kit. Its quantity is the total for all kits on the line, which is what a
+/// packer has to pick.
 fn part_cells(line: &BasketLine, part: &BasketPart, rows: &[OrderLine]) -> [String; 6] {
     let first_row = rows_of(line, part.item_number, rows).next();
     let title = first_row.map_or_else(|| part.title.clone(), |row| row.options.added_to(&part.title));
@@ -66,7 +67,7 @@ fn rows_of<'a>(line: &BasketLine, item_number: u64, rows: &'a [OrderLine]) -> im
     rows.iter().filter(move |row| row.item_number == item_number && row.line.as_ref() == Some(&line.id))
 }
 
-/// Where the units of these rows come from, and how many have come back.
+/// Returns remarks such as `2 from berlin` and `1 returned` for the units of these order rows.
 fn about_units<'a>(rows: impl Iterator<Item = &'a OrderLine>, returned: u64) -> Vec<String> {
     let mut by_location = BTreeMap::<&str, u64>::new();
     for units in rows.flat_map(|row| &row.from) {
@@ -84,14 +85,14 @@ fn line_of<'a>(row: &OrderLine, basket: &'a [BasketLine]) -> Option<&'a BasketLi
     basket.iter().find(|line| row.line.as_ref() == Some(&line.id))
 }
 
-/// Adds the cells `line` and `kit` of a row.
+/// Appends the CSV cells `line` and `kit`: the basket line that `row` belongs to, and its item number if it is a kit.
 pub fn with_line_and_kit(cells: CsvRow, row: &OrderLine, basket: &[BasketLine]) -> CsvRow {
     let kit = line_of(row, basket).filter(|line| !line.parts.is_empty());
     cells.text(row.line.as_deref()).optional_number(kit.map(|line| line.item_number))
 }
 
-/// The returned units of the row at this position, if the order has a basket. The store counts them for each line
-/// and item, and they are put on the dearer rows first.
+/// Returns how many units of the order row at index `at` were returned, or `None` if the order has no basket. The store
+/// counts returns per basket line and item, so they are assigned to the more expensive rows first.
 pub fn returned_of_row(order: &Order, at: usize) -> Option<u64> {
     let row = &order.lines[at];
     let line = line_of(row, &order.basket)?;

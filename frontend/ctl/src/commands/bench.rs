@@ -1,4 +1,4 @@
-//! `bench`: a quick measurement of the store. It uses one thread; `make bench` measures what a store can do beyond that.
+//! `bench`: a quick load test of the store. It uses only one thread; `make bench` measures higher loads.
 
 use std::{sync::Arc, time::Duration};
 
@@ -20,14 +20,13 @@ use crate::{
     output::bar,
 };
 
-/// Time limit for one request.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// Significant digits of the latencies, which are in microseconds.
+/// The number of significant digits that the latency histograms keep.
 const DIGITS: u8 = 3;
-/// Width of the longest bar in a histogram.
+/// The width of the longest bar in a printed histogram, in characters.
 const WIDTH: f64 = 40.0;
 
-/// Counts of one kind of request.
+/// The latencies and error counts of one kind of request: look-ups or purchases.
 #[derive(Debug, Clone)]
 struct Counts {
     /// Latencies of successful requests, in microseconds.
@@ -36,7 +35,7 @@ struct Counts {
     failed: u64,
 }
 
-/// The results of one kind of request.
+/// The printed results for one kind of request: look-ups or purchases.
 #[derive(Debug, Serialize)]
 struct KindReport {
     kind: &'static str,
@@ -46,9 +45,9 @@ struct KindReport {
     p90_ms: f64,
     p99_ms: f64,
     max_ms: f64,
-    /// Out of stock, or no such item.
+    /// The number of requests that were refused because the item was out of stock or did not exist.
     refused: u64,
-    /// No answer, or an error.
+    /// The number of requests that got no response, or an unexpected error.
     failed: u64,
 }
 
@@ -101,7 +100,8 @@ pub async fn bench(tools: &mut Tools, args: &Bench) -> Result<(), Failure> {
     let seconds = began.elapsed().as_secs_f64();
     let mut sums = [Counts::new(), Counts::new()];
     for counts in counts {
-        let counts = counts.map_err(|error| Failure::refused(format_args!("a connection ended early: {error}")))?;
+        let counts =
+            counts.map_err(|error| Failure::refused(format_args!("bench crashed: {error}; report this bug")))?;
         sums.iter_mut().zip(&counts).for_each(|(sum, one)| sum.add(one));
     }
     print(tools, args, &sums, seconds)
@@ -116,7 +116,7 @@ async fn tick(progress: ProgressBar) {
     }
 }
 
-/// Sends one request after the other until the time is over. Returns the counts of look-ups and of buys.
+/// Sends requests one at a time until the test ends. Returns the counts for look-ups and for purchases, in that order.
 async fn connection(http: Client, front: String, load: Arc<Load>) -> [Counts; 2] {
     let mut counts = [Counts::new(), Counts::new()];
     while Instant::now() < load.until {
@@ -136,12 +136,11 @@ async fn connection(http: Client, front: String, load: Arc<Load>) -> [Counts; 2]
             answer.bytes().await?;
             Ok::<_, reqwest::Error>(status)
         };
-        let status = status.await;
         let counts = &mut counts[usize::from(buys)];
-        match status {
+        match status.await {
             Ok(200..300) => {
                 let micros = began.elapsed().as_micros().min(u128::from(u64::MAX)) as u64;
-                // The histogram grows on demand.
+                // Recording cannot fail, because the histogram resizes itself.
                 counts.latencies.record(micros.max(1)).expect("room for every latency");
             }
             Ok(404 | 409) => counts.refused += 1,
@@ -164,9 +163,8 @@ fn print(tools: &mut Tools, args: &Bench, sums: &[Counts; 2], seconds: f64) -> R
     if tools.out.is_json() {
         tools.out.json(&Report { connections: args.connections, seconds, kinds })?;
     } else {
-        tools
-            .out
-            .line(format_args!("{} connections for {seconds:.1} s, latencies in milliseconds", args.connections))?;
+        let connections = args.connections;
+        tools.out.line(format_args!("{connections} connections for {seconds:.1} s, latencies in milliseconds"))?;
         tools.out.line(rows(&kinds))?;
         for (kind, sum) in &measured {
             tools.out.line(format_args!("\n{kind}, by latency in milliseconds"))?;
@@ -224,7 +222,8 @@ fn rows(kinds: &[KindReport]) -> String {
     columns.part(&rows.collect::<Vec<_>>())
 }
 
-/// One line for each doubling of the latency: its upper bound, its share of all requests, and a bar.
+/// Draws a text histogram with one line for each doubling of the latency: the upper bound, the share of all requests,
+/// and a bar.
 fn histogram(latencies: &Histogram<u64>) -> String {
     let mut lines = Vec::new();
     let steps: Vec<(u64, u64)> = latencies

@@ -1,4 +1,4 @@
-//! `cert`: makes, renews and exchanges the certificates of a layout.
+//! `cert`: creates, renews and replaces the TLS certificates of a layout.
 
 mod show;
 
@@ -18,12 +18,12 @@ use crate::{
     output::Output,
 };
 
-/// Pause between two rounds of asking servers whether they have read their files.
+/// The interval for polling whether the servers have loaded their new certificate files.
 const POLL: Duration = Duration::from_millis(200);
-/// Where the package's units look for the layout.
+/// The folder in which the installed systemd units look for the layout.
 const INSTALLED: &str = "/etc/catalog-store";
 
-/// `cert`. `timeout`: how long servers may take to read new files.
+/// Runs a `cert` subcommand. `timeout` is how long to wait for the servers to load new certificate files.
 pub async fn cert(mut out: Output, layout: &Layout, action: CertAction, timeout: Duration) -> Result<(), Failure> {
     match action {
         CertAction::Show => show::show(&mut out, layout).await?,
@@ -45,7 +45,8 @@ pub async fn cert(mut out: Output, layout: &Layout, action: CertAction, timeout:
         CertAction::NewAuthority { options: CertOptions { days, names }, force } => {
             let authority = Authority::open(layout)?;
             authority.add_names(&names)?;
-            // The last run may have been interrupted within its step.
+            // Issue any missing certificates first, because the previous run may have been interrupted in the middle of
+            // a step.
             authority.complete(days)?;
             let needs_copies = bundle::folder(layout).is_some() || !copies(&authority).is_empty();
             loop {
@@ -106,7 +107,7 @@ fn report(out: &mut Output, layout: &Layout, authority: &Authority<'_>, done: &s
     out.flush()
 }
 
-/// The commands that copy each machine's folder to it.
+/// Returns the rsync commands that copy each machine's certificate folder to that machine.
 fn copies(authority: &Authority<'_>) -> Vec<String> {
     let hosts = authority.hosts();
     let last = hosts[0].folder.file_name().unwrap_or_default().to_string_lossy();
@@ -119,7 +120,8 @@ fn copies(authority: &Authority<'_>) -> Vec<String> {
     hosts.iter().filter_map(command).collect()
 }
 
-/// Waits until all servers have the files of the last step. One that lacked them would be cut off by the next.
+/// Waits until all servers have loaded the files of the latest step of replacing the certificate authority. The next
+/// step would disconnect a server that lacks them.
 async fn wait_for_servers(layout: &Layout, authority: &Authority<'_>, timeout: Duration) -> Result<(), Failure> {
     let transport = Transport::tls(authority.probe()?, false);
     let deadline = Instant::now() + timeout;
@@ -131,7 +133,7 @@ async fn wait_for_servers(layout: &Layout, authority: &Authority<'_>, timeout: D
                 return Some(format!("{node} (it still trusts the old authority)"));
             }
             let error = presented.err()?;
-            // A server of this machine finds its files when it starts.
+            // A stopped server on this machine is not behind: it reads the new files when it starts.
             let is_down =
                 error.downcast_ref::<io::Error>().is_some_and(|error| error.kind() == io::ErrorKind::ConnectionRefused);
             (!is_down || !here.iter().any(|holder| holder == node)).then(|| format!("{node} ({error})"))

@@ -1,4 +1,4 @@
-//! `channel`: the orders that other sales channels have taken.
+//! `channel`: records and shows the orders of other sales channels.
 
 use std::{fs, io, path::Path};
 
@@ -22,7 +22,7 @@ pub async fn channel(tools: &mut Tools, action: ChannelAction) -> Result<(), Fai
 }
 
 fn path(ChannelOrder { channel, number }: &ChannelOrder) -> String {
-    // Only a query reads + as a space.
+    // Form encoding writes a space as `+`, but in a URL path a space must be `%20`.
     let number = form_urlencoded::byte_serialize(number.as_bytes()).collect::<String>().replace('+', "%20");
     format!("/v1/channels/{channel}/orders/{number}")
 }
@@ -57,5 +57,5 @@ fn of_file(path: &Path) -> Result<OrderReport, Failure> {
     let text = if path == Path::new("-") { io::read_to_string(io::stdin()) } else { fs::read_to_string(path) };
     let text = text.map_err(|error| Failure::refused(format_args!("{} cannot be read: {error}", path.display())))?;
     serde_json::from_str(&text)
-        .map_err(|error| Failure::refused(format_args!("{} is not a channel's order: {error}", path.display())))
+        .map_err(|error| Failure::refused(format_args!("correct the order's JSON in {}: {error}", path.display())))
 }

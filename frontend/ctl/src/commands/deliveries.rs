@@ -1,4 +1,4 @@
-//! `add-stock`: deliveries, removals and promises.
+//! `add-stock`: adds or removes units, including promised units that have not arrived yet.
 
 use catalog_model::v2::MAIN;
 use http_api::json::{Item, ItemChange};
@@ -27,7 +27,8 @@ pub async fn add_stock(tools: &mut Tools, args: AddStock) -> Result<(), Failure>
     let request = StoreRequest::patch(format!("/v1/items/{item_number}"), body(&change), &key.text);
     let mut item: Item = items::write(tools, request, &key).await?.json()?;
     items::warn_if_untracked(&item);
-    // The quantity alone does not show what these have done. A token may lack the right to read more.
+    // The response lacks the promised units that these options change, so read the full stock. Ignore a failure,
+    // because the token may not be allowed to read.
     if (args.promised || arrived.is_some())
         && let Ok(Some(now)) = stock::read(&tools.store, item_number).await
     {
@@ -36,12 +37,13 @@ pub async fn add_stock(tools: &mut Tools, args: AddStock) -> Result<(), Failure>
     items::print(tools, &item).await
 }
 
-/// `None` if nothing is promised there, as far as the stock can be read.
+/// Asks the user whether the delivery contains the item's promised (preorder) units. Returns `None` without asking if
+/// none are promised at `location`, or if the stock cannot be read.
 async fn ask_about_promised(tools: &mut Tools, item_number: u64, location: &str) -> Result<Option<bool>, Failure> {
     let Ok(Some(stock)) = stock::read(&tools.store, item_number).await else { return Ok(None) };
     let there = stock.locations.iter().find(|there| there.location == location);
     let Some(units) = there.map_or(stock.promised, |there| there.promised) else { return Ok(None) };
-    let answer = prompt::yes_or_no(format_args!("{units} are promised: is this delivery of those?"))?;
+    let answer = prompt::yes_or_no(format_args!("{units} are promised: does this delivery bring those units?"))?;
     tools.arguments.extend(["--arrived", if answer { "yes" } else { "no" }].map(Into::into));
     Ok(Some(answer))
 }

@@ -1,4 +1,4 @@
-//! `change` and `withdraw`, of one item or of many.
+//! `change` and `withdraw`, for one item or for many.
 
 use std::collections::BTreeSet;
 
@@ -38,10 +38,11 @@ pub async fn change(tools: &mut Tools, args: &Change) -> Result<(), Failure> {
         return change_one(tools, item, &change, &key).await;
     }
     if change.sku.iter().chain(&change.source_id).any(Option::is_some) {
-        return Err(Failure::usage("no two items have the same SKU or source id: change them one by one"));
+        return Err(Failure::usage("SKUs and source ids must be unique: change one item at a time"));
     }
     let mut items = selection::items(tools, &args.selection).await?;
-    // With other changes beside it, the store's refusal of each kit is reported, so that none of them is lost.
+    // A kit's parts decide whether it is tracked, so skip kits if only `--tracked` changes. If other fields change too,
+    // send the request and report each kit's refusal, so that those changes are not silently dropped.
     if change == (ItemChange { tracked: change.tracked, ..ItemChange::default() }) {
         skip_kits(&mut items);
     }
@@ -53,17 +54,14 @@ pub async fn change(tools: &mut Tools, args: &Change) -> Result<(), Failure> {
     let request = |number, key: &str| StoreRequest::patch(format!("/v1/items/{number}"), body(&change), key);
     let changed = selection::send_each(tools, &items, &key, "changed", request).await?.len();
     let mut holds = 0;
-    // The units of a held kit count under its parts.
+    // A kit always reports no held units, because they are counted under its parts. So any kit may have holds.
     let may_be_held = |item: &Item| item.held > Some(0) || item.is_kit();
     for item in items.iter().filter(|item| may_be_held(item) && effects::concerns_customers(&change)) {
         holds += effects::holds(&tools.store, item.item_number).await;
     }
     effects::tell_of_customers(&change, places, holds);
     effects::tell_of_kits(&change, &items);
-    if tools.out.is_json() {
-        return tools.out.json(&serde_json::json!({ "changed": changed }));
-    }
-    tools.out.line(format_args!("items changed: {changed}"))
+    tools.out.json_or_line(&serde_json::json!({ "changed": changed }), format_args!("items changed: {changed}"))
 }
 
 fn skip_kits(items: &mut Vec<Item>) {
@@ -82,17 +80,15 @@ async fn change_one(tools: &mut Tools, item: &ItemRef, change: &ItemChange, key:
         match tools.store.read(StoreRequest::get(format!("{path}?read=linearizable"))).await {
             Ok(before) => check(change, key, &[before])?,
             Err(failure) if is_past => return Err(super::lookup::before_write(failure, key)),
-            // A token may edit without the right to read, and the change itself tells whether the item exists.
+            // Ignore the failed read: a token may be allowed to edit but not to read, and the write reports a missing
+            // item anyway.
             Err(_) => {}
         }
     }
     let item: Item = items::write(tools, StoreRequest::patch(path, body(change), &key.text), key).await?.json()?;
     if effects::concerns_customers(change) {
-        effects::tell_of_customers(
-            change,
-            effects::places(&tools.store, number).await,
-            effects::holds(&tools.store, number).await,
-        );
+        let places = effects::places(&tools.store, number).await;
+        effects::tell_of_customers(change, places, effects::holds(&tools.store, number).await);
     }
     if change.tracked == Some(true) {
         effects::tell_of_committed(&tools.store, number).await;
@@ -113,7 +109,7 @@ async fn places_of(store: &Store, items: &[Item]) -> u64 {
     counts.buffer_unordered(CONCURRENT_READS).collect::<Vec<_>>().await.into_iter().sum()
 }
 
-/// What a withdrawal did to customers. Counts of 0 are left out.
+/// How a withdrawal of items affects customers' holds, waiting-list entries and orders. Counts of 0 are omitted.
 #[derive(Serialize)]
 struct Customers {
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -177,7 +173,8 @@ impl Customers {
     }
 }
 
-/// Leaves out the kits that were withdrawn together with their parts.
+/// Returns the kits that have lost a part, according to the `Broken-Kits` headers. Kits that were `withdrawn` too are
+/// left out.
 fn broken_kits(answers: &[Answer], withdrawn: &[u64]) -> Vec<u64> {
     let lists = answers.iter().filter_map(|answer| answer.headers.get("broken-kits")?.to_str().ok());
     let numbers = lists.flat_map(|list| list.split(',')).filter_map(|number| number.trim().parse().ok());
@@ -213,11 +210,8 @@ pub async fn withdraw(tools: &mut Tools, args: &Withdraw) -> Result<(), Failure>
             return selection::preview(tools, &items, "withdrawn");
         }
         withdrawn.extend(items.iter().map(|item| item.item_number));
-        (
-            None,
-            places_of(&tools.store, &items).await,
-            selection::send_each(tools, &items, &key, "withdrawn", request).await?,
-        )
+        let places = places_of(&tools.store, &items).await;
+        (None, places, selection::send_each(tools, &items, &key, "withdrawn", request).await?)
     };
     let customers = Customers::of(&answers, places, &withdrawn);
     let revision = answers.iter().filter_map(|answer| answer.revision).max();

@@ -1,4 +1,4 @@
-//! What a change of an item does besides what it says: to those who wait for it or hold it, and to its sale.
+//! Reports the side effects of changing an item: on its waiting list, its holds, and the opening of its sale.
 
 use catalog_model::v2::ProfilePatch;
 use http_api::{
@@ -15,13 +15,14 @@ use crate::{
     prompt, stock,
 };
 
-/// The places that wait for an item. Like all counts here it is 0 if it cannot be read: the change does not depend on it.
+/// Returns the number of entries in an item's waiting list. Returns 0 if the read fails, because the number is only
+/// used in a note.
 pub async fn places(store: &Store, item_number: u64) -> u64 {
     let request = StoreRequest::get(format!("/v1/items/{item_number}/waiting-list?read=linearizable"));
     store.read::<WaitingList>(request).await.map_or(0, |list| list.waiting)
 }
 
-/// The live holds that have an item.
+/// Returns the number of active holds that contain the item. If a read fails, returns the number counted so far.
 pub async fn holds(store: &Store, item_number: u64) -> u64 {
     let mut count = 0;
     let mut after = None;
@@ -38,31 +39,31 @@ pub async fn holds(store: &Store, item_number: u64) -> u64 {
     }
 }
 
-/// Whether a change matters to those who wait or hold.
+/// Whether `change` affects customers who hold the item or are on its waiting list.
 pub fn concerns_customers(change: &ItemChange) -> bool {
     change.per_customer.is_some() || change.opens_at.is_some() || change.on_sale == Some(false)
 }
 
-/// Says what became of places and holds after such a change.
+/// Prints what `change` means for the item's waiting-list entries (`places`) and `holds`.
 pub fn tell_of_customers(change: &ItemChange, places: u64, holds: u64) {
     let fate = if change.on_sale == Some(false) {
         "they keep their order until the item is on sale again"
     } else if change.opens_at == Some(None) {
-        "they are drawn now"
+        "they are put in random order now"
     } else if change.opens_at.is_some() {
-        "they are drawn at the new time"
+        "they are put in random order at the new opening time"
     } else {
-        "they keep the units that they asked for, also above the limit"
+        "they keep the quantities that they asked for, even above the new limit"
     };
     if places > 0 {
-        note(format_args!("places that wait: {places}; {fate}"));
+        note(format_args!("waiting-list entries: {places}; {fate}"));
     }
     if holds > 0 {
         note(format_args!("holds that stay, and can still be bought: {holds}"));
     }
 }
 
-/// Says that `--requires-shipping` has no effect on the kits among these items.
+/// Warns that `--requires-shipping` has no effect on kits, if `change` sets it and `items` contains kits.
 pub fn tell_of_kits(change: &ItemChange, items: &[Item]) {
     let kits: Vec<_> = items.iter().filter(|item| item.is_kit()).map(|kit| kit.item_number).collect();
     if change.requires_shipping.is_some() && !kits.is_empty() {
@@ -73,15 +74,15 @@ pub fn tell_of_kits(change: &ItemChange, items: &[Item]) {
     }
 }
 
-/// Whether the command has an opening time that has passed.
+/// Whether `patch` sets an opening time that is in the past.
 pub fn opens_in_the_past(patch: &ProfilePatch) -> bool {
     patch.opens_at_ms.flatten().is_some_and(|at_ms| at_ms.cast_signed() < Timestamp::now().as_millisecond())
 }
 
-/// Refuses an opening time that has passed, because an opening cannot be undone. A retry with its key may have one, unless that would
-/// open `item` ahead of its time.
+/// Refuses an opening time in the past, because opening a sale cannot be undone. A past time is accepted with `--key`,
+/// since the command may be a retry, unless it would open `item` before its scheduled time.
 pub fn check_opening(patch: &ProfilePatch, key: &Key, item: Option<&Item>) -> Result<(), Failure> {
-    let Some(at_ms) = patch.opens_at_ms.flatten().filter(|_| opens_in_the_past(patch)) else { return Ok(()) };
+    let (Some(at_ms), true) = (patch.opens_at_ms.flatten(), opens_in_the_past(patch)) else { return Ok(()) };
     let would_open = item.and_then(|item| item.profile().opens_at_ms).is_some_and(|scheduled| scheduled != at_ms);
     if key.is_given && !would_open {
         return Ok(());
@@ -92,7 +93,7 @@ pub fn check_opening(patch: &ProfilePatch, key: &Key, item: Option<&Item>) -> Re
     )))
 }
 
-/// Warns before items without a price go on sale. At a terminal it asks whether to go on.
+/// Warns if `change` puts items with a price of 0 on sale. At a terminal, it also asks for confirmation.
 pub fn confirm_free_items(change: &ItemChange, items: &[Item]) -> Result<(), Failure> {
     let is_free =
         |item: &&Item| change.on_sale == Some(true) && change.cost.is_none() && !item.is_on_sale() && item.cost == 0;
@@ -108,7 +109,7 @@ pub fn confirm_free_items(change: &ItemChange, items: &[Item]) -> Result<(), Fai
     prompt::confirm("put them on sale for nothing?")
 }
 
-/// Says that the shelf needs a count, if an item whose tracking was just switched on has units to ship.
+/// After stock tracking was switched on for an item with sold but unshipped units, advises the user to count the shelf.
 pub async fn tell_of_committed(store: &Store, item_number: u64) {
     let stock = stock::read(store, item_number).await.ok().flatten();
     if let Some((committed @ 1.., on_shelf)) = stock.and_then(|stock| stock.committed.zip(stock.on_shelf)) {

@@ -13,10 +13,11 @@ use crate::{
 
 const COPIES: &str = "replicas start to rewrite their files within 10 minutes; existing backups keep the customer";
 
-/// Erases in rounds until one finds nothing, so that orders and holds made meanwhile are covered too.
+/// Erases a customer's personal data. Repeats the request until it finds nothing more, so that orders and holds created
+/// in the meantime are erased too.
 ///
 /// # Errors
-/// Why it failed. The command can always be repeated.
+/// Fails if a request is refused or gets no response. The command is always safe to run again.
 pub async fn erase_customer(tools: &mut Tools, customer: String) -> Result<(), Failure> {
     let erasure = body(&Erasure { customer });
     let progress = spinner("orders and holds erased");
@@ -26,7 +27,8 @@ pub async fn erase_customer(tools: &mut Tools, customer: String) -> Result<(), F
         let request = StoreRequest::post("/v1/customers:erase", erasure.clone(), &key::fresh());
         let round: Erased = match tools.store.send(&request).await {
             Ok(answer) => {
-                // A retried round looks for the customer again, so it does not count what the lost one erased.
+                // If an attempt's response was lost, the retry does not count what that attempt erased, so the totals
+                // may be too low.
                 may_be_more |= answer.doubt;
                 answer.json()?
             }
@@ -57,18 +59,12 @@ pub async fn erase_customer(tools: &mut Tools, customer: String) -> Result<(), F
 pub async fn erase_order(tools: &mut Tools, order: &str) -> Result<(), Failure> {
     let request = StoreRequest::post(key::path("/v1/orders", order) + "/erase", Vec::new(), &key::fresh());
     let erased: Erased = tools.write(&request).await.map_err(|error| tools.repeatable_failed(error))?.json()?;
-    if tools.out.is_json() {
-        return tools.out.json(&erased);
-    }
-    tools.out.line(format_args!("{} has no customer and no note now\n{COPIES}", key::order_id(order)))
+    tools.out.json_or_line(&erased, format_args!("{} has no customer and no note now\n{COPIES}", key::order_id(order)))
 }
 
-/// The failure of a later round. Its exit status must not say that nothing was done.
+/// Returns the failure of an erasure that stopped part of the way. Its exit status must not mean "nothing was done".
 fn interrupted(total: &Erased, error: RequestError) -> Failure {
-    let why = match error {
-        RequestError::Refused { problem, .. } => problem.detail,
-        RequestError::Unavailable(why) | RequestError::Unknown(why) => why,
-    };
+    let why = error.into_detail();
     let Erased { orders, holds, .. } = total;
     Failure::unknown(format_args!(
         "the erasure stopped after {orders} orders and {holds} holds: {why}; run it again to finish"

@@ -1,7 +1,7 @@
-//! `export`: writes all items as CSV, in the form that import reads.
+//! `export`: writes all items as CSV, in the format that `import` reads.
 //!
 //! Each page is read from a state at least as new as the first page. So every item that exists during the whole export
-//! is in the file once. An item that changes meanwhile is in it as it was before or after the change.
+//! appears exactly once. An item that changes during the export appears in either its old or its new state.
 
 use std::{
     fs::{self, File},
@@ -20,7 +20,7 @@ use tempfile::SpooledTempFile;
 use super::{Tools, lookup::Prices, warehouse};
 use crate::{failure::Failure, import::listing::each_page, output::note};
 
-/// An export with more bytes is collected in a temporary file.
+/// The most bytes of an export to buffer in memory. A larger export is buffered in a temporary file.
 const IN_MEMORY: usize = 32 << 20;
 
 #[derive(Debug, Serialize)]
@@ -31,7 +31,7 @@ struct Summary {
     scheduled: Vec<Opening>,
 }
 
-/// A sale that has not opened yet.
+/// An item whose sale is scheduled and has not opened yet.
 #[derive(Debug, Serialize)]
 struct Opening {
     item_number: u64,
@@ -57,7 +57,8 @@ pub async fn export(
         let mut csv = BufReader::new(csv);
         let mut chunk = Vec::new();
         while !csv.fill_buf().map_err(not_collected)?.is_empty() {
-            // Whole lines, because a terminal gets them as text.
+            // End each chunk at a line break, because output to a terminal is decoded as text, and a character must not
+            // be split.
             csv.by_ref().take(64 << 10).read_to_end(&mut chunk).map_err(not_collected)?;
             csv.read_until(b'\n', &mut chunk).map_err(not_collected)?;
             tools.out.data(&chunk)?;
@@ -72,7 +73,7 @@ pub async fn export(
         Failure::refused(format_args!("{name} cannot be written: {error}; write elsewhere, or free some space"))
     };
     let replaces = fs::metadata(path).is_ok_and(|data| data.is_file() && data.len() > 0);
-    // An earlier sheet may hold counts that are not imported yet.
+    // Never overwrite a file with a count sheet: it may be an earlier sheet whose counts have not been imported yet.
     if replaces && sheet.is_some() {
         return Err(Failure::refused(format_args!("{name} exists: remove it, or write elsewhere")));
     }
@@ -91,11 +92,8 @@ pub async fn export(
     if replaces {
         note(format_args!("the earlier {name} was replaced"));
     }
-    if tools.out.is_json() {
-        return tools.out.json(&summary);
-    }
     let Summary { rows, revision, .. } = summary;
-    tools.out.line(format_args!("{name}: {rows} items, from revision {revision} on"))
+    tools.out.json_or_line(&summary, format_args!("{name}: {rows} items, from revision {revision} on"))
 }
 
 fn not_collected(error: io::Error) -> Failure {
@@ -104,7 +102,8 @@ fn not_collected(error: io::Error) -> Failure {
     ))
 }
 
-/// Reads all items. The last one may decide which columns there are, so the pages wait in a spool, one on each line.
+/// Reads all items, and returns the CSV. The columns are known only after the last item, so the pages are first spooled
+/// as one line of JSON each.
 async fn collect(
     tools: &Tools,
     reader: For,

@@ -65,12 +65,10 @@ async fn release_in_steps(tools: &mut Tools, by: &str) -> Result<HoldsReleased, 
     }
 }
 
-/// The failure of a later step. Its exit status must not say that nothing was done.
+/// Returns the failure of a `release --by` that stopped part of the way. Its exit status must not mean "nothing was
+/// done".
 fn interrupted(total: &HoldsReleased, error: RequestError) -> Failure {
-    let why = match error {
-        RequestError::Refused { problem, .. } => problem.detail,
-        RequestError::Unavailable(why) | RequestError::Unknown(why) => why,
-    };
+    let why = error.into_detail();
     Failure::unknown(format_args!("the release stopped after {}: {why}; run it again to finish", counts(total)))
 }
 

@@ -2,7 +2,7 @@
 
 use http_api::json::{Hold, HoldChange, HoldPage, HoldPurchase, HoldState, NewHold};
 use jiff::tz::TimeZone;
-use serde::Serialize;
+
 use server_kit::{table::Align, text::shown};
 
 use super::{
@@ -39,17 +39,18 @@ pub async fn hold(tools: &mut Tools, hold: &cli::Hold) -> Result<(), Failure> {
         claim_seconds: hold.waiting.claim_seconds.map(Into::into),
         wait_seconds: hold.waiting.wait_seconds.map(Into::into),
     });
-    let request = StoreRequest::post("/v1/holds", body, &key.text).repeated(key.is_given);
-    let answer = tools.write(&request).await.map_err(|error| tools.write_failed(error, &key))?;
+    let answer = super::items::write(tools, StoreRequest::post("/v1/holds", body, &key.text), &key).await?;
     if hold.waiting.wait {
         return report_place(tools, answer.json()?, hold.waiting.follow).await;
     }
     print(tools, &answer.json()?).await
 }
 
-/// Prints what a place is or, with `follow`, becomes. Fails if it neither has units nor waits for them.
+/// Prints a waiting-list entry. With `follow`, first waits until the entry stops waiting. Fails if the entry has ended
+/// without holding any units.
 async fn report_place(tools: &mut Tools, mut place: Hold, follow: bool) -> Result<(), Failure> {
-    // The end of a place is a definite refusal, although joining was accepted.
+    // Clear the flag, so that an ended entry exits as a definite refusal although the write that joined the list
+    // succeeded.
     let has_written = std::mem::take(&mut tools.has_written);
     if follow {
         place = waiting::follow(tools, place).await?;
@@ -60,7 +61,7 @@ async fn report_place(tools: &mut Tools, mut place: Hold, follow: bool) -> Resul
             return print(tools, &place).await;
         }
         HoldState::Ended => "the hold has ended: join again with a new key",
-        HoldState::SoldOut => "sold out: too few units are available or held for this place",
+        HoldState::SoldOut => "sold out: too few units are left for this waiting-list entry, so it has ended",
         HoldState::TimedOut => "the place's --wait-seconds are over: join again with a new key",
         HoldState::Withdrawn => "the item was withdrawn, and its waiting list has ended",
     };
@@ -68,7 +69,7 @@ async fn report_place(tools: &mut Tools, mut place: Hold, follow: bool) -> Resul
     Err(Failure::refused(why))
 }
 
-/// Older servers send no state, and have no places.
+/// Returns the state of a hold. Older servers send no state and have no waiting lists, so the time left decides.
 fn state(hold: &Hold) -> HoldState {
     hold.state.unwrap_or(if hold.seconds_left > 0 { HoldState::Held } else { HoldState::Ended })
 }
@@ -96,18 +97,13 @@ pub async fn extend(tools: &mut Tools, hold: &str, seconds: u32) -> Result<(), F
 }
 
 pub async fn release(tools: &mut Tools, hold: &str) -> Result<(), Failure> {
-    #[derive(Serialize)]
-    struct Released {
-        id: String,
-        released: bool,
-    }
     match tools.write(&StoreRequest::delete(key::path("/v1/holds", hold), &key::fresh())).await {
         Ok(_) => {}
-        // An attempt whose answer was lost has released it.
+        // The hold is gone because an earlier attempt, whose response was lost, has released it.
         Err(RequestError::Refused { problem, doubt: true })
             if problem.code == "no-such-hold" && !problem.flag("cancelled") =>
         {
-            // Below level 6, the store forgets a released hold at once.
+            // Below feature level 6, the store keeps no record of a released hold, so the hold may never have existed.
             if !problem.flag("released") {
                 note("a response was lost: there is no such hold now, but it is unknown whether there was one");
             }
@@ -115,10 +111,7 @@ pub async fn release(tools: &mut Tools, hold: &str) -> Result<(), Failure> {
         Err(error) => return Err(tools.repeatable_failed(error)),
     }
     let id = key::order_id(hold);
-    if tools.out.is_json() {
-        return tools.out.json(&Released { id, released: true });
-    }
-    tools.out.line(format_args!("hold {id} is released"))
+    tools.out.json_or_line(&serde_json::json!({"id": id, "released": true}), format_args!("hold {id} is released"))
 }
 
 pub async fn show(tools: &mut Tools, id: &str, follow: bool) -> Result<(), Failure> {
@@ -150,7 +143,7 @@ pub async fn list(tools: &mut Tools, args: cli::Holds) -> Result<(), Failure> {
         ("reference", args.reference),
         ("by", args.by),
         ("item", tools.item_filter(args.item.as_ref()).await?.map(|number| number.to_string())),
-        // The default is not sent, because older servers know no filter.
+        // Do not send the default state, because older servers reject the parameter.
         ("state", (args.state != "held").then_some(args.state)),
     ];
     let mut listing = Listing::new(args.limit, TimeZone::system());
@@ -203,11 +196,7 @@ impl Listed<7> for Hold {
         let hold = CsvRow::default().text(&*self.id).text(&*self.time).text(&*state(self).to_string());
         let hold =
             hold.number(self.seconds_left).number(position).text(self.customer.as_deref()).text(self.note.as_deref());
-        self.lines
-            .iter()
-            .map(|line| {
-                orders::with_line(hold.clone(), line, prices).options(&line.options).text(self.reference.as_deref())
-            })
-            .collect()
+        let rows = self.lines.iter().map(|line| orders::with_line(hold.clone(), line, prices).options(&line.options));
+        rows.map(|row| row.text(self.reference.as_deref())).collect()
     }
 }

@@ -1,5 +1,5 @@
-//! `import`: checks a whole file, then sends it in batches, several at a time. An interrupted import continues when it
-//! is run again.
+//! `import`: validates a whole file, then sends it in concurrent batches. An interrupted import resumes when the
+//! command is run again.
 
 use std::time::Instant;
 
@@ -25,7 +25,7 @@ use crate::{
         prices,
         progress::Tracker,
         restock::Stopped,
-        rows::{Found, Rows, Unreadable},
+        rows::{Found, Row, Rows, Unreadable},
         send::{self, Leniency, NotDone, Refused},
         source::Source,
     },
@@ -42,7 +42,7 @@ struct Summary {
     revision: u64,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     unknown: Vec<String>,
-    /// Absent if they could not be counted.
+    /// The number of existing items whose price changed. Absent if the token may not list items to count them.
     #[serde(skip_serializing_if = "Option::is_none")]
     changed_prices: Option<u64>,
 }
@@ -51,11 +51,8 @@ pub fn check_only(args: &Import, mut out: Output) -> Result<(), Failure> {
     let source = Source::open(&args.file)?;
     let rows = plan::check_only(&source, args)?;
     source.print_notes();
-    if out.is_json() {
-        out.json(&serde_json::json!({ "rows": rows }))?;
-    } else {
-        out.line(format_args!("{}: {} correct; nothing was sent", source.name, rows_are(rows)))?;
-    }
+    let text = format!("{}: {} correct; nothing was sent", source.name, rows_are(rows));
+    out.json_or_line(&serde_json::json!({ "rows": rows }), text)?;
     out.flush()
 }
 
@@ -77,7 +74,8 @@ pub async fn import(tools: &mut Tools, args: &Import) -> Result<(), Failure> {
     result
 }
 
-/// Without a plan, the file itself is streamed.
+/// Sends the import, and prints its result. With a plan, the plan's rows are sent; without one, the rows are streamed
+/// directly from the file.
 async fn carry_out(
     tools: &mut Tools,
     args: &Import,
@@ -126,7 +124,7 @@ async fn carry_out(
     let mut sum = run.tracker.sum();
     let stock_progress = (stock == Stock::Set).then(|| run.tracker.stock_progress().clone());
     if planned.is_some_and(|planned| !planned.counts.is_empty()) && sum.revision == 0 {
-        // Only counts were sent, and the revision that is reported should include them.
+        // Only stock counts were sent, so no batch returned a revision. Read a revision that includes the counts.
         sum.revision = plan::newest_revision(&run.tools.store).await.unwrap_or(0);
     }
     let removed = run.tracker.remove();
@@ -135,15 +133,8 @@ async fn carry_out(
     let Imported { added, updated, kept, revision, .. } = planned.map_or(sum.clone(), |planned| planned.total(sum));
     let unknown = planned.map(|planned| planned.unknown.clone()).unwrap_or_default();
     let summary = Summary { rows: added + updated + kept, added, updated, kept, revision, unknown, changed_prices };
-    if tools.out.is_json() {
-        tools.out.json(&summary)?;
-    } else {
-        tools.out.line(format_args!(
-            "{}: {} in: {added} added, {updated} updated, {kept} kept as they were (revision {revision})",
-            source.name,
-            rows_are(summary.rows)
-        ))?;
-    }
+    let counts = format!("{added} added, {updated} updated, {kept} kept as they were (revision {revision})");
+    tools.out.json_or_line(&summary, format_args!("{}: {} in: {counts}", source.name, rows_are(summary.rows)))?;
     let Some(stock_progress) = stock_progress else {
         if planned.is_none() && existing == Existing::Update && updated + kept > 0 {
             note(format_args!(
@@ -165,7 +156,7 @@ async fn carry_out(
     )))
 }
 
-/// One run of an import.
+/// The state of one execution of the `import` command.
 struct Run<'a> {
     tools: &'a Tools,
     source: &'a Source,
@@ -173,12 +164,12 @@ struct Run<'a> {
     checked: &'a Checked,
     tracker: Tracker,
     bar: ProgressBar,
-    /// The batch that stopped the import, and why. No further batch is sent.
+    /// The number of the batch that stopped the import, and the reason. Once this is set, no further batch is sent.
     stopped: Option<(u64, NotDone)>,
 }
 
 impl Run<'_> {
-    /// Sets the stock of existing items, if `stock` says so. Then sends all rows.
+    /// With `Stock::Set`, first sets the stock of existing items. Then sends all rows.
     async fn all(&mut self, args: &Import, existing: Existing, stock: Stock) -> Result<(), Failure> {
         let source = self.source;
         let rows = || Rows::new(source.again()?).map_err(|at| source.changed(&at));
@@ -189,16 +180,8 @@ impl Run<'_> {
                     let mut rows = rows()?;
                     Box::new(std::iter::from_fn(move || rows.read()).map(|found| {
                         let Found { line, row } = found?;
-                        row.map(|row| WantedCount {
-                            line,
-                            item_number: row.item_number,
-                            on_hand: row.quantity,
-                            location: None,
-                            is_shelf: false,
-                            if_on_shelf: None,
-                            without_committed: false,
-                        })
-                        .map_err(|why| Unreadable { line, why })
+                        let Row { item_number, quantity, .. } = row.map_err(|why| Unreadable { line, why })?;
+                        Ok(WantedCount { line, item_number, on_hand: quantity, ..WantedCount::default() })
                     }))
                 }
             };
@@ -253,12 +236,12 @@ impl Run<'_> {
         };
         self.send_all(&mut batches, most, &leniency).await?;
         if leniency.skipped_texts.get() {
-            note("columns such as sku were skipped: run catalogctl upgrade finish, then this with --existing update");
+            note("columns such as sku were skipped: run catalogctl upgrade finish, then import with --existing update");
         }
         Ok(())
     }
 
-    /// Sends all batches that are not done, at most `most` at a time, and fewer while the links are narrow.
+    /// Sends all unfinished batches, at most `most` at a time. Fewer are sent concurrently while the network is slow.
     async fn send_all(&mut self, batches: &mut Batches<'_>, most: usize, leniency: &Leniency) -> Result<(), Failure> {
         let store = &self.tools.store;
         let mut under_way = FuturesUnordered::new();
@@ -282,7 +265,8 @@ impl Run<'_> {
                     }
                 }
             }
-            // One write covers the batches that are sent next and the answers since the last write.
+            // Save the progress once for both the batches about to be sent and the responses received since the last
+            // save.
             self.tracker.save().map_err(|error| self.with_progress(self.source.not_saved(&error)))?;
             for (batch, bytes) in begun {
                 let key = self.tracker.key(batch.number);
@@ -316,7 +300,8 @@ impl Run<'_> {
                 self.bar.set_position(self.tracker.rows());
             }
             Err(why) => {
-                // A batch that an earlier run left in doubt stays in doubt.
+                // If an earlier run sent this batch without learning its outcome, the outcome stays unknown despite
+                // this failure.
                 if !matches!(why, NotDone::Unknown(_)) && !self.tracker.may_be_done(batch.number) {
                     self.tracker.give_back(batch.number);
                 }
@@ -342,12 +327,13 @@ impl Run<'_> {
         }
     }
 
-    /// What is done and stays so.
+    /// Describes for an error message how many rows are already imported, and how much stock was set.
     fn progress(&self) -> String {
         format!("{} of {} rows are in{}", self.tracker.rows(), self.checked.rows, self.tracker.stock_summary())
     }
 
-    /// For failures that do not wait for the batches in flight.
+    /// Appends the progress to a failure that does not wait for the batches in flight, so the progress is a lower
+    /// bound.
     fn with_progress(&self, failure: Failure) -> Failure {
         failure.and(format_args!("; at least {}", self.progress()))
     }

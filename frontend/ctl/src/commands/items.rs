@@ -21,9 +21,9 @@ use crate::{
 };
 
 pub const PAGE: u64 = 1000;
-/// How long `show` waits for held units. They need a leader, and the item does not.
+/// How long `show` waits for an item's held units. Reading them needs a leader, and the item can be shown without them.
 const STOCK_TIMEOUT: Duration = Duration::from_secs(3);
-/// The columns of a list. The title comes last, so that a long one does not move the others.
+/// The columns of an item list. The title comes last, so that a long title does not shift the other columns.
 const COLUMNS: [(&str, Align); 5] = [
     ("ITEM", Align::Right),
     ("COST", Align::Right),
@@ -31,7 +31,7 @@ const COLUMNS: [(&str, Align); 5] = [
     ("TOPIC", Align::Left),
     ("TITLE", Align::Left),
 ];
-/// The columns from the first page on that has a SKU.
+/// The columns of an item list with SKUs. They are used from the first page that contains an item with a SKU.
 const SKU_COLUMNS: [(&str, Align); 6] =
     [COLUMNS[0], COLUMNS[1], COLUMNS[2], ("SKU", Align::Left), COLUMNS[3], COLUMNS[4]];
 
@@ -55,7 +55,8 @@ fn sku_row(item: &Item, prices: Prices) -> [String; 6] {
     [number, cost, quantity, item.sku.as_deref().unwrap_or("-").to_owned(), topic, title]
 }
 
-/// `list`, and `search` with its words and whether it is fuzzy. All pages are read from states at least as new as the first page.
+/// Runs `list` or `search`. For a search, `search` has the words and whether matching is fuzzy. All pages are read from
+/// states at least as new as the first page.
 pub async fn list(
     tools: &mut Tools,
     topic: Option<String>,
@@ -143,8 +144,8 @@ pub async fn print(tools: &mut Tools, item: &Item) -> Result<(), Failure> {
         ITEM_FIELDS.iter().partition(|field| matches!(field.access, Access::Switch { .. }));
     let opening = ("opens", item.opens_at.as_deref().map(local_time));
     let fields = switches.into_iter().map(describe).chain([opening]).chain(texts.into_iter().map(describe));
-    // No unit of a kit lies on a shelf: its parts have these figures.
-    let physical = |units: Option<u64>| units.filter(|_| !item.is_kit()).map(|units| units.to_string());
+    // Omit physical stock figures for a kit: only its parts have units on a shelf.
+    let physical = |units: Option<u64>| if item.is_kit() { None } else { units.map(|units| units.to_string()) };
     let others = [
         ("item", Some(item.item_number.to_string())),
         ("title", Some(shown(&item.title).into_owned())),
@@ -174,7 +175,7 @@ pub async fn print(tools: &mut Tools, item: &Item) -> Result<(), Failure> {
     if item.is_kit() { print_kit(tools, item) } else { print_locations(tools, &item.locations) }
 }
 
-/// Prints the parts of a kit, and how many kits they make at each location.
+/// Prints the parts of a kit, and how many kits are available at each location.
 fn print_kit(tools: &mut Tools, kit: &Item) -> Result<(), Failure> {
     for KitPart { item_number, quantity, title, sku } in &kit.parts {
         let title = shown(title.as_deref().unwrap_or("withdrawn, so the kit cannot be sold"));
@@ -196,25 +197,20 @@ pub async fn set_cost(
     key: &Key,
 ) -> Result<(), Failure> {
     let cost = tools.cost_of(price, key).await?.or(cost);
-    patch(tools, item, &ItemChange { cost: cost.map(Into::into), reason, ..ItemChange::default() }, key).await
+    let change = ItemChange { cost: cost.map(Into::into), reason, ..ItemChange::default() };
+    let path = format!("/v1/items/{}", tools.number_to_change(item, key).await?);
+    let item: Item = write(tools, StoreRequest::patch(path, body(&change), &key.text), key).await?.json()?;
+    print(tools, &item).await
 }
 
-/// Says that the stock of an item has no effect, if that is so.
+/// Warns, if the item is untracked, that its stock does not limit sales.
 pub fn warn_if_untracked(item: &Item) {
     if !item.is_tracked() {
         warn(format_args!(
-            "item {0} is not tracked, so it never runs out, whatever its stock: catalogctl change {0} --tracked yes sells no more than that",
+            "item {0} is not tracked, so it never runs out, whatever its stock: to limit sales to the stock, run catalogctl change {0} --tracked yes",
             item.item_number
         ));
     }
-}
-
-async fn patch(tools: &mut Tools, item: &ItemRef, change: &ItemChange, key: &Key) -> Result<(), Failure> {
-    let item_number = tools.number_to_change(item, key).await?;
-    let request = StoreRequest::patch(format!("/v1/items/{item_number}"), body(change), &key.text);
-    let item: Item = write(tools, request, key).await?.json()?;
-
-    print(tools, &item).await
 }
 
 pub async fn add(tools: &mut Tools, new: &Add) -> Result<(), Failure> {
@@ -237,12 +233,12 @@ pub async fn add(tools: &mut Tools, new: &Add) -> Result<(), Failure> {
     print(tools, &Item { per_customer: new.per_customer, ..item }).await
 }
 
-/// Sends a write with a key.
+/// Sends a write with an idempotency key. If the outcome is unknown, the failure says how to retry with that key.
 pub(super) async fn write(tools: &mut Tools, request: StoreRequest, key: &Key) -> Result<Answer, Failure> {
     tools.write(&request.repeated(key.is_given)).await.map_err(|error| tools.write_failed(error, key))
 }
 
-/// Prints the stock of an item at each location, if there are any.
+/// Prints a table of an item's stock at each location. Prints nothing if `locations` is empty.
 fn print_locations(tools: &mut Tools, locations: &[LocationStock]) -> Result<(), Failure> {
     if locations.is_empty() {
         return Ok(());

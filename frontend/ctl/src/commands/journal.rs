@@ -1,6 +1,6 @@
-//! `journal`.
+//! `journal`: lists or follows the journal's entries.
 //!
-//! `--follow` polls with the cursor, so it has the retries and the failover of every other read.
+//! `--follow` polls with a cursor, so it gets the same retries and failover as every other read.
 
 use std::time::Duration;
 
@@ -20,7 +20,7 @@ use crate::{
     http::StoreRequest,
 };
 
-/// The pause at the end of the journal.
+/// How long `--follow` waits before polling again once it has reached the end of the journal.
 const POLL: Duration = Duration::from_millis(250);
 
 pub async fn journal(tools: &mut Tools, args: &Journal) -> Result<(), Failure> {
@@ -43,8 +43,10 @@ pub async fn journal(tools: &mut Tools, args: &Journal) -> Result<(), Failure> {
             }
             _ => failure,
         })?;
-        // Without the other lines of its orders, an item's changes add up to its stock.
-        if let Some(item) = item.filter(|_| !tools.out.is_json()) {
+        // With `--item`, hide the lines of other items, so that the printed changes add up to the item's stock.
+        if !tools.out.is_json()
+            && let Some(item) = item
+        {
             entries.iter_mut().for_each(|entry| entry.lines.retain(|line| line.item_number == item));
         }
         listing.print(tools, &entries).await?;
@@ -63,7 +65,7 @@ async fn newest_cursor(tools: &Tools) -> Result<Option<String>, Failure> {
     Ok(tools.store.read::<JournalPage>(request).await?.entries.pop().map(|entry| entry.cursor))
 }
 
-/// `main -5 berlin +5`.
+/// Formats a journal line's stock change at each location, such as `main -5 berlin +5`.
 fn locations(line: &JournalLine) -> Option<String> {
     let part = |at: &ChangeAt| {
         if at.on_hand_change == 0 { at.location.clone() } else { format!("{} {:+}", at.location, at.on_hand_change) }
@@ -71,7 +73,7 @@ fn locations(line: &JournalLine) -> Option<String> {
     (!line.locations.is_empty()).then(|| line.locations.iter().map(part).collect::<Vec<_>>().join(" "))
 }
 
-/// What a line changes besides the units on hand.
+/// Returns a journal line's changes to committed, owed and promised units, each with its name.
 fn changes(line: &JournalLine) -> [(&'static str, Option<i64>); 3] {
     [("committed", line.committed_change), ("owed", line.owed_change), ("promised", line.promised_change)]
 }

@@ -1,4 +1,4 @@
-//! `limit`.
+//! `limit`: shows or sets how many units of an item one customer can have.
 
 use http_api::json::{Item, ItemChange, Stock};
 use serde::Serialize;
@@ -12,7 +12,7 @@ use crate::{
     stock,
 };
 
-/// The limit of an item.
+/// The output of `limit`: an item's limit per customer, if it has one.
 #[derive(Serialize)]
 struct Limit {
     item_number: u64,
@@ -33,10 +33,8 @@ pub async fn show(tools: &mut Tools, item: &ItemRef) -> Result<(), Failure> {
 pub async fn set(tools: &mut Tools, item: &ItemRef, limit: CustomerLimit, key: &Key) -> Result<(), Failure> {
     let item_number = tools.number_to_change(item, key).await?;
     let change = ItemChange { per_customer: Some(limit.0.map(Into::into)), ..ItemChange::default() };
-    let request =
-        StoreRequest::patch(format!("/v1/items/{item_number}"), body(&change), &key.text).repeated(key.is_given);
-    let answer = tools.write(&request).await.map_err(|error| tools.write_failed(error, key))?;
-    let Item { revision, .. } = answer.json()?;
+    let request = StoreRequest::patch(format!("/v1/items/{item_number}"), body(&change), &key.text);
+    let Item { revision, .. } = super::items::write(tools, request, key).await?.json()?;
     let places = effects::places(&tools.store, item_number).await;
     let holds = effects::holds(&tools.store, item_number).await;
     effects::tell_of_customers(&change, places, holds);
@@ -44,11 +42,6 @@ pub async fn set(tools: &mut Tools, item: &ItemRef, limit: CustomerLimit, key: &
 }
 
 fn print(tools: &mut Tools, limit: &Limit) -> Result<(), Failure> {
-    if tools.out.is_json() {
-        return tools.out.json(limit);
-    }
-    match limit.per_customer {
-        Some(units) => tools.out.line(format_args!("item {}: at most {units} for each customer", limit.item_number)),
-        None => tools.out.line(format_args!("item {}: no limit for each customer", limit.item_number)),
-    }
+    let most = limit.per_customer.map_or("no limit".to_owned(), |units| format!("at most {units}"));
+    tools.out.json_or_line(limit, format_args!("item {}: {most} for each customer", limit.item_number))
 }

@@ -12,56 +12,57 @@ use crate::{
     output::Format,
 };
 
-/// Records in one page. Each may have a hundred lines.
+/// The number of records to request per page. It is small because each record may have a hundred lines.
 const PAGE: u64 = 200;
 
-/// Query parameters. Those without a value are left out.
+/// Query parameters as names and values. A parameter whose value is `None` is not sent.
 pub type Query = Vec<(&'static str, Option<String>)>;
 
-/// A record that is listed in a table of `N` columns.
+/// A record, such as an order, that can be listed as JSON, as CSV, or in a table of `N` columns.
 pub trait Listed<const N: usize>: Serialize {
-    /// The columns of the table.
+    /// The headings and alignments of the table's columns.
     const COLUMNS: [(&'static str, Align); N];
-    /// The columns of the CSV before `day`.
+    /// The comma-separated names of the CSV columns that come before the column `day`.
     const CSV_HEADER: &'static str;
-    /// Those after it, each with its comma. Released columns keep their positions.
+    /// The names of the CSV columns after the column `day`, each preceded by a comma. Add new columns here, so that
+    /// released columns keep their positions.
     const CSV_LATER: &'static str = "";
 
-    /// When it was made, in RFC 3339, and the currency of its prices.
+    /// Returns the record's creation time in RFC 3339, and the currency of its prices.
     fn time_and_currency(&self) -> (&str, Option<&str>);
-    /// Its rows of the table.
+    /// Returns the record's rows in the table.
     fn table_rows(&self, prices: Prices) -> Vec<[String; N]>;
-    /// Its rows of the CSV.
+    /// Returns the record's CSV rows, with the cells of [`Listed::CSV_HEADER`].
     fn csv_rows(&self, prices: Prices) -> Vec<CsvRow>;
-    /// Adds the cells of [`Listed::CSV_LATER`] to its row at this position.
+    /// Appends the cells of [`Listed::CSV_LATER`] to `row`, which is the record's CSV row with the given index.
     fn csv_later(&self, _at: usize, row: CsvRow, _prices: Prices) -> CsvRow {
         row
     }
 }
 
-/// A list that is being printed.
+/// The state of a list that is printed page by page.
 #[derive(Debug)]
 pub struct Listing<const N: usize> {
-    /// `None` before the first page.
+    /// The table's column widths so far. `None` until the first page is printed.
     columns: Option<Columns<'static, N>>,
     count: u64,
     limit: u64,
-    /// Of the column `day`.
+    /// The time zone in which the CSV column `day` is calculated.
     zone: TimeZone,
 }
 
 impl<const N: usize> Listing<N> {
-    /// A list of at most `limit` records.
+    /// Starts a list of at most `limit` records.
     pub fn new(limit: Option<u64>, zone: TimeZone) -> Self {
         Self { columns: None, count: 0, limit: limit.unwrap_or(u64::MAX), zone }
     }
 
-    /// Whether the limit is reached.
+    /// Whether the list has printed as many records as its limit allows.
     pub fn is_full(&self) -> bool {
         self.count >= self.limit
     }
 
-    /// The query of the next page.
+    /// Returns the query parameters that request the page after the cursor `after`.
     pub fn page_query(&self, after: Option<String>, filters: &Query) -> Query {
         let limit = PAGE.min(self.limit - self.count).to_string();
         [("limit", Some(limit)), ("after", after)].into_iter().chain(filters.iter().cloned()).collect()
@@ -95,7 +96,7 @@ impl<const N: usize> Listing<N> {
         tools.out.flush()
     }
 
-    /// Prints `if_empty` in place of a table without rows.
+    /// Ends the list. If the format is a table and there were no records, prints `if_empty`.
     pub fn finish(self, tools: &mut Tools, if_empty: &str) -> Result<(), Failure> {
         if self.count == 0 && tools.out.format == Format::Table { tools.out.line(if_empty) } else { Ok(()) }
     }

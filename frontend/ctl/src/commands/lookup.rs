@@ -1,4 +1,4 @@
-//! Reads what a command needs besides its own request: the item of a SKU, and the currency of prices.
+//! The extra reads that commands need: finding an item by its SKU, and the shop's currency.
 
 use std::time::Duration;
 
@@ -16,49 +16,50 @@ use crate::{
     output::note,
 };
 
-/// How long a finished result waits for the currency.
+/// How long to wait for the shop's currency before printing a result with prices in minor units.
 const CURRENCY_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How tables show costs: as money, or as plain numbers if the shop has no currency.
+/// Formats prices: in a currency, or as plain minor units if there is no currency.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Prices(pub Option<Currency>);
 
 impl Prices {
-    /// The prices of this shop.
+    /// Returns the price format for the shop's currency.
     pub fn of(shop: &Shop) -> Self {
         Self(shop.currency.as_deref().and_then(Currency::from_code))
     }
 
-    /// The prices of an order or another record that names its `currency`. Older servers name none.
+    /// Returns the price format for a record, such as an order, that has its own `currency`. Falls back to `self`,
+    /// because older servers do not send a record's currency.
     #[must_use]
     pub fn of_record(self, currency: Option<&str>) -> Self {
         Self(currency.and_then(Currency::from_code).or(self.0))
     }
 
-    /// `€12.50` or `1250`.
+    /// Formats a price in minor units as `€12.50`, or as `1250` without a currency.
     pub fn format(self, cost: u64) -> String {
         self.format_sum(cost.into())
     }
 
-    /// The same for a sum, which may be negative.
+    /// Formats a sum in minor units, which may be negative, as `€12.50`, or as `1250` without a currency.
     pub fn format_sum(self, sum: i128) -> String {
         self.0.map_or_else(|| sum.to_string(), |currency| currency.format_sum(sum))
     }
 
-    /// `12.50` or `1250`, for spreadsheets.
+    /// Formats an amount for spreadsheets, without a symbol: `12.50`, or `1250` without a currency.
     pub fn decimal(self, amount: impl Into<i128>) -> String {
         let amount = amount.into();
         self.0.map_or_else(|| amount.to_string(), |currency| currency.major_sum(amount))
     }
 
-    /// The code of the currency.
+    /// Returns the ISO 4217 code of the currency, if there is one.
     pub fn code(self) -> Option<&'static str> {
         self.0.map(Currency::code)
     }
 }
 
 impl Tools {
-    /// The shop's settings. Older servers have none.
+    /// Reads the shop's settings. Returns the defaults if the servers are too old to have settings.
     pub(super) async fn shop(&self, linearizable: bool) -> Result<Shop, Failure> {
         match self.store.send(&StoreRequest::get(path_with("/v1/shop", read_query(linearizable)))).await {
             Ok(answer) => answer.json(),
@@ -67,12 +68,14 @@ impl Tools {
         }
     }
 
-    /// Whether a request has to confirm what the store would presume anyway. Below level 8 it could not.
+    /// Whether the shop has `strict_stock` on, or its settings cannot be read. Only then does a request spell out a
+    /// choice that is the store's default anyway, because stores below feature level 8 reject those fields.
     pub(super) async fn may_be_strict(&self) -> bool {
         !self.shop(true).await.is_ok_and(|shop| shop.strict_stock.is_none())
     }
 
-    /// Reads the currency once. It cannot fail: an order that was placed must be printed.
+    /// Returns the price format, reading the shop's currency on first use. Falls back to minor units instead of
+    /// failing, because an order that was placed must still be printed.
     pub(super) async fn prices(&mut self) -> Prices {
         if self.prices.is_none() && !self.out.is_json() {
             let shop = timeout(CURRENCY_TIMEOUT, self.shop(false)).await.ok().and_then(Result::ok);
@@ -84,7 +87,7 @@ impl Tools {
         self.prices.unwrap_or_default()
     }
 
-    /// The minor units of `--price`, if it is given.
+    /// Converts the value of `--price`, if given, to minor units of the shop's currency.
     pub(super) async fn cost_of(&mut self, price: Option<&str>, key: &Key) -> Result<Option<u64>, Failure> {
         let Some(price) = price else { return Ok(None) };
         let shop = self.shop(true).await.map_err(|failure| before_write(failure, key))?;
@@ -96,7 +99,7 @@ impl Tools {
         parse_price(price, currency).map(Some)
     }
 
-    /// The item with this SKU. A client that may only browse finds only what is on sale.
+    /// Finds the item with this SKU. A client with only the permission `browse` finds only items that are on sale.
     pub(super) async fn find_sku(&self, sku: &str, linearizable: bool) -> Result<Item, Failure> {
         let path = path_with("/v1/items", [("sku", sku.to_owned())].into_iter().chain(read_query(linearizable)));
         let page: ItemPage = match self.store.send(&StoreRequest::get(format!("{path}&on_sale=any"))).await {
@@ -109,13 +112,13 @@ impl Tools {
         page.items.into_iter().next().ok_or_else(|| Failure::refused(advice::unknown_sku(sku)))
     }
 
-    /// The number of the item in `--item`.
+    /// Resolves the value of `--item`, if given, to an item number.
     pub(super) async fn item_filter(&self, item: Option<&ItemRef>) -> Result<Option<u64>, Failure> {
         let Some(item) = item else { return Ok(None) };
         self.number_of(item).await.map(Some)
     }
 
-    /// The number of an item to read.
+    /// Resolves an item number or SKU to an item number, for a read. The SKU may be looked up in a cache.
     pub(super) async fn number_of(&self, item: &ItemRef) -> Result<u64, Failure> {
         match item {
             ItemRef::Number(number) => Ok(*number),
@@ -123,7 +126,7 @@ impl Tools {
         }
     }
 
-    /// The number of the item that a write is to change.
+    /// Resolves an item number or SKU to an item number, for a write. The SKU is looked up with a linearizable read.
     pub(super) async fn number_to_change(&mut self, item: &ItemRef, key: &Key) -> Result<u64, Failure> {
         let sku = match item {
             ItemRef::Number(number) => return Ok(*number),
@@ -135,7 +138,8 @@ impl Tools {
             }
             other => other,
         })?;
-        // By the time of a retry the SKU may be gone, or another item's.
+        // Replace the SKU with the item number in the command line for retries. By the time of a retry, the SKU may
+        // have been removed or given to another item.
         let mut words = self.arguments.iter_mut().filter(|word| word.strip_prefix("sku:") == Some(sku));
         if let (Some(word), None) = (words.next(), words.next()) {
             *word = found.item_number.to_string();
@@ -144,14 +148,15 @@ impl Tools {
     }
 }
 
-/// The minor units of a price such as `12.50`.
+/// Converts a price such as `12.50` to minor units.
 pub(super) fn parse_price(price: &str, currency: Currency) -> Result<u64, Failure> {
     currency.parse(price).map_err(|why| {
         Failure::usage(format_args!("the price {price:?} {why}; prices here look like {}", currency.format(123_450)))
     })
 }
 
-/// The failure of a read that a write depends on.
+/// Adjusts the failure of a read that precedes a write. If the store is unavailable and `--key` was given, the outcome
+/// is unknown, because an earlier run with that key may have made the write.
 pub(super) fn before_write(failure: Failure, key: &Key) -> Failure {
     match failure {
         Failure::Exit(Exit::Unavailable, why) if key.is_given => Failure::unknown(format_args!(

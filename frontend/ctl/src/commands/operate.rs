@@ -13,9 +13,9 @@ use tokio::time::{Instant, sleep};
 use super::Tools;
 use crate::{failure::Failure, output::spinner};
 
-/// Pause between two questions whether a snapshot is complete.
+/// The interval for polling whether a replica's snapshot is complete.
 const POLL: Duration = Duration::from_millis(100);
-/// Time limit for one such question.
+/// Timeout for one status request to a replica.
 pub(super) const LOOK: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Serialize)]
@@ -23,13 +23,8 @@ struct Built {
     node: String,
     /// The last revision in the snapshot.
     snapshot: u64,
-    /// Whether an existing snapshot had everything already.
+    /// True if no snapshot was written, because the existing snapshot was already up to date.
     nothing_new: bool,
-}
-
-#[derive(Debug, Serialize)]
-struct Leads<'a> {
-    leader: &'a str,
 }
 
 /// The parts of a replica's `GET /v1/status` that are needed here.
@@ -39,7 +34,7 @@ struct Reported {
     last_log: u64,
     #[serde(default)]
     warnings: Vec<String>,
-    /// Why it writes no snapshot.
+    /// The error that keeps the replica from writing a snapshot, if any.
     snapshot_error: Option<String>,
 }
 
@@ -63,9 +58,8 @@ pub async fn snapshot(tools: &mut Tools, node: &str) -> Result<(), Failure> {
             }
             Ok(built) if tools.out.is_json() => tools.out.json(&built)?,
             Ok(Built { node, snapshot, nothing_new: true }) => {
-                tools
-                    .out
-                    .line(format_args!("{node}: the snapshot up to revision {snapshot} has everything already"))?;
+                let text = format!("{node}: the snapshot up to revision {snapshot} has everything already");
+                tools.out.line(text)?;
             }
             Ok(Built { node, snapshot, .. }) => {
                 tools.out.line(format_args!("{node}: a snapshot up to revision {snapshot}"))?
@@ -75,7 +69,8 @@ pub async fn snapshot(tools: &mut Tools, node: &str) -> Result<(), Failure> {
     failed.map_or(Ok(()), Err)
 }
 
-/// Waits for the snapshot for as long as the replica answers and reports no failure: a large one may take minutes.
+/// Makes a replica write a snapshot, and waits for it. A large snapshot may take minutes, so the wait continues as long
+/// as the replica responds and reports no failure.
 async fn build(
     tools: &Tools,
     catalog: &CatalogClient,
@@ -113,7 +108,9 @@ async fn reported(tools: &Tools, id: NodeId) -> Option<Reported> {
     request.timeout(LOOK).send().await.ok()?.json().await.ok()
 }
 
-/// The successor to ask the leader for, in place of `to`. The leader itself would choose without regard to clocks.
+/// Checks the clocks of the candidates for a leadership transfer, which the leader itself ignores. Returns `to`
+/// unchanged if no clock is wrong. Otherwise returns the most up-to-date candidate with a correct clock, or fails if
+/// there is none.
 async fn with_right_clock(
     tools: &Tools,
     known: &[(NodeId, String)],
@@ -134,7 +131,7 @@ async fn with_right_clock(
     match right.into_iter().max() {
         _ if wrong.is_empty() => Ok(to),
         Some((_, id)) => Ok(Some(id)),
-        None => Err(Failure::refused(format_args!("{}; --force hands over all the same", wrong.join("; ")))),
+        None => Err(Failure::refused(format_args!("{}; correct the clock, or add --force", wrong.join("; ")))),
     }
 }
 
@@ -147,10 +144,7 @@ pub async fn transfer_leader(tools: &mut Tools, node: Option<&str>, force: bool)
     match catalog.transfer_leader(to, Instant::now() + timeout).await {
         Ok(Ok(id)) => {
             let name = known.iter().find(|(of, _)| *of == id).map_or(catalog.name_of(id), |(_, name)| name.as_str());
-            if tools.out.is_json() {
-                return tools.out.json(&Leads { leader: name });
-            }
-            tools.out.line(format_args!("{name} leads now"))
+            tools.out.json_or_line(&serde_json::json!({"leader": name}), format_args!("{name} leads now"))
         }
         Ok(Err(why)) => Err(Failure::refused(why)),
         Err(Error::Unknown) => Err(Failure::unknown(
@@ -164,7 +158,7 @@ pub(super) fn unreachable_error(error: &Error) -> Failure {
     Failure::unavailable(format_args!("{error}: see which servers are up (catalogctl status), and run it again"))
 }
 
-/// A client of the replicas. Only a layout has their peer ports.
+/// Returns a client for the replicas' peer ports. Fails without a layout, because only the layout lists those ports.
 pub(super) fn catalog(tools: &Tools) -> Result<CatalogClient, Failure> {
     let Some(layout) = &tools.store.cluster.layout else {
         return Err(Failure::usage(
@@ -174,7 +168,7 @@ pub(super) fn catalog(tools: &Tools) -> Result<CatalogClient, Failure> {
     Ok(transport::catalog_client(layout, "catalogctl", &transport::of_tool(layout)?))
 }
 
-/// The members of the group. If no leader answers, the replicas of the layout.
+/// Returns the ids and names of the Raft group's members, or of the layout's replicas if no leader responds.
 pub(super) async fn replicas(catalog: &CatalogClient, timeout: Duration) -> Vec<(NodeId, String)> {
     match catalog.members(Instant::now() + timeout).await {
         Ok(members) if !members.all.is_empty() => {

@@ -1,4 +1,4 @@
-//! `orders` as a list.
+//! `orders` without an id: lists orders as a table, JSON or CSV.
 
 use std::collections::BTreeSet;
 
@@ -55,8 +55,8 @@ impl Listed<5> for Order {
         ",channel,line,kit,returned_total,refunded,waiting_for,taken_back,taken_back_amount,warnings";
 
     fn csv_later(&self, at: usize, row: CsvRow, prices: Prices) -> CsvRow {
-        // A sum of the column must count the amounts of the whole order once.
-        let once = |amount: Option<u64>| amount.filter(|_| at == 0).map(|amount| prices.decimal(amount));
+        // Put amounts of the whole order only on its first row, so that the sum of the column counts them once.
+        let once = |amount: Option<u64>| if at == 0 { amount.map(|amount| prices.decimal(amount)) } else { None };
         let taken_back = at.checked_sub(self.lines.len()).and_then(|at| reported::taken_back(self).nth(at));
         let row = row.text(self.channel.as_deref());
         let row = match taken_back {
@@ -119,7 +119,8 @@ impl Listed<5> for Order {
     }
 }
 
-/// An item can stand on several rows, and a sum of a column must count its units once.
+/// Returns the item number of the order row at index `at`, but only if it is the item's first row. An item can be on
+/// several rows, and the sum of a column must count its units once.
 fn item_of_first_row(order: &Order, at: usize) -> Option<u64> {
     let item_number = order.lines.get(at)?.item_number;
     order.lines[..at].iter().all(|earlier| earlier.item_number != item_number).then_some(item_number)
@@ -130,7 +131,8 @@ fn units_of_row(order: &Order, at: usize, all: &[UnitsToShip]) -> u64 {
     all.iter().filter(|units| Some(units.item_number) == item).map(|units| units.quantity).sum()
 }
 
-/// Adds the cells from `item_number` to `list_price`. The row sells nothing, so `amount` still adds up to the total.
+/// Appends the CSV cells from `item_number` to `list_price` for a channel's line with a negative quantity (a return).
+/// Its `amount` is 0, so that the column still adds up to the order's total.
 fn with_taken_back(row: CsvRow, order: &Order, line: &ReportedLine, prices: Prices) -> CsvRow {
     let item = row.optional_number(line.item_number).text(line.sku.as_deref()).text(line.title.as_deref());
     let nothing_sold = item.number(0).number(prices.decimal(0)).number(prices.decimal(0)).text(prices.code());

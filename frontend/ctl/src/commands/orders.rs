@@ -1,4 +1,4 @@
-//! `buy`, and how one order is shown.
+//! `buy`, and the printing of a single order.
 
 use http_api::json::{BasketLine, NewLine, NewOrder, Order, OrderLine, OrderState, Shipment, UnitsToShip};
 use server_kit::{
@@ -16,7 +16,7 @@ use crate::{
     warnings,
 };
 
-/// The lines of a request.
+/// Converts the arguments of `buy` or `hold` into the lines of a request.
 pub fn new_lines(words: &[SaleWord]) -> Result<Vec<NewLine>, Failure> {
     let lines = sale_lines(words)?.into_iter().map(|SaleLine { item, units, id, charge }| {
         let (item_number, sku) = item.fields();
@@ -33,7 +33,8 @@ pub fn new_lines(words: &[SaleWord]) -> Result<Vec<NewLine>, Failure> {
     Ok(lines.collect())
 }
 
-/// The state of an order. Older servers send none, but their returned units tell all except a cancellation.
+/// Returns the state of an order. Older servers send no state, so it is derived from the returned units, which cannot
+/// reveal a cancellation.
 pub fn state(order: &Order) -> OrderState {
     let is_returned = |line: &OrderLine| {
         order.returned.iter().any(|units| (units.item_number, units.quantity) == (line.item_number, line.quantity))
@@ -46,17 +47,18 @@ pub fn state(order: &Order) -> OrderState {
     }
 }
 
-/// `buy`, unless a hold is bought.
+/// Runs `buy` without `--hold`: places a new order.
 pub async fn buy(tools: &mut Tools, args: &Buy) -> Result<(), Failure> {
-    let (BuyerOptions { customer, note, reference, channel }, key) = (args.buyer.clone(), &args.key.get());
-    let ((locations, split), shipped) = (args.source.fields(), args.shipped.then_some(true));
+    let BuyerOptions { customer, note, reference, channel } = args.buyer.clone();
+    let key = &args.key.get();
+    let (locations, split) = args.source.fields();
     let body = body(&NewOrder {
         lines: new_lines(&args.lines)?,
         customer,
         note,
         locations,
         split,
-        shipped,
+        shipped: args.shipped.then_some(true),
         reference,
         channel,
         discount: args.discount.map(Into::into),
@@ -67,12 +69,13 @@ pub async fn buy(tools: &mut Tools, args: &Buy) -> Result<(), Failure> {
     print(tools, &answer.json()?).await
 }
 
-/// The query of an order that goes ahead of a waiting list.
+/// Returns the query parameter `ahead=true`, which lets an order skip the waiting list, if `ahead` is set.
 pub fn ahead_query(ahead: bool) -> Option<(&'static str, String)> {
     ahead.then(|| ("ahead", "true".to_owned()))
 }
 
-/// The failure of a buy. The store remembers the keys of orders forever, so the order can be repeated at any time.
+/// Converts a failed order into the command's failure. The store keeps the idempotency keys of orders forever, so the
+/// suggested retry is safe at any time.
 fn not_bought(tools: &Tools, error: RequestError, key: &Key) -> Failure {
     let again = key::again(std::env::args(), &key.text);
     let id = key::order_id(&key.text);
@@ -103,7 +106,7 @@ pub async fn print(tools: &mut Tools, order: &Order) -> Result<(), Failure> {
         let units = order.returned.iter().map(|units| (units.item_number, units.quantity));
         tools.out.line(format_args!("returned: {}", in_short(units)))?;
     }
-    // Otherwise the table has all that it takes to work out the value of the returns.
+    // Print these amounts only if they cannot be derived from the unit prices in the table.
     if !order.basket.is_empty() || order.refunded > Some(0) {
         print_amount(tools, "returned total", order.returned_total, prices)?;
         print_amount(tools, "refunded", order.refunded, prices)?;
@@ -123,7 +126,7 @@ pub async fn print(tools: &mut Tools, order: &Order) -> Result<(), Failure> {
     }
     reported::print(tools, order, prices)?;
     print_texts(tools, [&order.channel, &order.reference, &order.customer, &order.note])?;
-    // A write has printed them on standard error already.
+    // After a write, the order's warnings have already been printed on standard error.
     if !tools.has_written {
         for warning in &order.warnings {
             tools.out.line(format_args!("warning: {}", warnings::sentence(warning)))?;
@@ -140,7 +143,7 @@ pub fn waiting_for(order: &Order) -> String {
     units_of(order, order.waiting_for.iter())
 }
 
-/// `1x1 4x2`, or `1x1 at main, 4x2 at berlin` in a shop with locations.
+/// Formats units as `1x1 4x2`, or as `1x1 at main, 4x2 at berlin` if the order's lines have locations.
 fn units_of<'a>(order: &Order, units: impl Iterator<Item = &'a UnitsToShip>) -> String {
     if order.lines.iter().all(|line| line.from.is_empty()) {
         return in_short(units.map(|units| (units.item_number, units.quantity)));
@@ -149,10 +152,8 @@ fn units_of<'a>(order: &Order, units: impl Iterator<Item = &'a UnitsToShip>) -> 
 }
 
 fn located<'a>(units: impl Iterator<Item = &'a UnitsToShip>) -> String {
-    units
-        .map(|units| format!("{}x{} at {}", units.item_number, units.quantity, units.location))
-        .collect::<Vec<_>>()
-        .join(", ")
+    let parts = units.map(|units| format!("{}x{} at {}", units.item_number, units.quantity, units.location));
+    parts.collect::<Vec<_>>().join(", ")
 }
 
 pub fn print_shipments(tools: &mut Tools, shipments: &[Shipment]) -> Result<(), Failure> {
@@ -165,13 +166,13 @@ pub fn print_shipments(tools: &mut Tools, shipments: &[Shipment]) -> Result<(), 
     Ok(())
 }
 
-/// Prints an amount, if it is above 0.
+/// Prints `name: amount`, unless the amount is absent or 0.
 pub fn print_amount(tools: &mut Tools, name: &str, amount: Option<u64>, prices: Prices) -> Result<(), Failure> {
     let Some(amount @ 1..) = amount else { return Ok(()) };
     tools.out.line(format_args!("{name}: {}", prices.format(amount)))
 }
 
-/// Prints the basket of an order or hold, or its lines if it has none.
+/// Prints the basket of an order or hold as a table, or its `lines` if the basket is empty.
 pub fn print_lines(
     tools: &mut Tools,
     basket: &[BasketLine],
@@ -204,7 +205,7 @@ pub fn print_lines(
     tools.out.line(Columns::new([item, quantity, cost, title]).part(&rows.collect::<Vec<_>>()))
 }
 
-/// Prints the channel, the reference, who bought, and the note, where there are any.
+/// Prints an order's channel, reference, customer and note, given in that order. Absent values are skipped.
 pub fn print_texts(tools: &mut Tools, texts: [&Option<String>; 4]) -> Result<(), Failure> {
     for (name, text) in ["channel", "reference", "customer", "note"].into_iter().zip(texts) {
         if let Some(text) = text {
@@ -214,12 +215,12 @@ pub fn print_texts(tools: &mut Tools, texts: [&Option<String>; 4]) -> Result<(),
     Ok(())
 }
 
-/// Items with their units: `1x1 4x2`.
+/// Formats pairs of item number and quantity as `1x1 4x2`.
 pub fn in_short(units: impl Iterator<Item = (u64, u64)>) -> String {
     units.map(|(item_number, quantity)| format!("{item_number}x{quantity}")).collect::<Vec<_>>().join(" ")
 }
 
-/// What the customer asked for, in short: a kit, and not its parts.
+/// Formats the ordered items as `1x1 4x2`. A kit is listed as itself, not as its parts.
 pub fn ordered_items(basket: &[BasketLine], lines: &[OrderLine]) -> String {
     if basket.is_empty() {
         return in_short(lines.iter().map(|line| (line.item_number, line.quantity)));
@@ -227,7 +228,7 @@ pub fn ordered_items(basket: &[BasketLine], lines: &[OrderLine]) -> String {
     in_short(basket.iter().map(|line| (line.item_number, line.quantity)))
 }
 
-/// Adds the cells from `item_number` to `currency`.
+/// Appends the CSV cells from `item_number` to `currency` for one order line.
 pub fn with_line(row: CsvRow, line: &OrderLine, prices: Prices) -> CsvRow {
     row.number(line.item_number)
         .text(line.sku.as_deref())

@@ -1,4 +1,5 @@
-//! Reconciles the books of a backup and shows the result, for `backup --check` and the drill.
+//! Checks that a backup's stock, orders and journal agree (reconciliation), and prints the result. Used by `backup
+//! --check` and `archive verify`.
 
 use std::{
     io::{self, Read},
@@ -13,10 +14,11 @@ use crate::{
     output::{Output, warn},
 };
 
-/// Facts about orders stay in memory up to this size, because a container may have no folder for temporary files.
+/// How many bytes of order data the reconciliation keeps in memory before it spills to a temporary file. The limit is
+/// generous because a container may have no folder for temporary files.
 const SPILL_BYTES: usize = 32 << 20;
 
-/// Checks a backup. A large one needs a temporary file in `scratch`, which has no name there.
+/// Verifies and reconciles a backup. A large backup needs an unnamed temporary file in the folder `scratch`.
 pub fn check(backup: &mut dyn Read, scratch: &Path) -> io::Result<(Contents, Reconciliation)> {
     snapshot_file::check_and_reconcile(backup, Box::new(tempfile::spooled_tempfile_in(SPILL_BYTES, scratch)))
 }

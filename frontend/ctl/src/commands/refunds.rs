@@ -1,4 +1,4 @@
-//! `refund`.
+//! `refund`: records money that was paid back without a return of goods.
 
 use http_api::json::{NewRefund, Order};
 use money::Currency;
@@ -28,7 +28,8 @@ pub async fn refund(tools: &mut Tools, args: Refund) -> Result<(), Failure> {
     orders::print(tools, &order).await
 }
 
-/// The shop may have changed to a currency with other decimals since the sale.
+/// Reads the currency in which the order was placed. The shop may since have switched to a currency with a different
+/// number of decimals.
 async fn currency_of_order(tools: &Tools, order_path: &str, key: &Key) -> Result<Currency, Failure> {
     let request = StoreRequest::get(format!("{order_path}?read=linearizable"));
     let order: Order = tools.store.read(request).await.map_err(|failure| before_write(failure, key))?;

@@ -1,4 +1,5 @@
-//! The lines of a channel's order that its table does not explain: unmatched, taken back and kept ones.
+//! Prints the lines of a sales channel's order that the order's table omits: lines without a matching item, returns
+//! from another sale, and lines that are kept from earlier versions of the order.
 
 use http_api::json::{Order, OrderState, ReportedLine};
 use server_kit::text::shown;
@@ -15,11 +16,8 @@ pub fn print(tools: &mut Tools, order: &Order, prices: Prices) -> Result<(), Fai
     }
     for line in taken_back(order) {
         let amount = prices.format(paid_back(line));
-        tools.out.line(format_args!(
-            "taken back: {} of {}, for {amount}",
-            line.taken_back.unwrap_or(0),
-            names(line)
-        ))?;
+        let units = line.taken_back.unwrap_or(0);
+        tools.out.line(format_args!("taken back: {units} of {}, for {amount}", names(line)))?;
     }
     for line in &reported.kept {
         let ReportedLine { quantity, shipped, returned, .. } = line;
@@ -29,18 +27,19 @@ pub fn print(tools: &mut Tools, order: &Order, prices: Prices) -> Result<(), Fai
     Ok(())
 }
 
-/// The lines that have no item.
+/// Returns the lines of a sales channel's order that match no item in the store.
 pub fn unmatched(order: &Order) -> impl Iterator<Item = &ReportedLine> {
     lines(order).filter(|line| line.unmatched)
 }
 
-/// The lines that have brought back units of another sale. A cancellation undoes that.
+/// Returns the lines of a sales channel's order that return units from another sale. A cancelled order has none,
+/// because the cancellation undoes them.
 pub fn taken_back(order: &Order) -> impl Iterator<Item = &ReportedLine> {
     let is_live = order.state != Some(OrderState::Cancelled);
     lines(order).filter(move |line| is_live && !line.unmatched && line.taken_back.is_some())
 }
 
-/// The amount of such a line.
+/// Returns the amount, in minor units, that was paid back for a line that returns units from another sale.
 pub fn paid_back(line: &ReportedLine) -> u64 {
     line.total.unwrap_or_else(|| line.unit_cost.unwrap_or(0).saturating_mul(line.taken_back.unwrap_or(0)))
 }

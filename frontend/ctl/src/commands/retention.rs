@@ -1,4 +1,4 @@
-//! `retention`, and the question before `shop --erase-after-days`.
+//! `retention`, and the confirmation prompt of `shop --erase-after-days`.
 
 use http_api::json::{ErasurePreview, ErasureRun, Retention};
 use jiff::Timestamp;
@@ -16,10 +16,11 @@ const SECONDS_PER_DAY: u64 = 86_400;
 pub async fn show(tools: &mut Tools, preview_days: Option<u32>) -> Result<(), Failure> {
     let Some(days) = preview_days else { return status(tools).await };
     let preview = count(tools, days).await?;
-    if tools.out.is_json() { tools.out.json(&preview) } else { tools.out.line(describe(&preview)) }
+    tools.out.json_or_line(&preview, describe(&preview))
 }
 
-/// Shows what `days` would erase, and fails without consent. Unlike other questions, this one stops a script too.
+/// Shows how many orders a retention period of `days` would erase, and fails unless the user agrees. Unlike other
+/// confirmations, this also fails in a script, unless `has_consent` (`--yes`) is set.
 pub async fn confirm(tools: &Tools, days: u32, has_consent: bool) -> Result<(), Failure> {
     let preview = count(tools, days).await?;
     note(describe(&preview));
@@ -27,13 +28,14 @@ pub async fn confirm(tools: &Tools, days: u32, has_consent: bool) -> Result<(), 
     if has_consent {
         Ok(())
     } else if prompt::can_ask() {
-        prompt::confirm("erase now, and then daily? This cannot be undone")
+        prompt::confirm("erase this data immediately, and again every day? This cannot be undone")
     } else {
         Err(Failure::refused("nothing was changed: erasure cannot be undone, so add --yes to go ahead"))
     }
 }
 
-/// Setting the days makes the store trust its clock, and this machine is an independent witness of that.
+/// Fails if the store's clock is more than a day ahead of this machine's. Setting a retention period makes the store
+/// trust its own clock, so this machine's clock serves as an independent check.
 fn check_clock(preview: &ErasurePreview, days: u32) -> Result<(), Failure> {
     let before: Timestamp = preview.before.parse().map_err(Failure::unavailable)?;
     let latest = Timestamp::now().as_second().unsigned_abs().saturating_sub(u64::from(days - 1) * SECONDS_PER_DAY);

@@ -15,7 +15,8 @@ use crate::{
     prompt,
 };
 
-/// The lines of a shipment or a transfer. `None` without any, which means all that is left of an order.
+/// Converts arguments into the lines of a shipment, reallocation or transfer. Returns `None` if there are no arguments,
+/// which for an order means all its remaining units.
 pub fn unpriced_lines(words: &[LineWord]) -> Result<Option<Vec<ReturnLine>>, Failure> {
     let lines = lines_of(words)?.into_iter().map(|(item, units)| {
         let (item_number, sku) = item.fields();
@@ -46,8 +47,7 @@ pub async fn take_back(tools: &mut Tools, units: &Return) -> Result<(), Failure>
         missing: units.missing,
     });
     let path = key::path("/v1/orders", &units.order) + "/returns";
-    let request = StoreRequest::post(path, body, &key.text).repeated(key.is_given);
-    let answer = tools.write(&request).await.map_err(|error| tools.write_failed(error, &key))?;
+    let answer = super::items::write(tools, StoreRequest::post(path, body, &key.text), &key).await?;
     orders::print(tools, &answer.json()?).await
 }
 
@@ -72,14 +72,14 @@ pub async fn cancel(
     let body = body(&Cancellation {
         unless_bought: unless_bought.then_some(true),
         reason,
-        restock_shipped: restock_shipped.filter(|_| !is_presumed),
+        restock_shipped: if is_presumed { None } else { restock_shipped },
     });
     let request = StoreRequest::post(key::path("/v1/orders", order) + "/cancel", body, &key::fresh());
     let answer = tools.write(&request).await.map_err(|error| tools.repeatable_failed(error))?;
     let mut cancelled: Cancelled = answer.json()?;
     let is_unclear = |warning: &StockWarning| warning.code == "cancellation-unclear";
     cancelled.warnings.retain(|warning| !(is_presumed && is_unclear(warning)));
-    // Servers of release 1.1.0 send neither warnings nor shipments.
+    // Detect shipped units from the order itself, because servers of release 1.1.0 send neither warnings nor shipments.
     let is_unrecorded = |order: &Order| {
         order.shipments.is_empty()
             && order.shipped.iter().flatten().any(|units| needs_shipping(order, units.item_number))
@@ -109,7 +109,7 @@ pub async fn cancel(
     }
 }
 
-/// `None` if there is no such order, or the token may not read it.
+/// Reads an order by its id or key. Returns `None` if the order does not exist, or the token may not read it.
 pub(super) async fn read_order(tools: &Tools, key: &str) -> Result<Option<Order>, Failure> {
     match tools.store.send(&StoreRequest::get(key::path("/v1/orders", key) + "?read=linearizable")).await {
         Ok(answer) => answer.json().map(Some),
@@ -118,7 +118,8 @@ pub(super) async fn read_order(tools: &Tools, key: &str) -> Result<Option<Order>
     }
 }
 
-/// The item numbers and quantities that come back: for a kit, its parts.
+/// Returns the item numbers and quantities that physically come back for one line of a return. A kit is expanded into
+/// its parts.
 fn physical_units(order: &Order, units: &UnitsToReturn) -> Vec<(u64, u64)> {
     let is_named = |line: Option<&String>, item_number: u64, sku: Option<&String>| {
         let is_item = units.item.as_ref().is_none_or(|item| match item {
@@ -135,7 +136,8 @@ fn physical_units(order: &Order, units: &UnitsToReturn) -> Vec<(u64, u64)> {
     row.map(|row| (row.item_number, units.quantity)).into_iter().collect()
 }
 
-/// Whether a return is of unshipped units. `None` if it makes no difference.
+/// Asks the user whether a return is of shipped or unshipped units. Returns `Some(true)` for unshipped units, and
+/// `None` without asking if the answer would make no difference.
 async fn ask_which_units(tools: &mut Tools, key: &str, lines: &[UnitsToReturn]) -> Result<Option<bool>, Failure> {
     let Some(order) = read_order(tools, key).await? else { return Ok(None) };
     let mut wanted = BTreeMap::<u64, u64>::new();
@@ -151,7 +153,7 @@ async fn ask_which_units(tools: &mut Tools, key: &str, lines: &[UnitsToReturn]) 
         let out = bought.saturating_sub(here + returned.map_or(0, |units| units.quantity));
         (out > 0 && here > 0 && quantity < out + here).then_some((item_number, out, here))
     });
-    let Some((item_number, out, here)) = unclear.filter(|_| order.reported.is_none()) else { return Ok(None) };
+    let (Some((item_number, out, here)), None) = (unclear, &order.reported) else { return Ok(None) };
     let shipped = prompt::yes_or_no(format_args!(
         "item {item_number} has {out} shipped and {here} left to ship: is this a return of shipped units?"
     ))?;
@@ -159,12 +161,14 @@ async fn ask_which_units(tools: &mut Tools, key: &str, lines: &[UnitsToReturn]) 
     Ok(Some(!shipped))
 }
 
-/// Units such as postage count as shipped, but cannot be back on a shelf.
+/// Whether an item of the order is physically shipped. Items such as postage count as shipped, but can never be put
+/// back on a shelf.
 fn needs_shipping(order: &Order, item_number: u64) -> bool {
     order.without_shipping.iter().all(|units| units.item_number != item_number)
 }
 
-/// `None` if no unit of the order is with its customer.
+/// Asks the user whether the shipped units of a cancelled order are back on the shelf. Returns `None` without asking if
+/// the customer has no shipped units.
 async fn ask_about_shipped(tools: &Tools, key: &str) -> Result<Option<bool>, Failure> {
     let Some(order) = read_order(tools, key).await? else { return Ok(None) };
     let Some(to_ship) = &order.to_ship else { return Ok(None) };
@@ -177,9 +181,9 @@ async fn ask_about_shipped(tools: &Tools, key: &str) -> Result<Option<bool>, Fai
         .transpose()
 }
 
-/// Whether the store knows an order or a hold with this key.
+/// Whether the store has, or had, an order or a hold with this key.
 async fn is_known(tools: &Tools, key: &str) -> Result<bool, Failure> {
-    // Holds come first, because a hold can become an order between the two reads.
+    // Check holds first, because a hold can become an order between the two reads.
     for collection in ["/v1/holds", "/v1/orders"] {
         match tools.store.send(&StoreRequest::get(key::path(collection, key))).await {
             Ok(_) => return Ok(true),

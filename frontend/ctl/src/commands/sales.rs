@@ -1,4 +1,4 @@
-//! `sales`.
+//! `sales`: prints the sales report, by day or by item.
 
 use std::collections::HashSet;
 
@@ -31,7 +31,7 @@ pub async fn sales(tools: &mut Tools, args: &Sales) -> Result<(), Failure> {
     }
     for report in &reports {
         let prices = prices.of_record(report.currency.as_deref());
-        let currency = report.currency.as_ref().filter(|_| !report.other_currencies.is_empty());
+        let currency = if report.other_currencies.is_empty() { None } else { report.currency.as_ref() };
         let currency = currency.map(|code| format!(", in {code}")).unwrap_or_default();
         match tools.out.format {
             Format::Json => tools.out.json(report)?,
@@ -44,7 +44,7 @@ pub async fn sales(tools: &mut Tools, args: &Sales) -> Result<(), Failure> {
     Ok(())
 }
 
-/// The report of one currency.
+/// Reads the complete sales report for one currency.
 async fn read(tools: &Tools, args: &Sales, currency: Option<String>) -> Result<SalesReport, Failure> {
     let query = args.period.query()?.into_iter().chain([("currency", currency)]).chain(filters(args)).collect();
     match (args.by.as_str(), args.limit) {
@@ -54,12 +54,13 @@ async fn read(tools: &Tools, args: &Sales, currency: Option<String>) -> Result<S
     }
 }
 
-/// What every page of a report repeats. The default view of kits is not sent, because older servers know none.
+/// Returns the filter parameters that the request for every page of a report needs. The default for `kits` is not sent,
+/// because older servers reject the parameter.
 fn filters(args: &Sales) -> Query {
     vec![("channel", args.channel.clone()), ("kits", (args.kits != "parts").then(|| args.kits.clone()))]
 }
 
-/// Joins the pages of a report.
+/// Reads a sales report by item page by page, and merges the pages into one report of at most `limit` rows.
 async fn read_by_item(tools: &Tools, period: Query, args: &Sales, limit: u64) -> Result<SalesReport, Failure> {
     let read = |mut query: Query, offset: u64| {
         let limit = (limit - offset).min(MAX_PAGE.into());
@@ -75,9 +76,9 @@ async fn read_by_item(tools: &Tools, period: Query, args: &Sales, limit: u64) ->
     let mut has_changed = false;
     while report.more && (report.rows.len() as u64) < limit {
         progress.set_position(report.rows.len() as u64);
-        // A default period would move at midnight.
+        // Request later pages with the first page's exact period, because the default period would shift at midnight.
         let period = [("from", &report.from), ("to", &report.to), ("zone", &report.zone)];
-        let currency = ("currency", report.currency.clone().filter(|_| !report.other_currencies.is_empty()));
+        let currency = ("currency", if report.other_currencies.is_empty() { None } else { report.currency.clone() });
         let query =
             period.into_iter().map(|(name, value)| (name, Some(value.clone()))).chain([currency]).chain(filters(args));
         let page = read(query.collect(), report.rows.len() as u64).await?;
@@ -96,7 +97,7 @@ async fn read_by_item(tools: &Tools, period: Query, args: &Sales, limit: u64) ->
     Ok(report)
 }
 
-/// The period in local time, and its zone.
+/// Returns the heading of a sales report: its period in local time, and the time zone.
 fn caption(report: &SalesReport) -> String {
     let local = |text: &str, is_end: bool| {
         let time = TimeZone::get(&report.zone).ok()?.to_datetime(text.parse::<Timestamp>().ok()?);
@@ -110,7 +111,8 @@ fn caption(report: &SalesReport) -> String {
     format!("sales from {} to {}, time zone {}", shown(&report.from, false), shown(&report.to, true), report.zone)
 }
 
-/// The columns of refunds and of corrections appear only if the report has any.
+/// Formats a sales report as a table. The columns for refunds and corrections appear only if the report has such
+/// amounts.
 fn table(report: &SalesReport, prices: Prices) -> String {
     let rows = report.rows.iter().map(|row| {
         let name = row.item_number.map(|number| number.to_string()).or_else(|| row.day.clone());
@@ -148,7 +150,7 @@ fn cells(name: &str, sums: &SalesTotals, title: &str, prices: Prices) -> [String
     ]
 }
 
-/// The table of the `N` columns that are not `hidden`.
+/// Formats the table without the `hidden` columns. `N` must be the number of remaining columns.
 fn table_without<const N: usize>(
     hidden: &[(&str, Align)],
     columns: [(&str, Align); 10],
@@ -169,7 +171,8 @@ fn csv_header(report: &SalesReport) -> CsvRow {
     ))
 }
 
-/// Without a row for the total, which would double the sum of a column.
+/// Returns the CSV rows of a sales report. There is no row for the total, because it would double the sum of each
+/// column.
 fn csv_rows(report: &SalesReport, prices: Prices) -> impl Iterator<Item = CsvRow> {
     report.rows.iter().map(move |row| {
         let mut cells = match row.item_number {

@@ -1,4 +1,4 @@
-//! Finds the items that a list or a file names, and sends one request for each.
+//! Resolves the items that the command line or a file names, and sends one request for each item.
 
 use std::{collections::HashSet, io::Read};
 
@@ -20,25 +20,24 @@ use crate::{
 };
 
 const CONCURRENT_REQUESTS: usize = 16;
-/// The most items that a message names.
+/// The most items to name in one warning or error message.
 const MAX_NAMED: usize = 20;
-/// A list with one item on each line is smaller than this.
+/// A file of this size or more is not treated as a plain list with one item per line.
 const MAX_LIST_BYTES: u64 = 256 << 20;
 
-/// The selected items, in order of their numbers. Keys that no item has are named and skipped, so that a withdrawal can be
-/// run again.
+/// Returns the selected items, sorted by number. Numbers and SKUs that match no item are skipped with a warning, so
+/// that a withdrawal can be run again.
 pub async fn items(tools: &Tools, selection: &Selection) -> Result<Vec<Item>, Failure> {
     let mut named = selection.items.clone();
     let mut entries = Vec::new();
     let source = selection.file.as_deref().map(Source::open_to_read).transpose()?;
     let options = selection.reading.options();
     match &source {
-        Some(source) => match list_in(source)?.filter(|_| options == Options::default()) {
-            Some(list) => named = list,
-            None => {
-                entries = Sheet::open(source.again()?, &options)
-                    .and_then(Sheet::keys)
-                    .map_err(|faults| source.wrong(&faults))?
+        Some(source) => match list_in(source)? {
+            Some(list) if options == Options::default() => named = list,
+            _ => {
+                let sheet = Sheet::open(source.again()?, &options);
+                entries = sheet.and_then(Sheet::keys).map_err(|faults| source.wrong(&faults))?;
             }
         },
         None if options != Options::default() => {
@@ -48,15 +47,18 @@ pub async fn items(tools: &Tools, selection: &Selection) -> Result<Vec<Item>, Fa
     }
     let revision = plan::newest_revision(&tools.store).await.map_err(|error| tools.store.failed(error, None))?;
     let mut unknown = Vec::new();
-    if let Some(source) = source.as_ref().filter(|_| !entries.is_empty()) {
+    if !entries.is_empty()
+        && let Some(source) = &source
+    {
         let related = plan::related_items(&tools.store, &entries, revision).await?;
         let (found, missing) = find_items(&entries, &related).map_err(|faults| source.wrong(&faults))?;
         named = found.iter().map(|item| ItemRef::Number(item.item_number)).collect();
         unknown.extend(missing.into_iter().map(|(_, key)| key));
     }
-    let (mut wanted, mut items): (HashSet<_>, _) = (named.iter().cloned().collect(), Vec::new());
+    let mut wanted: HashSet<_> = named.iter().cloned().collect();
+    let mut items = Vec::new();
     listing::each_page(&tools.store, revision, |page| {
-        // Both, because a list may name an item in both ways.
+        // Use `|` instead of `||` so that both entries are removed: a list may name the same item by number and by SKU.
         let is_wanted = |item: &Item| {
             wanted.remove(&ItemRef::Number(item.item_number))
                 | item.sku.clone().is_some_and(|sku| wanted.remove(&ItemRef::Sku(sku)))
@@ -67,12 +69,8 @@ pub async fn items(tools: &Tools, selection: &Selection) -> Result<Vec<Item>, Fa
     .await?;
     unknown.extend(named.iter().filter(|item| wanted.remove(item)).map(ToString::to_string));
     let first: Vec<_> = unknown.iter().take(MAX_NAMED).map(|key| shown(key)).collect();
-    let skipped = format!(
-        "keys that no item has: {} ({}{})",
-        unknown.len(),
-        first.join(", "),
-        if unknown.len() > MAX_NAMED { ", ..." } else { "" }
-    );
+    let more = if unknown.len() > MAX_NAMED { ", ..." } else { "" };
+    let skipped = format!("numbers or SKUs that no item has: {} ({}{more})", unknown.len(), first.join(", "));
     if items.is_empty() {
         return Err(Failure::refused(format_args!("no item was found, and nothing was done; {skipped}")));
     }
@@ -82,7 +80,7 @@ pub async fn items(tools: &Tools, selection: &Selection) -> Result<Vec<Item>, Fa
     Ok(items)
 }
 
-/// The items of a file that has nothing but a number or `sku:TEXT` on each line.
+/// Parses a file that has only an item number or `sku:TEXT` on each line. Returns `None` for any other file.
 fn list_in(source: &Source) -> Result<Option<Vec<ItemRef>>, Failure> {
     let mut text = String::new();
     if source.again()?.take(MAX_LIST_BYTES).read_to_string(&mut text).is_err() || text.len() as u64 == MAX_LIST_BYTES {
@@ -103,7 +101,8 @@ pub fn preview(tools: &mut Tools, items: &[Item], verb: &str) -> Result<(), Fail
     tools.out.line(format_args!("items that would be {verb}: {}; nothing was changed", items.len()))
 }
 
-/// Sends a request for each item, under a key of its own that follows from `key`. Stops when the store does not answer.
+/// Sends one request for each item, with an idempotency key derived from `key` and the item number. Continues after
+/// refusals, but stops if the store does not respond or denies access.
 pub async fn send_each(
     tools: &mut Tools,
     items: &[Item],
@@ -134,11 +133,8 @@ pub async fn send_each(
             }
             Err(error) => {
                 progress.finish_and_clear();
-                return Err(tools.write_failed(error, key).and(format_args!(
-                    "; at least {} of {} items are {verb}",
-                    answers.len(),
-                    items.len()
-                )));
+                let done = format!("; at least {} of {} items are {verb}", answers.len(), items.len());
+                return Err(tools.write_failed(error, key).and(done));
             }
         }
     }

@@ -16,7 +16,7 @@ use crate::{
 };
 
 const NAME: &str = "catalogctl";
-/// clap_mangen starts everything it renders with this definition of the apostrophe.
+/// The roff definition of the apostrophe, which clap_mangen puts at the start of every section that it renders.
 const PREAMBLE: &str = ".ie \\n(.g .ds Aq \\(aq\n.el .ds Aq '\n";
 
 pub fn completions(mut out: Output, shell: Shell) -> Result<(), Failure> {
@@ -37,8 +37,7 @@ pub fn manual(mut out: Output, command: Option<&str>, folder: Option<&Path>) -> 
         });
     }
     let wanted = command.map_or(NAME.to_owned(), |command| format!("{NAME}-{command}"));
-    let page = pages.iter().find(|(name, _)| *name == wanted);
-    let Some((_, text)) = page else {
+    let Some((_, text)) = pages.iter().find(|(name, _)| *name == wanted) else {
         let known: Vec<&str> = pages.iter().filter_map(|(name, _)| name.strip_prefix("catalogctl-")).collect();
         return Err(Failure::usage(format_args!("{wanted} is not a command; the commands are {}", known.join(", "))));
     };
@@ -46,9 +45,9 @@ pub fn manual(mut out: Output, command: Option<&str>, folder: Option<&Path>) -> 
     out.flush()
 }
 
-/// All pages with their names.
+/// Returns the name and the roff text of every manual page.
 fn pages() -> Vec<(String, Vec<u8>)> {
-    // The long closing text has the exit statuses, which get a section of their own.
+    // Drop the long closing text: it lists the exit statuses, which get their own section in the manual page.
     let mut whole = Cli::with_help().after_long_help(None::<&str>);
     whole.build();
     let parts = whole.get_subcommands().filter(|part| part.get_name() != "help").map(|part| {
@@ -56,11 +55,10 @@ fn pages() -> Vec<(String, Vec<u8>)> {
         // `man` finds a page by its name with a hyphen, but the command is typed with a space.
         let typed = format!("{NAME} {}", part.get_name());
         let part = part.clone().display_name(name.clone()).bin_name(typed);
-        let text = page(part).expect("memory takes all");
-        (name, text)
+        (name, page(part).expect("writing to memory cannot fail"))
     });
     let parts: Vec<_> = parts.collect();
-    let mut pages = vec![(NAME.to_owned(), page(whole).expect("memory takes all"))];
+    let mut pages = vec![(NAME.to_owned(), page(whole).expect("writing to memory cannot fail"))];
     pages.extend(parts);
     pages
 }
@@ -101,7 +99,7 @@ fn page(command: Command) -> io::Result<Vec<u8>> {
         more.text([roman(meaning)]);
     }
     text.extend(more.to_roff().bytes());
-    // Keep only the first preamble.
+    // Each rendered section starts with `PREAMBLE`. Remove all copies but the first.
     let text = String::from_utf8(text).map_err(io::Error::other)?;
     let (first, rest) = text.split_at(PREAMBLE.len());
     Ok([first, &rest.replace(PREAMBLE, "")].concat().into_bytes())

@@ -43,7 +43,8 @@ pub async fn ship(tools: &mut Tools, args: Ship) -> Result<(), Failure> {
     let order: Order = answer.json()?;
     let cancelled: Vec<_> =
         order.shipments.iter().filter(|one| one.cancelled.is_some()).map(|one| one.id.to_string()).collect();
-    // The response is the order as it is now, and does not say which shipment the key has made.
+    // A replayed response shows the order's current state, but not which shipment this key created. That shipment may
+    // have been cancelled since, so warn.
     if key.is_given && answer.headers.contains_key(REPLAYED) && !cancelled.is_empty() {
         warn(format_args!(
             "this key has made a shipment before, so no further one was made, and the order has cancelled shipments ({}): to ship \
@@ -54,7 +55,8 @@ pub async fn ship(tools: &mut Tools, args: Ship) -> Result<(), Failure> {
     orders::print(tools, &order).await
 }
 
-/// Asks before a cancellation puts units on a shelf whose count may have included them.
+/// Asks for confirmation before a shipment is cancelled if its items were counted after it was recorded. The count may
+/// have included the units, and the cancellation would then add them a second time.
 async fn confirm_if_counted(tools: &Tools, order: &str, id: u64) -> Result<(), Failure> {
     let mut shipments = read_order(tools, order).await?.into_iter().flat_map(|order| order.shipments);
     let Some(shipment) = shipments.find(|one| one.id == id && one.cancelled.is_none()) else { return Ok(()) };
@@ -64,7 +66,7 @@ async fn confirm_if_counted(tools: &Tools, order: &str, id: u64) -> Result<(), F
         let path = format!(
             "/v1/journal?item={item_number}&location={location}&kind=count&order=newest&limit=1&read=linearizable"
         );
-        // A token may ship without the right to read the journal.
+        // Skip the check if the read fails: a token may be allowed to ship but not to read the journal.
         let Ok(page) = tools.store.read::<JournalPage>(StoreRequest::get(path)).await else { return Ok(()) };
         if page.entries.first().and_then(|entry| time(&entry.time)) >= Some(shipped_at) {
             return prompt::confirm(format_args!(

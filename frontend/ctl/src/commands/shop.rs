@@ -12,7 +12,7 @@ use crate::{
     output::{many, note, warn},
 };
 
-/// The cost that is shown if the shop has no priced item.
+/// The price, in minor units, that `currency` uses as its example if it finds no item with a price.
 const EXAMPLE_COST: u64 = 1250;
 
 pub async fn shop(tools: &mut Tools, args: cli::Shop) -> Result<(), Failure> {
@@ -64,7 +64,7 @@ pub async fn currency(tools: &mut Tools, new: Option<NewCurrency>, key: &Key) ->
         return tools.out.line("the shop has no currency: set one, as with catalogctl currency USD");
     };
     tools.out.line(format_args!("the currency is {code}"))?;
-    // The currency is set even if no item can be read.
+    // Read some items for an example price. Ignore a failure, because the currency has been set regardless.
     let page = tools.store.read::<ItemPage>(StoreRequest::get("/v1/items?limit=20")).await;
     let prices = Prices::of(&shop);
     let Some(item) = page.iter().flat_map(|page| &page.items).find(|item| item.cost > 0) else {
@@ -75,7 +75,8 @@ pub async fn currency(tools: &mut Tools, new: Option<NewCurrency>, key: &Key) ->
     tools.out.line(format_args!("{preface}item {} costs {}, which reads {price}", item.item_number, item.cost))
 }
 
-/// Says what a change of the currency has made of earlier orders, unless there is known to be none.
+/// Warns how a change of the shop's currency affects earlier orders. Prints nothing if the store is known to have no
+/// orders.
 async fn warn_of_orders(tools: &Tools, before: &Shop, now: &Shop) {
     let orders = tools.store.read::<OrderPage>(StoreRequest::get("/v1/orders?limit=1&read=linearizable")).await;
     if orders.is_ok_and(|page| page.orders.is_empty()) {
@@ -98,6 +99,5 @@ async fn read_or_change(tools: &mut Tools, change: &ShopChange, key: &Key) -> Re
     if *change == ShopChange::default() {
         return tools.shop(false).await;
     }
-    let request = StoreRequest::patch("/v1/shop", body(change), &key.text).repeated(key.is_given);
-    tools.write(&request).await.map_err(|error| tools.write_failed(error, key))?.json()
+    super::items::write(tools, StoreRequest::patch("/v1/shop", body(change), &key.text), key).await?.json()
 }

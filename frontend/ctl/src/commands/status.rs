@@ -36,11 +36,11 @@ use self::{
 use super::Tools;
 use crate::{advice, failure::Failure, http::distrust, problem::Problem};
 
-/// How often `--watch` has the machines check their peers and the bucket.
+/// How often `status --watch` makes the servers recheck their connections to each other and to the archive.
 const EVIDENCE_EVERY: Duration = Duration::from_secs(60);
-/// Pause between two rounds of `--watch`.
+/// The refresh interval of `status --watch`.
 const EVERY: Duration = Duration::from_secs(1);
-/// How long to wait for an election if a majority of the replicas is up, and the pause between two checks.
+/// How long `status` waits for a leader election while a majority of the replicas is up, and the polling interval.
 const ELECTION: (Duration, Duration) = (Duration::from_secs(2), Duration::from_millis(100));
 
 pub async fn status(tools: &mut Tools, watch: bool, only_verdict: bool) -> Result<(), Failure> {
@@ -58,8 +58,12 @@ pub async fn status(tools: &mut Tools, watch: bool, only_verdict: bool) -> Resul
         let warnings = add_warnings(tools, &mut servers).await;
         if only_verdict {
             let verdict = verdict(tools, &servers, &mut evidence).await;
-            if tools.out.is_json() { tools.out.json(&verdict) } else { tools.out.line(&verdict) }?;
-            break if verdict.is_fit() { Ok(()) } else { Err(Failure::refused("not all checks have passed")) };
+            tools.out.json_or_line(&verdict, &verdict)?;
+            break if verdict.is_fit() {
+                Ok(())
+            } else {
+                Err(Failure::refused("not all checks have passed: see above"))
+            };
         }
         let is_terminal = stdout().is_terminal();
         if watch && is_terminal && !tools.out.is_json() {
@@ -69,7 +73,7 @@ pub async fn status(tools: &mut Tools, watch: bool, only_verdict: bool) -> Resul
         if !tools.out.is_json() {
             warnings.iter().try_for_each(|warning| tools.out.line(warning))?;
             if servers.iter().any(answers) {
-                // The machines' checks can take seconds.
+                // Show the table now, because the checks for the production verdict can take seconds.
                 tools.out.flush()?;
                 let verdict = verdict(tools, &servers, &mut evidence).await;
                 tools.out.line(verdict)?;
@@ -101,7 +105,8 @@ async fn verdict(tools: &Tools, servers: &[Server], last: &mut Option<(Evidence,
     verdict
 }
 
-/// Reads from the servers' metrics what they could not apply. Returns all warnings, and notes each at its servers.
+/// Collects the servers' warnings from their status and metrics, such as certificates or tokens that they could not
+/// load. Stores each warning in the servers that it concerns, and returns all warnings for printing.
 async fn add_warnings(tools: &Tools, servers: &mut [Server]) -> Vec<String> {
     let http = tools.store.client();
     let cluster = &tools.store.cluster;
@@ -132,7 +137,8 @@ async fn add_warnings(tools: &Tools, servers: &mut [Server]) -> Vec<String> {
         .collect()
 }
 
-/// Fails if the front end is not trusted or refuses to show the cluster, which must not look like an outage.
+/// Fails if the front end's certificate is not trusted, or if it denies access to the cluster's state. Neither case
+/// must be reported as an outage.
 async fn check_rights(tools: &Tools) -> Result<(), Failure> {
     let asked = tools.store.client().get(format!("{}/v1/cluster", tools.store.front())).timeout(QUICK);
     let answer = match asked.send().await {
@@ -146,7 +152,7 @@ async fn check_rights(tools: &Tools) -> Result<(), Failure> {
     problem.map_or(Ok(()), |problem| Err(Failure::refused(advice::of(&problem))))
 }
 
-/// Why nothing can be bought. `None` if the store can sell.
+/// Returns why the store cannot take orders, or `None` if it can.
 fn outage(tools: &Tools, servers: &[Server]) -> Option<String> {
     let name = &tools.store.cluster.name;
     let is_installed = tools.store.cluster.is_installed();
@@ -229,6 +235,5 @@ fn backup_line(last: Option<LastBackup>) -> String {
         3_600..172_800 => (age_seconds / 3_600, "hour"),
         _ => (age_seconds / 86_400, "day"),
     };
-    let plural = if count == 1 { "" } else { "s" };
-    format!("the last backup was made {count} {unit}{plural} ago, up to revision {revision}")
+    format!("the last backup was made {} ago, up to revision {revision}", crate::output::many(count, unit))
 }

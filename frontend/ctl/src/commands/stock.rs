@@ -72,35 +72,25 @@ pub async fn set_stock(tools: &mut Tools, args: &SetStock) -> Result<(), Failure
     print(tools, &item, counted.ended_holds.unwrap_or(0)).await
 }
 
-/// Sends the SKU itself, so that a retry is the same count even if the SKU has moved.
+/// Sends a stock count that names the item by SKU. The SKU is not resolved to a number first, so a retry sends the same
+/// request even if the SKU has moved to another item.
 async fn set_by_sku(tools: &mut Tools, sku: &str, count: StockCount, key: &key::Key) -> Result<Counted, Failure> {
-    let StockCount {
-        on_hand,
-        on_shelf,
-        if_on_hand,
-        if_on_shelf,
-        location,
-        end_holds,
-        accept_shortage,
-        reason,
-        without_committed,
-    } = count;
-    let sku = Some(sku.to_owned());
+    let StockCount { end_holds, accept_shortage, reason, .. } = count;
     let row = StockRow {
-        sku,
-        on_hand,
-        on_shelf,
-        if_on_hand,
-        if_on_shelf,
-        location,
-        without_committed,
+        sku: Some(sku.to_owned()),
+        on_hand: count.on_hand,
+        on_shelf: count.on_shelf,
+        if_on_hand: count.if_on_hand,
+        if_on_shelf: count.if_on_shelf,
+        location: count.location,
+        without_committed: count.without_committed,
         ..StockRow::default()
     };
     let body = body(&StockBatch { counts: vec![row], end_holds, accept_shortage, reason });
     items::write(tools, StoreRequest::post("/v1/stock:batch", body, &key.text), key).await?.json()
 }
 
-/// A token may count without the right to read.
+/// Sends a read, and returns `None` if access is denied: a token may be allowed to count stock but not to read it.
 async fn read_if_permitted<T: DeserializeOwned>(tools: &Tools, request: StoreRequest) -> Result<Option<T>, Failure> {
     match tools.store.send(&request).await {
         Ok(answer) => answer.json().map(Some),
@@ -109,7 +99,7 @@ async fn read_if_permitted<T: DeserializeOwned>(tools: &Tools, request: StoreReq
     }
 }
 
-/// The item with its stock, if the token may read it.
+/// Reads an item together with its current stock. Returns `None` if the token may not read items.
 async fn read_item(tools: &Tools, item: &ItemRef) -> Result<Option<Item>, Failure> {
     if read_if_permitted::<ItemPage>(tools, StoreRequest::get("/v1/items?limit=1")).await?.is_none() {
         return Ok(None);
@@ -124,7 +114,8 @@ async fn read_item(tools: &Tools, item: &ItemRef) -> Result<Option<Item>, Failur
     Ok(Some(stock::merge(item, &now)))
 }
 
-/// Whether the number includes committed units, if the options or the user say so.
+/// Whether the counted quantity includes units that are sold but not shipped, according to the options or the user's
+/// answer to a prompt. `None` if neither says.
 async fn includes_committed(tools: &mut Tools, args: &SetStock) -> Result<Option<bool>, Failure> {
     if args.on_shelf || args.without_committed {
         return Ok(Some(args.on_shelf));
@@ -136,14 +127,14 @@ async fn includes_committed(tools: &mut Tools, args: &SetStock) -> Result<Option
     Ok(Some(answer))
 }
 
-/// The committed units where the count is, if there are any.
+/// Returns the number of sold but unshipped units at the counted location, or `None` if there are none.
 fn committed(item: &Item, args: &SetStock) -> Option<u64> {
     let there = item.locations.iter().find(|there| Some(&there.location) == args.location.as_ref());
     there.map_or(item.committed, |there| there.committed).filter(|units| *units > 0)
 }
 
 fn warn_if_committed(item: &Item, args: &SetStock, is_clear: bool) {
-    if let Some(units) = committed(item, args).filter(|_| !is_clear) {
+    if !is_clear && let Some(units) = committed(item, args) {
         warn(format_args!("units that are sold and not shipped: {units}; {COUNT_AGAIN}"));
     }
 }
@@ -152,12 +143,12 @@ fn is_unclear(warnings: &[StockWarning]) -> bool {
     warnings.iter().any(|warning| warning.code == "count-unclear")
 }
 
-/// Reports a count by its response alone.
+/// Prints the result of a count from the write's response alone, for a token that may not read the item.
 fn print_unread(tools: &mut Tools, response: &impl Serialize, is_clear: bool) -> Result<(), Failure> {
     if !is_clear {
         warn(format_args!("some units are sold and not shipped; {COUNT_AGAIN}"));
     }
-    if tools.out.is_json() { tools.out.json(response) } else { tools.out.line("the count is saved") }
+    tools.out.json_or_line(response, "the count is saved")
 }
 
 async fn print(tools: &mut Tools, item: &Item, ended_holds: u64) -> Result<(), Failure> {
@@ -178,7 +169,8 @@ async fn print(tools: &mut Tools, item: &Item, ended_holds: u64) -> Result<(), F
     Ok(())
 }
 
-/// Sets the stock below level 6, and reports what was sold meanwhile.
+/// Sets the stock in a store below feature level 6, which has no count command, by adding the difference. Reports if
+/// sales changed the stock in the meantime.
 async fn set_by_difference(tools: &mut Tools, item_number: u64, args: &SetStock) -> Result<(), Failure> {
     let quantity = args.quantity;
     if args.options.reason.is_some() {
@@ -220,7 +212,7 @@ async fn set_by_difference(tools: &mut Tools, item_number: u64, args: &SetStock)
                 return print(tools, &Item { held: Some(0), on_hand: Some(quantity), ..*item }, 0).await;
             }
             ChangeResult::Conflict if Instant::now() >= deadline => {
-                let why = format!("somebody else changed item {item_number} each time");
+                let why = format!("other requests changed item {item_number} during every attempt to set its stock");
                 return Err(tools.store.failed(RequestError::Unavailable(why), None));
             }
             ChangeResult::Conflict => {}

@@ -1,4 +1,4 @@
-//! `token`: edits the file of the tokens, and checks that a removal has reached the servers.
+//! `token`: edits the token file, and checks that the servers have applied a removal.
 
 mod remove;
 
@@ -22,7 +22,7 @@ use crate::{
     output::{Output, note},
 };
 
-/// `token`. `own_token` and `timeout` are for asking the servers.
+/// Runs a `token` subcommand. `own_token` and `timeout` are used to check whether the servers have applied a removal.
 pub async fn run(
     mut out: Output,
     layout: &Layout,
@@ -53,17 +53,15 @@ pub async fn run(
             return remove::remove(out, layout, &roles.tokens, &name, own_token, timeout).await;
         }
     };
-    if out.is_json() { out.json(&document) } else { out.line(text) }?;
+    out.json_or_line(&document, text)?;
     out.flush()?;
     if let Some(directions) = bundle::refresh(layout)? {
         note(directions);
     } else if layout.hosts().all(is_loopback) {
-        note("servers know of it within a second");
+        note("the servers accept the token within a second");
     } else {
-        note(format_args!(
-            "copy {} to the other machines; servers know of it within a second then",
-            roles.tokens.display()
-        ));
+        let file = roles.tokens.display();
+        note(format_args!("copy {file} to the other machines; their servers then accept the token within a second"));
     }
     Ok(())
 }

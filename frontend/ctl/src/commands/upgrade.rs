@@ -13,10 +13,10 @@ use crate::{cli::UpgradeAction, failure::Failure};
 
 #[derive(Debug, Serialize)]
 struct Shown<'a> {
-    /// The level of the group: the rules by which it applies entries.
+    /// The cluster's feature level: the version of the rules by which the replicas apply log entries.
     level: u8,
     replicas: Vec<Replica<'a>>,
-    /// What happens next, as a sentence.
+    /// A sentence that says what happens next in the upgrade.
     next: String,
 }
 
@@ -24,9 +24,9 @@ struct Shown<'a> {
 struct Replica<'a> {
     node: &'a str,
     version: Option<&'a str>,
-    /// The commit that its program was built from, if it knows that.
+    /// The Git commit that the replica's program was built from, if known.
     commit: Option<&'a str>,
-    /// The newest level that its program knows.
+    /// The highest feature level that the replica's program supports.
     newest_level: Option<u8>,
 }
 
@@ -63,18 +63,17 @@ pub async fn upgrade(tools: &mut Tools, action: Option<UpgradeAction>) -> Result
         };
         [release.node.clone(), version.to_owned(), newest, commit.unwrap_or("-").to_owned()]
     };
-    tools
-        .out
-        .line(table(["NODE", "VERSION", "KNOWS LEVEL", "COMMIT"], &releases.iter().map(row).collect::<Vec<_>>()))?;
+    let rows: Vec<_> = releases.iter().map(row).collect();
+    tools.out.line(table(["NODE", "VERSION", "KNOWS LEVEL", "COMMIT"], &rows))?;
     tools.out.line(next)
 }
 
-/// The release and the commit of `0.1.0+8f07379abc`.
+/// Splits a version such as `0.1.0+8f07379abc` into the release and the commit.
 fn split_version(version: &str) -> (&str, Option<&str>) {
     version.split_once('+').map_or((version, None), |(release, commit)| (release, Some(commit)))
 }
 
-/// What happens next to a group of this level.
+/// Describes what happens next in the upgrade of a cluster at feature level `level`.
 fn next(level: u8, rise: &Rise) -> String {
     match rise {
         Rise::Done => format!("the group is at level {level}: no upgrade is under way"),

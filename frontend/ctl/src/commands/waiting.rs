@@ -1,4 +1,4 @@
-//! `waiting-list` and `open`, and following a place until its turn.
+//! `waiting-list` and `open`, and polling a waiting-list entry until it is the customer's turn.
 
 use std::time::Duration;
 
@@ -54,7 +54,8 @@ fn print(tools: &mut Tools, list: &WaitingList) -> Result<(), Failure> {
     rows.try_for_each(|(name, value)| tools.out.line(format_args!("{name:<10}{value}")))
 }
 
-/// Replaces the value of `--opens-at` with the exact time. A retry must send the same body, and `+10m` would have moved.
+/// Replaces the value of `--opens-at` in `arguments` with the exact time. A retry must send the same body, and a
+/// relative time such as `+10m` would give a different time.
 pub(super) fn pin_opening(arguments: &mut [String], opens_at_ms: Option<u64>) {
     let Some(time) = opens_at_ms.and_then(|ms| Timestamp::from_millisecond(ms.try_into().ok()?).ok()) else { return };
     let Some(at) = arguments.iter().position(|word| word.starts_with("--opens-at")) else { return };
@@ -65,14 +66,13 @@ pub(super) fn pin_opening(arguments: &mut [String], opens_at_ms: Option<u64>) {
     }
 }
 
-/// Where a waiting place stands.
+/// Describes the position of a waiting-list entry, such as `waiting at position 3`.
 pub(super) fn standing(place: &Hold) -> String {
-    place
-        .position
-        .map_or_else(|| "waiting for the draw".to_owned(), |position| format!("waiting at position {position}"))
+    place.position.map_or("waiting for the draw".to_owned(), |position| format!("waiting at position {position}"))
 }
 
-/// Polls a place until it no longer waits. It outlasts outages, as the place does.
+/// Polls a waiting-list entry until it stops waiting. Polling continues through outages, because the entry survives
+/// them too.
 pub(super) async fn follow(tools: &Tools, mut place: Hold) -> Result<Hold, Failure> {
     let request = StoreRequest::get(key::path("/v1/holds", &place.id)).not_before(place.revision);
     let mut reported = String::new();

@@ -14,7 +14,7 @@ use crate::{
     prompt,
 };
 
-/// All locations. Servers that are too old to know them list none.
+/// Reads all locations. Returns an empty list if the servers are too old to support locations.
 pub async fn locations(store: &Store) -> Result<Vec<Location>, Failure> {
     match store.send(&StoreRequest::get("/v1/locations?read=linearizable")).await {
         Ok(answer) => Ok(answer.json::<LocationList>()?.locations),
@@ -40,10 +40,8 @@ pub async fn location(tools: &mut Tools, action: LocationAction) -> Result<(), F
         LocationAction::Remove { code, key } => {
             let key = key.get();
             write(tools, StoreRequest::delete(format!("/v1/locations/{code}"), &key.text), &key).await?;
-            if tools.out.is_json() {
-                return tools.out.json(&serde_json::json!({"code": code, "removed": true}));
-            }
-            return tools.out.line(format_args!("location {code} is removed"));
+            let removed = serde_json::json!({"code": code, "removed": true});
+            return tools.out.json_or_line(&removed, format_args!("location {code} is removed"));
         }
     };
     if tools.out.is_json() {
@@ -56,10 +54,11 @@ pub async fn location(tools: &mut Tools, action: LocationAction) -> Result<(), F
     tools.out.line(Columns::new(columns).part(&listed.into_iter().map(row).collect::<Vec<_>>()))
 }
 
-/// Both `add` and `set` have always done either, so the other case is only questioned.
+/// Adds or changes a location. For compatibility, `location add` and `location set` can each do both. If the location's
+/// existence differs from `should_exist`, this warns and asks for confirmation.
 async fn put(tools: &mut Tools, settings: LocationSettings, should_exist: bool) -> Result<Location, Failure> {
     let LocationSettings { code, name, priority, sells, key } = settings;
-    // A token may edit without the right to read.
+    // Ignore a failed read: a token may be allowed to edit but not to read.
     let known = locations(&tools.store).await.unwrap_or_default();
     if !known.is_empty() && known.iter().any(|location| location.code == code) != should_exist {
         let codes = known.iter().map(|location| &*location.code).collect::<Vec<_>>().join(", ");
@@ -76,7 +75,7 @@ async fn put(tools: &mut Tools, settings: LocationSettings, should_exist: bool) 
     let request = StoreRequest::put(format!("/v1/locations/{code}"), body(&change), &key.text);
     let location: Location = write(tools, request, &key).await?.json()?;
     if location.updating.is_some() {
-        note("orders follow the change now; the quantities in lists are being updated");
+        note("the change already applies to new orders; the quantities in item lists are still being updated");
     }
     Ok(location)
 }
@@ -86,9 +85,6 @@ pub async fn transfer(tools: &mut Tools, args: cli::Transfer) -> Result<(), Fail
     let lines = unpriced_lines(&args.lines)?.unwrap_or_default();
     let body = body(&NewTransfer { from: args.from, to: args.to, lines, reason: args.why.reason });
     let moved: Transfer = write(tools, StoreRequest::post("/v1/transfers", body, &key.text), &key).await?.json()?;
-    if tools.out.is_json() {
-        return tools.out.json(&moved);
-    }
     let units = orders::in_short(moved.lines.iter().map(|line| (line.item_number, line.quantity)));
-    tools.out.line(format_args!("moved from {} to {}: {units}", moved.from, moved.to))
+    tools.out.json_or_line(&moved, format_args!("moved from {} to {}: {units}", moved.from, moved.to))
 }

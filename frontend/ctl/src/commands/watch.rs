@@ -1,4 +1,5 @@
-//! `watch`: prints each change once and in order, and reconnects when a front end ends or is cut off.
+//! `watch`: prints each change of an item once and in order, and reconnects if a front end stops or becomes
+//! unreachable.
 
 use std::time::Duration;
 
@@ -16,22 +17,21 @@ use crate::{
     sse::{self, Parser},
 };
 
-/// A stream that is silent for so long is cut: front ends send something every second.
+/// A stream that is silent for this long counts as broken, because front ends send something every second.
 const SILENCE: Duration = Duration::from_secs(5);
-/// Pause between two attempts to connect.
 const PAUSE: Duration = Duration::from_millis(200);
 
 /// Why a stream has ended.
 enum End {
-    /// The wanted number of changes was printed.
+    /// As many changes as `--count` asks for were printed.
     Enough,
     Cut(String),
-    /// The store no longer keeps the changes after the position.
+    /// The store no longer keeps the changes after the last printed revision.
     Compacted,
     Failed(Failure),
 }
 
-/// A withdrawal as it is printed: on a line of its own, so with the revision of its event.
+/// The JSON output for a withdrawn item. It is printed on its own line, so it includes the revision of its event.
 #[derive(Serialize)]
 struct Withdrawal {
     r#type: WithdrawnTag,
@@ -41,14 +41,14 @@ struct Withdrawal {
     n: u32,
 }
 
-/// The state of the command.
+/// The state of a running `watch` command, which is kept across reconnections.
 struct Watching<'a> {
     tools: &'a mut Tools,
     columns: Columns<'static, 6>,
-    /// All changes up to this revision were printed.
+    /// All changes up to this revision have been printed.
     position: Option<u64>,
     left: Option<u64>,
-    /// When the last bytes arrived.
+    /// When data last arrived from a front end.
     last_received: Instant,
 }
 
@@ -74,10 +74,10 @@ pub async fn watch(tools: &mut Tools, after: Option<u64>, count: Option<u64>) ->
         };
         is_reported &= watching.last_received == before;
         if watching.last_received.elapsed() >= time_limit {
+            let after = watching.position.map(|position| format!(" --after {position}")).unwrap_or_default();
             return Err(Failure::unavailable(format_args!(
-                "{why}; nothing arrived for {} s: {}",
-                time_limit.as_secs(),
-                watching.go_on()
+                "{why}; nothing arrived for {} s: continue with catalogctl watch{after}",
+                time_limit.as_secs()
             )));
         }
         if !is_reported {
@@ -90,20 +90,20 @@ pub async fn watch(tools: &mut Tools, after: Option<u64>, count: Option<u64>) ->
 }
 
 impl Watching<'_> {
-    /// Prints the changes of one stream until it ends.
+    /// Opens one event stream at the current front end, and prints its changes until the stream ends.
     async fn follow(&mut self) -> End {
         let front = self.tools.store.front().to_owned();
         let query = self.position.map(|position| format!("?after={position}")).unwrap_or_default();
-        // With `Accept: text/event-stream` the answer would be 200 even if there are no changes to be had.
+        // Do not send `Accept: text/event-stream`: with that header, the status is 200 even if the changes are
+        // unavailable.
         let request = self.tools.store.client().get(format!("{front}/v1/watch{query}"));
         let answer = match timeout(SILENCE, request.send()).await {
             Ok(Ok(answer)) => answer,
             Ok(Err(error)) => {
-                return End::Cut(
-                    crate::http::distrust(&front, &error).unwrap_or_else(|| format!("{front} does not answer")),
-                );
+                let why = crate::http::distrust(&front, &error);
+                return End::Cut(why.unwrap_or_else(|| format!("{front} does not answer")));
             }
-            Err(_) => return End::Cut(format!("{front} says nothing")),
+            Err(_) => return End::Cut(format!("{front} timed out")),
         };
         let status = answer.status().as_u16();
         if status != 200 {
@@ -121,7 +121,7 @@ impl Watching<'_> {
             let bytes = match timeout(SILENCE, stream.next()).await {
                 Ok(Some(Ok(bytes))) => bytes,
                 Ok(Some(Err(_)) | None) => return End::Cut(format!("{front} has ended the stream")),
-                Err(_) => return End::Cut(format!("{front} says nothing")),
+                Err(_) => return End::Cut(format!("{front} timed out")),
             };
             self.last_received = Instant::now();
             let events = match parser.feed(&bytes) {
@@ -157,7 +157,7 @@ impl Watching<'_> {
         Ok(None)
     }
 
-    /// Prints the changes of an event. Returns whether the wanted number is reached.
+    /// Prints the changes of an event. Returns true once as many changes as `--count` asks for are printed.
     async fn show(&mut self, event: WatchChange) -> Result<bool, Failure> {
         let revision = event.revision;
         let prices = self.tools.prices().await;
@@ -180,11 +180,6 @@ impl Watching<'_> {
         }
         self.tools.out.flush()?;
         Ok(false)
-    }
-
-    fn go_on(&self) -> String {
-        let after = self.position.map(|position| format!(" --after {position}")).unwrap_or_default();
-        format!("continue with catalogctl watch{after}")
     }
 
     fn compacted(&self) -> Failure {

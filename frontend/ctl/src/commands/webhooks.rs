@@ -1,4 +1,4 @@
-//! `webhook`.
+//! `webhook`: lists, adds, changes, tests and removes webhooks.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -14,7 +14,7 @@ use crate::{
     output::note,
 };
 
-/// Longer than a front end waits for the result of a test event.
+/// Timeout for `webhook test`. It must exceed the time that a front end waits for the delivery of the test event.
 const TEST_TIMEOUT: Duration = Duration::from_secs(45);
 
 fn path(id: &str, rest: &str) -> String {
@@ -47,7 +47,7 @@ pub async fn webhook(tools: &mut Tools, action: WebhookAction) -> Result<(), Fai
     print(tools, &webhook)
 }
 
-/// Not a parser of clap, whose message would quote the secret.
+/// Parses the values of `--header`. This is not a clap value parser, because clap's error would print the secret value.
 fn parse_headers(lines: &[String]) -> Result<Option<BTreeMap<String, String>>, Failure> {
     let pairs = lines.iter().filter_map(|line| line.split_once(':'));
     let headers = BTreeMap::from_iter(pairs.map(|(name, value)| (name.to_owned(), value.to_owned())));
@@ -70,10 +70,7 @@ async fn post(tools: &mut Tools, webhook: WebhookWrite, rest: &str, body: Vec<u8
 async fn remove(tools: &mut Tools, WebhookWrite { id, key }: WebhookWrite) -> Result<(), Failure> {
     let key = key.get();
     write(tools, StoreRequest::delete(path(&id, ""), &key.text), &key).await?;
-    if tools.out.is_json() {
-        return tools.out.json(&serde_json::json!({"id": id, "removed": true}));
-    }
-    tools.out.line(format_args!("webhook {id} is removed"))
+    tools.out.json_or_line(&serde_json::json!({"id": id, "removed": true}), format_args!("webhook {id} is removed"))
 }
 
 async fn test(tools: &mut Tools, id: &str) -> Result<(), Failure> {
@@ -85,7 +82,7 @@ async fn test(tools: &mut Tools, id: &str) -> Result<(), Failure> {
         tools.out.json(&attempt)?;
     }
     match attempt.error {
-        Some(why) => Err(Failure::refused(format_args!("the test event was not delivered: {why}"))),
+        Some(why) => Err(Failure::refused(format_args!("the test event was not delivered: {why}; check the receiver"))),
         None if tools.out.is_json() => Ok(()),
         None => tools.out.line(format_args!("the receiver answered {}", attempt.status.unwrap_or_default())),
     }

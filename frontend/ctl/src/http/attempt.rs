@@ -1,4 +1,4 @@
-//! One attempt at one front end, and what its result says about the request: done, refused, not done, or unknown.
+//! Sends a request once to one front end, and classifies the result: done, refused, not done, or unknown.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use serde::de::DeserializeOwned;
 use super::request::StoreRequest;
 use crate::{failure::Failure, problem::Problem};
 
-/// How the message about a refused certificate ends.
+/// The advice at the end of the error message for a refused client certificate.
 pub(super) const CERTIFICATE_ADVICE: &str = "see catalogctl cert show";
 
 #[derive(Debug, Clone)]
@@ -39,18 +39,18 @@ impl Answer {
     }
 }
 
-/// The result of one attempt.
+/// The result of sending a request once to one front end.
 pub(super) enum Attempt {
     Answered(Answer),
     Refused(Problem),
-    /// Nothing was done. Try again after the pause.
+    /// The request had no effect, for the given reason. Retry after the given pause.
     NotDone(String, Duration),
-    /// It may have taken effect. Try again after the pause.
+    /// The request may have taken effect; the text says what went wrong. Retry after the given pause.
     Unknown(String, Duration),
-    /// A read needs an index, of which this percentage is built. Try again after the pause.
+    /// The read needs an index that is only built to the given percentage. Retry after the given pause.
     Indexing(u64, Duration),
     NotAFrontEnd(String),
-    /// The handshake failed, so the request was never read.
+    /// The server refused the client certificate during the TLS handshake, so it never read the request.
     CertificateRefused(String),
 }
 
@@ -66,14 +66,16 @@ pub(super) async fn send(http: &Client, request: &StoreRequest, front: &str, tim
             return Attempt::NotDone(why, Duration::ZERO);
         }
         Err(error) => {
-            return Attempt::Unknown(format!("{front}: the answer was lost ({})", cause(&error)), Duration::ZERO);
+            return Attempt::Unknown(format!("{front}: the response was lost ({})", cause(&error)), Duration::ZERO);
         }
     };
     let status = answer.status().as_u16();
     let headers = answer.headers().clone();
     match answer.bytes().await {
         Ok(body) => classify(front, status, &headers, body),
-        Err(error) => Attempt::Unknown(format!("{front}: the answer was cut off ({})", cause(&error)), Duration::ZERO),
+        Err(error) => {
+            Attempt::Unknown(format!("{front}: the response was cut off ({})", cause(&error)), Duration::ZERO)
+        }
     }
 }
 
@@ -97,7 +99,7 @@ fn classify(front: &str, status: u16, headers: &HeaderMap, body: Bytes) -> Attem
             Attempt::NotDone(format!("{front}: {}", reason(&problem.detail)), wait)
         }
         None if status == 429 => Attempt::NotDone(format!("{front}: too many requests"), wait),
-        // Without a problem document it may be a proxy that answers, after the front end has done the write.
+        // Any other 5xx may come from a proxy after the front end has made the write, so the outcome is unknown.
         _ if status >= 500 => Attempt::Unknown(format!("{front} answered {status}"), wait),
         Some(problem) if status >= 400 => Attempt::Refused(problem),
         _ => {
@@ -106,14 +108,15 @@ fn classify(front: &str, status: u16, headers: &HeaderMap, body: Bytes) -> Attem
     }
 }
 
-/// Removes what a front end says about earlier attempts: this program knows more about them.
+/// Strips the front end's "nothing was done" suffix from an error detail. Only catalogctl knows whether earlier
+/// attempts may have taken effect.
 fn reason(detail: &str) -> &str {
     let without = |words| detail.strip_suffix(words)?.strip_suffix("; ");
     [true, false].into_iter().find_map(|has_own_key| without(nothing_done(has_own_key))).unwrap_or(detail)
 }
 
-/// In TLS 1.3 a client learns that its certificate was refused only after it has sent its request. Servers send these alerts
-/// only during the handshake.
+/// Whether `cause` is a TLS alert that refuses the client's certificate. In TLS 1.3, a client receives the alert only
+/// after it has sent its request. Servers send these alerts only during the handshake, so the request was never read.
 fn is_certificate_alert(cause: &str) -> bool {
     let alert = cause.strip_prefix("received fatal alert: ");
     alert.is_some_and(|alert| alert.contains("Certificate") || matches!(alert, "UnknownCA" | "DecryptError"))
@@ -123,7 +126,7 @@ fn certificate_refused(front: &str, error: &reqwest::Error) -> String {
     format!("{front} refused this command's certificate ({}): {CERTIFICATE_ADVICE}", cause(error))
 }
 
-/// What to say if the certificate of either side is why there is no connection.
+/// Returns an error message with advice if the connection failed because of the client's or the server's certificate.
 pub fn distrust(front: &str, error: &reqwest::Error) -> Option<String> {
     let cause = cause(error);
     if is_certificate_alert(&cause) {
@@ -137,10 +140,10 @@ pub fn distrust(front: &str, error: &reqwest::Error) -> Option<String> {
     cause.contains("certificate").then(|| format!("{front} is not trusted ({cause}): {advice}"))
 }
 
-/// The innermost error: the outer ones only say that a request failed.
+/// Returns the text of the innermost error, because the outer errors only say that a request failed.
 pub(super) fn cause(error: &reqwest::Error) -> String {
     if error.is_timeout() {
-        return "it took too long".to_owned();
+        return "timed out".to_owned();
     }
     let mut inner: &dyn std::error::Error = error;
     while let Some(source) = inner.source() {

@@ -1,4 +1,5 @@
-//! Sends a request to a second front end when the first is slow to respond, so that a dead machine costs no timeout.
+//! Hedging: sends a request to a second front end too when the first is slow, so that a dead machine does not cost a
+//! whole timeout.
 
 use std::{
     pin::pin,
@@ -12,19 +13,20 @@ use tokio::time::timeout;
 use super::attempt::Attempt;
 
 const HEDGE_AFTER: Duration = Duration::from_millis(250);
-/// A larger body may be late because the links are narrow. Its copy would cross them too, in front of the orders.
+/// A request with a larger body is hedged later. It may be slow only because bandwidth is low, and a duplicate would
+/// then delay orders on the same link.
 const LARGE_BODY: usize = 16 << 10;
-/// So many requests pay for one second attempt.
+/// The budget for hedging: on average, at most one in this many requests is sent to a second front end.
 const COST: u32 = 10;
-/// The most second attempts in a row.
+/// The most consecutive requests that may be sent to a second front end.
 const BURST: u32 = 3;
 
-/// How long an attempt with this `timeout` runs alone.
+/// Returns how long to wait for the first front end before sending the request to a second one.
 pub(super) fn delay(body_bytes: usize, timeout: Duration) -> Duration {
     if body_bytes > LARGE_BODY { HEDGE_AFTER.max(timeout / 2) } else { HEDGE_AFTER }
 }
 
-/// Bounds second attempts, so that they add little to an overload.
+/// Rate-limits hedged (duplicate) requests, so that they add little load to an overloaded store.
 #[derive(Debug, Default)]
 pub(super) struct Hedges {
     debt: AtomicU32,
@@ -33,12 +35,13 @@ pub(super) struct Hedges {
 pub(super) struct Hedged {
     pub attempt: Attempt,
     pub is_second: bool,
-    /// Whether the other attempt may have taken effect.
+    /// Whether the other attempt, whose result is not returned, may have taken effect.
     pub other_is_open: bool,
 }
 
 impl Hedges {
-    /// The first result that decides the request, or else the last one. `second` is dropped unless it is needed.
+    /// Runs `first`, and also `second` if `first` takes longer than `delay` and the hedging budget allows it. Returns
+    /// the first definite result, or else the result that arrives last.
     pub async fn race(
         &self,
         delay: Duration,
@@ -52,8 +55,9 @@ impl Hedges {
             return alone(attempt);
         }
         let borrow = |debt| Some(debt + COST).filter(|debt| *debt <= COST * BURST);
-        let Some(second) = second.filter(|_| self.debt.fetch_update(Relaxed, Relaxed, borrow).is_ok()) else {
-            return alone(first.await);
+        let second = match second {
+            Some(second) if self.debt.fetch_update(Relaxed, Relaxed, borrow).is_ok() => second,
+            _ => return alone(first.await),
         };
         let second = pin!(second);
         let (attempt, is_second, other) = match select(first, second).await {
@@ -70,7 +74,8 @@ impl Hedges {
 fn decides(attempt: &Attempt, is_second: bool) -> bool {
     match attempt {
         Attempt::Answered(_) => true,
-        // The first front end may know the token or the route, and be doing the work.
+        // The second front end's refusal is not final if it lacks the token or the route: the first front end may have
+        // both, and be carrying out the request.
         Attempt::Refused(problem) if is_second => {
             !matches!(&*problem.code, "token-needed" | "not-permitted") && !problem.is_from_old_server()
         }

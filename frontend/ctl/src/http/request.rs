@@ -1,4 +1,4 @@
-//! A request to the store, independent of the front end that answers it.
+//! A request to the store, which can be sent to any front end.
 
 use bytes::Bytes;
 use reqwest::{Client, Method, RequestBuilder, header::CONTENT_TYPE};
@@ -10,13 +10,23 @@ use crate::problem::Problem;
 pub enum RequestError {
     Refused {
         problem: Problem,
-        /// Whether an earlier attempt, whose answer was lost, may have taken effect.
+        /// Whether an earlier attempt, whose response was lost, may have taken effect.
         doubt: bool,
     },
-    /// Nothing was done, and why.
+    /// The request had no effect. The text says why it failed.
     Unavailable(String),
-    /// An attempt may have taken effect; what happened to it.
+    /// An attempt may have taken effect. The text says what went wrong with that attempt.
     Unknown(String),
+}
+
+impl RequestError {
+    /// Returns what went wrong, without any advice.
+    pub fn into_detail(self) -> String {
+        match self {
+            Self::Refused { problem, .. } => problem.detail,
+            Self::Unavailable(why) | Self::Unknown(why) => why,
+        }
+    }
 }
 
 /// A request to the store. Writes have an idempotency key.
@@ -28,15 +38,14 @@ pub struct StoreRequest {
     key: Option<String>,
     min_revision: Option<u64>,
     if_match: Option<String>,
-    /// Whether an earlier run may have sent it.
+    /// Whether an earlier run of the command may have sent this request with the same key.
     pub(super) is_repeated: bool,
 }
 
 impl StoreRequest {
     fn new(method: Method, path: impl Into<String>, key: Option<&str>) -> Self {
-        let path = path.into();
         let key = key.map(str::to_owned);
-        Self { method, path, body: None, key, min_revision: None, if_match: None, is_repeated: false }
+        Self { method, path: path.into(), body: None, key, min_revision: None, if_match: None, is_repeated: false }
     }
 
     pub fn get(path: impl Into<String>) -> Self {
@@ -66,20 +75,20 @@ impl StoreRequest {
         Self::new(Method::DELETE, path, Some(key))
     }
 
-    /// Reads a state that is at least as new as `revision`.
+    /// Requires the read to see a state at least as new as `revision`.
     #[must_use]
     pub fn not_before(self, revision: u64) -> Self {
         Self { min_revision: Some(revision), ..self }
     }
 
-    /// Changes the item only if it still has this entity tag.
+    /// Makes the write conditional: the item is changed only if it still has this entity tag.
     #[must_use]
     pub fn if_match(self, etag: &str) -> Self {
         Self { if_match: Some(etag.to_owned()), ..self }
     }
 
-    /// Notes that an earlier run may have sent it with the same key. Then it may have taken effect even if this run did
-    /// nothing.
+    /// Sets whether an earlier run of the command may have sent this request with the same key. If so, the request may
+    /// have taken effect even if this run did nothing.
     #[must_use]
     pub fn repeated(self, is_repeated: bool) -> Self {
         Self { is_repeated, ..self }
@@ -89,7 +98,7 @@ impl StoreRequest {
         self.key.is_some()
     }
 
-    /// The request to one front end.
+    /// Builds the HTTP request for the front end with the base URL `front`.
     pub(super) fn to(&self, front: &str, http: &Client) -> RequestBuilder {
         let mut request = http.request(self.method.clone(), format!("{front}{}", self.path));
         if let Some(body) = &self.body {
@@ -107,8 +116,8 @@ impl StoreRequest {
         request
     }
 
-    /// The error when no attempt had a definite outcome. `doubt`: what happened to an attempt that may have taken
-    /// effect; `why`: what happened to the last one.
+    /// Returns the error for a request that got no definite response. `doubt` describes an attempt that may have taken
+    /// effect, if there was one. `why` describes the failure of the last attempt.
     pub(super) fn without_outcome(&self, doubt: Option<String>, why: &str) -> RequestError {
         match doubt {
             Some(doubt) => RequestError::Unknown(doubt),
@@ -120,10 +129,8 @@ impl StoreRequest {
     }
 }
 
-/// A path with a query.
+/// Appends the URL-encoded `query` to `path`.
 pub fn path_with<'a>(path: &str, query: impl IntoIterator<Item = (&'a str, String)>) -> String {
-    let mut text = form_urlencoded::Serializer::new(String::new());
-    text.extend_pairs(query);
-    let query = text.finish();
+    let query = form_urlencoded::Serializer::new(String::new()).extend_pairs(query).finish();
     if query.is_empty() { path.to_owned() } else { format!("{path}?{query}") }
 }

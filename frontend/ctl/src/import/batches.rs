@@ -1,4 +1,4 @@
-//! Cuts the rows of a file into batches. The same file and the same cuts always give the same batches.
+//! Splits the rows of a file into batches. The same file with the same size limits always gives the same batches.
 
 use std::{collections::VecDeque, io::Read};
 
@@ -8,18 +8,18 @@ use import_plan::{BATCH_BYTES, BATCH_ROWS};
 use super::rows::{Row, Rows, Unreadable};
 use crate::cli::Existing;
 
-/// A batch, ready to be sent.
+/// A batch of imported rows, serialised and ready to be sent.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Batch {
-    /// Its position in the file, from 0.
+    /// The index of the batch within the import, counted from 0.
     pub number: u64,
-    /// The line of each row.
+    /// The line number in the file of each of the batch's rows.
     pub lines: Vec<u64>,
-    /// `{"items": […], "existing": …}`
+    /// The JSON request body: `{"items": […], "existing": …}`.
     pub body: Vec<u8>,
 }
 
-/// Where a batch ends at the latest. It has at least one row.
+/// The size limits of a batch. A batch always has at least one row, even if that row exceeds them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Cut {
     pub rows: usize,
@@ -27,22 +27,24 @@ pub struct Cut {
 }
 
 impl Cut {
-    /// As much as the store accepts.
+    /// The largest batch that the store accepts.
     pub const FULL: Self = Self { rows: BATCH_ROWS, bytes: BATCH_BYTES };
 }
 
 pub type RowStream<'a> = Box<dyn Iterator<Item = Result<(u64, ImportRow), Unreadable>> + 'a>;
 
-/// The rows of a checked file. Ends with an error if the file no longer has this digest.
+/// Streams the rows of a validated file. The stream ends with an error if the file's digest is no longer `digest`.
 pub fn streamed<'a>(mut rows: Rows<impl Read + 'a>, existing: Existing, digest: &'a str) -> RowStream<'a> {
     let mut next = move || {
         let Some(found) = rows.read().transpose()? else {
-            // All rows may still be valid, but the progress file describes other ones.
+            // A changed file is an error even if all its rows are valid, because the saved progress refers to the old
+            // rows.
             let changed = Unreadable { line: 1, why: "the file has changed since it was checked".to_owned() };
             return if rows.digest() == digest { Ok(None) } else { Err(changed) };
         };
         let row = found.row.map_err(|why| Unreadable { line: found.line, why })?;
-        // Only an update has a limit to remove. Without the field, stores below level 6 accept the row too.
+        // Send an empty limit only in an update, where it removes the item's limit. Otherwise omit the field, so that
+        // stores below feature level 6 accept the row too.
         let limit = rows.per_customer().filter(|limit| limit.is_some() || existing == Existing::Update);
         let row = ImportRow {
             item_number: Some(row.item_number.into()),
@@ -62,12 +64,12 @@ pub struct Batches<'a> {
     streams: VecDeque<RowStream<'a>>,
     existing: &'static str,
     number: u64,
-    /// A row that did not fit into the last batch.
+    /// The line number and JSON of a row that did not fit into the previous batch, and starts the next batch.
     held: Option<(u64, Vec<u8>)>,
 }
 
 impl<'a> Batches<'a> {
-    /// No batch has rows of two streams.
+    /// Creates the batches for `streams`, in order. A batch never mixes the rows of two streams.
     pub fn new(streams: impl Into<VecDeque<RowStream<'a>>>, existing: Existing) -> Self {
         let existing = match existing {
             Existing::Refuse => "refuse",
@@ -116,7 +118,8 @@ impl<'a> Batches<'a> {
 }
 
 impl Batch {
-    /// Its rows, if they all have our five columns. Otherwise none.
+    /// Parses the batch's rows back from its body. Returns no rows unless each has all five basic columns:
+    /// `item_number`, `title`, `topic`, `cost` and `quantity`.
     pub fn rows(&self) -> Vec<Row> {
         #[derive(serde::Deserialize)]
         struct Body {

@@ -1,4 +1,4 @@
-//! Checks a whole file before anything is sent.
+//! Validates a whole import file before anything is sent.
 
 use std::{
     collections::{HashMap, hash_map::Entry},
@@ -9,21 +9,21 @@ pub use item_files::{Faults, TOLD};
 
 use super::rows::{Rows, Unreadable};
 
-/// The most rows in a file. The check keeps 20 to 40 bytes for each.
+/// The most rows that an import file may have. Validation keeps 20 to 40 bytes in memory for each row.
 pub const MAX_ROWS: u64 = 10_000_000;
 
-/// The result for a file without errors.
+/// The result of validating an import file that has no errors.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Checked {
     pub digest: String,
     pub rows: u64,
-    /// Its sums, and what was ignored or looks damaged, one sentence each.
+    /// Sentences for the user: the file's totals, and what was ignored or looks damaged.
     pub remarks: Vec<String>,
-    /// The currency that it names for its costs.
+    /// The currency that the file declares for its prices, if any.
     pub currency: Option<String>,
 }
 
-/// Reads the whole file. `tell` is called from time to time with the number of bytes read.
+/// Reads and validates the whole file. `tell` is called periodically with the number of bytes read so far.
 pub fn check(source: impl Read, mut tell: impl FnMut(u64)) -> Result<Checked, Faults> {
     let mut faults = Faults::default();
     let mut rows = Rows::new(source)?;
@@ -43,8 +43,7 @@ pub fn check(source: impl Read, mut tell: impl FnMut(u64)) -> Result<Checked, Fa
             Err(why) => faults.add(found.line, why),
             Ok(row) => match seen.entry(row.item_number) {
                 Entry::Occupied(first) => {
-                    faults
-                        .add(found.line, format!("duplicate item {}, first on line {}", row.item_number, first.get()));
+                    faults.add(found.line, format!("duplicate item {}, first on line {}", row.item_number, first.get()))
                 }
                 Entry::Vacant(place) => {
                     place.insert(u32::try_from(found.line).unwrap_or(u32::MAX));

@@ -1,9 +1,10 @@
-//! `import --stock set`: counts the existing items of a file, one batch for each 1,000 rows, before the rows are sent.
+//! `import --stock set`: sets the stock of a file's existing items, in batches of 1,000 rows, before the rows
+//! themselves are sent.
 //!
 //! A count that is applied twice would bring back the units that were sold in between. So each batch is saved with its
 //! idempotency key before it is sent, and the next run repeats exactly that request. Once the store may have forgotten
-//! the key, only items that are still untouched are counted. `if_on_hand` could not replace this: an item that goes
-//! from 0 to 10 and sells out is at 0 again.
+//! the key, only items that have not changed since are counted. The condition `if_on_hand` cannot replace this: an item
+//! that is set from 0 to 10 and then sells out is at 0 again.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -32,36 +33,37 @@ use crate::{
     stock, warnings,
 };
 
-/// The store remembers a key for 24 hours. The margin covers `--timeout` and clock drift.
+/// How long a saved request can safely be repeated with its idempotency key. The store remembers a key for 24 hours,
+/// and the margin covers `--timeout` and clock drift.
 const KEY_LIFETIME: Duration = Duration::from_secs(22 * 3600);
 /// Item numbers that are at most this far apart are read in one page.
 const MAX_GAP: u64 = 16;
 
-/// The stock that a row gives an item.
-#[derive(Debug)]
+/// The stock that one row of the import file sets for an item.
+#[derive(Debug, Default)]
 pub struct WantedCount {
     pub line: u64,
     pub item_number: u64,
     pub on_hand: u64,
-    /// Where, if the file says so.
+    /// The code of the counted location, if the file names one.
     pub location: Option<String>,
-    /// Whether they include those that are sold and not shipped.
+    /// Whether `on_hand` is everything on the shelf, including units that are sold but not shipped.
     pub is_shelf: bool,
-    /// Whether to confirm that they do not.
+    /// Whether the request states explicitly that `on_hand` excludes units that are sold but not shipped.
     pub without_committed: bool,
     pub if_on_shelf: Option<u64>,
 }
 
-/// Consecutive counts, by item number and location.
+/// One batch of consecutive stock counts from the file, keyed by item number and location.
 type Part = BTreeMap<(u64, Option<String>), WantedCount>;
 
-/// All counts of a file.
+/// An iterator over all stock counts of an import file.
 pub type Wanted<'a> = Box<dyn Iterator<Item = Result<WantedCount, Unreadable>> + 'a>;
 
 /// Sets the stock of all existing items in the file. `report` is called with the number of finished rows.
 ///
 /// # Errors
-/// Why it stopped. The next run continues.
+/// Returns why the work stopped. The next run of the import resumes at that point.
 pub async fn count_all(
     store: &Store,
     mut rows: Wanted<'_>,
@@ -98,7 +100,8 @@ fn next_part(rows: &mut Wanted<'_>) -> Result<Part, Unreadable> {
     rows.take(BATCH_ROWS).map(|row| row.map(|count| ((count.item_number, count.location.clone()), count))).collect()
 }
 
-/// Returns false, with nothing done, if the store is too old for counts.
+/// Sets the stock for one batch of counts. Returns false, having changed nothing, if the store is too old to support
+/// counts.
 async fn count_part(
     store: &Store,
     part: &Part,
@@ -113,7 +116,7 @@ async fn count_part(
     }
     let Some(current) = read_stock(store, part).await.map_err(Stopped::Failed)? else {
         if tracker.stock_progress().pending.is_some() {
-            let why = "an earlier run sent a count, and this front end is too old to tell its outcome";
+            let why = "this front end is too old to report the outcome of an earlier run's count, so upgrade it";
             return Err(Stopped::Failed(RequestError::Unknown(why.to_owned())));
         }
         return Ok(false);
@@ -164,7 +167,8 @@ async fn count_part(
     }
 }
 
-/// Sends a batch. The inner error is a definite refusal. The batch stays in the progress file unless it certainly had no effect.
+/// Saves a batch of counts in the progress file, and sends it. The inner error is a definite refusal. After a failure,
+/// the batch stays in the progress file unless it certainly had no effect.
 async fn send(
     store: &Store,
     tracker: &mut Tracker,
@@ -194,7 +198,7 @@ async fn send(
     let unknown = |why| Stopped::Failed(RequestError::Unknown(why));
     let not_done = match store.send(&request).await {
         Ok(answer) => {
-            let counted: Counted = answer.json().map_err(|_| unknown("the response has an unknown form".to_owned()))?;
+            let counted: Counted = answer.json().map_err(|_| unknown("the response could not be parsed".to_owned()))?;
             warnings::print(&answer);
             tracker.stock_progress().set += counted.changed;
             tracker.stock_progress().ended_holds += counted.ended_holds;
@@ -212,31 +216,26 @@ async fn send(
     not_done
 }
 
-/// All rows that count fewer units than are held. The store names only one.
+/// Lists all rows that count fewer units than are held. The store's refusal names only one such row.
 fn below_held(part: &Part, counts: &[Count], problem: &Problem) -> Faults {
     let mut faults = Faults::default();
     for Count { item_number, location, on_hand, before, .. } in counts {
         let is_named =
             problem.fields["item_number"] == *item_number && problem.fields["location"].as_str() == location.as_deref();
-        let held = problem.fields["held"].as_u64().filter(|_| is_named).unwrap_or(before.held);
+        let held = if is_named { problem.fields["held"].as_u64().unwrap_or(before.held) } else { before.held };
         if held > *on_hand || is_named {
-            faults.add(
-                part[&(*item_number, location.clone())].line,
-                format!("item {item_number}: {on_hand} counted, {held} held"),
-            );
+            let line = part[&(*item_number, location.clone())].line;
+            faults.add(line, format!("item {item_number}: {on_hand} counted, {held} held"));
         }
     }
     faults
 }
 
-/// Those items of `part` that exist, each with its revision. `None` if the servers cannot list stock.
+/// Reads the existing items of `part`, each with its revision. Returns `None` if the servers are too old to list stock.
 async fn read_stock(store: &Store, part: &Part) -> Result<Option<BTreeMap<u64, (StoredItem, u64)>>, RequestError> {
     let read = |(first, last): (u64, u64)| async move {
-        let path = format!(
-            "/v1/items?stock=true&on_sale=any&read=linearizable&after={}&limit={}",
-            first - 1,
-            last - first + 1
-        );
+        let range = format!("after={}&limit={}", first - 1, last - first + 1);
+        let path = format!("/v1/items?stock=true&on_sale=any&read=linearizable&{range}");
         stock::page(store, &StoreRequest::get(path)).await
     };
     let numbers: BTreeSet<_> = part.keys().map(|(item_number, _)| *item_number).collect();
@@ -252,7 +251,7 @@ async fn read_stock(store: &Store, part: &Part) -> Result<Option<BTreeMap<u64, (
     Ok(Some(found))
 }
 
-/// Covers ascending numbers with inclusive ranges that each fit into a page.
+/// Groups ascending item numbers into inclusive ranges, each small enough to be read as one page.
 fn ranges(numbers: impl Iterator<Item = u64>) -> Vec<(u64, u64)> {
     let mut ranges: Vec<(u64, u64)> = Vec::new();
     for number in numbers {

@@ -1,4 +1,5 @@
-//! `import --stock add`: adds the units of a delivery. It needs no progress file, because the journal has what is done.
+//! `import --stock add`: adds the units of a delivery. It needs no progress file, because the store's journal records
+//! which rows were added.
 
 use http_api::json::{Counted, Location, PreviewRequest};
 use import_plan::{delivery_requests, words};
@@ -14,7 +15,7 @@ use crate::{
     warnings,
 };
 
-/// A delivery that is ready to be sent.
+/// A delivery of stock, converted into requests that are ready to be sent.
 #[derive(Debug)]
 pub struct Delivery {
     new_locations: Vec<Location>,
@@ -27,15 +28,17 @@ struct Summary {
     delivery: String,
     units: u128,
     updated: u64,
-    /// The items that an earlier run has added.
+    /// The number of items that are skipped because an earlier run already added their units.
     kept: u64,
     revision: u64,
 }
 
 impl Delivery {
-    /// `revision` is that of the state that the file was compared with.
+    /// Prepares the requests for the delivery called `name`. `revision` is the store's revision when the file was
+    /// compared with it.
     pub fn new(plan: &Plan<'_>, name: String, new_locations: Vec<Location>, revision: u64) -> Self {
-        let (requests, [_, updated, kept]) = (delivery_requests(&plan.receipts, &name), words::sums(plan));
+        let requests = delivery_requests(&plan.receipts, &name);
+        let [_, updated, kept] = words::sums(plan);
         let units = plan.receipts.iter().map(|receipt| u128::from(receipt.units)).sum();
         Self { new_locations, requests, summary: Summary { delivery: name, units, updated, kept, revision } }
     }

@@ -1,4 +1,4 @@
-//! Collects all questions about a file.
+//! Collects all errors and ambiguities of an import file, so that the user can resolve them in one go.
 
 use import_plan::Inquiry;
 use item_files::{Faults, Outline};
@@ -6,7 +6,7 @@ use item_files::{Faults, Outline};
 use super::{questions::refusal, source::Source};
 use crate::{cli::Import, failure::Failure};
 
-/// Why a reading has ended.
+/// Why reading an import file stopped: the file raised a question for the user, or something else failed.
 #[derive(Debug)]
 pub enum Stop {
     Asked(Faults),
@@ -25,7 +25,8 @@ impl From<Failure> for Stop {
     }
 }
 
-/// Reads the file with the user's choices. If that raises a question, it goes on only to find the others.
+/// Calls `read` with the user's options, and returns its result if the file raises no question. Otherwise calls `read`
+/// again with assumed answers, only to find further questions, and fails with all of them.
 pub async fn inquire<T>(
     source: &Source,
     args: &Import,

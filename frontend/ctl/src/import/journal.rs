@@ -1,4 +1,4 @@
-//! Reads what the journal knows about a file: the deliveries that were added, and the prices that items had.
+//! Reads what an import needs from the store's journal: past deliveries, and the items' earlier prices.
 
 use std::collections::HashSet;
 
@@ -11,10 +11,10 @@ use crate::{
     http::{RequestError, Store, StoreRequest, path_with},
 };
 
-/// An export is rarely older than this many pages of changed prices.
+/// The most journal pages of price changes to read. An exported file is rarely older than that many changes.
 const MAX_PRICE_PAGES: usize = 10;
 
-/// The request for the entries of these `kinds`, the newest first.
+/// Builds the request for a page of journal entries of these `kinds`, newest first.
 fn request(kinds: &str, after: Option<String>, min_revision: u64) -> StoreRequest {
     let query = [("kind", kinds), ("order", "newest"), ("limit", "1000")].map(|(name, value)| (name, value.to_owned()));
     let path = path_with("/v1/journal", query.into_iter().chain(after.map(|after| ("after", after))));
@@ -33,7 +33,8 @@ pub async fn deliveries(store: &Store, min_revision: u64) -> Result<PastDeliveri
     }
 }
 
-/// Item numbers with their earlier prices. They serve only a warning, so a store that refuses its journal gives none.
+/// Reads pairs of an item number and one of the item's earlier prices. They are only used for a warning, so the result
+/// is empty if the store refuses to show its journal.
 pub async fn former_prices(store: &Store, min_revision: u64) -> Result<HashSet<(u64, u64)>, Failure> {
     let mut prices = HashSet::new();
     let mut after = None;
@@ -53,7 +54,7 @@ pub async fn former_prices(store: &Store, min_revision: u64) -> Result<HashSet<(
     Ok(prices)
 }
 
-/// Whether a row may set a price back, because its item had that price earlier.
+/// Whether the import may revert a price change: some row has a price that its item had earlier.
 pub async fn may_revert(store: &Store, source: &Source) -> Result<bool, Failure> {
     let former = former_prices(store, 0).await?;
     let mut rows = Rows::new(source.again()?).map_err(|at| source.changed(&at))?;

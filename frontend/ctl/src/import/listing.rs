@@ -11,10 +11,10 @@ use crate::{
     stock,
 };
 
-/// Concurrent requests to servers that tell held units only item by item.
+/// The number of concurrent requests to older servers, which report held units only for one item at a time.
 const CONCURRENT_READS: usize = 16;
 
-/// Calls `take` with each page, at least once. Returns the revision of the first; no later one is older.
+/// Calls `take` with each page of items, at least once. Returns the revision of the first page; no later page is older.
 pub async fn each_page(
     store: &Store,
     min_revision: u64,
@@ -33,7 +33,7 @@ pub async fn each_page(
     Ok(revision)
 }
 
-/// A page of items with their held units and limits.
+/// Reads a page of items, including their held units and limits per customer.
 async fn read_page(store: &Store, after: Option<String>, min_revision: u64) -> Result<ItemPage, Failure> {
     let query = [("limit", PAGE.to_string())].into_iter().chain(after.map(|after| ("after", after)));
     let path = path_with("/v1/items", query);

@@ -1,4 +1,5 @@
-//! Decides whether a file is streamed. Any other file is read whole and compared with the store, which gives its plan.
+//! Decides whether an import file can be streamed to the store row by row. Any other file is read completely and
+//! compared with the store, which yields a plan of the changes.
 
 use std::time::Duration;
 
@@ -27,27 +28,28 @@ use crate::{
 
 const SHOP: &str = "/v1/shop?read=linearizable";
 const ANY_ITEM: &str = "/v1/items?limit=1&on_sale=any&read=linearizable";
-/// The most rows that an import names for one reason. A preview names all.
+/// The most rows that an import lists in one note. A preview lists all rows.
 const MAX_NAMED: usize = 100;
 
-/// What streaming would read of a file.
+/// How much of a file a streamed import, which makes no plan, can read.
 #[derive(PartialEq, Eq)]
 enum Streamable {
     All,
-    /// Our five columns, but not `sku` and the like.
+    /// Only the five basic columns. The file also has columns such as `sku`, which streaming would skip.
     FiveColumns,
     Nothing,
 }
 
 fn streamable(source: &Source, args: &Import) -> Result<Streamable, Failure> {
-    Ok(match Rows::new(source.again()?).ok().filter(|_| args.options() == Options::default()) {
-        Some(rows) if rows.has_profiles() => Streamable::FiveColumns,
-        Some(_) => Streamable::All,
-        None => Streamable::Nothing,
+    Ok(match Rows::new(source.again()?) {
+        _ if args.options() != Options::default() => Streamable::Nothing,
+        Ok(rows) if rows.has_profiles() => Streamable::FiveColumns,
+        Ok(_) => Streamable::All,
+        Err(_) => Streamable::Nothing,
     })
 }
 
-/// Checks a file without a store, and returns its number of items.
+/// Validates a file without contacting the store, and returns its number of items.
 pub fn check_only(source: &Source, args: &Import) -> Result<u64, Failure> {
     if streamable(source, args)? == Streamable::All {
         return Ok(source.check()?.rows);
@@ -62,7 +64,8 @@ pub fn check_only(source: &Source, args: &Import) -> Result<u64, Failure> {
     Ok(file.entries.len() as u64)
 }
 
-/// The plan of an interrupted import, or a new one. `None` if the file is streamed.
+/// Returns the saved plan of an interrupted import, or makes a new plan. Returns `None` if the file is to be streamed
+/// without a plan.
 pub async fn prepare(store: &Store, source: &Source, args: &Import) -> Result<Option<Planned>, Failure> {
     let streamable = streamable(source, args)?;
     if !args.restart && source.progress.as_ref().is_some_and(|path| path.exists()) {
@@ -75,10 +78,8 @@ pub async fn prepare(store: &Store, source: &Source, args: &Import) -> Result<Op
         let mut file = File::read(store, source, args, &inquiry.choices, outline).await?;
         let shape = file.comparison.shape;
         if source.progress.is_none() && args.modes(shape).1 == Stock::Set {
-            return Err(Failure::usage(
-                "stock is set only from a file, so that an interrupted import can continue: give one",
-            )
-            .into());
+            let why = "stock is set only from a file, so that an interrupted import can continue: give a file name";
+            return Err(Failure::usage(why).into());
         }
         let revision = match newest_revision(store).await {
             Err(RequestError::Refused { problem, .. })
@@ -88,7 +89,7 @@ pub async fn prepare(store: &Store, source: &Source, args: &Import) -> Result<Op
                     && !file.entries.has_locations()
                     && !file.entries.entries.iter().any(|entry| entry.has_switch_off() || entry.is_kit()) =>
             {
-                note("columns such as sku are imported only with the right read besides edit");
+                note("columns such as sku are skipped: to import them, use a token with the rights read and edit");
                 return Ok(None);
             }
             other => other.map_err(|error| store.failed(error, None))?,
@@ -119,8 +120,8 @@ pub async fn prepare_delivery(store: &Store, source: &Source, args: &Import) -> 
     .await
 }
 
-/// Whether a file that could be streamed needs a plan: because a further column may name locations, or to ask about committed units
-/// and reverted prices. A script is only warned of those.
+/// Whether a streamable file needs a plan anyway: because an extra column may name locations, or to ask the user about
+/// unshipped units or reverted prices. A script only gets warnings about the last two.
 async fn must_compare(store: &Store, source: &Source, args: &Import) -> Result<bool, Failure> {
     if args.existing == Some(Existing::Update)
         && prompt::can_ask()
@@ -151,7 +152,8 @@ async fn locations(store: &Store) -> Result<Vec<Location>, Failure> {
     Ok(list.map(|list| list.locations).unwrap_or_default())
 }
 
-/// `None` if the servers are too old for it, or the token may not read. Without that right, no plan is made.
+/// Reads a setting of the store. Returns `None` if the servers are too old to have it, or if the token may not read it,
+/// in which case no plan is made.
 async fn read_setting<T: DeserializeOwned>(store: &Store, path: &str) -> Result<Option<T>, Failure> {
     match store.send(&StoreRequest::get(path)).await {
         Ok(answer) => answer.json().map(Some),
@@ -180,7 +182,7 @@ pub async fn preview(store: &Store, out: &mut Output, source: &Source, args: &Im
     .await
 }
 
-/// A file that was read whole.
+/// An import file that was read completely into memory.
 struct File {
     entries: Entries,
     comparison: Comparison,
@@ -223,7 +225,7 @@ impl File {
         Ok(Self { comparison, currency, entries, new_locations, deliveries: PastDeliveries::default() })
     }
 
-    /// Reads what its plan needs of the journal, and returns the items that it concerns.
+    /// Reads the journal entries that planning needs, and returns the store's items that the file may refer to.
     async fn compare(&mut self, store: &Store, args: &Import, revision: u64) -> Result<Vec<StoredItem>, Failure> {
         let items = related_items(store, &self.entries.entries, revision).await?;
         if args.stock == Some(Stock::Add) {
@@ -242,11 +244,8 @@ impl File {
         items: &'a [StoredItem],
     ) -> Result<(Plan<'a>, Option<String>), Faults> {
         let (plan, delivery) = self.comparison.plan(self.entries, items, choices, &self.deliveries)?;
-        source.tell(&words::notes_of(
-            &plan,
-            if args.preview || source.progress.is_none() && args.bad_rows.is_some() { usize::MAX } else { MAX_NAMED },
-            ", which --preview lists",
-        ));
+        let lists_all = args.preview || source.progress.is_none() && args.bad_rows.is_some();
+        source.tell(&words::notes_of(&plan, if lists_all { usize::MAX } else { MAX_NAMED }, ", which --preview lists"));
         Ok((plan, delivery))
     }
 }
@@ -284,14 +283,14 @@ pub(super) async fn currency(store: &Store) -> Result<Option<Currency>, Failure>
     }
 }
 
-/// The revision of a state that has all acknowledged changes.
+/// Returns a revision that includes all writes acknowledged so far.
 pub(crate) async fn newest_revision(store: &Store) -> Result<u64, RequestError> {
     let answer = store.send(&StoreRequest::get("/v1/items?limit=1&read=linearizable")).await?;
-    let page = answer.json::<ItemPage>();
-    page.map(|page| page.revision).map_err(|_| RequestError::Unavailable("the response has an unknown form".to_owned()))
+    let unparsed = |_| RequestError::Unavailable("the response could not be parsed".to_owned());
+    Ok(answer.json::<ItemPage>().map_err(unparsed)?.revision)
 }
 
-/// The items that share a number, source id, SKU or barcode with an entry.
+/// Reads the store's items that share a number, source id, SKU or barcode with any of the file's `entries`.
 pub(crate) async fn related_items(store: &Store, entries: &[Entry], revision: u64) -> Result<Vec<StoredItem>, Failure> {
     let keys = Keys::of(entries);
     let mut related = Vec::new();

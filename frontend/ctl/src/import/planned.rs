@@ -1,7 +1,7 @@
-//! A plan as it is sent, and its file beside the imported one.
+//! The plan of an import in the form in which it is sent, and saved next to the imported file.
 //!
-//! A plan depends on the store, which the import itself changes. So an interrupted import continues with the saved plan:
-//! its batches and counts are those that the progress file speaks of.
+//! A plan depends on the store's contents, which the import itself changes. So an interrupted import resumes with the
+//! saved plan, because the progress file refers to that plan's batches and counts.
 
 use std::{fs, io, path::PathBuf};
 
@@ -28,19 +28,19 @@ use crate::{
 #[serde(deny_unknown_fields)]
 pub struct Planned {
     pub shape: Shape,
-    /// The options with which it was read.
+    /// The options with which the file was read. A resumed import must use the same options.
     options: String,
-    /// Of the state that it was compared with.
+    /// The store's revision when the file was compared with it.
     revision: u64,
-    /// Line, item number and units on hand.
+    /// The stock counts, each as line number, item number and units on hand.
     pub counts: Vec<[u64; 3]>,
-    /// The location of each count. A plan of release 1.0.0 has none.
+    /// The location of each entry in `counts`. Empty in a plan saved by release 1.0.0.
     #[serde(default)]
     count_locations: Vec<Option<String>>,
-    /// What a count sheet expects on the shelf, for each count.
+    /// For each entry in `counts`, the units that the count sheet expects on the shelf, sent as `if_on_shelf`.
     #[serde(default)]
     count_guards: Vec<Option<u64>>,
-    /// The locations to add first.
+    /// The locations to add to the store before any row is sent.
     #[serde(default)]
     pub new_locations: Vec<Location>,
     releases: Vec<(u64, ImportRow)>,
@@ -48,14 +48,14 @@ pub struct Planned {
     /// The number of items of which only the stock changes.
     only_counted: u64,
     kept: u64,
-    /// Keys that match no item.
+    /// The identifiers in the file, such as SKUs, that match no item in the store.
     pub unknown: Vec<String>,
-    /// The number of existing items that get another price. A plan of release 1.0.0 lacks it.
+    /// The number of existing items whose price changes. `None` in a plan saved by release 1.0.0.
     pub changed_prices: Option<u64>,
 }
 
 impl Planned {
-    /// `revision` is that of the state that the file was compared with.
+    /// Converts a plan into its sendable form. `revision` is the store's revision when the file was compared with it.
     pub fn new(plan: Plan<'_>, shape: Shape, new_locations: Vec<Location>, args: &Import, revision: u64) -> Self {
         let rows = |steps: Vec<Step<'_>>| {
             steps.into_iter().map(|step| (step.line, row_of(&step, shape.is_own_format))).collect()
@@ -77,7 +77,7 @@ impl Planned {
         }
     }
 
-    /// The plan of an interrupted import. `None` if that was streamed.
+    /// Loads the saved plan of an interrupted import. Returns `None` if that import was streamed without a plan.
     pub fn load(source: &Source, args: &Import, is_streamable: bool) -> Result<Option<Self>, Failure> {
         let Some(path) = path_of(source).filter(|path| path.exists() || !is_streamable) else { return Ok(None) };
         let why =
@@ -92,18 +92,18 @@ impl Planned {
         )))
     }
 
-    /// Call this before anything is sent.
+    /// Saves the plan next to the imported file. Call this before anything is sent.
     pub fn save(&self, source: &Source) -> Result<(), Failure> {
         let Some(path) = path_of(source) else { return Ok(()) };
         let text = serde_json::to_string(self).expect("a struct of text and numbers is always JSON");
         edit::save(&path, &text).map_err(|error| source.not_saved(&error))
     }
 
-    /// What the progress file needs to know.
+    /// Returns the file's digest and the number of rows to send, which the progress file needs.
     pub fn checked(&self, source: &Source) -> Result<Checked, Failure> {
         let digest = digest_of(source.again()?)
             .map_err(|error| Failure::refused(format_args!("{} cannot be read: {error}", source.name)))?;
-        // The suffix keeps a streamed import from continuing this one's progress.
+        // The digest's suffix keeps a streamed import from resuming the progress of a planned import.
         Ok(Checked {
             digest: digest + "-planned",
             rows: (self.releases.len() + self.rows.len()) as u64,
@@ -112,7 +112,7 @@ impl Planned {
         })
     }
 
-    /// The stock to set.
+    /// Returns the stock counts that the import has to send.
     pub fn wanted(&self) -> impl Iterator<Item = WantedCount> {
         self.counts.iter().enumerate().map(|(at, &[line, item_number, on_hand])| {
             let location = self.count_locations.get(at).cloned().flatten();
@@ -128,21 +128,24 @@ impl Planned {
         })
     }
 
-    /// Whether each batch must wait for the one before: SKUs move, the store chooses numbers, or kits need parts.
+    /// Whether batches must be sent one at a time: because SKUs move between items, the store assigns item numbers, or
+    /// kits need their parts to exist first.
     pub fn is_ordered(&self) -> bool {
         !self.releases.is_empty() || self.rows.iter().any(|(_, row)| row.item_number.is_none() || row.parts.is_some())
     }
 
-    /// Existing items were refused by the plan already. With `keep`, a batch can be repeated at any time.
+    /// Returns the plan's batches. `Refuse` is sent as `Keep`: planning has already refused existing items, and with
+    /// `Keep` a batch can be repeated at any time.
     pub fn batches(&self, existing: Existing) -> Batches<'_> {
         let streams = [&self.releases, &self.rows].map(|rows| Box::new(rows.iter().cloned().map(Ok)) as RowStream<'_>);
         Batches::new(streams, if existing == Existing::Refuse { Existing::Keep } else { existing })
     }
 
-    /// The result for the whole file, from that of the batches.
+    /// Returns the totals for the whole file: the totals of the `sent` batches, plus the rows that needed no batch.
     pub fn total(&self, mut sent: Imported) -> Imported {
         if !self.releases.is_empty() {
-            // An item that releases its SKU was sent twice, and may have had nothing more to change.
+            // An item that gives up its SKU was sent twice, so count it once. The second row may have been reported as
+            // kept.
             sent.updated = (sent.updated + std::mem::take(&mut sent.kept)).saturating_sub(self.releases.len() as u64);
         }
         Imported {
@@ -154,7 +157,8 @@ impl Planned {
     }
 }
 
-/// Without the options that they lacked, it is the text in the plans of earlier releases.
+/// Returns the reading options as the text that is stored in a saved plan. Newer options are removed if they have their
+/// default values, so that the text matches plans saved by earlier releases.
 fn options_text(args: &Import) -> String {
     format!("{:?}", args.options())
         .replace("Plain(\"requires_shipping\")", "RequiresShipping")
@@ -172,10 +176,12 @@ fn path_of(source: &Source) -> Option<PathBuf> {
     source.progress.as_ref().map(|path| path.with_extension("import-plan"))
 }
 
-/// Removes a saved plan, unless an import has begun with it.
+/// Deletes the saved plan, unless a progress file shows that an import has started to use it.
 pub fn remove_unless_begun(source: &Source) {
-    if let Some(path) = path_of(source).filter(|_| source.progress.as_ref().is_some_and(|path| !path.exists())) {
-        // Without a progress file it is never read.
+    if source.progress.as_ref().is_some_and(|path| !path.exists())
+        && let Some(path) = path_of(source)
+    {
+        // Ignore a failure: without a progress file, the plan is never read.
         let _ = fs::remove_file(path);
     }
 }

@@ -10,7 +10,7 @@ use serde_json::json;
 
 use crate::{failure::Failure, output::Output};
 
-/// One line for each step, count and receipt, then their sums.
+/// Prints one line for each item that the plan adds, updates, counts or receives units for, and then the totals.
 pub fn print(out: &mut Output, name: &str, plan: &Plan<'_>, currency: Option<Currency>) -> Result<(), Failure> {
     let price = |cost: u64| currency.map_or_else(|| cost.to_string(), |currency| currency.format(cost));
     for step in &plan.steps {

@@ -1,4 +1,4 @@
-//! What a streamed file does to prices. A file with a plan has the same checks in that.
+//! Checks how a streamed import changes prices. For an import with a plan, the planning makes the same checks.
 
 use std::collections::{HashMap, HashSet};
 
@@ -7,24 +7,25 @@ use item_files::{REVERTED_PRICES, Unreadable, WARNING, check_cost_currency, is_l
 use super::{check::Checked, journal, listing, plan, rows::Rows, source::Source};
 use crate::{cli::Stock, failure::Failure, http::Store};
 
-/// Refuses costs in another currency than the store's.
+/// Fails if the file declares a different currency for its prices than the store uses.
 pub async fn check_currency(store: &Store, source: &Source, checked: &Checked) -> Result<(), Failure> {
     let Some(code) = &checked.currency else { return Ok(()) };
     let warning = if plan::may_read(store, "/v1/shop").await? {
         let checked = check_cost_currency(code, plan::currency(store).await?);
         checked.map_err(|why| source.wrong(&Unreadable { line: 1, why }.into()))?
     } else {
-        Some(format!("{WARNING}the currency of the costs is compared with the store's only with the right browse"))
+        Some(format!("{WARNING}the file's currency was not checked: that needs a token with the right browse"))
     };
     source.tell(warning.as_slice());
     Ok(())
 }
 
-/// The number of items whose cost differs from the file's. `None` without the right to list them.
-/// Warns of very large changes, of reverted prices, and of quantities that are not used.
+/// Returns the number of items whose price differs from the file's, or `None` if the token may not list items. Also
+/// warns of very large price changes, of reverted prices, and of quantities that the import ignores.
 pub async fn count_changes(store: &Store, source: &Source, stock: Stock) -> Result<Option<u64>, Failure> {
     if !plan::may_list(store).await? {
-        source.tell(&[format!("{WARNING}prices may change; they are counted only with the right read besides edit")]);
+        source
+            .tell(&[format!("{WARNING}prices may change; to see how many, use a token with the rights read and edit")]);
         return Ok(None);
     }
     let mut rows = Rows::new(source.again()?).map_err(|at| source.changed(&at))?;
@@ -40,8 +41,7 @@ pub async fn count_changes(store: &Store, source: &Source, stock: Stock) -> Resu
             changed.extend((cost != item.cost).then_some((item.item_number, cost)));
             large.extend(is_large_change(item.cost, cost).then_some(item.item_number));
             let stored = if item.parts.is_empty() { item.quantity + item.held.unwrap_or(0) } else { 0 };
-            let differs = on_hand != stored;
-            ignored.extend((differs && stock == Stock::Keep).then_some(item.item_number));
+            ignored.extend((on_hand != stored && stock == Stock::Keep).then_some(item.item_number));
         }
         Ok(())
     })
@@ -53,12 +53,9 @@ pub async fn count_changes(store: &Store, source: &Source, stock: Stock) -> Resu
         (large, "prices that change by a factor of 5 or more (cost is in minor units)"),
         (ignored, "existing items that keep their stock, although the file has another quantity"),
     ] {
-        source.tell(
-            numbers
-                .first()
-                .map(|first| format!("{WARNING}{what}: {} (first is item {first})", numbers.len()))
-                .as_slice(),
-        );
+        if let Some(first) = numbers.first() {
+            source.tell(&[format!("{WARNING}{what}: {} (first is item {first})", numbers.len())]);
+        }
     }
     Ok(Some(changed.len() as u64))
 }

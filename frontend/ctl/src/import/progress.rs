@@ -1,8 +1,8 @@
-//! The progress file beside an imported file. With it, an interrupted import can continue.
+//! The progress file, which is saved next to an imported file so that an interrupted import can resume.
 //!
-//! A batch is noted as in doubt before it is sent, and stays so until its outcome is known. So the next run knows of
-//! each batch whether it is done, not done, or possibly done. The sizes of batches depend on measured times, so they are noted
-//! too: a number, and the key that is made of it, must stand for the same rows in every run.
+//! A batch is recorded as "in doubt" before it is sent, and stays so until its outcome is known. So the next run knows
+//! whether each batch is done, not done, or possibly done. Batch sizes depend on measured response times, so they are
+//! recorded too: a batch's number, and the idempotency key derived from it, must refer to the same rows in every run.
 
 use std::{
     collections::BTreeSet,
@@ -21,58 +21,61 @@ use crate::{
     key,
 };
 
-/// The version of the file format. Newer files are refused. Version 2 added stock counts, and 3 the sizes of batches.
+/// The version of the progress file's format. Newer files are refused. Version 2 added stock counts, and version 3 the
+/// sizes of batches.
 const VERSION: u32 = 3;
 
 /// The content of the progress file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Progress {
     version: u32,
-    /// The id of the import. The keys of its batches are derived from it.
+    /// The id of the import, from which the idempotency keys of its batches are derived.
     import: Uuid,
     /// Digest of the whole imported file.
     digest: String,
     existing: Existing,
-    /// The number of rows in each batch that was begun. An import that began before version 3 has none, and only full batches.
+    /// The number of rows in each batch that has been started. `None` for an import that started before format version
+    /// 3, whose batches all have the maximum size.
     sizes: Option<Vec<usize>>,
-    /// Batches that were sent and may be done.
+    /// The numbers of the batches that were sent, but whose outcome is unknown.
     in_doubt: BTreeSet<u64>,
     /// All batches below this number are done.
     done: u64,
-    /// Batches from `done` on that are done.
+    /// The numbers of finished batches that come after the first unfinished batch, `done`.
     done_beyond: BTreeSet<u64>,
-    /// The line of the last row in the batches below `done`. 1, the header, if there are none.
+    /// The file's line number of the last row in the batches before `done`. It is 1, the header line, if no batch is
+    /// done.
     line: u64,
-    /// Sum of the results of all done batches.
+    /// The totals of all finished batches.
     sum: Imported,
-    /// Number of rows that are done.
+    /// The number of rows in all finished batches.
     rows: u64,
-    /// Progress of setting stock, if the import does that.
+    /// The progress of setting stock. Present only for an import with `--stock set`.
     #[serde(default, rename = "restocked", skip_serializing_if = "Option::is_none")]
     stock_progress: Option<StockProgress>,
 }
 
-/// The progress of an import, and its file. Standard input has no such file.
+/// Tracks the progress of an import, and saves it in the progress file. An import from standard input has no such file.
 #[derive(Debug)]
 pub struct Tracker {
     path: Option<PathBuf>,
     progress: Progress,
-    /// Number and last line of batches that are done while an earlier one is not.
+    /// The number and last line number of each batch that finished while an earlier batch was still unfinished.
     last_lines: Vec<(u64, u64)>,
-    /// Batches that an earlier run left in doubt.
+    /// The batches that an earlier run sent without learning their outcome.
     doubt_before: BTreeSet<u64>,
 }
 
 /// Why a progress file cannot be used.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Unusable {
-    /// It belongs to another version of the file, or to other options.
+    /// The progress file belongs to a different version of the imported file, or to different options.
     Other {
         what: &'static str,
-        /// Number of rows that are done.
+        /// The number of rows that the interrupted import has finished.
         rows: u64,
     },
-    /// It cannot be read or parsed.
+    /// The progress file cannot be read or parsed.
     Damaged(String),
 }
 
@@ -84,7 +87,7 @@ pub fn path_of(file: &Path) -> PathBuf {
 }
 
 impl Tracker {
-    /// Reads the progress file at `path`, or starts a new one, which is not written yet.
+    /// Loads the progress file at `path`. If there is none, starts with empty progress, without writing a file yet.
     pub fn open(path: Option<PathBuf>, checked: &Checked, existing: Existing, stock: Stock) -> Result<Self, Unusable> {
         let known = path.as_deref().map(read).transpose()?.flatten();
         if let Some(known) = &known {
@@ -117,7 +120,7 @@ impl Tracker {
         Ok(Self { path, progress, last_lines: Vec::new(), doubt_before })
     }
 
-    /// Whether anything is done, or may be done.
+    /// Whether the import has changed anything in the store, or may have.
     pub fn is_begun(&self) -> bool {
         let is_stock_begun = self.progress.stock_progress.as_ref().is_some_and(StockProgress::is_begun);
         self.progress.rows > 0 || !self.progress.in_doubt.is_empty() || is_stock_begun
@@ -127,7 +130,7 @@ impl Tracker {
         self.progress.stock_progress.get_or_insert_default()
     }
 
-    /// What was done to stock so far, for the message of a failure. Empty if nothing was.
+    /// Describes for an error message how much stock was set so far. Returns an empty text if none was.
     pub fn stock_summary(&self) -> String {
         let changed = self.progress.stock_progress.as_ref().filter(|stock| stock.set > 0);
         changed.map(|stock| format!(", and {stock}")).unwrap_or_default()
@@ -138,7 +141,6 @@ impl Tracker {
         self.doubt_before.contains(&batch)
     }
 
-    /// Whether this batch is done.
     pub fn is_done(&self, batch: u64) -> bool {
         batch < self.progress.done || self.progress.done_beyond.contains(&batch)
     }
@@ -148,28 +150,29 @@ impl Tracker {
         key::of_part(self.progress.import, batch)
     }
 
-    /// All rows up to this line are done.
+    /// Returns the line number up to which all rows of the file are imported.
     pub fn line(&self) -> u64 {
         self.progress.line
     }
 
-    /// Number of rows that are done.
+    /// Returns the number of rows that are imported.
     pub fn rows(&self) -> u64 {
         self.progress.rows
     }
 
-    /// Sum of the results of all done batches.
+    /// Returns the totals of all finished batches.
     pub fn sum(&self) -> Imported {
         self.progress.sum.clone()
     }
 
-    /// Where `batch` ends: as in an earlier run, or else within `bytes`.
+    /// Returns the size limits for `batch`: its recorded size if an earlier run started it, or else at most `bytes`.
     pub fn cut(&self, batch: u64, bytes: usize) -> Cut {
         let Some(sizes) = &self.progress.sizes else { return Cut::FULL };
         sizes.get(batch as usize).map_or(Cut { bytes, ..Cut::FULL }, |&rows| Cut { rows, ..Cut::FULL })
     }
 
-    /// Marks `batch`, which has so many `rows`, as in doubt. Call [`Tracker::save`] before sending it.
+    /// Records that `batch`, with this number of `rows`, is about to be sent and its outcome is unknown. Call
+    /// [`Tracker::save`] before sending it.
     pub fn begin(&mut self, batch: u64, rows: usize) {
         if let Some(sizes) = self.progress.sizes.as_mut().filter(|sizes| sizes.len() as u64 == batch) {
             sizes.push(rows);
@@ -177,12 +180,12 @@ impl Tracker {
         self.progress.in_doubt.insert(batch);
     }
 
-    /// Marks `batch` as not done.
+    /// Records that `batch` certainly had no effect.
     pub fn give_back(&mut self, batch: u64) {
         self.progress.in_doubt.remove(&batch);
     }
 
-    /// Marks `batch`, whose rows are on `lines`, as done.
+    /// Records that `batch`, whose rows have the line numbers `lines`, is done.
     pub fn finish(&mut self, batch: u64, lines: &[u64], added: Imported) {
         let progress = &mut self.progress;
         progress.sum.added += added.added;
@@ -195,7 +198,7 @@ impl Tracker {
         self.passed(batch, lines);
     }
 
-    /// Advances `line` past a batch that is done.
+    /// Accounts for a finished batch in [`Tracker::line`], which advances only once all earlier batches are done too.
     pub fn passed(&mut self, batch: u64, lines: &[u64]) {
         let progress = &mut self.progress;
         self.last_lines.push((batch, lines.last().copied().unwrap_or(1)));
@@ -208,7 +211,7 @@ impl Tracker {
         self.last_lines.retain(|(batch, _)| *batch >= done);
     }
 
-    /// Replaces the progress file atomically. Removes it if nothing is done or may be done.
+    /// Replaces the progress file atomically. Deletes the file instead if the import certainly has changed nothing yet.
     pub fn save(&self) -> io::Result<()> {
         let Some(path) = &self.path else { return Ok(()) };
         if !self.is_begun() {

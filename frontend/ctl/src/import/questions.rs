@@ -1,4 +1,4 @@
-//! Words the questions about a file, with one command that takes their answers.
+//! Formats the errors and questions about an import file, and the command line with which the user can answer them.
 
 use import_plan::{Inquiry, PLACEHOLDER, keeps_rows};
 use item_files::{Faults, Remedy};

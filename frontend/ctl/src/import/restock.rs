@@ -1,12 +1,12 @@
-//! Sets the stock of existing items to the quantities in a file, in a store below level 6.
+//! Sets the stock of existing items to the quantities in a file, in a store below feature level 6.
 //!
 //! # Why no stock is set twice
 //!
-//! Setting it again would return units that were sold since. So each row is compared with the store only once. The
-//! necessary changes are noted before any of them is sent. Each has a key, and the condition that the item is still as
-//! it was read. After an interruption, the next run sends the noted changes again and does not compare their rows. A
-//! change that was made before gives its first answer while the store remembers its key, and fails its condition after
-//! that.
+//! Setting the stock again would bring back units that were sold since. So each row is compared with the store only
+//! once, and the resulting changes are saved before any of them is sent. Each change has an idempotency key, and the
+//! condition that the item has not changed since it was read. After an interruption, the next run sends the saved
+//! changes again without comparing their rows. A change that was already made returns its original response while the
+//! store remembers its key, and fails its condition after that.
 
 use std::io;
 
@@ -19,46 +19,47 @@ use crate::{
     legacy_stock::{self, Change, ChangeResult, ReadItem},
 };
 
-/// Requests at the same time.
+/// The most concurrent requests while setting stock.
 pub(super) const AT_A_TIME: usize = 16;
-/// The store remembers a key for at least so many revisions, however much time has passed.
+/// The store remembers an idempotency key for at least this many revisions, however much time has passed.
 const REMEMBERED: u64 = 1000;
 
-/// Why the setting of stock stopped.
+/// Why an import stopped while setting stock.
 #[derive(Debug)]
 pub enum Stopped {
     Failed(RequestError),
-    /// An item has holds, and the store is below level 6.
+    /// An item has holds, so a store below feature level 6 cannot set its stock. The text is the error message.
     Held(String),
     /// These rows count fewer units than are held.
     BelowHeld(Faults),
     /// The progress file cannot be written.
     NotSaved(io::Error),
-    /// The file has changed since the check.
+    /// The imported file has changed since it was validated.
     Changed(Unreadable),
 }
 
-/// Sends the changes that an earlier run left in doubt.
+/// Resends the stock changes whose outcome an earlier run did not learn.
 pub(super) async fn resume(store: &Store, tracker: &mut Tracker) -> Result<(), Stopped> {
     let left = std::mem::take(&mut tracker.stock_progress().in_doubt);
     send_all(store, tracker, left, true).await
 }
 
-/// Sets the stock for the next rows of the file, given as item number and quantity.
+/// Sets the stock for the next rows of the file, given as pairs of item number and quantity.
 pub(super) async fn set(store: &Store, tracker: &mut Tracker, wanted: &[(u64, u64)]) -> Result<(), Stopped> {
     let changes = compare(store, wanted).await?;
     tracker.stock_progress().rows += wanted.len() as u64;
     send_all(store, tracker, changes, false).await
 }
 
-/// Reads an item, and refuses one with holds.
+/// Reads an item, or returns `None` if it does not exist. Fails if the item has holds.
 async fn read(store: &Store, item_number: u64) -> Result<Option<ReadItem>, Stopped> {
     let item = legacy_stock::read(store, item_number).await.map_err(Stopped::Failed)?;
     item.as_ref().map_or(Ok(()), ReadItem::check_no_holds).map_err(Stopped::Held)?;
     Ok(item)
 }
 
-/// The changes that give items these quantities. New items get theirs when they are added.
+/// Returns the stock changes that give existing items the `wanted` quantities. New items are skipped, because they get
+/// their stock when they are added.
 async fn compare(store: &Store, wanted: &[(u64, u64)]) -> Result<Vec<Change>, Stopped> {
     let changes: Vec<Option<Change>> = stream::iter(wanted.to_vec())
         .map(|(item_number, quantity)| async move {
@@ -71,7 +72,8 @@ async fn compare(store: &Store, wanted: &[(u64, u64)]) -> Result<Vec<Change>, St
     Ok(changes.into_iter().flatten().collect())
 }
 
-/// Sends changes, and new ones for items that are sold meanwhile. `were_sent`: whether an earlier run may have sent them.
+/// Sends stock changes, and retries with a fresh change for each item that was modified in the meantime. `were_sent`
+/// says whether an earlier run may have sent `changes`.
 async fn send_all(
     store: &Store,
     tracker: &mut Tracker,
@@ -96,7 +98,8 @@ async fn send_all(
                     conflicts.push(change);
                     continue;
                 }
-                // The item was withdrawn. Its row will be refused later, with its line.
+                // The item was withdrawn. Skip it here: its row is reported later, with its line number, when the rows
+                // are sent.
                 Err(RequestError::Refused { problem, .. }) if matches!(problem.status, 404 | 410) => {}
                 Err(other) => {
                     failed = Some(other);
@@ -115,7 +118,8 @@ async fn send_all(
     }
 }
 
-/// New changes for items that somebody else changed in between.
+/// Rereads the items whose conditional changes failed, and returns new changes for them. If the store may have
+/// forgotten whether an earlier run made a change, its item is recorded as unsure instead.
 async fn retry_conflicts(
     store: &Store,
     tracker: &mut Tracker,

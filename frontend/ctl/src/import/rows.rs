@@ -1,5 +1,5 @@
-//! Reads the rows of a file, and computes a digest of its bytes. With the digest, an import that continues knows that
-//! the file is the same.
+//! Reads the rows of an import file, and computes a digest of its bytes. A resumed import uses the digest to check that
+//! the file is unchanged.
 
 use std::{
     fmt,
@@ -21,22 +21,22 @@ impl<R: Read> Rows<R> {
         self.0.read()
     }
 
-    /// The limit in the last valid row. The outer `None` means that the file has no such column.
+    /// Returns the limit per customer in the last valid row. The outer `None` means that the file has no such column.
     pub fn per_customer(&self) -> Option<Option<u64>> {
         self.0.has_limits().then(|| self.0.per_customer())
     }
 
-    /// What was ignored or looks damaged so far, one sentence each.
+    /// Returns sentences for the user about the rows read so far: their totals, and what was ignored or looks damaged.
     pub fn remarks(&self) -> Vec<String> {
         [self.0.summary(), self.0.remarks()].concat()
     }
 
-    /// The currency that the rows so far name for their costs.
+    /// Returns the currency that the rows read so far declare for their prices.
     pub fn currency(&self) -> Option<String> {
         self.0.currency().map(Into::into)
     }
 
-    /// The digest of everything that was read. After the last row, it is that of the whole file.
+    /// Returns the digest of the bytes read so far. After the last row, this is the digest of the whole file.
     pub fn digest(&self) -> String {
         format!("{:032x}", self.0.source().digest.digest128())
     }

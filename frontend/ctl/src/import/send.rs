@@ -1,9 +1,8 @@
 //! Sends one batch, and finds out whether it was done.
 //!
-//! # If the answer was lost
+//! # If the response was lost
 //!
-//! The batch is sent again with the same key. The store remembers the key for at least 24 hours, and gives the first
-//! answer. After that, it treats the batch as a new one:
+//! The batch is sent again with the same key. The store remembers the key for at least 24 hours, and repeats the first response. After that, it treats the batch as a new one:
 //!
 //! * With `--existing keep` or `update` the items end up the same, whether the batch was done before or not. Only the
 //!   counts of added and kept or updated items differ.
@@ -27,29 +26,29 @@ use crate::{
     stock, warnings,
 };
 
-/// Items that are compared at the same time.
+/// The most concurrent reads when a batch's rows are compared with the store.
 const LOOKS: usize = 16;
 
-/// Why a batch is not done.
+/// Why an import batch did not succeed.
 #[derive(Debug, PartialEq)]
 pub enum NotDone {
-    /// The store refused it. Nothing of it was done.
+    /// The store refused the batch. None of its rows was imported.
     Refused(Refused),
-    /// The store was unavailable. Nothing of it was done.
+    /// The store was unavailable. None of the batch's rows was imported.
     Unavailable(String),
-    /// It may have been done.
+    /// The batch may or may not have been imported.
     Unknown(String),
 }
 
-/// A refusal of a batch.
+/// The store's refusal of an import batch, with the rows that caused it.
 #[derive(Debug, PartialEq)]
 pub struct Refused {
     /// The reason, in one sentence.
     pub why: String,
-    /// The first wrong lines, and what is wrong there.
+    /// The line numbers of the first refused rows, each with what is wrong.
     pub lines: Vec<(u64, String)>,
     pub count: u64,
-    /// The positions of the named rows whose items are withdrawn.
+    /// The indexes within the batch of the refused rows whose items are withdrawn.
     withdrawn: BTreeSet<usize>,
 }
 
@@ -68,19 +67,21 @@ struct WrongRow {
     why: String,
 }
 
-/// What may be left out of a batch that the store refuses.
+/// What an import may drop from a refused batch in order to send the batch again.
 #[derive(Debug)]
 pub struct Leniency {
-    /// The rows of withdrawn items.
+    /// Whether the rows of withdrawn items may be dropped.
     pub withdrawn: bool,
-    /// SKUs and other texts, below level 6. Files with our five columns have always been imported without them there.
+    /// Whether SKUs and other text fields may be dropped if the store is below feature level 6. Such stores have always
+    /// imported files in the store's own format without those fields.
     pub texts: bool,
-    /// Whether such texts were left out.
+    /// Set once SKUs or other text fields have been dropped from a batch.
     pub skipped_texts: Cell<bool>,
 }
 
-/// Sends `batch` with `key`. `may_be_done`: whether an earlier run sent it without learning its outcome. Also returns
-/// the lines that were left out because their items are withdrawn.
+/// Sends `batch` with the idempotency key `key`. `may_be_done` says whether an earlier run sent it without learning its
+/// outcome. Returns the batch's totals, and the line numbers of rows that were dropped because their items are
+/// withdrawn.
 pub async fn send(
     store: &Store,
     batch: &Batch,
@@ -91,7 +92,8 @@ pub async fn send(
     let mut rest = Cow::Borrowed(batch);
     let mut rest_key = key.to_owned();
     let mut skipped = Vec::new();
-    // A refusal names a limited number of rows. Each round removes at least one.
+    // A refusal lists only some of the withdrawn items, so several rounds may be needed. Each round drops at least one
+    // row.
     while !rest.lines.is_empty() {
         let withdrawn = match send_whole(store, &rest, &rest_key, may_be_done, leniency).await {
             Err(NotDone::Refused(refused)) if leniency.withdrawn && !refused.withdrawn.is_empty() => refused.withdrawn,
@@ -114,12 +116,12 @@ async fn send_whole(
     store: &Store,
     batch: &Batch,
     key: &str,
-    may_be_done: bool,
+    mut may_be_done: bool,
     leniency: &Leniency,
 ) -> Result<Imported, NotDone> {
     let request = StoreRequest::post("/v1/items:batch", batch.body.clone(), key);
     let mut result = store.send(&request).await;
-    let mut may_be_done = may_be_done;
+
     if let Err(RequestError::Refused { problem, doubt }) = &result
         && problem.needs_upgrade()
     {
@@ -135,8 +137,8 @@ async fn send_whole(
     match result {
         Ok(answer) => {
             warnings::print(&answer);
-            // The batch was done, but its result cannot be read.
-            answer.json().map_err(|_| NotDone::Unknown("the response has an unknown form".to_owned()))
+            // The batch was imported, but the response with its totals cannot be parsed.
+            answer.json().map_err(|_| NotDone::Unknown("the response could not be parsed".to_owned()))
         }
         Err(RequestError::Refused { problem, doubt }) => refused(store, batch, &problem, doubt || may_be_done).await,
         Err(RequestError::Unavailable(why)) if may_be_done => Err(NotDone::Unknown(why)),
@@ -145,8 +147,8 @@ async fn send_whole(
     }
 }
 
-/// The body of the batch without its limits, if the store has just these. So an export can be imported again below
-/// level 6, where a batch cannot carry limits.
+/// Returns the batch's body without its limits per customer, or `None` unless the store already has exactly those
+/// limits. This lets an export be imported again below feature level 6, where a batch cannot carry limits.
 async fn without_limits(store: &Store, batch: &Batch, leniency: &Leniency) -> Result<Option<Vec<u8>>, RequestError> {
     let mut body: ImportBatch = serde_json::from_slice(&batch.body).expect("this program wrote the batch");
     let rows = batch.rows();
@@ -180,7 +182,7 @@ fn has_parts(batch: &Batch) -> bool {
 async fn refused(store: &Store, batch: &Batch, problem: &Problem, doubt: bool) -> Result<Imported, NotDone> {
     let refusal = refusal(batch, problem);
     match problem.code.as_str() {
-        // It took too long to arrive. If it is sent again, the store treats it as a new batch.
+        // The batch took too long to arrive, and expired. If it is sent again, the store treats it as a new batch.
         "expired" if doubt => Err(NotDone::Unknown(problem.detail.clone())),
         "expired" => Err(NotDone::Unavailable(problem.detail.clone())),
         "number-taken" if doubt && refusal.count == batch.lines.len() as u64 => {
@@ -188,7 +190,7 @@ async fn refused(store: &Store, batch: &Batch, problem: &Problem, doubt: bool) -
             if different.is_empty() {
                 return Ok(Imported { added: batch.lines.len() as u64, ..Imported::default() });
             }
-            let why = "an earlier run sent these rows and lost the answer, and the items with their numbers are not as in the file";
+            let why = "an earlier run sent these rows and got no response, and the items with their numbers are not as in the file";
             let count = different.len() as u64;
             Err(NotDone::Refused(Refused { why: why.to_owned(), lines: different, count, withdrawn: BTreeSet::new() }))
         }
@@ -214,29 +216,32 @@ fn refusal(batch: &Batch, problem: &Problem) -> Refused {
         Some((*batch.lines.get(row.index)?, why))
     };
     let why = match problem.code.as_str() {
-        "number-taken" => {
-            format!("{count} rows have numbers that are taken, so nothing of their part was added")
-        }
+        "number-taken" => format!("{count} rows have numbers that are taken, so nothing of their part was added"),
         _ if problem.needs_upgrade() && has_parts(batch) => {
-            "kits need level 10: upgrade the servers and run catalogctl upgrade finish, or add --column parts=".to_owned()
+            "kits need level 10: upgrade the servers and run catalogctl upgrade finish, or add --column parts="
+                .to_owned()
         }
-        _ if problem.needs_upgrade() => "an import that changes limits (per_customer), or has other columns than our five, needs level 6: upgrade the \
-             servers and run catalogctl upgrade finish".to_owned(),
+        _ if problem.needs_upgrade() => {
+            "an import that changes limits (per_customer), or has columns such as sku, needs level 6: upgrade the \
+             servers and run catalogctl upgrade finish"
+                .to_owned()
+        }
         _ => advice::of(problem),
     };
     Refused { why, lines: wrong.items.into_iter().filter_map(line).chain(single).collect(), count, withdrawn }
 }
 
-/// The rows whose items have another title or topic in the store.
+/// Returns the line numbers of the batch's rows whose items are withdrawn, or have a different title or topic in the
+/// store, each with a message.
 async fn different(store: &Store, batch: &Batch) -> Result<Vec<(u64, String)>, NotDone> {
     let looks = batch.rows().into_iter().zip(&batch.lines).map(|(row, line)| async move {
-        // A linearizable read: an older state may still have an item from before the batch.
+        // Use a linearizable read, because a stale state may show the item as it was before the batch.
         let request = StoreRequest::get(format!("/v1/items/{}?read=linearizable", row.item_number));
         let n = row.item_number;
         match store.send(&request).await {
             Ok(answer) => {
                 let item: Item =
-                    answer.json().map_err(|_| NotDone::Unknown("the response has an unknown form".to_owned()))?;
+                    answer.json().map_err(|_| NotDone::Unknown("the response could not be parsed".to_owned()))?;
                 let same = (&item.title, &item.topic) == (&row.title, &row.topic);
                 Ok((!same).then(|| (*line, format!("item {n} has another title or topic"))))
             }

@@ -1,4 +1,4 @@
-//! The imported file: opens and locks it, checks it, reads it again, and words the errors about it.
+//! The file that is imported: opens, locks, validates and rereads it, and formats the errors about it.
 
 use std::{
     cell::RefCell,
@@ -31,11 +31,11 @@ pub struct Source {
     pub name: String,
     /// The path of the progress file. `None` for standard input.
     pub progress: Option<PathBuf>,
-    /// Notes about it that are not printed yet.
+    /// Notes and warnings about the file that have not been printed yet.
     notes: RefCell<Vec<String>>,
 }
 
-/// A command that fails early prints its notes too.
+/// Prints any remaining notes, so that they also appear if the command fails early.
 impl Drop for Source {
     fn drop(&mut self) {
         self.print_notes();
@@ -43,7 +43,7 @@ impl Drop for Source {
 }
 
 impl Source {
-    /// Opens and locks the file.
+    /// Opens the file, and locks it against concurrent imports. The path `-` means standard input.
     pub fn open(path: &Path) -> Result<Self, Failure> {
         if path.as_os_str() == "-" {
             note("reading standard input: an interrupted import of it cannot continue; use a file for that");
@@ -56,10 +56,10 @@ impl Source {
         Ok(source)
     }
 
-    /// Opens the file without a lock.
+    /// Opens the file without locking it. The path `-` means standard input.
     pub fn open_to_read(path: &Path) -> Result<Self, Failure> {
         if path.as_os_str() == "-" {
-            // The file is read twice and may be larger than memory.
+            // Copy standard input to a temporary file, because it is read twice and may be larger than memory.
             let spooled = tempfile::tempfile().and_then(|mut file| {
                 io::copy(&mut io::stdin().lock(), &mut file)?;
                 file.rewind()?;
@@ -73,9 +73,8 @@ impl Source {
             return Ok(Self { file, name: "-".to_owned(), progress: None, notes: RefCell::default() });
         }
         let name = path.display().to_string();
-        let file = File::open(path);
-        let file =
-            file.map_err(|error| Failure::refused(format_args!("{name} cannot be read: {error}; give a CSV file")))?;
+        let file = File::open(path)
+            .map_err(|error| Failure::refused(format_args!("{name} cannot be read: {error}; give a CSV file")))?;
         if file.metadata().is_ok_and(|data| data.is_dir()) {
             return Err(Failure::refused(format_args!("{name} is a folder; give a CSV file")));
         }
@@ -85,24 +84,20 @@ impl Source {
     /// The file, rewound to its start.
     pub fn again(&self) -> Result<&File, Failure> {
         let mut file = &self.file;
-        let rewound = file.rewind();
-        rewound.map_err(|error| {
+        file.rewind().map_err(|error| {
             Failure::refused(format_args!("{} cannot be read twice: {error}; give a file", self.name))
         })?;
         Ok(file)
     }
 
-    /// Checks the whole file, and notes what was ignored.
+    /// Validates the whole file, and collects notes about what was ignored.
     pub fn check(&self) -> Result<Checked, Failure> {
         let bar = output::bar(self.file.metadata().map_or(0, |data| data.len()), "checking (bytes)");
         let checked = check::check(self.again()?, |bytes| bar.set_position(bytes));
         bar.finish_and_clear();
         let checked = checked.map_err(|faults| {
-            self.wrong(&faults).and(if faults.cut_short {
-                ""
-            } else {
-                "\nto import only the other rows, add --bad-rows skip"
-            })
+            let advice = if faults.cut_short { "" } else { "\nto import only the other rows, add --bad-rows skip" };
+            self.wrong(&faults).and(advice)
         })?;
         self.tell(&checked.remarks);
         Ok(checked)
@@ -113,7 +108,7 @@ impl Source {
         self.notes.borrow_mut().extend_from_slice(notes);
     }
 
-    /// Prints the collected notes, those that can cost money first.
+    /// Prints and clears the collected notes about the file, warnings first.
     pub fn print_notes(&self) {
         let notes = self.notes.take();
         for warning in notes.iter().filter_map(|sentence| sentence.strip_prefix(WARNING)) {
@@ -124,25 +119,27 @@ impl Source {
         }
     }
 
-    /// The file has errors, or can be read in several ways.
+    /// Returns the failure for a file that has errors, or can be read in several ways.
     pub fn wrong(&self, faults: &Faults) -> Failure {
         let mut inquiry = Inquiry::new(Choices::default());
         inquiry.presume(faults.clone(), false);
         questions::refusal(&self.name, &inquiry)
     }
 
-    /// Drops the notes of a reading that has led to a question.
+    /// Discards the collected notes. Used after a pass over the file that ended in a question, because the next pass
+    /// repeats them.
     pub fn forget_notes(&self) {
         self.notes.take();
     }
 
-    /// Lists skipped rows beside the file. Those of standard input are all in the warning.
+    /// Writes the skipped rows to `FILE.skipped.csv`. Does nothing for standard input, whose skipped rows are all
+    /// listed in the warning instead.
     pub fn list_skipped(&self, rows: &BadRows) -> Result<(), Failure> {
         let Some(path) = self.progress.as_ref().map(|progress| progress.with_extension("skipped.csv")) else {
             return Ok(());
         };
         let Some(csv) = rows.csv() else {
-            // An earlier list would claim that rows are missing.
+            // No row is skipped, so delete any list from an earlier run: it would wrongly say that rows are missing.
             if fs::read(&path).is_ok_and(|list| BadRows::is_list(&list)) && fs::remove_file(&path).is_ok() {
                 self.tell(&[format!("no row is skipped, so the earlier list {} was removed", path.display())]);
             }
@@ -153,7 +150,8 @@ impl Source {
         Ok(())
     }
 
-    /// The progress of its import.
+    /// Loads the progress of an interrupted import of this file, or starts anew. With `restart`, saved progress is
+    /// discarded first.
     pub fn tracker(
         &self,
         checked: &Checked,
@@ -176,7 +174,7 @@ impl Source {
         })
     }
 
-    /// The file has changed since the check.
+    /// Returns the failure for a file that has changed since it was validated.
     pub fn changed(&self, at: &Unreadable) -> Failure {
         let Unreadable { line, why } = at;
         let name = &self.name;
@@ -186,7 +184,7 @@ impl Source {
         ))
     }
 
-    /// The progress file cannot be written.
+    /// Returns the failure for a progress file, or another file next to the imported one, that cannot be written.
     pub fn not_saved(&self, error: &io::Error) -> Failure {
         Failure::refused(format_args!(
             "the progress of the import cannot be written beside {}: {error}; free some space there, or import a copy elsewhere",

@@ -1,4 +1,4 @@
-//! The part of the progress file about setting stock.
+//! The part of an import's progress file that tracks `--stock set`.
 
 use std::{fmt, time::SystemTime};
 
@@ -6,21 +6,23 @@ use serde::{Deserialize, Serialize};
 
 use crate::{cli::CountOptions, legacy_stock::Change, output::many};
 
-/// How far the setting of stock is.
+/// How far an import with `--stock set` has got in setting stock.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StockProgress {
-    /// Rows that were compared. Their items have the stock of the file, except for the changes in doubt.
+    /// The number of rows that were compared with the store. Their items have the file's stock, except for the changes
+    /// in `in_doubt`.
     pub(super) rows: u64,
-    /// Changes that may have been sent to a store below level 6.
+    /// The stock changes that may have been sent to a store below feature level 6, and whose outcome is unknown.
     pub(super) in_doubt: Vec<Change>,
-    /// The count of the next rows, if it may have been sent.
+    /// The batch of counts for the next rows, if it may have been sent and its outcome is unknown.
     pub(super) pending: Option<PendingCount>,
     /// Number of holds that counts have ended.
     #[serde(default)]
     pub ended_holds: u64,
     /// Number of items whose stock was changed.
     pub set: u64,
-    /// Items that somebody else changed during an interruption, so it is unknown whether their stock was set.
+    /// The numbers of the items that somebody else changed while the import was interrupted. It is unknown whether
+    /// their stock was set.
     pub unsure: Vec<u64>,
 }
 
@@ -33,13 +35,14 @@ pub(super) struct PendingCount {
     pub counts: Vec<Count>,
 }
 
-/// The count of one item.
+/// The stock count of one item at one location, as saved in the progress file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Count {
     pub item_number: u64,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
-    /// Whether the units here and in `before` are those on the shelf.
+    /// Whether `on_hand` and `before.on_hand` are everything on the shelf, including units that are sold but not
+    /// shipped.
     #[serde(default)]
     pub is_shelf: bool,
     #[serde(default)]
@@ -47,7 +50,7 @@ pub(super) struct Count {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub if_on_shelf: Option<u64>,
     pub on_hand: u64,
-    /// The item as it was read before the count.
+    /// The item's stock as it was read before the count.
     pub before: ItemStock,
 }
 
@@ -56,7 +59,7 @@ pub(super) struct Count {
 pub(super) struct ItemStock {
     pub on_hand: u64,
     pub held: u64,
-    /// Of the item's last change.
+    /// The revision of the item's last change.
     pub revision: u64,
 }
 
@@ -71,7 +74,7 @@ impl fmt::Display for StockProgress {
 }
 
 impl StockProgress {
-    /// Whether anything is done, or may be done.
+    /// Whether the import has started to set stock, or may have.
     pub fn is_begun(&self) -> bool {
         self.rows > 0 || self.pending.is_some()
     }

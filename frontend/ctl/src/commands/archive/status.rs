@@ -1,4 +1,5 @@
-//! `archive status`: what can be recovered, by the names in the store. It needs no key, and does not read the objects.
+//! `archive status`: reports what can be recovered, judging only by the names of the archived objects. It needs no
+//! decryption key, and does not download the objects.
 
 use archive::{History, format_time};
 use archiver::timeline;
@@ -16,9 +17,9 @@ use crate::{
 struct Status {
     url: String,
     histories: Vec<HistoryStatus>,
-    /// `None` if no replica responds.
+    /// The state of the running store, or `None` if no replica responds.
     store: Option<StoreStatus>,
-    /// Why the newest state cannot be recovered.
+    /// Why the newest state cannot be recovered, or `None` if it can.
     problem: Option<String>,
     warnings: Vec<String>,
 }
@@ -30,15 +31,15 @@ struct HistoryStatus {
     rolled_back_from: Option<String>,
     last_revision: Revision,
     last_write: Option<String>,
-    /// When an archiver last found that it had all writes.
+    /// The last time at which an archiver confirmed that the archive had all writes.
     complete_at: Option<String>,
-    /// When the last good drill ended.
+    /// When the last successful trial recovery (drill) ended.
     last_drill: Option<String>,
     bases: usize,
     segments: usize,
     bytes: u64,
     spans: Vec<SpanStatus>,
-    /// Revisions after the first base that cannot be recovered.
+    /// The ranges of revisions after the first full backup that cannot be recovered.
     gaps: Vec<Gap>,
 }
 
@@ -56,12 +57,12 @@ struct Gap {
     last: Revision,
 }
 
-/// The running store, when the listing began.
+/// The history and revision that the running store had when the listing of the archive began.
 #[derive(Debug, Serialize)]
 struct StoreStatus {
     history: String,
     revision: Revision,
-    /// Its revisions that cannot be recovered yet. `None` if none can.
+    /// How many of the store's revisions are not recoverable from the archive yet. `None` if nothing is recoverable.
     lag: Option<u64>,
 }
 
@@ -71,7 +72,8 @@ pub(super) async fn status(mut out: Output, subject: &Subject) -> Result<(), Fai
     let Survey { mut all, current, running, problem } = subject.survey(None).await.map_err(unreadable)?;
     let progress = spinner("segments");
     for (at, history) in all.iter_mut().enumerate() {
-        // Day by day, to show progress. The survey has listed the end of the current history.
+        // List the log segments from one daily base to the next, so that progress can be shown. The survey has already
+        // listed the end of the current history.
         let end = (current != Some(at)).then_some(None);
         let bounds = Vec::from_iter(history.bases.iter().map(|base| Some(base.name.revision)).chain(end));
         let mut after = 0;
@@ -85,7 +87,7 @@ pub(super) async fn status(mut out: Output, subject: &Subject) -> Result<(), Fai
     progress.finish_and_clear();
     let own = current.map(|at| &all[at]);
     let mut warnings = Vec::from_iter(all.iter().filter_map(|history| history.outlives_restore(&all)));
-    warnings.extend(own.filter(|_| running.is_some()).and_then(|own| timeline::replaced(own, &all)));
+    warnings.extend(running.and(own).and_then(|own| timeline::replaced(own, &all)));
     let running = running.map(|(id, revision)| {
         let recoverable = own.map(|history| history.usable(subject.keys).recoverable()).filter(|last| *last > 0);
         StoreStatus { history: id.to_string(), revision, lag: recoverable.map(|last| revision.saturating_sub(last)) }
@@ -103,7 +105,7 @@ pub(super) async fn status(mut out: Output, subject: &Subject) -> Result<(), Fai
 
 fn of_history(history: &History) -> HistoryStatus {
     let usable = history.usable(None);
-    let parent = history.parent().map(|parent| parent.to_string());
+    let parent = || history.parent().map(|parent| parent.to_string());
     let objects = history.bases.iter().map(|it| &it.object).chain(history.segments.iter().map(|it| &it.object));
     let span = |span: &archive::Span| SpanStatus {
         first: span.first,
@@ -113,8 +115,8 @@ fn of_history(history: &History) -> HistoryStatus {
     };
     HistoryStatus {
         id: history.id.to_string(),
-        restored_from: parent.clone().filter(|_| !history.follows_rollback()),
-        rolled_back_from: parent.filter(|_| history.follows_rollback()),
+        restored_from: if history.follows_rollback() { None } else { parent() },
+        rolled_back_from: if history.follows_rollback() { parent() } else { None },
         last_revision: history.end(),
         last_write: Some(history.last_write_ms()).filter(|time_ms| *time_ms > 0).map(format_time),
         complete_at: history.heartbeat().map(|heartbeat| format_time(heartbeat.time_ms)),
@@ -158,7 +160,7 @@ fn print(out: &mut Output, status: &Status, has_layout: bool) -> Result<(), Fail
     }
     status.warnings.iter().try_for_each(|warning| out.line(format_args!("warning: {warning}")))?;
     match &status.store {
-        // The lag would mislead after a rollback.
+        // Omit the lag: after a rollback, a lag of 0 would wrongly suggest that the archive is up to date.
         Some(StoreStatus { history, revision, lag: Some(0) }) if status.problem.is_some() => {
             out.line(format_args!("the store is at revision {revision} of history {history}"))
         }

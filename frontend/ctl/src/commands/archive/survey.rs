@@ -9,35 +9,37 @@ use catalog_net::client::{CatalogClient, ReplicaAddress};
 use futures::future::join_all;
 use tokio::time::{Instant, sleep, timeout};
 
-/// How long a replica may take to respond.
+/// Timeout for a request to a replica.
 const TIMEOUT: Duration = Duration::from_secs(3);
-/// How long the archiver may take for the writes that came before the command.
+/// How long to wait for the archiver to upload the writes that were made before this command started.
 const CATCH_UP: Duration = Duration::from_secs(5);
 const POLL: Duration = Duration::from_millis(500);
 
-/// The archive that is looked at.
+/// The archive that `archive status` or `archive verify` inspects, and a client of its cluster if one is known.
 pub(super) struct Subject {
     pub store: Store,
-    /// Those with which the store was opened.
+    /// The environment variables, such as bucket credentials, with which the archive was opened.
     pub variables: Variables,
-    /// The recipients, if there is a layout.
+    /// Identifies the public keys to which the layout encrypts the archive. `None` if there is no layout.
     pub keys: Option<Keys>,
     pub catalog: Option<CatalogClient>,
 }
 
 pub(super) struct Survey {
-    /// Only the current one has segments, from its newest usable base on.
+    /// All histories in the archive. Log segments are listed only for the current history, from its newest usable base
+    /// on.
     pub all: Vec<History>,
-    /// The position in `all` of the history that matters.
+    /// The index in `all` of the history that is being inspected.
     pub current: Option<usize>,
-    /// The history and the revision of the store when the survey began, if a replica responds.
+    /// The running store's history and revision when the survey began. `None` if no replica responds.
     pub running: Option<(HistoryId, Revision)>,
-    /// Why the newest state cannot be recovered.
+    /// Why the newest state cannot be recovered, or `None` if it can.
     pub problem: Option<String>,
 }
 
 impl Subject {
-    /// Looks at the history whose id begins with `wanted`; by default at the store's, or else at the one that was archived last.
+    /// Lists the archive, and checks whether one history can be recovered up to its newest state. That history is the
+    /// one whose id starts with `wanted`, or else the running store's, or else the one archived last.
     pub async fn survey(&self, wanted: Option<&str>) -> anyhow::Result<Survey> {
         let store = &self.store;
         let replica = self.most_advanced().await;
@@ -47,7 +49,10 @@ impl Subject {
         let current = match (wanted, running) {
             (Some(start), _) => {
                 let found = Vec::from_iter((0..ids.len()).filter(|at| ids[*at].to_string().starts_with(start)));
-                anyhow::ensure!(found.len() == 1, "--history {start} does not name one history: see archive status");
+                anyhow::ensure!(
+                    found.len() == 1,
+                    "--history {start} must match exactly one id in catalogctl archive status"
+                );
                 Some(found[0])
             }
             (None, Some((id, _))) => ids.iter().position(|other| *other == id),
@@ -58,7 +63,7 @@ impl Subject {
             return Ok(Survey { all, current, running, problem: Some(problem) });
         };
         history.list_segments(store, history.usable(self.keys).newest_base().saturating_sub(1), None).await?;
-        let own = replica.filter(|_| running.is_some_and(|(id, _)| id == history.id));
+        let own = if running.is_some_and(|(id, _)| id == history.id) { replica } else { None };
         let problem = match &own {
             Some((replica, group, _)) if self.is_rolled_back(replica, *group, history).await => {
                 Some(timeline::rolled_back(history.id))
@@ -68,7 +73,8 @@ impl Subject {
         Ok(Survey { all, current, running, problem })
     }
 
-    /// What `history` lacks to recover its own end and `revision`.
+    /// Returns why `history` cannot be recovered up to both its own end and `revision`, or `None` if it can. Waits
+    /// briefly for the archiver to catch up.
     async fn shortfall(&self, history: &mut History, revision: Revision) -> anyhow::Result<Option<String>> {
         let began = Instant::now();
         while history.last_object() < revision && began.elapsed() < CATCH_UP {
@@ -78,7 +84,8 @@ impl Subject {
         Ok(shortfall(&history.usable(self.keys), history.end().max(revision)))
     }
 
-    /// The most advanced replica of the history that most have, with that history and its revision.
+    /// Returns the replica with the highest revision among those that have the most common history, together with that
+    /// history and revision.
     async fn most_advanced(&self) -> Option<(ReplicaAddress, HistoryId, Revision)> {
         let catalog = self.catalog.as_ref()?;
         let positions = catalog.replicas().map(|replica| async move {
@@ -90,7 +97,8 @@ impl Subject {
         all.iter().max_by_key(|(_, group, applied)| (count(*group), *applied)).cloned()
     }
 
-    /// False if the replica cannot tell.
+    /// Whether `replica` has lost writes that the archive has, because its disk was rolled back. Returns false if the
+    /// check fails or times out.
     async fn is_rolled_back(&self, replica: &ReplicaAddress, group: HistoryId, history: &History) -> bool {
         let Some(catalog) = &self.catalog else { return false };
         let mut tail = Tail::default();
@@ -103,7 +111,7 @@ impl Subject {
     }
 }
 
-/// What keeps the `usable` objects from giving revision `end`.
+/// Returns why the `usable` objects cannot recover revision `end`, or `None` if they can.
 pub(super) fn shortfall(usable: &History, end: Revision) -> Option<String> {
     let id = usable.id;
     let reached = usable.recoverable();

@@ -1,4 +1,5 @@
-//! `archive verify`: compares the objects with their checksums, and then performs the drill: a real recovery in a scratch folder.
+//! `archive verify`: checks the archived objects against their checksums, then runs a drill, which is a real recovery
+//! in a scratch folder.
 
 use std::{fmt, fs::File, io::ErrorKind, path::Path, process::Stdio};
 
@@ -20,12 +21,12 @@ use crate::{
     signals::interrupted,
 };
 
-/// The program that recovers. It has the replica's state machine, and so RocksDB.
+/// The program that performs the recovery. catalogctl cannot, because it lacks the replica's state machine and RocksDB.
 const PROGRAM: &str = "catalog-raft";
-/// Its exit status if the bucket could not be read.
+/// The exit status of `catalog-raft --recover` if it could not read the bucket.
 const UNREAD: i32 = 3;
 
-/// Marks an error that says nothing about the archive.
+/// Error context for a failure that prevented the check, and so does not mean that the archive is damaged.
 #[derive(Debug)]
 struct NotChecked;
 
@@ -35,7 +36,8 @@ impl fmt::Display for NotChecked {
     }
 }
 
-/// Such an error is no failed drill, and raises no alert: the drill only becomes overdue.
+/// Whether `error` only prevented the check. Such an error is not recorded as a failed drill and raises no alert; the
+/// drill merely becomes overdue.
 fn is_inconclusive(error: &anyhow::Error) -> bool {
     error.is::<Unavailable>() || error.is::<Forbidden>() || error.is::<NotChecked>()
 }
@@ -43,9 +45,9 @@ fn is_inconclusive(error: &anyhow::Error) -> bool {
 #[derive(Debug, Default, Serialize)]
 struct Report {
     history: Option<String>,
-    /// The bases and segments that were compared with their checksums.
+    /// The number of bases and log segments whose checksums were verified.
     objects: usize,
-    /// `None` if no recovery was made, or it has failed.
+    /// The result of the trial recovery, or `None` if it was skipped or failed.
     recovered: Option<Recovered>,
     not_checked: Vec<String>,
     problems: Vec<String>,
@@ -66,7 +68,7 @@ pub(super) async fn verify(mut out: Output, subject: &Subject, options: &Verify)
     let scratch = tempfile::Builder::new().prefix("catalog-drill-").tempdir_in(&scratch).map_err(|error| {
         Failure::usage(format_args!("{} cannot be written: {error}; name another with --scratch", scratch.display()))
     })?;
-    // Only then is the scratch folder removed, which has customers' names.
+    // Handle signals here, so that the scratch folder, which contains customer data, is removed on Ctrl-C too.
     let report = tokio::select! {
         report = run(subject, options, !identities.is_empty(), scratch.path()) => report.map_err(|error| {
             if !is_inconclusive(&error) {
@@ -94,7 +96,9 @@ async fn run(subject: &Subject, options: &Verify, has_key: bool, scratch: &Path)
     let Some(mut history) = survey.current.map(|at| survey.all.swap_remove(at)) else { return Ok(report) };
     report.history = Some(history.id.to_string());
     if survey.running.is_none_or(|(id, _)| id != history.id) {
-        report.not_checked.push("whether the store has later writes: no replica of this history was asked".to_owned());
+        report
+            .not_checked
+            .push("whether the store has later writes: no replica of this history was reached".to_owned());
     }
     if options.all {
         history.list_segments(&subject.store, 0, Some(history.newest_base())).await?;
@@ -119,12 +123,13 @@ async fn run(subject: &Subject, options: &Verify, has_key: bool, scratch: &Path)
     let has_failed = !report.problems.is_empty();
     let differences = report.recovered.as_ref().map_or(0, |recovered| recovered.reconciliation.difference_count);
     if let Err(error) = history.record_drill(&subject.store, own_clock_ms(), has_failed, differences).await {
-        warn(format_args!("the replicas will not hear of this drill: {error:#}"));
+        warn(format_args!("the drill was not recorded in the archive: {error:#}; fix that, and run it again"));
     }
     Ok(report)
 }
 
-/// A damaged object is a problem unless another copy has taken its place.
+/// Verifies the checksums of the history's objects. A damaged object is reported as a problem unless the archive has an
+/// intact copy of its data.
 async fn check_objects(subject: &Subject, history: &History, all: bool, report: &mut Report) -> anyhow::Result<()> {
     let mut checked = history.clone();
     let mut contents = Contents::reading_all();
@@ -149,7 +154,7 @@ async fn check_objects(subject: &Subject, history: &History, all: bool, report: 
         .filter(|base| !contents.is_sound(base))
         .map(|base| (&base.object.key, sound.bases.iter().any(|other| other.name.revision == base.name.revision)));
     let segments = checked.segments.iter().filter(|segment| !contents.is_sound(segment));
-    // Of a segment that begins before the newest base, the archiver copies only the rest again.
+    // If a damaged segment starts before the newest base, the archiver uploads only the part after that base again.
     let segments = segments.map(|it| (&it.object.key, sound.reach(from.max(it.name.first - 1)) >= it.name.last));
     for (key, has_copy) in bases.chain(segments) {
         if has_copy {
@@ -174,7 +179,8 @@ fn unchecked<Name>(all: &[Listed<Name>]) -> usize {
     all.iter().filter(|listed| listed.checksum.is_none()).count()
 }
 
-/// Recovers the end of `history`. The recovery compares its state hashes with those that the replicas had.
+/// Runs a trial recovery of `history` up to its last revision. The recovery compares its state hashes with the hashes
+/// that the replicas recorded.
 async fn recover(subject: &Subject, history: &History, options: &Verify, scratch: &Path) -> anyhow::Result<Recovered> {
     let beside = std::env::current_exe()?.with_file_name(PROGRAM);
     let mut command = Command::new(if beside.is_file() { &beside } else { Path::new(PROGRAM) });
@@ -194,18 +200,19 @@ async fn recover(subject: &Subject, history: &History, options: &Verify, scratch
         status => status.with_context(|| format!("{PROGRAM} cannot be started")).context(NotChecked)?,
     };
     ensure!(status.code() != Some(UNREAD), anyhow!("the bucket could not be read").context(NotChecked));
-    ensure!(status.success(), "the recovery has failed: {PROGRAM} has said why");
+    ensure!(status.success(), "the recovery has failed: see the error that {PROGRAM} printed above");
     let (revision, state) = snapshot_file::peek_state(File::open(&backup)?)?;
     let reconciliation = reconcile(File::open(&backup)?, scratch).await;
     Ok(Recovered { revision, orders: state.orders, state_hash: state.hashes.state_hash(), reconciliation })
 }
 
-/// The recovery has checked the backup already, so an error here is no failed drill.
+/// Checks that the stock, orders and journal of the recovered backup agree. The recovery has already verified the
+/// backup, so an error here is reported as "not checked" and does not fail the drill.
 async fn reconcile(backup: File, scratch: &Path) -> Reconciliation {
     note("reconciling the books");
     let scratch = scratch.to_owned();
     let (done, result) = tokio::sync::oneshot::channel();
-    // The runtime would wait for a blocking task of its own after a signal.
+    // Use a plain thread: after a signal, the runtime would wait for a `spawn_blocking` task before it exits.
     std::thread::spawn(move || {
         let progress = bar(backup.metadata().map_or(0, |metadata| metadata.len()), "bytes");
         let checked = reconciliation::check(&mut progress.wrap_read(backup), &scratch);

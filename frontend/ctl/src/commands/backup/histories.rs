@@ -1,5 +1,5 @@
-//! Protects the backups of another history: those of a store before it lost its disks, or before a restore. They may be the only copy
-//! of its orders, however old they are.
+//! Protects backups from another history: those made before the store lost its disks or was restored. However old they
+//! are, they may be the only copy of the orders from that time.
 
 use std::{
     fs::{self, File},
@@ -12,15 +12,15 @@ use snapshot_file::Contents;
 
 use crate::output::note;
 
-/// What the header of a backup says.
+/// Reads only the header of the backup at `path`.
 pub(super) fn peek(path: &Path) -> io::Result<Contents> {
     snapshot_file::peek(File::open(path)?)
 }
 
-/// Of `backups`, the last one of each history that is not that of `new`.
+/// Returns the file name of the last backup of each history in `backups`, except the history of `new`.
 pub(super) fn last_of_others<'a>(backups: &'a [(&str, Contents)], new: &Contents) -> Vec<&'a str> {
     let mut others: Vec<_> = backups.iter().filter(|(_, old)| !old.history.is_same(&new.history)).collect();
-    // Within a history the revision tells which is later, whatever the clocks said.
+    // Within one history, the revision shows which backup is later, even if a clock was wrong.
     others.sort_by_key(|(file, old)| (old.revision, *file));
     let mut last: Vec<&(&str, Contents)> = Vec::new();
     for backup in others.into_iter().rev() {
@@ -31,7 +31,7 @@ pub(super) fn last_of_others<'a>(backups: &'a [(&str, Contents)], new: &Contents
     last.into_iter().map(|(file, _)| *file).collect()
 }
 
-/// Warns if the backup at `previous` is of another history than `new`, and then returns its path.
+/// If the backup at `previous` belongs to a different history than `new`, prints a warning and returns `previous`.
 pub(super) fn warn_if_other(previous: PathBuf, new: &Contents) -> Option<PathBuf> {
     let old = peek(&previous).ok().filter(|old| !old.history.is_same(&new.history))?;
     note(format_args!(
@@ -44,19 +44,19 @@ pub(super) fn warn_if_other(previous: PathBuf, new: &Contents) -> Option<PathBuf
     Some(previous)
 }
 
-/// Gives the backup at `path` a second name if it is of another history than `new`, which is about to replace it.
+/// Before `new` replaces the backup at `path`, preserves that backup as `PATH.earlier-N` if it belongs to a different
+/// history. Returns the path of the preserved file.
 pub(super) fn keep_aside(path: &Path, new: &Contents) -> io::Result<Option<PathBuf>> {
     if !peek(path).is_ok_and(|old| !old.history.is_same(&new.history)) {
         return Ok(None);
     }
-    let numbered = (1..).map(|number| {
+    let mut numbered = (1..).map(|number| {
         let mut name = path.as_os_str().to_owned();
         name.push(format!(".earlier-{number}"));
         PathBuf::from(name)
     });
-    let aside =
-        numbered.into_iter().find(|name| name.symlink_metadata().is_err()).ok_or(io::ErrorKind::AlreadyExists)?;
-    // Some file systems have no links.
+    let aside = numbered.find(|name| name.symlink_metadata().is_err()).ok_or(io::ErrorKind::AlreadyExists)?;
+    // Fall back to a copy, because some file systems have no hard links.
     fs::hard_link(path, &aside).or_else(|_| fs::copy(path, &aside).and_then(|_| File::open(&aside)?.sync_all()))?;
     Ok(Some(aside))
 }

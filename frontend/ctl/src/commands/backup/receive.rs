@@ -1,4 +1,4 @@
-//! Receives a backup from one replica, and checks it while it is written.
+//! Downloads a backup from one replica, and verifies it while writing it.
 
 use std::{
     fs::File,
@@ -18,38 +18,42 @@ use tokio::sync::{mpsc, oneshot};
 use super::target::Target;
 use crate::output::{bar, note, spinner};
 
-/// The greatest `nice` value.
+/// The highest `nice` value, which means the lowest scheduling priority.
 const LOWEST_PRIORITY: i32 = 19;
-/// Parts that may wait for the disk.
+/// How many received chunks may be queued for the thread that writes them to disk.
 const WAITING: usize = 8;
-/// Bytes that are synced together: a replica on the same disk has to wait for them.
+/// How many bytes are written between two syncs. The amount is small because a replica on the same disk has to wait for
+/// each sync.
 const SYNC_BYTES: u64 = 1 << 20;
-/// How long a replica may take to write its snapshot. One of an older release never says that it cannot.
+/// How long to wait for a replica to write its snapshot. The limit is needed because replicas of older releases do not
+/// report a failure to write it.
 const WRITE_LIMIT: Duration = Duration::from_secs(30 * 60);
 
-/// A backup that is checked and synced.
+/// A backup that has been received, verified and synced to disk.
 pub(super) struct Received {
-    /// Still open, to tell the group when the backup is safe.
+    /// The connection to the replica. It stays open so that the cluster can be notified once the backup is safely
+    /// stored.
     pub stream: BackupStream,
     pub contents: Contents,
-    /// Its size as it was written.
+    /// The size of the written backup.
     pub bytes: u64,
-    /// `None` if the target is a stream.
+    /// The temporary file with the backup, or `None` if the target is a stream.
     pub draft: Option<NamedTempFile>,
 }
 
 pub(super) enum Broken {
     /// The replica is making another backup.
     Busy(String),
-    /// It failed before the first byte.
+    /// The replica failed before it sent the first byte.
     Refused(String),
-    /// It failed later, so the target has a part of a backup.
+    /// The transfer failed or was damaged after it began, so the target contains a partial backup.
     Transfer(String),
-    /// The target cannot be written.
+    /// The target file or stream cannot be written.
     Disk(io::Error),
 }
 
-/// Asks `replica` for a backup, and writes it to a draft or a stream. Says what it waits for after `timeout`.
+/// Requests a backup from `replica`, and writes it to a temporary file or a stream. If the replica needs longer than
+/// `timeout` to start sending, a note is printed and the wait continues.
 pub(super) async fn receive(
     catalog: &CatalogClient,
     replica: &ReplicaAddress,
@@ -66,30 +70,29 @@ pub(super) async fn receive(
     let (sender, parts) = mpsc::channel(WAITING);
     let destination = Destination { file, syncs, written: 0, synced: 0 };
     let checking = spawn_at_low_priority(move || write_checked(parts, destination)).map_err(Broken::Disk)?;
-    let forwarded = forward(&mut stream, bytes, sender).await;
-    forwarded
-        .map_err(|error| Broken::Transfer(format!("the connection to {name} broke during the backup: {error}")))?;
-    let (checked, bytes) =
-        checking.await.map_err(io::Error::other).and_then(|written| written).map_err(Broken::Disk)?;
+    let broke = |error| Broken::Transfer(format!("the connection to {name} broke during the backup: {error}"));
+    forward(&mut stream, bytes, sender).await.map_err(broke)?;
+    let (checked, bytes) = checking.await.map_err(io::Error::other).flatten().map_err(Broken::Disk)?;
     let contents = checked.map_err(|error| Broken::Transfer(format!("the backup of {name} {error}")))?;
     Ok(Received { stream, contents, bytes, draft })
 }
 
-/// Runs `work` on a thread that yields to a store on the same machine. The calling thread keeps its priority, because on a busy
-/// machine it would otherwise miss the timeouts of its handshakes.
+/// Runs `work` on a low-priority thread, so that it does not slow down a store on the same machine. The calling thread
+/// keeps its priority; otherwise its handshakes would time out on a busy machine.
 fn spawn_at_low_priority<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> io::Result<oneshot::Receiver<T>> {
     let (sender, result) = oneshot::channel();
     thread::Builder::new().name("backup".into()).spawn(move || {
-        // If this is not permitted, the store is only slower.
+        // Ignore a failure to lower the priority: the backup then only slows the store down.
         let _ = nice(LOWEST_PRIORITY);
         let _ = sender.send(work());
     })?;
     Ok(result)
 }
 
-/// Waits until the replica has written its snapshot, and returns its length.
+/// Requests a backup, and waits until the replica has written its snapshot. Returns the stream and the snapshot's
+/// length in bytes.
 async fn begin(
     catalog: &CatalogClient,
     replica: &ReplicaAddress,
@@ -122,7 +125,7 @@ async fn begin(
     }
 }
 
-/// Passes the `missing` bytes on to the thread that checks them.
+/// Reads the `missing` bytes of the backup from `stream`, and sends them to the thread that writes and verifies them.
 async fn forward(stream: &mut BackupStream, mut missing: u64, parts: mpsc::Sender<Bytes>) -> io::Result<()> {
     let progress = bar(missing, "bytes");
     while missing > 0 {
@@ -133,14 +136,15 @@ async fn forward(stream: &mut BackupStream, mut missing: u64, parts: mpsc::Sende
         missing -= part.len() as u64;
         progress.inc(part.len() as u64);
         if parts.send(part).await.is_err() {
-            // The other thread has ended, and says why.
+            // The writing thread has stopped, and its result contains the error.
             break;
         }
     }
     Ok(())
 }
 
-/// Writes the parts as a backup. Returns the result of its check, and its size.
+/// Writes the received chunks as a backup file while verifying them. Returns the result of the verification and the
+/// size written. The outer error is a failure to write.
 fn write_checked(mut parts: mpsc::Receiver<Bytes>, to: Destination) -> io::Result<(io::Result<Contents>, u64)> {
     let part = parts.blocking_recv().unwrap_or_default();
     let mut writer = BackupWriter::new(to, &part)?;
@@ -156,10 +160,10 @@ fn write_checked(mut parts: mpsc::Receiver<Bytes>, to: Destination) -> io::Resul
     Ok((checked, to.written))
 }
 
-/// The target, synced in pieces.
+/// The file or stream that receives the backup. A file is synced after every [`SYNC_BYTES`].
 struct Destination {
     file: File,
-    /// False for pipes and devices.
+    /// Whether the target can be synced to disk. False for pipes and devices.
     syncs: bool,
     written: u64,
     synced: u64,
@@ -179,12 +183,12 @@ impl Write for Destination {
     }
 }
 
-/// Reads what is received, and writes it to the target.
+/// A reader of the received backup that also writes every chunk to the target.
 struct Tee {
     parts: mpsc::Receiver<Bytes>,
     part: Bytes,
     writer: BackupWriter<Destination>,
-    /// Why it could not be written.
+    /// The error from writing to the target, kept separately so that it is not mistaken for a damaged backup.
     failed: Option<io::Error>,
 }
 

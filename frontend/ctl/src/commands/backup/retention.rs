@@ -1,6 +1,7 @@
-//! Names the backups in a folder, and removes those that no `--keep` option keeps.
+//! Names the backups in a folder, and deletes the backups that no `--keep` option keeps.
 //!
-//! The options count hours and days that have a backup, not ages. So neither a long outage nor a wrong clock empties the folder.
+//! The options count hours and days that have a backup, not the age of backups. So neither a long outage nor a wrong
+//! clock can empty the folder.
 
 use std::{
     collections::BTreeSet,
@@ -16,7 +17,7 @@ use super::histories::{last_of_others, peek};
 use crate::{cli::Backup, output::note};
 
 const EXTENSION: &str = ".backup";
-/// How many characters of `20261221T014140Z` are its day, and its hour.
+/// The lengths of the prefixes of a timestamp such as `20261221T014140Z` that identify its day and its hour.
 const DAY: usize = 8;
 const HOUR: usize = 11;
 
@@ -27,7 +28,7 @@ pub(super) struct Retention {
     daily: usize,
 }
 
-/// A backup in the folder. They sort by time.
+/// The parsed file name of a backup. Values sort by time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Named<'a> {
     time: &'a str,
@@ -36,15 +37,15 @@ struct Named<'a> {
 }
 
 impl Retention {
-    /// `None` if all backups stay.
+    /// Reads the `--keep` options. Returns `None` if there are none, which means that all backups are kept.
     pub fn of(wanted: &Backup) -> Option<Self> {
         let counts = [wanted.keep, wanted.keep_hourly, wanted.keep_daily];
         let [last, hourly, daily] = counts.map(|count| count.unwrap_or(0) as usize);
         counts.iter().any(Option::is_some).then_some(Self { last, hourly, daily })
     }
 
-    /// Removes the expired backups of this cluster, after the one named `new` was made. Spares the last one of each other history, and
-    /// files whose history cannot be read.
+    /// Deletes this cluster's expired backups after the backup named `new` was made. Never deletes the last backup of
+    /// another history (from before a restore), or a file whose header cannot be read.
     pub fn prune(self, folder: &Path, cluster: &str, new: &str, contents: &Contents) -> io::Result<()> {
         let files = files_in(folder)?;
         let backups = files.iter().filter(|file| parse(cluster, file).is_some());
@@ -68,7 +69,7 @@ impl Retention {
 
     fn expired(self, files: &[String], cluster: &str, new: &str) -> Vec<String> {
         let mut backups: Vec<_> = files.iter().filter_map(|file| parse(cluster, file)).collect();
-        // The new one counts as the newest even if a clock was wrong, so every option keeps it.
+        // Sort the new backup as the newest even if a clock was wrong, so that every `--keep` option keeps it.
         backups.sort_by_key(|backup| (backup.file == new, *backup));
         let mut hours = BTreeSet::new();
         let mut days = BTreeSet::new();
@@ -84,7 +85,7 @@ impl Retention {
     }
 }
 
-/// The backup of this cluster with the latest time in its name.
+/// Returns the path of this cluster's backup with the latest time in its file name.
 pub(super) fn latest(folder: &Path, cluster: &str) -> Option<PathBuf> {
     let files = files_in(folder).ok()?;
     files.iter().filter_map(|file| parse(cluster, file)).max().map(|latest| folder.join(latest.file))
@@ -98,13 +99,13 @@ fn files_in(folder: &Path) -> io::Result<Vec<String>> {
     Ok(files)
 }
 
-/// `bookshop-20261221T014140Z-812334.backup`: names sort by time.
+/// Returns a backup's file name, such as `bookshop-20261221T014140Z-812334.backup`. Names sort by time.
 pub(super) fn name(cluster: &str, time: SystemTime, revision: Revision) -> String {
     let time = humantime::format_rfc3339_seconds(time).to_string().replace(['-', ':'], "");
     format!("{cluster}-{time}-{revision}{EXTENSION}")
 }
 
-/// `None` unless [`name`] gives such names.
+/// Parses a file name that [`name`] has generated for `cluster`. Returns `None` for any other name.
 fn parse<'a>(cluster: &str, file: &'a str) -> Option<Named<'a>> {
     let (time, revision) = file.strip_prefix(cluster)?.strip_prefix('-')?.strip_suffix(EXTENSION)?.split_once('-')?;
     let is_time = time.replace(|c: char| c.is_ascii_digit(), "0") == "00000000T000000Z";

@@ -1,4 +1,5 @@
-//! Where a backup goes. Files are written as drafts and renamed, and replace nothing but a backup or an empty file.
+//! The destination of a backup. A file is first written as a temporary file (a draft) and then renamed. It may replace
+//! only an earlier backup or an empty file.
 
 use std::{
     fs::{self, File, Metadata, Permissions},
@@ -17,26 +18,28 @@ use tempfile::NamedTempFile;
 use super::unwritable;
 use crate::{failure::Failure, output::note};
 
-/// The name of a draft is this and [`DRAFT_RANDOM`] characters.
+/// The prefix of a temporary backup file's name. [`DRAFT_RANDOM`] random characters follow it.
 const DRAFT: &str = ".backup-";
 const DRAFT_RANDOM: usize = 6;
-/// An unlocked draft is abandoned once it is unchanged for this long. Earlier versions do not lock theirs.
+/// An unlocked temporary file counts as abandoned once it has not changed for this long. The age is needed because
+/// earlier releases do not lock their temporary files.
 const ABANDONED_AFTER: Duration = Duration::from_secs(10 * 60);
-/// Symbolic links that are followed, as in Linux.
+/// The most symbolic links to follow in a row. Linux has the same limit.
 const MAX_LINKS: usize = 40;
 
 pub(super) enum Target {
     StandardOutput(File),
     /// A pipe or a character device.
     Pipe(File),
-    /// A file of this name, which is not a symbolic link.
+    /// A regular file at this path. Symbolic links have already been resolved.
     File(PathBuf),
-    /// A file named after its time and revision.
+    /// A folder, in which the backup is named after its time and revision.
     Folder(PathBuf),
 }
 
 impl Target {
-    /// What `path` means. With `keeps`, it must be a folder.
+    /// Determines whether `path` is a file, a folder or a stream. If `keeps` is set (a `--keep` option was given),
+    /// `path` must be a folder.
     pub fn of(path: &Path, keeps: bool) -> Result<Self, Failure> {
         let is_dash = path.as_os_str() == "-";
         if keeps && (is_dash || (path.exists() && !path.is_dir())) {
@@ -58,7 +61,7 @@ impl Target {
         let stdout = File::from(io::stdout().as_fd().try_clone_to_owned()?);
         let own = stdout.metadata()?;
         let found = path.metadata().ok();
-        // With /dev/stdout too, the summary must not be appended to the backup.
+        // Treat a path such as /dev/stdout like `-`, so that the summary is not appended to the backup.
         if path.as_os_str() == "-" || found.as_ref().is_some_and(|it| (it.dev(), it.ino()) == (own.dev(), own.ino())) {
             return Ok(Self::StandardOutput(stdout));
         }
@@ -66,7 +69,7 @@ impl Target {
             return File::options().write(true).open(path).map(Self::Pipe);
         }
         replaceable(path)?;
-        // Unlike `canonicalize`, this follows a link to a file that does not exist yet.
+        // Resolve symbolic links by hand: `canonicalize` fails on a link to a file that does not exist yet.
         let mut path = path.to_owned();
         for _ in 0..MAX_LINKS {
             let Ok(next) = path.read_link() else { break };
@@ -75,12 +78,13 @@ impl Target {
         Ok(Self::File(path))
     }
 
-    /// Whether written bytes cannot be taken back.
+    /// Whether the target is a pipe, a device or standard output, where written bytes cannot be discarded.
     pub fn is_stream(&self) -> bool {
         matches!(self, Self::StandardOutput(_) | Self::Pipe(_))
     }
 
-    /// A handle to write to, and its draft unless this is a stream. Only the owner may read a draft: it has all customers.
+    /// Opens the target. Returns the handle to write to and, unless the target is a stream, the temporary file behind
+    /// it. Only its owner can read that file, because it contains all customers' data.
     pub fn open(&self) -> io::Result<(File, Option<NamedTempFile>)> {
         let folder = match self {
             Self::StandardOutput(file) | Self::Pipe(file) => return Ok((file.try_clone()?, None)),
@@ -94,22 +98,23 @@ impl Target {
             }
         }
         let draft = tempfile::Builder::new().prefix(DRAFT).rand_bytes(DRAFT_RANDOM).tempfile_in(folder)?;
-        // On a file system without locks no draft counts as abandoned.
+        // Ignore a failure to lock: on a file system without locks, no temporary file is ever treated as abandoned.
         let _ = flock(&draft, FlockOperation::NonBlockingLockExclusive);
         Ok((draft.as_file().try_clone()?, Some(draft)))
     }
 }
 
-/// Gives a complete draft its name.
+/// Syncs a complete temporary file (`draft`), and renames it to `path`.
 pub(super) fn publish(draft: NamedTempFile, path: &Path) -> io::Result<()> {
     let old = replaceable(path)?;
     if let Some(old) = &old {
-        // Whoever collects the backup must still be able to read it. It is never open to all, or to an empty file's group.
+        // Keep the replaced file's owner and mode, so that whoever collects the backup can still read it. But never
+        // grant access to all users, or to the group of a file that was empty.
         let mode = if old.len() == 0 { 0o600 } else { old.mode() & 0o660 };
         let kept = fchown(&draft, Some(old.uid()), Some(old.gid()))
             .and_then(|()| draft.as_file().set_permissions(Permissions::from_mode(mode)));
         if let Err(error) = kept {
-            note(format_args!("{} cannot keep its owner and mode: {error}", path.display()));
+            note(format_args!("check the owner and mode of {}, which could not be kept: {error}", path.display()));
         }
     }
     draft.as_file().sync_all()?;
@@ -122,14 +127,16 @@ pub(super) fn publish(draft: NamedTempFile, path: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Locks a folder against other backups until the result is dropped, if its file system has locks.
+/// Locks `folder` against concurrent backups until the returned file is dropped. Does nothing on a file system without
+/// locks.
 pub(super) fn lock(folder: &Path) -> io::Result<File> {
     let folder = File::open(folder)?;
     let _ = flock(&folder, FlockOperation::LockExclusive);
     Ok(folder)
 }
 
-/// The backup or empty file at `path`, if there is one. Anything else there is an error.
+/// Returns the metadata of the backup or empty file at `path`, or `None` if nothing is there. Anything else at `path`
+/// must not be replaced, and is an error.
 fn replaceable(path: &Path) -> io::Result<Option<Metadata>> {
     match path.metadata() {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),

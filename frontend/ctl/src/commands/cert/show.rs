@@ -1,4 +1,4 @@
-//! `cert show`: the certificates on this machine, beside those that running servers present.
+//! `cert show`: compares the certificate files on this machine with the certificates that running servers present.
 
 use std::{collections::BTreeMap, fs, path::PathBuf};
 
@@ -19,9 +19,9 @@ use crate::{
 struct Row {
     holder: String,
     file: Option<Certificate>,
-    /// The warning about the file, with its chain.
+    /// A warning if the certificate file, or a certificate in its chain, has expired or expires soon.
     expiry: Option<String>,
-    /// `None` if no server was asked.
+    /// The certificate that the running server presents. `None` if no server was contacted for this holder.
     presented: Option<anyhow::Result<inspect::Presented>>,
 }
 
@@ -39,17 +39,19 @@ pub(super) async fn show(out: &mut Output, layout: &Layout) -> Result<(), Failur
 }
 
 async fn rows(layout: &Layout) -> Result<Vec<Row>, Failure> {
-    let tls =
-        layout.tls.as_ref().ok_or_else(|| Failure::refused("the layout has no [tls], so there are no certificates"))?;
+    let tls = layout
+        .tls
+        .as_ref()
+        .ok_or_else(|| Failure::refused("the layout has no [tls]: see docs/security.md to set it up"))?;
     let authority = Authority::open(layout).ok();
     if authority.as_ref().is_some_and(|authority| authority.exchange() != Exchange::Done) {
-        note("the authority is being exchanged: catalogctl cert new-authority continues");
+        note("the certificate authority is being replaced: run catalogctl cert new-authority to continue");
     }
     let hosts = authority.map(|authority| authority.hosts()).unwrap_or_default();
     let mut presented = BTreeMap::new();
     match transport::of_tool(layout) {
         Ok(transport) => presented.extend(inspect::presented(layout, &transport).await),
-        Err(error) => note(format_args!("servers are not asked: {error:#}")),
+        Err(error) => note(format_args!("the running servers cannot be checked, so only files are shown: {error:#}")),
     }
     let files = layout.names().into_iter().chain(tool_holders(layout)).map(|holder| {
         let folder = hosts.iter().find(|host| host.holders.contains(&holder)).map_or(&tls.folder, |host| &host.folder);

@@ -1,4 +1,4 @@
-//! Has each machine check, now, what it would need after the loss of another: its peers, and the archive.
+//! Makes each machine check now that it can reach its peers and the archive, which it needs if another machine fails.
 
 use std::{net::IpAddr, time::Duration};
 
@@ -11,20 +11,21 @@ use installer::bundle::{self, ARCHIVE_KEY, FIREWALL};
 use server_kit::security::{inspect, report::Report, transport};
 use tokio::time::{Instant, sleep, timeout};
 
-/// How long a replica may take to respond.
+/// Timeout for a request to a replica.
 const TIMEOUT: Duration = Duration::from_secs(2);
-/// How long archivers may take for their checks, and the pause between two requests for the results.
+/// How long to wait for the archivers to check their access to the archive, and the polling interval.
 const ACCESS_CHECK: (Duration, Duration) = (Duration::from_secs(10), Duration::from_millis(150));
 
-/// It lacks the servers that could not be asked.
+/// The results of the servers' connection and archive checks. Servers that could not be reached are omitted.
 #[derive(Debug, Default)]
 pub(super) struct Evidence {
     pub reports: Vec<(String, Report)>,
-    /// For each replica, the archivers that it hears from. One that has not finished its check has no `checked_ms_ago`.
+    /// For each replica, the archivers that report to it. `checked_ms_ago` is `None` for an archiver that has not
+    /// finished its access check.
     pub archivers: Vec<(String, Vec<(IpAddr, Standing)>)>,
-    /// Whether the key in the operator's folder is none of the recipients'.
+    /// Whether the private key in the operator's folder matches none of the public keys that encrypt the archive.
     pub has_wrong_key: bool,
-    /// Whether the layout's folder has rules that each machine should have loaded.
+    /// Whether the layout's folder contains firewall rules, which every machine should then have loaded.
     pub wants_firewall: bool,
 }
 
@@ -33,7 +34,7 @@ impl Evidence {
         let Some(layout) = layout else { return Self::default() };
         let Ok(transport) = transport::of_tool(layout) else { return Self::default() };
         let catalog = transport::catalog_client(layout, "catalogctl", &transport);
-        let replicas = catalog.replicas().filter(|_| layout.archive.is_some());
+        let replicas = layout.archive.iter().flat_map(|_| catalog.replicas());
         let archivers = replicas.map(async |replica| Some((replica.name.clone(), archivers(&catalog, replica).await?)));
         let (reports, archivers) = tokio::join!(inspect::fresh_reports(layout, &transport), join_all(archivers));
         Self {
@@ -63,7 +64,8 @@ async fn archivers(catalog: &CatalogClient, replica: &ReplicaAddress) -> Option<
     }
 }
 
-/// `None` unless the layout is in an operator's folder that has the key of an encrypted archive.
+/// Whether the private key in the operator's folder can decrypt the archive. `None` if the layout is not in such a
+/// folder, the folder has no key, or the archive is not encrypted.
 fn opens_archive(layout: &Layout) -> Option<bool> {
     let key = bundle::folder(layout)?.with_file_name(ARCHIVE_KEY);
     let recipients = Recipients::parse(&layout.archive.as_ref().filter(|it| !it.unencrypted)?.recipients).ok()?;

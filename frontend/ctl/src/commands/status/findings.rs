@@ -1,4 +1,5 @@
-//! The verdict on a store: its gaps, and what could not be checked, each with the next step.
+//! The verdict on whether a store is fit for production: its shortcomings (gaps) and the checks that could not be made,
+//! each with a next step.
 
 use std::fmt;
 
@@ -30,7 +31,7 @@ impl Verdict {
     }
 }
 
-/// Several replicas report the same archiver.
+/// Adds `finding` unless the list already has it. Duplicates occur because several replicas report the same archiver.
 fn add(findings: &mut Vec<Finding>, finding: Finding) {
     if !findings.contains(&finding) {
         findings.push(finding);

@@ -1,4 +1,5 @@
-//! Whether a store is fit for production: any one machine can be lost now, and all can be recovered. What was not checked is no yes.
+//! Decides whether a store is fit for production: it must survive the loss of any one machine, and be recoverable after
+//! the loss of all. A check that could not be made does not count as passed.
 
 mod connections;
 
@@ -22,7 +23,7 @@ use super::{
     servers::{Replica, Server, answers, diagnoses, disagreement, reported},
 };
 
-/// The limits of the alerts `CatalogArchiveDrillOverdue` and `CatalogArchiveBehind`.
+/// The thresholds of the alerts `CatalogArchiveDrillOverdue` and `CatalogArchiveBehind`.
 const MAX_DRILL_AGE_SECONDS: u64 = 34 * 86_400;
 const MAX_LAG_SECONDS: u64 = 60;
 const APPLY: &str = "run cluster-config apply, or copy the layout to all machines and restart them one at a time";
@@ -35,7 +36,7 @@ pub(super) fn verdict(layout: Option<&Layout>, is_https: bool, servers: &[Server
         verdict.gap("no TLS", "see \"Set up TLS and tokens\" in the manual, or begin with cluster-config init");
     }
     check_archive(&mut verdict, layout, servers);
-    // There, an address stands for a pod or a Service, and says nothing about machines.
+    // In Kubernetes, an address names a pod or a Service, so it does not show which machine a server runs on.
     let is_kubernetes = servers.iter().any(|server| host(server).split('.').skip(3).any(|label| label == "svc"));
     if is_kubernetes {
         verdict.skip("the number of pods, and their nodes", "see kubectl get pods -o wide");
@@ -62,10 +63,10 @@ pub(super) fn verdict(layout: Option<&Layout>, is_https: bool, servers: &[Server
     if servers.iter().any(|server| matches!(server.replica, Some(Replica::Viewed { .. }))) {
         verdict.skip("the warnings and state of some replicas", ASK_FROM_INSIDE);
     }
-    // The first request for a server's metrics, which gives it its warnings, may have failed.
+    // Also look for warnings in the fresh reports, because the earlier request for a server's metrics may have failed.
     let reports = Vec::from_iter(evidence.reports.iter().map(|(node, report)| (node.as_str(), report.clone())));
     if servers.iter().any(|server| !server.warnings.is_empty()) || !report::warnings(layout, &reports).is_empty() {
-        verdict.gap("servers have warnings", "follow each, as catalogctl status prints them");
+        verdict.gap("servers have warnings", "run catalogctl status, and follow each warning's advice");
     }
     verdict
 }
@@ -73,7 +74,7 @@ pub(super) fn verdict(layout: Option<&Layout>, is_https: bool, servers: &[Server
 fn check_settings(verdict: &mut Verdict, layout: &Layout) {
     if layout.roles.as_ref().is_none_or(|roles| roles.anyone.iter().any(|right| *right != Right::Browse)) {
         verdict.gap(
-            "strangers can do more than browse",
+            "clients without a token can do more than browse",
             "give clients tokens, and set anyone = [\"browse\"] under [roles]",
         );
     }
@@ -82,7 +83,7 @@ fn check_settings(verdict: &mut Verdict, layout: &Layout) {
     }
 }
 
-/// Compares what each running server has read and reaches with the layout.
+/// Checks that each running server uses the layout's current settings, and can connect to its peers.
 fn check_servers(verdict: &mut Verdict, layout: &Layout, servers: &[Server], evidence: &Evidence) {
     let is_up = |node: &str| servers.iter().any(|server| server.node == node && answers(server));
     let host_of = |node: &str| servers.iter().find(|server| server.node == node).map(host).unwrap_or_default();
@@ -100,7 +101,8 @@ fn check_servers(verdict: &mut Verdict, layout: &Layout, servers: &[Server], evi
             outdated.push(node);
         }
         if report.peer_check_age.is_none() {
-            // Without TLS, which is a gap already, servers do not check their peers.
+            // Servers check their peers only with TLS. A lack of TLS is reported separately, so it is not listed as
+            // unchecked here.
             unknown.extend(layout.tls.is_some().then_some(node));
             continue;
         }
@@ -115,7 +117,8 @@ fn check_servers(verdict: &mut Verdict, layout: &Layout, servers: &[Server], evi
             }
         }
     }
-    // No firewall is to blame for those of a sick machine or link, and its warning is a gap already.
+    // Do not blame a firewall for connections that fail because a machine or link is diagnosed as faulty ("sick"). That
+    // diagnosis is already reported as a warning.
     for diagnosis in diagnoses(servers) {
         failed.retain(|it| !diagnosis.replicas.iter().all(|replica| it.hosts.contains(&host_of(replica))));
     }
@@ -164,7 +167,8 @@ fn check_archive(verdict: &mut Verdict, layout: Option<&Layout>, servers: &[Serv
     }
 }
 
-/// Each replica must hear from archivers on two machines, and each archiver must be able to do the work.
+/// Checks that archivers on at least two machines report to each replica, and that each archiver can write to the
+/// archive.
 fn check_archivers(
     verdict: &mut Verdict,
     layout: &Layout,

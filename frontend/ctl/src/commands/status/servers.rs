@@ -1,4 +1,4 @@
-//! The state of each server, from what it reports about itself and what front ends report about it.
+//! Determines the state of each server, from its own status and from what the front ends report about it.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -15,7 +15,7 @@ use server_kit::{
 
 use crate::commands::Tools;
 
-/// Time limit for one question to a server.
+/// Timeout for one status request to a server.
 pub(super) const QUICK: Duration = Duration::from_secs(1);
 
 /// The parts of a front end's `GET /v1/cluster` that are needed here.
@@ -54,7 +54,7 @@ pub(super) struct Status {
     pub committed: u64,
     pub applied: u64,
     pub state_hash: String,
-    /// The level of the group, and its last backup. Earlier releases report neither.
+    /// The cluster's feature level. Earlier releases report neither this nor `last_backup`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub level: Option<u8>,
     pub last_backup: Option<LastBackup>,
@@ -66,7 +66,7 @@ pub(super) struct Status {
     pub failed_entry: Option<FailedEntry>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_step: Option<String>,
-    /// Shown among those of its [`Server`].
+    /// The replica's warnings. They are not serialised here, because they are merged into [`Server::warnings`].
     #[serde(default, skip_serializing)]
     pub warnings: Vec<String>,
 }
@@ -81,26 +81,27 @@ pub(super) struct LastBackup {
 #[derive(Debug, Serialize)]
 pub(super) struct Server {
     pub node: String,
-    /// `up`, `down`, or if it answers but does not serve: `starting`, `stalled`, `sick`, `halted` or `unready`.
+    /// `up` or `down`, or, for a server that responds but does not serve requests: `starting`, `stalled`, `sick`,
+    /// `halted` or `unready`.
     pub state: &'static str,
     pub address: String,
-    /// Why it does not serve.
+    /// Why the server does not serve requests, if it gives a reason.
     pub why: Option<String>,
-    /// Log entries that the leader has and this replica has not applied.
+    /// The number of the leader's log entries that this replica has not applied yet.
     pub lag: Option<u64>,
-    /// What is wrong with its certificates, tokens, roles, clock or snapshots.
+    /// Warnings about the server's certificates, tokens, roles, clock or snapshots.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
     #[serde(flatten)]
     pub replica: Option<Replica>,
 }
 
-/// The state of a replica.
+/// A replica's Raft state, as reported by the replica itself or by a front end.
 #[derive(Debug, Clone, Serialize)]
 #[serde(untagged)]
 pub(super) enum Replica {
     Reported(Box<Status>),
-    /// Reported by a front end, because the replica cannot be reached from here.
+    /// The state that a front end reports, used if catalogctl cannot reach the replica itself.
     Viewed {
         role: Option<String>,
         term: Option<u64>,
@@ -133,10 +134,8 @@ pub(super) async fn look(tools: &Tools) -> Vec<Server> {
             }
             continue;
         };
-        fronts.insert(
-            cluster.frontend.node.clone(),
-            ServerView { active: true, ..not_seen(&cluster.frontend.node, address) },
-        );
+        let front = ServerView { active: true, ..not_seen(&cluster.frontend.node, address) };
+        fronts.insert(cluster.frontend.node, front);
         // A server is up if any front end reaches it.
         for (known, seen) in [(&mut catalogs, cluster.catalogs), (&mut orders, cluster.orders)] {
             for seen in seen {
@@ -174,7 +173,8 @@ async fn replica(http: &Client, scheme: &str, seen: ServerView) -> Server {
     Server { replica, ..server }
 }
 
-/// Asks a server whether it serves. If it cannot be reached from here, the report of the front ends counts.
+/// Checks a server's `/readyz`. If the server cannot be reached from this machine, the front ends' view (`seen`) is
+/// used instead.
 async fn server(http: &Client, scheme: &str, seen: ServerView) -> Server {
     let ServerView { node, address, active, halted, why: reported_why, .. } = seen;
     let sent = http.get(format!("{scheme}://{address}/readyz")).timeout(QUICK).send().await;
@@ -196,7 +196,7 @@ async fn get<T: DeserializeOwned>(http: &Client, front: &str, path: &str) -> Opt
     answer.error_for_status().ok()?.json().await.ok()
 }
 
-/// The reason that a refusal gives.
+/// Extracts the reason from the JSON body of a failed readiness check.
 fn why(body: &[u8]) -> String {
     let document: serde_json::Value = serde_json::from_slice(body).unwrap_or_default();
     let reason = ["error", "detail"].iter().find_map(|field| document.get(field)?.as_str());
@@ -210,7 +210,7 @@ pub(super) fn reported(servers: &[Server]) -> impl Iterator<Item = &Status> {
     })
 }
 
-/// The sick machines and links.
+/// Derives from the replicas' warnings which machines and network links are faulty ("sick").
 pub(super) fn diagnoses(servers: &[Server]) -> Vec<Diagnosis> {
     let warnings = servers.iter().filter_map(|server| match &server.replica {
         Some(Replica::Reported(status)) => Some((server.node.as_str(), &status.warnings[..])),
@@ -219,13 +219,13 @@ pub(super) fn diagnoses(servers: &[Server]) -> Vec<Diagnosis> {
     diagnose(&Vec::from_iter(warnings))
 }
 
-/// The leader. If several replicas claim to lead, the one with the highest term.
+/// Returns the leader's status. If several replicas claim to lead, the replica with the highest term is chosen.
 fn leader(servers: &[Server]) -> Option<&Status> {
     reported(servers).filter(|status| status.role == "leader").max_by_key(|status| status.term)
 }
 
-/// Whether there is a leader and a majority of the replicas is in its term. Reports of front ends may be old, so they
-/// count only if no replica can be reached.
+/// Whether there is a leader, and a majority of the replicas is in the leader's term. The front ends' reports may be
+/// stale, so they are used only if no replica can be reached directly.
 pub(super) fn is_led(servers: &[Server]) -> bool {
     let replicas = servers.iter().filter(|server| server.node.starts_with("catalog-"));
     let can_say = reported(servers).count();
@@ -252,7 +252,7 @@ pub(super) fn is_electing(servers: &[Server]) -> bool {
 
 pub(super) fn disagreement(servers: &[Server]) -> Option<String> {
     let states = servers.iter().filter_map(|server| match &server.replica {
-        // A replica that has found the difference itself reports it as its role.
+        // Skip a replica that has already detected that its state differs, because it shows that in its role.
         Some(Replica::Reported(said)) if said.role != DIFFERS => {
             Some(ReplicaState { name: &server.node, applied: said.applied, state_hash: &said.state_hash })
         }

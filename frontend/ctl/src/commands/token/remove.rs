@@ -1,4 +1,4 @@
-//! `token remove`: removes a token from the file, and reports which servers have read that.
+//! `token remove`: removes a token from the token file, and reports which servers have loaded the changed file.
 
 use std::{collections::BTreeMap, io, path::Path, time::Duration};
 
@@ -10,23 +10,26 @@ use tokio::time::{Instant, sleep};
 
 use crate::{failure::Failure, output::Output};
 
-/// The pause between two rounds of asking.
+/// The interval for polling which servers have loaded the changed token file.
 const POLL: Duration = Duration::from_millis(200);
-/// How long to wait for a server beyond loopback. It may share this file, or need a copy first.
+/// How long to wait for a server on another machine to load the token file. The wait is short because that machine may
+/// not share the file, and then needs a copy first.
 const REMOTE_WAIT: Duration = Duration::from_millis(1500);
 
-/// How long to wait for the data, which records nothing without a quorum or before an upgrade is finished.
+/// How long to wait for the removal to be recorded in the replicated data. That cannot happen without a quorum, or
+/// before an upgrade is finished.
 const RECORD_WAIT: Duration = Duration::from_secs(5);
 
-/// Which servers use the tokens of the file.
+/// Which servers have loaded the current token file, which have not, and which could not be checked.
 #[derive(Default)]
 struct Rollout<'a> {
     current: Vec<&'a str>,
     outdated: Vec<&'a str>,
     unknown: BTreeMap<&'a str, String>,
-    /// Those of `unknown` that run, or may: a busy server still has its old tokens.
+    /// The servers in `unknown` that may be running. Unlike a stopped server, a busy server may still accept the old
+    /// tokens.
     unresponsive: Vec<&'a str>,
-    /// Whether a server has found the removal in the replicated data.
+    /// Whether any server reports that the removal is recorded in the replicated data.
     is_recorded: bool,
 }
 
@@ -48,7 +51,7 @@ pub(super) async fn remove(
     let is_local = |node: &&str| directions.is_none() && layout.hosts_of(node).all(is_loopback);
     let began = Instant::now();
     let Rollout { current, outdated, unknown, unresponsive, is_recorded } = loop {
-        // Read each time: another command may change the file meanwhile.
+        // Reread the token file in every round, because another command may change it in the meantime.
         let rollout = ask(layout, &token_file::digest(&token_file::read(file)?), own_token).await;
         let limit = if rollout.outdated.iter().chain(&rollout.unresponsive).any(is_local) {
             timeout
@@ -74,7 +77,7 @@ pub(super) async fn remove(
         }
         unknown.iter().try_for_each(|(node, why)| out.line(format_args!("{node} could not be checked: {why}")))?;
         if !is_recorded && !current.is_empty() {
-            out.line("the data does not have the removal yet, nor would a backup: that needs a quorum and a finished upgrade")?;
+            out.line("the removal is not in the replicated data or its backups yet: that needs a quorum and a finished upgrade")?;
         }
         if !outdated.iter().chain(unknown.keys()).all(is_local) {
             out.line(
@@ -98,7 +101,8 @@ pub(super) async fn remove(
     Ok(())
 }
 
-/// Such a server reads the file when it starts.
+/// Whether the connection was refused, which means that the server is stopped. It will read the token file when it
+/// starts.
 fn is_stopped(error: &anyhow::Error) -> bool {
     error.downcast_ref::<io::Error>().is_some_and(|error| error.kind() == io::ErrorKind::ConnectionRefused)
 }

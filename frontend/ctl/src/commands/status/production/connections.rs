@@ -1,11 +1,12 @@
-//! Reports failed connections once for each machine or link. One bad machine of three fails sixteen of them.
+//! Summarises failed connections in one line per machine or link, because one unreachable machine of three makes
+//! sixteen connections fail.
 
 use std::collections::BTreeSet;
 
 /// A connection that a server could not open.
 pub(super) struct Failed {
     pub what: String,
-    /// The hosts at both ends.
+    /// The hosts at the two ends of the connection.
     pub hosts: [String; 2],
 }
 
