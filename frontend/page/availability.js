@@ -1,4 +1,5 @@
-//! Tells "sold out" from "all in other baskets". An item's `quantity` is 0 in both cases, so its stock must be read.
+//! Distinguishes "sold out" from "all units are held by other customers". An item's `quantity` is 0 in both cases, so
+//! the item's held units must be read too.
 
 import { ask } from "./api.js";
 import { available } from "./variants.js";
@@ -8,18 +9,21 @@ import { available } from "./variants.js";
  * @typedef {"available" | "scheduled" | "held" | "mine" | "sold-out" | "unknown"} State
  */
 
-/** Buying a hold sends no event, so held units are counted again this often while their item is shown. */
+/** How often the held units of a visible item are read again. Buying a hold produces no event that would report it. */
 const RECOUNT_MS = 3000;
-/** A longer list is an expensive read. */
+/** The most items to read in one request. The server treats a longer list as an expensive read. */
 const BATCH = 100;
 
-/** @type {(numbers: number[]) => Promise<Map<number, number>>} The units that are available or held. Items that cannot be read are missing. */
+/**
+ * Reads each item's unsold (available plus held) units. Items that cannot be read are omitted.
+ * @type {(numbers: number[]) => Promise<Map<number, number>>}
+ */
 async function readUnsold(numbers) {
   const list = await ask(`/v1/items?numbers=${numbers}&stock=true&attributes=false`).catch(() => null);
   /** @type {(Item & {held: number})[]} */
   const items = list?.status === 200 ? list.data.items : [];
   const unsold = new Map(items.map((item) => [item.item_number, item.quantity + item.held]));
-  // During an upgrade, older servers refuse that list.
+  // During an upgrade, older servers reject the list query, so read each item's stock separately.
   for (const number of list?.status === 400 || list?.status === 409 ? numbers : []) {
     const answer = await ask(`/v1/items/${number}/stock`).catch(() => null);
     if (answer?.status === 200) unsold.set(number, answer.data.available + answer.data.held);
@@ -28,7 +32,10 @@ async function readUnsold(numbers) {
 }
 
 export class Availability {
-  /** @type {Map<number, {unsold: number | null, revision: number, at: number}>} `unsold` is null if the read failed. */
+  /**
+   * The last reading of each item's unsold units, by item number. `unsold` is null if the read failed.
+   * @type {Map<number, {unsold: number | null, revision: number, at: number}>}
+   */
   #counts = new Map();
   /** @type {Map<number, number>} The items to read, each with its revision. */
   #pending = new Map();
@@ -46,7 +53,7 @@ export class Availability {
   }
 
   /**
-   * What is known now. Starts a read if that is out of date.
+   * Returns an item's availability as currently known, and starts a background read if that knowledge is outdated.
    * @param {Item} item
    * @returns {State}
    */
@@ -57,7 +64,7 @@ export class Availability {
       this.#counts.delete(number);
       return "available";
     }
-    // A kit has no held units of its own that would tell.
+    // A kit has no held units of its own, so "sold out" cannot be distinguished from "all held".
     if (item.parts) return this.#ownUnits(number) > 0 ? "mine" : "unknown";
     const known = this.#counts.get(number);
     if (known?.unsold === 0 && known.revision === item.revision) return "sold-out";
@@ -69,10 +76,13 @@ export class Availability {
     return this.#ownUnits(number) > 0 ? "mine" : "held";
   }
 
-  /** One request at a time, because a browser has six connections. The newest first, because the others may have scrolled away. */
+  /**
+   * Reads the pending items, one request at a time, because a browser has only six connections per host. The newest
+   * items are read first, because older items may have scrolled out of view.
+   */
   async #readAll() {
     this.#isReading = true;
-    // The other rows that are being drawn join the first request.
+    // Yield once, so that the other rows of the current render are included in the first request.
     await Promise.resolve();
     while (this.#pending.size > 0) {
       const batch = [...this.#pending].slice(-BATCH);

@@ -1,4 +1,4 @@
-//! The dialog that explains a waiting list, and asks for the name and the quantity that a place needs.
+//! The dialog for joining a waiting list, which explains the rules and asks for a name and a quantity.
 
 import { h, isolated, setText } from "./dom.js";
 import { CLAIM_SECONDS } from "./hold.js";

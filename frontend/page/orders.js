@@ -1,4 +1,5 @@
-//! The orders of this browser, newest first. It saves their ids and reads each by its id, so it sees nobody else's.
+//! The orders placed from this browser, newest first. The browser saves their ids and reads each order by id, so it
+//! never sees other customers' orders.
 
 import { TokenNeeded, tryOnce } from "./api.js";
 import { byId, h, setText } from "./dom.js";
@@ -9,11 +10,14 @@ import { onSettings } from "./settings.js";
 import { onToken, tokenForClick } from "./token.js";
 
 const PAGE = 10;
-/** How long a return or cancellation that was made elsewhere may be missing. */
+/** The longest delay before a return or cancellation made elsewhere is shown. */
 const REFRESH_MS = 5000;
 
 export class Orders {
-  /** @type {Map<string, {element: Element, row?: OrderRow}>} By id. An order that the store lacks has no row. */
+  /**
+   * The displayed orders by id. `row` is absent for an order that the store does not have.
+   * @type {Map<string, {element: Element, row?: OrderRow}>}
+   */
   #entries = new Map();
   #limit = PAGE;
   #timer = 0;
@@ -74,7 +78,7 @@ export class Orders {
     try {
       while (this.#isOpen && this.#isStale) {
         this.#isStale = false;
-        // One at a time, because a browser has six connections for all of its tabs.
+        // Read one order at a time, because a browser has only six connections per host for all its tabs.
         for (const id of ownOrders.ids().slice(0, this.#limit)) {
           this.#hasFailed = !(await this.#read(id));
           this.#refusal = null;
@@ -106,7 +110,7 @@ export class Orders {
     }
     known?.element.remove();
     const row = exists ? new OrderRow(answer.data, answer.revision) : undefined;
-    // After a restore, the id is all that the customer has to show.
+    // Show the id of a missing order: after the store is restored from a backup, it is the customer's only proof.
     const element = row?.element ?? h("li", { class: "order" }, "The shop has no record of this order.", orderId(id));
     this.#entries.set(id, { element, row });
     return true;
@@ -122,7 +126,7 @@ export class Orders {
     }
     const elements = shown.flatMap((id) => this.#entries.get(id)?.element ?? []);
     elements.forEach((element, index) => {
-      // Moving an element would take the focus from it.
+      // Move an element only if necessary, because moving it removes its focus.
       if (this.list.children[index] !== element) this.list.insertBefore(element, this.list.children[index] ?? null);
     });
     let status = elements.length === 0 ? "Loading the orders" : "";

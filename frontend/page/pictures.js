@@ -1,14 +1,21 @@
-//! The pictures of items. Only those of an origin that the layout allows are ever requested.
+//! Shows the pictures of items. A picture is requested only if the store's `image_origins` setting allows its origin.
 
 import { h, setAttr } from "./dom.js";
 import { imageOrigins } from "./settings.js";
 
 /** @typedef {{attributes?: Record<string, string>}} Item */
 
-/** @type {Set<string>} Addresses that did not load. */
+/**
+ * The URLs of pictures that failed to load.
+ * @type {Set<string>}
+ */
 const broken = new Set();
 
-/** @type {(item: Item) => string} The address of its first picture, or nothing. An address may contain commas. */
+/**
+ * Returns the URL of an item's first picture, or "" if it cannot be shown. The list is split only before "http",
+ * because a URL may contain commas.
+ * @type {(item: Item) => string}
+ */
 export function pictureOf(item) {
   const [first] = (item.attributes?.image ?? "").trim().split(/[\s,|;]+(?=https?:\/\/)/i);
   try {
@@ -22,7 +29,10 @@ export function pictureOf(item) {
 /** @returns {HTMLElement} an empty frame for `showPicture` */
 export const pictureFrame = () => h("span", { class: "photo" });
 
-/** @type {(frame: HTMLElement, item: Item) => void} The title beside it says what it shows, so it has no text of its own. */
+/**
+ * Shows an item's picture in `frame`. The `alt` text is empty, because the title next to the picture describes it.
+ * @type {(frame: HTMLElement, item: Item) => void}
+ */
 export function showPicture(frame, item) {
   const src = pictureOf(item);
   if ((frame.dataset.src ?? "") === src) return;

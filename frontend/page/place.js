@@ -1,7 +1,6 @@
-//! This browser's place in one item's waiting list, from joining to paying.
-//!
-//! A place is a hold that has no units yet. It is saved apart from the basket, and sent by the same classes as the basket's
-//! hold, so it survives reloads, lost responses and other tabs in the same way.
+//! This browser's place (entry) in one item's waiting list, from joining to paying. A place is a hold that has no units
+//! yet. It is stored separately from the basket, but is sent by the same classes as the basket's hold, so it also
+//! survives reloads, lost responses and concurrent tabs.
 
 import { ask } from "./api.js";
 import { count, h, isolated, many, setAttr, setText, singleClick } from "./dom.js";
@@ -19,14 +18,17 @@ import { lineTitle } from "./variants.js";
  * @typedef {{id: string, state: string, lines: HeldLine[], currency?: string, isOver: boolean, ticket?: number, position: number}} Held
  */
 
-/** The storage key of a place is this and the item's number. */
+/** A waiting-list place is saved in `localStorage` under this prefix followed by the item's number. */
 export const STORAGE_PREFIX = "place-";
 const POLL_MS = 1500;
-/** The list does not show that the shop has removed a place, so the place itself is read this often. */
+/** How often the customer's own place is read. Polling the list alone would not reveal that staff removed the place. */
 const VERIFY_MS = 60_000;
 const NO_RESPONSE = "The shop does not answer. This page keeps asking.";
 
-/** @type {Record<string, string[]>} The heading and the note of a place that has ended. */
+/**
+ * The heading and the note to show for each way in which a waiting-list place can end.
+ * @type {Record<string, string[]>}
+ */
 const ENDINGS = {
   "sold-out": ["Sold out", "There were not enough for your turn to come. Nothing was bought."],
   "timed-out": ["The wait is over", "Your turn did not come in time. Nothing was bought."],
@@ -47,11 +49,11 @@ export class Place {
   #line = h("p", {});
   #position = h("p", { class: "position" });
   #note = h("p", { role: "status" });
-  // "Leave" is not where "Pay" appears, so that a turn that comes just before a click buys nothing.
+  // "Leave" is not placed where "Pay" will appear, so that a click cannot buy by accident just as the turn comes.
   #card = h("div", { class: "hold-box waiting" }, h("div", { class: "order-head" }, this.#title, this.#leave), this.#line, this.#position, this.#note);
 
   /**
-   * @param {number} number the item
+   * @param {number} number the item's number
    * @param {() => void} onChange
    * @param {(end: object) => void} onEnd called when joining has succeeded or failed, and when the place is gone
    */
@@ -103,7 +105,7 @@ export class Place {
     this.#purchase.join(line);
   }
 
-  /** The store has no leader, so the time of a turn stands still. */
+  /** Pauses the countdown of the customer's turn, because holds do not expire while the store has no leader. */
   pause() {
     this.#holdBox.pause();
   }
@@ -119,7 +121,7 @@ export class Place {
     else this.#holdBox.hold.want("release");
   }
 
-  /** Polls the list, which front ends cache, and reads the place only when the list says that it may have changed. */
+  /** Polls the waiting list, which front ends cache, and reads the customer's own place only if it may have changed. */
   async #follow() {
     for (;;) {
       const held = this.#held;
@@ -157,7 +159,11 @@ export class Place {
     setAttr(this.#leave, "aria-disabled", isLeaving && "true");
   }
 
-  /** @returns {string[]} the heading, the note and the position. Screen readers announce the note, so it has no figures. */
+  /**
+   * Returns the heading, the note and the position. The note has no figures, because screen readers announce each
+   * change.
+   * @returns {string[]}
+   */
   #describe() {
     const [held, list] = [this.#held, this.#list];
     if (!held) return ["Joining the list", ""];
@@ -167,7 +173,7 @@ export class Place {
       const opening = list?.opens_at ? countdown(list.opens_at) : list ? "Drawing" : "Not open yet";
       return ["In the draw", cutOff || "Your position is drawn at the opening. Have this page open then.", opening];
     }
-    // Both are upper bounds, because people ahead may have left.
+    // Take the lower of two estimates. Both are upper bounds, because people ahead may have left the list.
     const ahead = Math.min(held.position, held.ticket - (list?.called ?? 0)) - 1;
     const position = ahead > 0 ? `At most ${many(ahead, "person", "people")} ahead` : "You are next";
     return ["On the waiting list", cutOff || "Keep this page open to see your turn. A reload keeps your place.", position];

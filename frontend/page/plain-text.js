@@ -1,5 +1,6 @@
-//! Turns the HTML of imported descriptions into plain text. The result is only ever shown as text, so a tag that this misses is
-//! ugly but harmless. The browser's own parser is not available: the page's policy forbids making markup from text.
+//! Converts the HTML of imported descriptions to plain text. The result is only ever shown as text, so a missed tag is
+//! ugly but harmless. The browser's own parser cannot be used, because the page's Content Security Policy forbids
+//! parsing strings as HTML.
 
 /** The entities for U+00A0 to U+00FF, in order. */
 const LATIN_1 = `nbsp iexcl cent pound curren yen brvbar sect uml copy ordf laquo not shy reg macr deg plusmn sup2 sup3 acute micro para
@@ -33,9 +34,12 @@ function entityText(whole, name) {
   return code > 0 && code <= 0x10ffff ? String.fromCodePoint(code) : whole;
 }
 
-/** @type {(html: string) => string} Keeps paragraphs, lines and lists. */
+/**
+ * Converts HTML to plain text, keeping paragraphs, line breaks and list items.
+ * @type {(html: string) => string}
+ */
 export function plainText(html) {
-  // In HTML that has its own breaks, those of the source mean nothing.
+  // If the HTML has tags that break lines, treat the line breaks in its source as ordinary spaces.
   const source = /<(?:p|br|div|li)\b/i.test(html) ? html.replace(/\s+/g, " ") : html;
   const text = source.replace(UNSEEN, "").replace(TAG, tagText).replace(/&(#\d+|#x[\da-f]+|[a-z\d]+);/gi, entityText);
   return text.replace(/[^\S\n]+/g, " ").replace(/ ?\n ?/g, "\n").replace(/•\n+/g, "• ").replace(/\n+•/g, "\n•").replace(/\n{3,}/g, "\n\n").trim();

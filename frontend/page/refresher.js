@@ -1,14 +1,21 @@
-//! Reads changed items again, in batches. Events of the stream do not say whether an item is on sale, tracked or a variant.
+//! Re-reads changed items in batches, because the change stream's events do not say whether an item is on sale, tracked
+//! or a variant.
 
 import { ask } from "./api.js";
 
 /** @typedef {{item_number: number, revision: number}} Change */
 
-/** So many numbers fit into a request line that proxies accept. */
+/** The most item numbers per request, which keeps the URL short enough for proxies. */
 const BATCH = 200;
-/** A change of stock alone is nearly always a sale. Reading at once would cost a request from each visitor for each sale. */
+/**
+ * The delay before re-reading an item whose only change is its stock, which nearly always means a sale. Without the
+ * delay, each sale would cause a request from every visitor.
+ */
 const LAZY_MS = 5000;
-/** Each change of a waiting list is an event of its item. In a rush, every visitor would read it without a pause. */
+/**
+ * The delay before re-reading an item that may have a waiting list. Each change of the list is an event for the item,
+ * so in a rush every visitor would otherwise read continuously.
+ */
 const RUSH_MS = 1000;
 const SOON_MS = 50;
 const RETRY_MS = 1000;
@@ -21,7 +28,10 @@ export class Refresher {
   #isReading = false;
   #onRead;
 
-  /** @param {(items: Change[], missing: number[], revision: number) => void} onRead `missing`: not on sale at `revision` */
+  /**
+   * @param {(items: Change[], missing: number[], revision: number) => void} onRead receives the items that were read,
+   *   and the numbers of the items that are not on sale at `revision`
+   */
   constructor(onRead) {
     this.#onRead = onRead;
   }
@@ -73,7 +83,7 @@ export class Refresher {
       const found = new Set(items.map((item) => item.item_number));
       this.#onRead(items, numbers.filter((number) => !found.has(number)), revision);
     } else if (answer?.status === 400 || answer?.data?.type === "/problems/upgrade-required") {
-      // Older servers know no more about an item than its event says.
+      // Older servers have no more data about an item than its event contains, so use the events.
       this.#onRead(changes, [], minRevision);
     } else {
       return false;

@@ -1,9 +1,12 @@
-//! The shop's search. The loaded items answer at once by the beginnings of their words, and the servers add their fuzzy matches.
+//! The shop's search. Loaded items are matched immediately by word prefixes, and the server then adds fuzzy matches.
 
 import { read } from "./api.js";
 
 const TYPING_PAUSE_MS = 200;
-/** The limits of the pages that are read. Front ends cache a short one, and most searches need no more. */
+/**
+ * The sizes of the first and the second page of results. Front ends cache the short page, which suffices for most
+ * searches.
+ */
 const PAGES = [100, 900];
 
 /** @type {(query: string, signal: AbortSignal) => Promise<{items: {item_number: number}[], next: string}>} */
@@ -20,10 +23,13 @@ async function readMatches(query, signal) {
 }
 
 export class Search {
-  /** @type {Set<number>} The servers' matches for the current text and topic, in their order. */
+  /**
+   * The numbers of the items that the server matched for the current text and topic, in the server's order.
+   * @type {Set<number>}
+   */
   found = new Set();
   isPending = false;
-  /** Whether the servers have more matches. */
+  /** Whether the server has more matches than were read. */
   isCut = false;
   error = "";
   #query = "";
@@ -40,7 +46,10 @@ export class Search {
     this.onResult = onResult;
   }
 
-  /** @type {(text: string, topic: string, sort: string) => void} The servers sort by price only if the page lacks some items. */
+  /**
+   * Starts a search. `sort` is sent to the server only if the browser has not loaded the whole catalogue.
+   * @type {(text: string, topic: string, sort: string) => void}
+   */
   start(text, topic, sort) {
     const { isPartial } = this.catalogue;
     const filters = { ...(text && { q: text, match: "fuzzy" }), ...(topic && { topic }), ...(isPartial && sort && { sort }) };
@@ -53,7 +62,7 @@ export class Search {
     this.repeat();
   }
 
-  /** Asks again soon, because items were added or renamed. */
+  /** Schedules the current search again, for example after items were added or renamed. */
   repeat() {
     if (!this.#query || this.#timer) return;
     this.#timer = window.setTimeout(() => this.#ask().catch(reportError), TYPING_PAUSE_MS);
@@ -66,7 +75,7 @@ export class Search {
     const { isPartial } = this.catalogue;
     const query = `${this.#query}&attributes=${isPartial}`;
     try {
-      // Older servers refuse to rank, with a status that depends on which of them is old.
+      // Older servers reject sorting by relevance, with varying statuses, so retry unsorted after any error.
       const ranked = this.#isRanked && (await readMatches(`${query}&sort=relevance`, signal).catch(() => null));
       const { items, next } = ranked || (await readMatches(query, signal));
       if (signal.aborted) return;

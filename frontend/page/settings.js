@@ -6,7 +6,7 @@ import { count, many } from "./dom.js";
 /** @typedef {import("./admin/types.js").Shop & {hasExamples?: boolean}} Settings */
 
 const STORAGE_KEY = "shop";
-/** The stream has no event for settings, so they are read this long after any change in the store. */
+/** The delay between a change in the store and re-reading the settings. The change stream has no event for settings. */
 const REFRESH_MS = 5000;
 const EXAMPLE_TOPICS = ["Distributed_systems", "Graduate_School"];
 const DEFAULT_LOW_STOCK = 5;
@@ -15,7 +15,10 @@ const DEFAULT_LOW_STOCK = 5;
 const listeners = new Set();
 /** @type {Settings} */
 let settings = {};
-/** @type {Map<string, Intl.NumberFormat>} By the code of their currency. */
+/**
+ * The cached number formats, by currency code.
+ * @type {Map<string, Intl.NumberFormat>}
+ */
 const formats = new Map();
 let timer = 0;
 
@@ -28,20 +31,21 @@ function update(change) {
   try {
     localStorage.setItem(STORAGE_KEY, JSON.stringify(settings));
   } catch {
-    // Without storage there is no saved hold either.
+    // Ignore a storage failure: the stored settings are needed only to draw a stored hold.
   }
   listeners.forEach((listener) => listener());
 }
 
-// A saved hold is drawn before the first response, and must not show 12.50 as 1,250.
+// Start with the stored settings, because a saved hold is drawn before the first response and must not show 12.50 as
+// 1,250.
 try {
-  // The layout may no longer allow the origins.
+  // Do not reuse the stored picture origins, which the store may no longer allow.
   update({ ...JSON.parse(localStorage.getItem(STORAGE_KEY) ?? "{}"), image_origins: undefined });
 } catch {
-  // The first response brings the settings.
+  // Without stored settings, wait for the first response.
 }
 
-/** Reads the settings. Throws an error for customers if they stay unknown. */
+/** Reads the shop's settings. On failure, throws an error whose message is written for customers. */
 export async function loadSettings() {
   const answer = await ask("/v1/shop").catch(() => null);
   if (!answer) throw new Error("the shop cannot be reached");
@@ -76,13 +80,13 @@ export function onSettings(listener) {
   listeners.add(listener);
 }
 
-/** @returns {boolean} whether this is the example book shop, which nobody has made their own */
+/** @returns {boolean} whether this is the example book shop, with no name or currency set */
 export const isExample = () => Boolean(settings.hasExamples) && !settings.name && !settings.currency;
 
 /** @returns {boolean} whether sold units stay on the shelf until they are shipped */
 export const hasShipments = () => Boolean(settings.shipments);
 
-/** @returns {number} the available units at which an item is low */
+/** @returns {number} the number of available units at or below which an item counts as low on stock */
 export const lowStock = () => settings.low_stock ?? DEFAULT_LOW_STOCK;
 
 /** @returns {string[]} the origins from which pictures may be loaded */
@@ -92,24 +96,27 @@ export const imageOrigins = () => settings.image_origins ?? [];
 export const shopName = () => settings.name ?? (isExample() ? "The book shop" : "The shop");
 
 /**
- * @param {string} [code] that of an order or a report, which may be one that the shop had before
+ * @param {string} [code] the currency of an order or a report, which may be a former currency of the shop
  * @returns {{code: string, decimals: number}} the code is empty if the shop has no currency
  */
 export function currency(code = settings.currency) {
   if (!code) return { code: "", decimals: 0 };
   const decimals = code === settings.currency ? settings.decimals : settings.former_currencies?.[code];
-  // A response can name a new currency before the settings do.
+  // Fall back to the browser's decimals, because a response can use a new currency before the settings are reloaded.
   return { code, decimals: decimals ?? new Intl.NumberFormat("en", { style: "currency", currency: code }).resolvedOptions().maximumFractionDigits ?? 0 };
 }
 
 /** @returns {string} what the shop sells, in the singular */
 export const noun = () => (isExample() ? "book" : "item");
 
-/** @type {(n: number) => string} "1 item", "2 books" */
+/**
+ * Formats a number of goods, like "1 item" or "2 books".
+ * @type {(n: number) => string}
+ */
 export const goods = (n) => many(n, noun());
 
 /**
- * "€12.50", or "1,250" without a currency.
+ * Formats an amount like "€12.50", or like "1,250" if the shop has no currency.
  * @param {number} cost in minor units
  * @param {string} [own] the currency of the order or report, if it names one
  * @returns {string}
@@ -120,7 +127,7 @@ export function money(cost, own = undefined) {
   // Browsers disagree with ISO 4217 about the decimals of some currencies.
   const format = formats.get(code) ?? new Intl.NumberFormat("en", { style: "currency", currency: code, minimumFractionDigits: decimals, maximumFractionDigits: decimals });
   formats.set(code, format);
-  // Dividing as floating point would change the last digit of large amounts.
+  // Use BigInt, because floating-point division would change the last digit of large amounts.
   const unit = 10n ** BigInt(decimals);
   const fraction = String(BigInt(cost) % unit).padStart(decimals, "0");
   return format.formatToParts(BigInt(cost) / unit).map(({ type, value }) => (type === "fraction" ? fraction : value)).join("");

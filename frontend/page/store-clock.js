@@ -2,7 +2,7 @@
 
 import { many } from "./dom.js";
 
-/** `performance.now()` stands still while a device sleeps, so the offset is measured again this often. */
+/** How often the offset to the store's clock is measured, because `performance.now()` stops while a device sleeps. */
 const SYNC_MS = 30_000;
 const RETRY_MS = 2000;
 /** The `Date` header has whole seconds. */
@@ -18,7 +18,7 @@ async function sync() {
   const response = await fetch("/livez", { cache: "no-store" }).catch(() => null);
   const measured = Date.parse(response?.headers.get("date") ?? "") + RESOLUTION_MS / 2 - performance.now();
   if (Number.isNaN(measured)) nextSync = performance.now() + RETRY_MS;
-  // A smaller difference is rounding, and would make the countdown jump.
+  // Ignore differences within the header's resolution, which would only make the countdown jump.
   else if (offset === null || Math.abs(measured - offset) > RESOLUTION_MS) offset = measured;
 }
 
@@ -26,7 +26,8 @@ async function sync() {
 const twoDigits = (n) => String(n).padStart(2, "0");
 
 /**
- * "Opens in 4:59". It never says that the sale is open: only the store knows that.
+ * Formats a countdown like "Opens in 4:59". The text never says that the sale is open, because only the store decides
+ * that.
  * @param {string} opensAt in RFC 3339
  * @returns {string}
  */

@@ -9,7 +9,7 @@
  * @property {string} [product]
  * @property {Record<string, string>} [options]
  * @property {boolean} [tracked]
- * @property {import("./sold.js").Part[]} [parts] of a kit
+ * @property {import("./sold.js").Part[]} [parts] the parts, if the item is a kit
  */
 
 /** @typedef {Pick<Item, "title" | "sku" | "options">} Named An item, or a line of an order. */
@@ -20,7 +20,10 @@ const optionValues = (item) => Object.values(item.options ?? {});
 /** @type {(item: Item) => number} How many units can be bought. */
 export const available = (item) => (item.tracked === false ? Infinity : item.quantity);
 
-/** @type {(item: Named) => string} "Blue / L" */
+/**
+ * Returns a variant's option values, like "Blue / L", or else its SKU or title.
+ * @type {(item: Named) => string}
+ */
 export const variantName = (item) => optionValues(item).join(" / ") || item.sku || item.title;
 
 /**
@@ -37,7 +40,7 @@ export function productTitle(item) {
 }
 
 /**
- * A title that tells an item from the other variants of its product.
+ * Returns an item's title including its options, which distinguishes it from the other variants of its product.
  * @param {Named} item
  * @returns {string}
  */
@@ -45,7 +48,10 @@ export function fullTitle(item) {
   return item.options && productTitle(item) === item.title ? `${item.title} - ${variantName(item)}` : item.title;
 }
 
-/** @type {(line: Named) => string} Lines of older orders have no options, and only their SKU tells variants apart. */
+/**
+ * Returns the title of an order's line. Lines of older orders have no options, so their SKU is appended instead.
+ * @type {(line: Named) => string}
+ */
 export const lineTitle = (line) => (line.sku && !line.options ? `${line.title} (${line.sku})` : fullTitle(line));
 
 /**

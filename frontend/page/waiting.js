@@ -1,4 +1,5 @@
-//! All places of this browser in waiting lists, what an item offers in place of "Add", and the call when a turn has come.
+//! Manages this browser's places in waiting lists, the button that replaces "Add" for an unavailable item, and the
+//! alert when the customer's turn has come.
 
 import { Availability } from "./availability.js";
 import { byId, h, isolated, setText } from "./dom.js";
@@ -18,7 +19,7 @@ export class Waiting {
   #box = h("div", { id: "places" });
   #call = h("div", { id: "turn", class: "turn-call", role: "alert" });
   #link = h("a", { href: "#basket" });
-  /** Whether something was drawn since the last tick that changes with time alone. */
+  /** Whether the page has drawn anything since the last tick that changes over time, such as a countdown. */
   #isTimed = false;
   #availability;
   #saved;
@@ -28,7 +29,8 @@ export class Waiting {
   /**
    * @param {import("./saved.js").SavedState} saved the basket
    * @param {() => void} onChange called when something must be drawn
-   * @param {(number: number, end: object) => void} onEnd see `Place`
+   * @param {(number: number, end: object) => void} onEnd called when joining an item's waiting list has succeeded or
+   *   failed, and when the place is gone
    */
   constructor(saved, onChange, onEnd) {
     this.#saved = saved;
@@ -42,7 +44,7 @@ export class Waiting {
     setInterval(() => this.#tick(), TICK_MS);
   }
 
-  /** How many places are shown. */
+  /** The number of waiting-list places that are shown. */
   get size() {
     return [...this.#places.values()].filter((place) => place.state !== "none").length;
   }
@@ -73,7 +75,7 @@ export class Waiting {
   }
 
   /**
-   * Shows the customer's place, or offers one.
+   * Shows the customer's place in an item's waiting list, or opens the dialog to join the list.
    * @param {Item} item
    */
   open(item) {
@@ -99,7 +101,7 @@ export class Waiting {
 
   /** @param {Place} place */
   #show(place) {
-    // On a phone the basket is another view.
+    // On a phone, the places are in the separate basket view, so switch to that view.
     if (this.#box.offsetParent === null) location.hash = "basket";
     else place.focus();
   }
@@ -115,7 +117,7 @@ export class Waiting {
     return place;
   }
 
-  /** @param {string} key in the browser's storage */
+  /** @param {string} key a key in `localStorage` */
   #adopt(key) {
     const number = Number(key.slice(STORAGE_PREFIX.length));
     return key.startsWith(STORAGE_PREFIX) && number > 0 && localStorage.getItem(key) ? this.#place(number) : null;
@@ -132,7 +134,7 @@ export class Waiting {
     }
   }
 
-  /** Hidden tabs draw no frames, so the call and the tab's title are set here. */
+  /** Updates the "your turn" alert and the tab's title from a timer, because hidden tabs get no animation frames. */
   #tick() {
     const offers = [...this.#places.values()].flatMap((place) => place.offer ?? []);
     const title = document.title.startsWith(TITLE_PREFIX) ? document.title.slice(TITLE_PREFIX.length) : document.title;

@@ -9,15 +9,25 @@ import { actions, button, toast } from "./widgets.js";
 
 /** @typedef {import("./types.js").Item} Item */
 
-/** More are changed sooner by an import. */
+/** The most items that "Select all" offers to select. An import changes larger numbers of items faster. */
 const MAX_SELECTED = 10_000;
 
 export class Selection {
-  /** @type {HTMLElement} Selects several. */
+  /**
+   * The buttons that select a whole page, or all items.
+   * @type {HTMLElement}
+   */
   buttons = h("div", { class: "actions" });
-  /** @type {HTMLElement} Says what is selected, and has the actions. It belongs below the list, so that no row moves when it grows. */
+  /**
+   * The bar with the number of selected items and the bulk actions. Place the bar below the list, so that no row moves
+   * when the bar grows.
+   * @type {HTMLElement}
+   */
   bar = h("div", { class: "selection" });
-  /** @type {Map<number, Item>} Each as it was last shown. */
+  /**
+   * The selected items by number, each in the state in which it was last shown.
+   * @type {Map<number, Item>}
+   */
   #items = new Map();
   /** @type {{rows: Item[], total?: number}} */
   #shown = { rows: [] };
@@ -29,13 +39,14 @@ export class Selection {
     type: "checkbox", value: item_number, "aria-label": `Select ${title}`, checked: this.#items.has(item_number), onchange: () => this.#toggle(item_number),
   }), "pick"];
 
-  /** @param {() => import("./page-types.js").Query} filter that of the list */
+  /** @param {() => import("./page-types.js").Query} filter returns the list's current filters */
   constructor(filter) {
     this.#filter = filter;
   }
 
   /**
-   * Takes the page that is about to be shown. Another filter ends the selection, so that nothing unseen is changed by mistake.
+   * Registers the page of items that is about to be shown. A change of filter clears the selection, so that no unseen
+   * item is changed by mistake.
    * @template {{rows: Item[], total?: number}} T
    * @param {T} page
    * @param {AbortSignal} signal
@@ -50,7 +61,10 @@ export class Selection {
     return page;
   }
 
-  /** @type {(title: string, items: Item[]) => HTMLElement} One box for several of the shown items. */
+  /**
+   * Creates one checkbox that selects several items, such as all shown variants of a product.
+   * @type {(title: string, items: Item[]) => HTMLElement}
+   */
   groupBox(title, items) {
     const onchange = () => {
       const numbers = new Set(box.value.split(",").map(Number));
@@ -119,7 +133,7 @@ export class Selection {
         act("Withdraw", withdrawAll, "danger"), button("Clear", () => this.#clear())),
     ]);
     if (hadFocus && size === 0) this.buttons.querySelector("button")?.focus({ preventScroll: true });
-    // A box that was clicked no longer follows its attribute.
+    // Set `checked` directly, because a checkbox that was clicked no longer follows its `checked` attribute.
     for (const box of this.bar.parentElement?.querySelectorAll("input") ?? []) this.#tick(box);
   }
 }

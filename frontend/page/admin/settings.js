@@ -1,4 +1,4 @@
-//! The shop's name, its currency, its threshold for low stock, and its shipments.
+//! The settings page: the shop's name, currency, low-stock threshold, and whether it records shipments.
 
 import { count, h, many } from "../dom.js";
 import { currency, imageOrigins, loadSettings, lowStock } from "../settings.js";

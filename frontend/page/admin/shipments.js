@@ -33,7 +33,11 @@ function editReference(order, id) {
 /** @type {(order: Order, number: number) => string} */
 const titleOf = (order, number) => lineTitle(lineOf(order, number));
 
-/** @type {(shipment: Shipment) => Promise<Shipment["lines"]>} Those whose shelf was counted after it. If the journal cannot be read, the store warns afterwards. */
+/**
+ * Returns the shipment's lines whose shelf was counted after the shipment. Errors from reading the journal are ignored,
+ * because the store also warns about these counts after the cancellation.
+ * @type {(shipment: Shipment) => Promise<Shipment["lines"]>}
+ */
 async function countedSince({ lines, time }) {
   if (!time || !may("read")) return [];
   const newest = await Promise.all(lines.map(({ item_number, location }) =>
@@ -41,7 +45,11 @@ async function countedSince({ lines, time }) {
   return lines.filter((_, index) => newest[index] && Date.parse(newest[index].time) >= Date.parse(time));
 }
 
-/** @type {(lines: Shipment["lines"], id: number) => Promise<unknown>} Removes units that a count has put on sale, and that are to ship again. */
+/**
+ * After a shipment is cancelled, removes the units that a later count had already put back on sale, so that they do not
+ * count twice.
+ * @type {(lines: Shipment["lines"], id: number) => Promise<unknown>}
+ */
 function removeCounted(lines, id) {
   const counts = lines.map(({ item_number, location, quantity }) => ({ item_number, location, add_quantity: -quantity }));
   const done = `Removed ${many(unitsIn(lines), "unit")} that cancelling shipment ${id} had counted twice.`;
@@ -74,7 +82,7 @@ async function cancel(order, shipment, locations) {
       const warnings = warningsOfWrite(after);
       try {
         if (included.length) await removeCounted(included, id);
-        // Any further warning is about a count that the form has not asked about.
+        // Dismiss the warnings only if the form asked about all of them. An extra warning concerns another count.
         if (warnings.length === counted.length) forgetWarnings(warnings);
       } catch (error) {
         if (!(error instanceof Problem || error instanceof Unconfirmed)) throw error;

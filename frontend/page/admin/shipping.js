@@ -15,7 +15,10 @@ import { missingUnits } from "./waiting-orders.js";
 /** @typedef {import("./types.js").Location} Location */
 /** @typedef {import("./fields.js").Field} Field */
 
-/** @type {(event: KeyboardEvent & {target: HTMLInputElement}) => unknown} A second scan then replaces the first, instead of being appended. */
+/**
+ * Selects the field's text on Enter, so that a second scan replaces the first instead of being appended.
+ * @type {(event: KeyboardEvent & {target: HTMLInputElement}) => unknown}
+ */
 const selectAtEnter = ({ key, target }) => key === "Enter" && target.select();
 
 /** @type {(value?: string) => Field} */
@@ -51,7 +54,7 @@ const tooFew = (locations, facts) => `Not saved: ${locationName(locations, facts
 /** @type {(order: Order, locations: Location[]) => Location[]} */
 const sourcesOf = (order, locations) => locations.filter(({ code }) => order.to_ship?.some(({ location }) => location === code));
 
-/** No location has this code. */
+/** The drop-down value for shipping from all locations. No location can have this code. */
 const ALL_PARTS = "*";
 
 /**
@@ -94,7 +97,7 @@ export function shipOrder(order, locations, packersLocation) {
     write: () => {
       if (isSplit && !part.read()) invalid("Choose which location’s part you ship.");
       const write = shipmentWrite(order, { lines: units.read(), ...valuesOf([...options, reference]) }, origin());
-      // The store notices only other shipments, and below level 10 not even those.
+      // Check for changes first: the store's own check detects only other shipments, and only from feature level 10.
       return get(`/v1/orders/${order.id}`, { read: "linearizable" }).then((now) => (packingState(now) === packingState(order) ? write : invalid(CHANGED)));
     },
     explain: ({ code, facts }) => {

@@ -65,7 +65,11 @@ function writeOff(item, locations) {
   });
 }
 
-/** @type {(item: Item, isAllCounted: boolean) => Promise<unknown>} After a count, which may have left out other locations. */
+/**
+ * Turns on stock tracking after a count. The store's warning to count the item is dismissed if `isAllCounted`, which
+ * means that no other location remains to be counted.
+ * @type {(item: Item, isAllCounted: boolean) => Promise<unknown>}
+ */
 const startTracking = ({ item_number, title }, isAllCounted) => send({ method: "PATCH", path: `/v1/items/${item_number}`, body: { tracked: true }, done: `“${title}” is tracked now.` })
   .then((after) => isAllCounted && forgetWarnings(warningsOfWrite(after).filter(({ code }) => code === "count-needed")))
   .catch((error) => toast(`“${title}” is still not tracked: ${error.message}`));
@@ -74,9 +78,15 @@ const startTracking = ({ item_number, title }, isAllCounted) => send({ method: "
 function recount(item, locations) {
   const member = measureOf(item);
   const total = item[member] ?? 0;
-  /** @type {(code: string) => number} What the store had when the count began. */
+  /**
+   * Returns the stock that the store had at a location when the count began.
+   * @type {(code: string) => number}
+   */
   const expected = (code) => (code ? recorded(item, code) : total);
-  /** @type {Map<string, number>} What it has had since, by location. */
+  /**
+   * The newer stock that the store has reported since the count began, by location.
+   * @type {Map<string, number>}
+   */
   const latest = new Map();
   let [location, counted, races] = ["", 0, 0];
   const choice = choiceField("changed", "The stock has changed", [["difference", "Apply my difference"], ["count", "Keep my count"]], "Choose whether to apply your difference or to keep your count.");
@@ -107,7 +117,8 @@ function recount(item, locations) {
       const name = `“${item.title}”${location && ` at ${locationName(locations, location)}`}`;
       const done = `${isDifference ? `Applied your difference of ${signed(difference)} to` : `Counted ${many(counted, "unit")} of`} ${name}.${remark}`;
       const path = `/v1/items/${item.item_number}`;
-      // A count is refused after each sale, so a busy till could hold it up for ever. An adjustment is not.
+      // A count is refused after any concurrent sale, so a busy till could block the count for ever. After repeated
+      // refusals, send the difference as an adjustment, which has no such condition.
       if (isDifference && races > 1) {
         const body = { add_quantity: difference, location: values.location, reason: values.reason ?? "Stock count", arrived: difference > 0 && item.promised ? false : undefined };
         return { method: "PATCH", path, body, done };
@@ -134,7 +145,7 @@ function recount(item, locations) {
       races += 1;
       latest.set(location, facts[member]);
       choice.element.hidden = false;
-      // Keeping the count was an answer to the earlier change only.
+      // Reset "Keep my count", because that answer applied only to the previous stock change.
       choice.element.querySelectorAll("select").forEach((select) => select.value === "count" && (select.value = ""));
       const result = Math.max(counted + facts[member] - expected(location), 0);
       return `Not saved: the stock went from ${count(expected(location))} to ${count(facts[member])} while you counted. “Apply my difference” saves ${count(result)}, so that units sold meanwhile stay sold. Keep your count only if it already allows for this change.`;

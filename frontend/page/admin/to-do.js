@@ -1,4 +1,4 @@
-//! The overview's first card: what needs doing, each with a link to its list.
+//! The overview's "To do" card: counts of things that need attention, each linking to its list.
 
 import { count, h } from "../dom.js";
 import { hasShipments } from "../settings.js";
@@ -17,11 +17,14 @@ import { address, card, link } from "./widgets.js";
 /** @typedef {{size: number, hasMore: boolean}} Size */
 /** @typedef {Size & {noun: string, label: string, href: string, tone: string}} Task */
 
-/** The store has no counts of these lists, so each is read up to this length. */
+/** The highest count shown. The store has no totals for these lists, so each list is read up to this length. */
 const MOST = 100;
 const INTERVAL_MS = 5000;
 
-/** @type {<T>(rows: T[], sizeOf?: (row: T) => number) => Size} `rows` were read with room for one more than `MOST` */
+/**
+ * Counts `rows` up to `MOST`. Read `MOST + 1` rows, so that the result can show whether there are more.
+ * @type {<T>(rows: T[], sizeOf?: (row: T) => number) => Size}
+ */
 const measure = (rows, sizeOf = () => 1) =>
   ({ size: rows.slice(0, MOST).reduce((sum, row) => sum + sizeOf(row), 0), hasMore: rows.length > MOST });
 
@@ -78,7 +81,7 @@ const tile = (task) => h("li", { "data-key": task.label }, h("a", { href: task.h
 
 /** @type {(page: import("./page-types.js").Page) => HTMLElement} */
 export const toDoCard = (page) => card("To do", null, new Panel(page, async (signal) => {
-  // One at a time: in a large store these are scans, and the overview's sales wait in the same queue as they do.
+  // Read one list at a time. In a large store these reads are scans, and share a queue with the sales reports.
   const found = [];
   for (const read of [shipping, owed, unmatched, webhooks]) found.push(await read(signal));
   const today = await ordersToday(signal);

@@ -1,4 +1,4 @@
-//! The topics of the catalogue, for filters and suggestions.
+//! The catalogue's topics (categories), for filters and suggestions.
 
 import { count, h, isolated, topicName } from "../dom.js";
 import { may } from "./access.js";
@@ -7,10 +7,16 @@ import { get, retrying } from "./requests.js";
 
 const RETRIES = 4;
 
-/** @returns {Promise<{topic: string, total: number}[]>} none if they cannot be read: they are only a help */
+/**
+ * Reads the topics with their item counts. Errors give an empty list, because the topics are only suggestions.
+ * @returns {Promise<{topic: string, total: number}[]>}
+ */
 const loadTopics = () => retrying(RETRIES, () => get("/v1/items:summary", { on_sale: may("read") && "any" })).then(({ topics }) => topics, () => []);
 
-/** @type {(value?: string) => import("./fields.js").Field} Suggests the existing topics, and takes any other. */
+/**
+ * Creates the category field, which suggests the existing topics and also accepts a new topic.
+ * @type {(value?: string) => import("./fields.js").Field}
+ */
 export function topicField(value) {
   const field = textField("topic", "Category", value, { required: true, list: "field-topics", maxBytes: MAX_BYTES.topic });
   const list = h("datalist", { id: "field-topics" });

@@ -1,4 +1,4 @@
-//! Orders that wait for units, because the shelf has too few once older orders have theirs.
+//! Shows orders that are waiting for stock, because the units on the shelf go to older orders first.
 
 import { count, h, isolated } from "../dom.js";
 import { fullTitle } from "../variants.js";
@@ -14,13 +14,19 @@ import { Problem } from "./requests.js";
 export const readyFilter = (filters) =>
   filters.select("ready", "Stock", [["", "Any"], ["true", "Ready to ship"], ["false", "Waiting"]]);
 
-/** @type {(error: unknown) => null} For `catch`: replicas and front ends of 1.3.0 refuse the filter `ready`. */
+/**
+ * A `catch` handler that returns `null` if the filter `ready` is rejected, as it is by servers of release 1.3.0.
+ * @type {(error: unknown) => null}
+ */
 export function unlessReadyIsUnknown(error) {
   if (error instanceof Problem && (error.code === "upgrade-required" || error.status === 400)) return null;
   throw error;
 }
 
-/** @type {(order: Order, locations: Location[], only?: string) => string} "2 × Mug at North", or nothing */
+/**
+ * Describes the units that an order is waiting for, like "2 × Mug at North", or returns "".
+ * @type {(order: Order, locations: Location[], only?: string) => string}
+ */
 export const missingUnits = (order, locations, only = undefined) => waitingAt(order, only).map((units) => {
   const where = locations.length && !only ? ` at ${isolated(locationName(locations, units.location))}` : "";
   return `${count(units.quantity)} × ${isolated(fullTitle(lineOf(order, units.item_number)))}${where}`;

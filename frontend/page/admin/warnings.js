@@ -1,4 +1,4 @@
-//! The warnings in the store's answers to writes. They ask for a correction, so they stay until they are dismissed.
+//! Shows the warnings from the responses to writes. They need action, so they stay until the user dismisses them.
 
 import { byId, count, h, many } from "../dom.js";
 import { patch } from "./live.js";
@@ -6,10 +6,13 @@ import { button } from "./widgets.js";
 
 /** @typedef {import("./types.js").StockWarning} Warning */
 
-/** An import can have one for each row. */
+/** The most warnings shown at once. An import can produce a warning for every row. */
 const MAX_SHOWN = 5;
 
-/** @type {Map<string, Warning>} By their text. */
+/**
+ * The warnings that have not been dismissed, keyed by their text.
+ * @type {Map<string, Warning>}
+ */
 const warnings = new Map();
 
 export const warningNotices = h("div", { class: "warnings", role: "status" });
@@ -32,7 +35,10 @@ function draw() {
   ]);
 }
 
-/** @type {(path: string, headers: Headers) => Warning[]} Its response has no body. */
+/**
+ * Builds the warnings for an item's withdrawal from the response's headers, because that response has no body.
+ * @type {(path: string, headers: Headers) => Warning[]}
+ */
 export function warningsOfWithdrawal(path, headers) {
   const item = `item #${path.match(/\/items\/(\d+)/)?.[1]}`;
   const absent = Number(headers.get("absent-units"));
@@ -57,7 +63,7 @@ export function showWarnings(added = []) {
   warningNotices.scrollIntoView({ block: "center" });
 }
 
-/** @param {{detail: string}[]} [settled] all if missing */
+/** @param {{detail: string}[]} [settled] the warnings to dismiss; all warnings by default */
 export function forgetWarnings(settled = [...warnings.values()]) {
   settled.forEach(({ detail }) => warnings.delete(detail));
   draw();

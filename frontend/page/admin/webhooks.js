@@ -1,4 +1,4 @@
-//! The subscriptions by which the store calls other systems, and how their deliveries go.
+//! The page that manages webhooks, and shows the state of their deliveries.
 
 import { count, h } from "../dom.js";
 import { locked, may } from "./access.js";
@@ -16,7 +16,10 @@ import { send } from "./writes.js";
 /** @type {Record<string, string>} */
 const PAUSES = { receiver: "Its receiver answered 410.", restore: "The store was restored from a backup." };
 
-/** @type {(webhook: Webhook) => boolean} Whether it has stopped delivering although nobody asked for that. */
+/**
+ * Whether a webhook has stopped delivering without a user having paused it.
+ * @type {(webhook: Webhook) => boolean}
+ */
 const needsAttention = ({ state, paused_by = "" }) => state === "failing" || paused_by in PAUSES;
 
 /** @type {(webhook: Webhook) => HTMLElement} */
@@ -37,7 +40,7 @@ function showSecret({ secret }) {
     h("div", { class: "dialog-foot" }, actions(button("Done", closeDialog, "primary"))));
 }
 
-/** @param {Webhook} [webhook] a new one if it is missing */
+/** @param {Webhook} [webhook] the webhook to edit; omit it to add a webhook */
 function edit(webhook) {
   const url = textField("url", "URL", webhook?.url ?? "", { required: true, inputmode: "url", maxlength: 2048, hint: "Whoever runs the store must have allowed its address." });
   const types = textField("types", "Events", webhook?.types.join(", ") ?? "order.*", { hint: "Such as order.placed, order.refunded, stock.* or * for all movements. item.changed, alone, sends whole items." });

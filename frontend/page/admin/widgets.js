@@ -19,7 +19,10 @@ export const link = (text, path, query) => h("a", { href: address(path, query), 
 /** @type {(item: {item_number: number, title?: string}) => HTMLElement} */
 export const itemLink = ({ item_number, title }) => link(title?.trim() || `Item #${item_number}`, `items/${item_number}`);
 
-/** @type {(line: {item_number: number, title?: string, options?: Record<string, string>}) => HTMLElement} With the options of a variant. */
+/**
+ * Links to an item, with a title that includes the variant's options.
+ * @type {(line: {item_number: number, title?: string, options?: Record<string, string>}) => HTMLElement}
+ */
 export const variantLink = ({ item_number, title = "", options }) => itemLink({ item_number, title: fullTitle({ title, options }) });
 
 /** @type {(label: string, onClick: () => unknown, style?: string) => HTMLElement} */
@@ -29,7 +32,10 @@ export const button = (label, onClick, style) =>
 /** @type {(...buttons: Child[]) => HTMLElement} */
 export const actions = (...buttons) => h("div", { class: "actions" }, buttons);
 
-/** @type {(label: string, ...entries: Child[]) => HTMLElement | null} Buttons and links that are seldom needed. */
+/**
+ * Creates a drop-down menu for rarely used buttons and links, or returns `null` if there are none.
+ * @type {(label: string, ...entries: Child[]) => HTMLElement | null}
+ */
 export function menu(label, ...entries) {
   if (!entries.some(Boolean)) return null;
   const summary = h("summary", {}, label, icon("chevron"));
@@ -39,18 +45,24 @@ export function menu(label, ...entries) {
     summary.focus();
   };
   const element = h("details", { class: "menu", onkeydown: (/** @type {KeyboardEvent} */ { key }) => key === "Escape" && close() }, summary, list);
-  // Before the entry acts, so that its dialog gives the focus back to something visible.
+  // Close the menu before the entry's action runs, so that a dialog later returns the focus to a visible element.
   list.addEventListener("click", close, true);
   return element;
 }
 
-/** @type {(text: string, tone?: string) => HTMLElement} `tone`: good, warn, bad or info */
+/**
+ * Creates a status badge. `tone` is "good", "warn", "bad" or "info".
+ * @type {(text: string, tone?: string) => HTMLElement}
+ */
 export const badge = (text, tone) => h("span", { class: "badge", "data-tone": tone }, text);
 
 /** @type {(text: string) => HTMLElement} */
 export const muted = (text) => h("span", { class: "muted", dir: "auto" }, text);
 
-/** @type {(text: string) => HTMLElement} An empty state. */
+/**
+ * Creates the placeholder text for an empty list or page.
+ * @type {(text: string) => HTMLElement}
+ */
 export const blank = (text) => h("p", { class: "blank" }, isolateQuoted(text));
 
 /** @type {(...children: Child[]) => HTMLElement} A heading with its actions. */
@@ -60,23 +72,33 @@ export const titleBar = (...children) => h("div", { class: "title-bar" }, childr
 export const card = (title, action, ...content) =>
   h("section", { class: "card", "data-key": title }, titleBar(h("h2", {}, title), action), content);
 
-/** @type {(child: Child) => Child} Text keeps its own direction. */
+/**
+ * Wraps text in `<bdi>`, so that right-to-left text does not affect its surroundings.
+ * @type {(child: Child) => Child}
+ */
 const directed = (child) => (child && typeof child === "string" ? h("bdi", {}, child) : child);
 
 /** @type {(style: string, pairs: Child[][]) => HTMLElement} */
 const definitions = (style, pairs) => h("dl", { class: style },
   pairs.filter(([, value]) => value).map(([name, value]) => h("div", { "data-key": name }, h("dt", {}, directed(name)), h("dd", {}, directed(value)))));
 
-/** @type {(...pairs: Child[][]) => HTMLElement} Names and values, one a line. Empty values are left out. */
+/**
+ * Shows pairs of a label and a value, one pair per line, omitting empty values.
+ * @type {(...pairs: Child[][]) => HTMLElement}
+ */
 export const facts = (...pairs) => definitions("facts", pairs);
 
-/** @type {(...pairs: Child[][]) => HTMLElement} Large figures side by side. */
+/**
+ * Shows pairs of a label and a figure in large type, side by side.
+ * @type {(...pairs: Child[][]) => HTMLElement}
+ */
 export const stats = (...pairs) => definitions("stats", pairs);
 
 /**
+ * A table column. `style` is a list of CSS classes: `number` aligns right, `text` may wrap, `stretch` takes the spare
+ * width, `clip` is cut to one line, `extra` is hidden on phones, and `wide` is hidden on phones and tablets.
  * @template T
  * @typedef {[heading: string | HTMLElement, cell: (row: T) => Child | Child[], style?: string]} Column
- * Styles: `number` aligns right, `text` may wrap, `stretch` takes the spare width, `clip` is cut to one line, `extra` is left out on phones, `wide` on tablets too.
  */
 
 /**

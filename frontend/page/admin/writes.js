@@ -1,5 +1,5 @@
-//! Sends writes so that each takes effect once. A write keeps its idempotency key until the store has given a final
-//! answer, also across a reload.
+//! Sends writes so that each takes effect once. A write keeps its idempotency key until the store has sent a final
+//! response, even across a reload of the page.
 
 import { TokenNeeded, newKey, tryOnce } from "../api.js";
 import { h } from "../dom.js";
@@ -16,17 +16,20 @@ import { button, toast } from "./widgets.js";
  * @property {string} method
  * @property {string} path
  * @property {object} [body]
- * @property {object[]} [olderBodies] what to send instead, in this order, while an unfinished upgrade refuses `body`
- * @property {string} done tells the user its effect
+ * @property {object[]} [olderBodies] fallback bodies, tried in order if the store rejects `body` because its upgrade is
+ *   not finished
+ * @property {string} done the success message for the user
  */
 
 /** @typedef {{write: Write, key: string, at: number}} Pending */
 
 const STORAGE_KEY = "admin-writes";
-/** The store remembers keys for 24 hours. A later retry could take effect twice. */
+/**
+ * How long a write may be retried. The store keeps idempotency keys for 24 hours, so a later retry could apply twice.
+ */
 export const RETRY_WITHIN_MS = 23 * 3_600_000;
 const RETRIES = 3;
-/** These refusals say nothing about earlier attempts. */
+/** Error codes that do not reveal whether an earlier attempt of the same write took effect. */
 const NOT_FINAL = ["token-needed", "not-permitted", "upgrade-required", "request-blocked"];
 
 /** @type {Pending[]} */
@@ -37,10 +40,10 @@ try {
   // Without storage, keys last until the page is reloaded.
 }
 
-/** The store may or may not have applied a write. */
+/** Thrown if it is unknown whether the store has applied a write. */
 export class Unconfirmed extends Error {}
 
-/** Lists the unconfirmed writes. */
+/** The notices about writes whose outcome is unknown, each with a button to retry. */
 export const unconfirmedNotices = h("div", { class: "unconfirmed", role: "status" });
 draw();
 
@@ -50,11 +53,11 @@ function save(writes) {
   try {
     sessionStorage.setItem(STORAGE_KEY, JSON.stringify(pending));
   } catch {
-    // As above.
+    // Without storage, idempotency keys last until the page is reloaded.
   }
 }
 
-/** @param {string} [key] all if missing */
+/** @param {string} [key] the idempotency key of the write to forget; all writes by default */
 export function forgetUnconfirmed(key) {
   save(pending.filter((other) => key && other.key !== key));
   draw();
@@ -67,10 +70,16 @@ function draw() {
     button("Dismiss", () => forgetUnconfirmed(key)))));
 }
 
-/** @type {(problem: Problem) => boolean} Whether an earlier attempt may have taken effect all the same. */
+/**
+ * Whether a write that failed with this problem may still have taken effect, in this or an earlier attempt.
+ * @type {(problem: Problem) => boolean}
+ */
 export const isUncertain = ({ isTransient, code }) => isTransient || NOT_FINAL.includes(code);
 
-/** @type {(write: Omit<Write, "done">, key: string) => Promise<any>} Sends once. Throws a `Problem`. */
+/**
+ * Sends a write without retrying transient errors, and throws a `Problem` if the write fails.
+ * @type {(write: Omit<Write, "done">, key: string) => Promise<any>}
+ */
 export async function attempt({ method, path, body, olderBodies = [] }, key) {
   for (;;) {
     const answer = await tryOnce(path, { method, body, key }).catch((error) => (error instanceof TokenNeeded ? error : null));
@@ -91,9 +100,10 @@ export async function attempt({ method, path, body, olderBodies = [] }, key) {
 }
 
 /**
- * Sends a write, under its earlier key if it is unconfirmed. Throws `Unconfirmed`, or a `Problem` if it was refused.
+ * Sends a write with retries, reusing the idempotency key of an identical unconfirmed write. Throws `Unconfirmed` if
+ * the outcome is unknown, or a `Problem` if the store refused the write.
  * @param {Write} write
- * @returns {Promise<any>} the store's answer
+ * @returns {Promise<any>} the body of the response
  */
 export async function send(write) {
   const earlier = pending.find((other) => JSON.stringify(other.write) === JSON.stringify(write));

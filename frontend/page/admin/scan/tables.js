@@ -1,4 +1,4 @@
-//! The scan screen's two tables: the lines that are not saved yet, and the items to go down.
+//! The scan screen's two tables: the lines that are not saved yet, and the list of items to work through.
 
 import { count, h, many } from "../../dom.js";
 import { signed } from "../format.js";
@@ -19,7 +19,10 @@ import { isHuge } from "./units.js";
 
 const HEADINGS = { count: ["Expected", "Counted"], receive: ["In stock", "Received"], "write-off": ["In stock", "Write off"] };
 
-/** @type {(mode: import("./draft.js").Mode) => Map<string, string>} The text of each line's field, with the totals that are still in the queue. */
+/**
+ * Returns the text for each line's total field, including typed totals that are still in the queue.
+ * @type {(mode: import("./draft.js").Mode) => Map<string, string>}
+ */
 export function totalsOf(mode) {
   const totals = new Map(linesOf(mode).map(({ key, units }) => [key, String(units)]));
   for (const { target, text = "", ...place } of draft().queue) {
@@ -55,7 +58,10 @@ export function linesTable(lines, field, placeName) {
   ], lines, ({ key }) => key);
 }
 
-/** @type {(mode: import("./draft.js").Mode) => HTMLElement | false} The scans that were kept for later. */
+/**
+ * Shows the ambiguous scans that the user chose to keep for later.
+ * @type {(mode: import("./draft.js").Mode) => HTMLElement | false}
+ */
 export function parkedTable(mode) {
   const parked = doubtsOf(mode).filter(({ isParked }) => isParked);
   const scansOf = (/** @type {string} */ code) => doubtsOf(mode).filter((entry) => entry.isParked && entry.code === code);
@@ -74,7 +80,11 @@ export const nothingScanned = () => blank("Scan an item, or type its units in th
 
 /** @type {(page: import("../page-types.js").Page, place: () => Place, field: TotalField) => {list: import("../live.js").Panel, forget: () => void}} */
 export function itemList(page, place, field) {
-  /** @type {Map<string, Seen>} In a count, a row keeps the stock with which it appeared, so that a sale during the count is noticed. */
+  /**
+   * The stock of each listed item. During a count, a row keeps the stock that it first showed, so that a sale during
+   * the count is detected.
+   * @type {Map<string, Seen>}
+   */
   let shown = new Map();
   const list = pagedList(page, {
     load: async (signal) => {

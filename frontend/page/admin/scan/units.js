@@ -1,4 +1,4 @@
-//! What a count should find, and which numbers of units are too doubtful to save without asking.
+//! Works out the stock that a count should find, and which quantities are suspicious enough to need confirmation.
 
 import { count } from "../../dom.js";
 import { checkField, invalid } from "../fields.js";
@@ -14,7 +14,11 @@ const HUGE = 1000;
 const LARGE = 100;
 const TIMES = 10;
 
-/** @type {(item: Item) => "on_hand" | "on_shelf"} With shipments, sold units are on the shelf until they leave. */
+/**
+ * Returns the stock field that a count sets: `on_shelf` if the shop records shipments, because sold units stay on the
+ * shelf until they ship, and otherwise `on_hand`.
+ * @type {(item: Item) => "on_hand" | "on_shelf"}
+ */
 export const measureOf = (item) => (item.on_shelf === undefined ? "on_hand" : "on_shelf");
 
 /** @type {(item: Item, at: string) => Partial<import("../types.js").LocationStock>} */
@@ -23,7 +27,10 @@ export function stockAt(item, at) {
   return at === MAIN ? { ...item, available: item.quantity } : {};
 }
 
-/** @type {(item: Item, at?: string) => number} What a count should find. */
+/**
+ * Returns the stock that the store has recorded for an item at a location, which a count should find.
+ * @type {(item: Item, at?: string) => number}
+ */
 export const recorded = (item, at = MAIN) => stockAt(item, at)[measureOf(item)] ?? 0;
 
 /** @type {(before: number, after: number) => boolean} */
@@ -33,10 +40,12 @@ export function isHuge(before, after) {
 }
 
 /**
- * Makes a form's field ask before it gives a number that was scanned, or that changes the stock hugely.
+ * Makes a quantity field require confirmation if its value came from a scanner, or changes the stock very much.
  * @param {Field} units
- * @param {(units: number) => [before: number, after: number]} effect on the stock
- * @returns {Field[]} the field, and a box that confirms it. Saving again does not, because the next scan would do that
+ * @param {(units: number) => [before: number, after: number]} effect returns the stock before and after applying the
+ *   units
+ * @returns {Field[]} the field and a confirmation checkbox. Saving twice does not confirm, because a second scan would
+ *   do that by accident
  */
 export function askingFirst(units, effect) {
   const input = /** @type {HTMLInputElement} */ (units.element.querySelector("input"));
