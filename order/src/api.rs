@@ -1,4 +1,4 @@
-//! The server's HTTP surface: its routes, and what applies to every request.
+//! The order server's HTTP routes, and the middleware that applies to every request.
 
 mod backend;
 mod batch;
@@ -35,11 +35,11 @@ use tokio::time::Instant;
 
 use crate::checkout::Checkout;
 
-/// What every request needs. Cheap to clone.
+/// The order server's state that all request handlers share. Cheap to clone.
 #[derive(Debug, Clone)]
 pub(crate) struct Shop {
     pub(crate) checkout: Checkout,
-    /// Connections of clients and front ends.
+    /// The number of open connections from clients and front ends.
     pub(crate) connections: Gauge,
     security: Arc<Security>,
     draining: Arc<AtomicBool>,
@@ -48,7 +48,7 @@ pub(crate) struct Shop {
 }
 
 impl Shop {
-    /// `deadline`: how long a request may take in all. `log_requests`: a line in the log for each.
+    /// `deadline` is the total time allowed for one request. With `log_requests`, every request is logged.
     pub(crate) fn new(checkout: Checkout, security: Arc<Security>, deadline: Duration, log_requests: bool) -> Self {
         Self { checkout, security, connections: Gauge::default(), draining: Arc::default(), deadline, log_requests }
     }
@@ -63,7 +63,7 @@ impl Shop {
     }
 }
 
-/// The shared routes, the batches of front ends, and `/buy`.
+/// Builds the router: the `/v1` routes that all servers share, the batch route for front ends, and `/buy`.
 pub(crate) fn router(shop: Shop) -> Router {
     let shop = Arc::new(shop);
     let wrong_method = |method: Method| async move { Refused::wrong_method(&method, &["POST"]) };
@@ -98,7 +98,7 @@ fn metrics(shop: &Shop) -> Response {
     ([(header::CONTENT_TYPE, CONTENT_TYPE)], text).into_response()
 }
 
-/// The compatible surface, and unknown paths.
+/// Handles every path without a route of its own: serves the compatible route `/buy`, and returns 404 for all others.
 async fn elsewhere(call: Call) -> Response {
     let surface = Surface::of(call.path());
     buy(call).await.unwrap_or_else(|refused| refused.into_reply(surface))
@@ -112,7 +112,8 @@ async fn buy(mut call: Call) -> Handled {
     compat::serve::write(&call, &operation).await
 }
 
-/// Refuses all but health and metrics while draining, marks answers `no-store` unless they say otherwise, and logs if the layout says so.
+/// Middleware for every request. During shutdown, it refuses everything except health checks and metrics. It also adds
+/// `Cache-Control: no-store` unless the response has that header, and logs the request if the layout enables that.
 async fn every_request(State(shop): State<Arc<Shop>>, request: Request, next: Next) -> Response {
     let begun = Instant::now();
     let line = shop.log_requests.then(|| format!("{} {}", request.method(), http_api::redact::target(request.uri())));

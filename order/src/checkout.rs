@@ -1,4 +1,5 @@
-//! Takes orders to the catalog's leader: queues, batches and submits them. Knows whether there is a leader, and the newest revision.
+//! Queues orders, batches them, and submits the batches to the leading replica. Also tracks whether there is a leader,
+//! and the newest revision.
 
 use std::{
     convert::Infallible,
@@ -28,45 +29,47 @@ use tokio_util::task::AbortOnDropHandle;
 
 use crate::{results::Results, sales_log::SalesLog};
 
-/// The orders in flight, in full batches.
+/// The limit on orders in flight, measured in full batches.
 const IN_FLIGHT: usize = 2;
-/// The catalog has to answer this long before the order's deadline.
+/// The leader must respond this long before an order's deadline, so that the response can still be passed on in time.
 const HEARD_BEFORE: Duration = Duration::from_millis(50);
-/// How often to ask for the leader while no orders are answered.
+/// How often to poll the leader while no responses to orders arrive.
 const PROBE_EVERY: Duration = Duration::from_millis(500);
-/// How long that may take.
+/// Timeout for one poll of the leader.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
-/// How long a leader counts as known after its last answer. Longer than an election, which would otherwise make every order server
-/// unready at once.
+/// How long after its last response a leader is assumed to exist. This is longer than an election, which would
+/// otherwise make all order servers unready at once.
 const LEADER_KNOWN_FOR: Duration = Duration::from_secs(3);
 
-/// One result for each order, and the stages of their batch.
+/// One result for each order, and the time that their batch spent in each stage.
 type Timed = (Vec<Result<Placed, NotPlaced>>, Timing);
 
-/// A handle on the orders under way. Cheap to clone.
+/// A handle to the queue that submits orders to the leader. Cheap to clone.
 #[derive(Debug, Clone)]
 pub(crate) struct Checkout {
     pub(crate) catalog: CatalogClient,
-    /// Requests, each with its orders: weighed by them.
+    /// Queues the orders of each request as one entry, which counts towards the limits with its number of orders.
     batcher: Batcher<Vec<Command>, Timed, Infallible>,
     seen: Arc<Seen>,
     results: Arc<Results>,
     sold: Arc<SalesLog>,
-    /// Aborted with the last handle.
+    /// The tasks that poll the leader and log sales. They are aborted when the last handle is dropped.
     _tasks: Arc<[AbortOnDropHandle<()>; 2]>,
 }
 
-/// What is known from answers of the catalog.
+/// What this server has learned from the replicas' responses: the newest revision, and when a leader last responded.
 #[derive(Debug, Default)]
 struct Seen {
-    /// The group that they came from, see [`CatalogClient::group`], and the greatest revision of it; 0 before there was any.
+    /// The [`CatalogClient::group`] of the latest responses, and the highest revision seen from that group. The
+    /// revision is 0 before the first response.
     revision: Mutex<(u64, Revision)>,
-    /// When a leader last answered.
+    /// When a leader last responded.
     leader: Mutex<Option<Instant>>,
 }
 
 impl Seen {
-    /// `group`: that of the catalogs when they were asked. When they are begun anew, revisions start again.
+    /// Records a response from the leader. `group` is the [`CatalogClient::group`] at the time of the request. It
+    /// changes when the store is started afresh, and revisions then start again.
     fn note(&self, group: u64, revision: Revision) {
         let mut seen = self.revision.lock().unwrap_or_else(PoisonError::into_inner);
         *seen = (*seen).max((group, revision));
@@ -74,7 +77,7 @@ impl Seen {
         *self.leader.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
     }
 
-    /// Asks the leader for its revision. Returns whether it has answered.
+    /// Requests the leader's current revision, and records it. Returns whether the leader responded.
     async fn refresh(&self, catalog: &CatalogClient, deadline: Instant) -> bool {
         let group = catalog.group();
         catalog.read_index(deadline).await.map(|revision| self.note(group, revision)).is_ok()
@@ -86,7 +89,7 @@ impl Seen {
 }
 
 impl Checkout {
-    /// Of `queue` orders at most may wait; must be called within a tokio runtime.
+    /// Creates a checkout whose queue holds at most `queue` orders. Must be called within a Tokio runtime.
     pub(crate) fn new(catalog: CatalogClient, queue: usize) -> Self {
         let seen = Arc::new(Seen::default());
         let limits = Limits { queued: queue, batch: MAX_SUBMIT, in_flight: IN_FLIGHT, gather: false, few: 0 };
@@ -109,13 +112,14 @@ impl Checkout {
         }
     }
 
-    /// The greatest revision seen in any answer, the `issued_at` of a new id. `None` before the first.
+    /// Returns the highest revision seen in any response, which new commands use as their `issued_at`. `None` before
+    /// the first response.
     pub(crate) fn revision(&self) -> Option<Revision> {
         let (group, revision) = *self.seen.revision.lock().unwrap_or_else(PoisonError::into_inner);
         (group == self.catalog.group() && revision > 0).then_some(revision)
     }
 
-    /// Whether a leader answered recently.
+    /// Whether a leader has responded within [`LEADER_KNOWN_FOR`].
     pub(crate) fn has_leader(&self) -> bool {
         self.seen.leader_within(LEADER_KNOWN_FOR)
     }
@@ -124,13 +128,14 @@ impl Checkout {
         self.batcher.queued()
     }
 
-    /// Places one order, in a batch with others that wait.
+    /// Places one order, batched with other waiting orders.
     pub(crate) async fn place(&self, command: Command, deadline: Instant) -> Result<Placed, NotPlaced> {
         let (mut results, _) = self.place_all(vec![command], deadline).await;
         results.pop().unwrap_or(Err(NotPlaced::Unknown))
     }
 
-    /// Places at most [`order_link::MAX_BATCH`] orders, in a batch with others that wait. Returns one result for each.
+    /// Places at most [`order_link::MAX_BATCH`] orders, batched with other waiting orders. Returns one result for each
+    /// order.
     pub(crate) async fn place_all(&self, commands: Vec<Command>, deadline: Instant) -> Timed {
         let count = commands.len();
         if count == 0 {
@@ -154,26 +159,26 @@ impl Checkout {
         (results, timing)
     }
 
-    /// What became of the orders.
+    /// Returns the counters of the orders' results, for metrics.
     pub(crate) fn results(&self) -> &Results {
         &self.results
     }
 
-    /// Takes no more, and returns when all that was taken has its outcome.
+    /// Stops accepting orders, and returns once every accepted order has its outcome.
     pub(crate) async fn close(&self) {
         self.batcher.close().await;
         self.sold.flush();
     }
 }
 
-/// When the catalog has to answer for its answer to arrive by `deadline`. If it came too late, an order that was refused would count
-/// as unknown.
+/// Returns the earlier deadline for the leader, so that its response can be passed on by `deadline`. If the response
+/// came too late, a refused order would be reported as unknown.
 fn heard_before(deadline: Instant) -> Instant {
     let left = deadline.saturating_duration_since(Instant::now());
     deadline - HEARD_BEFORE.min(left / 4)
 }
 
-/// Submits orders, and passes on what was sold.
+/// Submits batches of orders to the leader, and passes the placed orders to the sales log.
 #[derive(Clone)]
 struct Submitter {
     catalog: CatalogClient,
@@ -182,12 +187,11 @@ struct Submitter {
 }
 
 impl Submitter {
-    /// Submits the orders of many requests together, and gives each request its results.
+    /// Submits the orders of many requests together, and returns the results of each request separately.
     async fn submit_all(&self, requests: Vec<Vec<Command>>, deadline: Instant) -> Vec<Timed> {
         let counts: Vec<usize> = requests.iter().map(Vec::len).collect();
         let parts = parts_by_lines(requests.into_iter().flatten().collect(), |command| command);
-        let submitted = parts.into_iter().map(|part| self.submit(part, deadline));
-        let submitted = join_all(submitted).await;
+        let submitted = join_all(parts.into_iter().map(|part| self.submit(part, deadline))).await;
         let mut timing = Timing::default();
         submitted.iter().for_each(|(_, of_part)| timing.keep_slower(*of_part));
         let mut results = submitted.into_iter().flat_map(|(results, _)| results);
@@ -209,7 +213,8 @@ impl Submitter {
                 });
                 self.sold.add(sales);
                 let is_other_store = self.catalog.group() != group;
-                // Either store may have answered. Later reads must include these orders if the new one has.
+                // The store was replaced during this request, so the old or the new store may have responded. Fetch the
+                // new store's revision, so that later reads include these orders if it placed them.
                 if is_other_store && !self.seen.refresh(&self.catalog, deadline).await {
                     return (vec![Err(NotPlaced::Unknown); count], timing);
                 }
@@ -222,7 +227,8 @@ impl Submitter {
     }
 }
 
-/// Asks for the leader's revision while no orders are answered, so that new ids get a recent `issued_at` and `/readyz` is right.
+/// Polls the leader's revision while no responses to orders arrive, so that new commands get a recent `issued_at` and
+/// `/readyz` stays accurate.
 async fn probe(catalog: CatalogClient, seen: Arc<Seen>) {
     loop {
         if !seen.leader_within(PROBE_EVERY) {

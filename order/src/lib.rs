@@ -1,4 +1,5 @@
-//! An order server. It has no state: it batches buys and has the catalog's leader place each exactly once.
+//! The order server. It stores nothing: it batches orders and submits them to the leading replica, which places each
+//! order exactly once.
 
 mod api;
 mod checkout;

@@ -1,4 +1,5 @@
-//! The `order` binary: arguments, configuration, logs; then runs the server until it is told to stop.
+//! The `order` binary: reads the arguments and the layout, starts logging, and runs the server until it is signalled to
+//! stop.
 
 use std::process::ExitCode;
 
@@ -11,8 +12,9 @@ use server_kit::{
     },
 };
 
-/// Threads give back what others have allocated, all the time, and libc spent a tenth of the processors on that under load.
-/// What is allocated should be what was given back last, which the processor's cache still holds: here it is.
+/// Uses jemalloc because threads constantly free memory that other threads allocated, which cost libc's allocator a
+/// tenth of the CPU time under load. jemalloc also reuses the most recently freed memory, which is still in the CPU
+/// cache.
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
@@ -24,12 +26,8 @@ fn main() -> ExitCode {
 fn run() -> anyhow::Result<()> {
     let args = Args::of_process("order");
     let layout = args.layout()?;
-    let node = layout.orders.iter().find(|node| node.id == args.instance);
-    let node = node
-        .with_context(|| {
-            format!("layout {} has no order server {}; choose another with -i", args.config, args.instance)
-        })
-        .map_err(permanent)?;
+    let missing = || format!("layout {} has no order server {}; choose another with -i", args.config, args.instance);
+    let node = layout.orders.iter().find(|node| node.id == args.instance).with_context(missing).map_err(permanent)?;
     if args.check_config {
         return check_config(&layout, &node.name);
     }

@@ -1,4 +1,4 @@
-//! The server's metrics at `/metrics`. docs/metrics.md says what each means.
+//! The order server's metrics at `/metrics`. docs/metrics.md describes each metric.
 
 use std::sync::Arc;
 
@@ -9,28 +9,24 @@ use server_kit::{
 
 use crate::checkout::Checkout;
 
-/// All metrics, as they are now. `connections` are those of clients and front ends.
+/// Renders the current values of all metrics. `connections` counts the open connections from clients and front ends.
 pub(crate) fn text(checkout: &Checkout, connections: &Gauge, security: Arc<Security>) -> String {
     let checkout = checkout.clone();
     let connections = connections.get() as u64;
     metrics::text(move |page| {
-        page.counters(
-            "order_results_total",
-            "Orders, holds and returns by what became of them.",
-            "result",
-            checkout.results().all(),
-        );
-        page.gauge("order_queued", "Orders that wait to be submitted.", checkout.queued() as u64);
+        let help = "Orders, holds and returns, by their result.";
+        page.counters("order_results_total", help, "result", checkout.results().all());
+        page.gauge("order_queued", "Orders queued for submission to the leader.", checkout.queued() as u64);
         let submitted = checkout.catalog.deliveries();
-        page.histogram("order_batch_orders", "Orders in each submission to the catalog.", &submitted.sizes);
-        let help = "Times that a submission was sent to a replica, retries among them.";
+        page.histogram("order_batch_orders", "Orders in each batch submitted to the leader.", &submitted.sizes);
+        let help = "Attempts to submit a batch to a replica, including retries.";
         page.counter("order_tries_total", help, submitted.tries.get());
-        let help = "Time from sending a submission to the leader to its answer.";
+        let help = "Time from submitting a batch to the leader until its response arrives.";
         page.histogram("order_round_trip_seconds", help, &submitted.round_trips);
         let revision = checkout.revision().unwrap_or(0);
-        page.gauge("order_revision", "The greatest revision seen in an answer of the catalog.", revision);
+        page.gauge("order_revision", "The highest revision seen in a response from a replica.", revision);
         let known = u64::from(checkout.has_leader());
-        page.gauge("order_leader_known", "Whether a leader of the catalog answered recently.", known);
+        page.gauge("order_leader_known", "1 if the leading replica responded recently, otherwise 0.", known);
         page.gauge("order_connections", "Connections of front ends and other clients.", connections);
         security.metrics("order", page);
     })

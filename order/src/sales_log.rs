@@ -1,4 +1,4 @@
-//! Logs what was sold, a little later and many sales at once. Waking the log's thread would delay the response.
+//! Logs sales in delayed batches, because waking the logging thread for each sale would delay its response.
 
 use std::{
     fmt::Write,
@@ -12,9 +12,10 @@ use server_kit::server::LOG_MESSAGE_BYTES;
 use tokio::{sync::Notify, task::yield_now};
 
 const LOG_EVERY: Duration = Duration::from_millis(250);
-/// So many orders are logged without waiting for that, because orders wait while lines are made.
+/// Once this many orders are unlogged, they are logged without waiting for the timer. Batches are kept small because
+/// formatting them delays other orders.
 const ENOUGH: usize = 128;
-/// With so many, the task has fallen behind, and whoever adds more logs them.
+/// With this many unlogged orders, the logging task has fallen behind, and the caller that adds more logs them itself.
 const MAX_UNLOGGED: usize = 16_384;
 
 #[derive(Debug, Default)]
@@ -35,12 +36,12 @@ impl SalesLog {
         }
     }
 
-    /// Never returns.
+    /// Logs the collected sales periodically, or sooner if there are many. Never returns.
     pub(crate) async fn run(self: Arc<Self>) {
         loop {
             tokio::select! {
                 () = next_tick(LOG_EVERY) => {}
-                // Responses go first.
+                // Yield first, so that pending responses are sent before the sales are logged.
                 () = self.has_enough.notified() => yield_now().await,
             }
             self.flush();
@@ -57,7 +58,8 @@ impl SalesLog {
     }
 }
 
-/// Logs a line for each sale, and many lines in one message, because a message costs far more than a line.
+/// Logs one line for each sold order line. Many lines share one log message, because a message costs far more than a
+/// line.
 fn log(orders: &[Arc<Order>]) {
     if !tracing::enabled!(tracing::Level::INFO) {
         return;
@@ -68,7 +70,7 @@ fn log(orders: &[Arc<Order>]) {
             tracing::info!(%lines);
             lines.clear();
         }
-        // A title with a line break would look like another sale.
+        // Replace line breaks in the title, because the text after a line break would look like another sale.
         let title = if line.title.contains('\n') { line.title.replace('\n', " ").into() } else { line.title.clone() };
         let _endless = writeln!(lines, "Bought book {title} request={} quantity={}", order.id, line.quantity);
     }

@@ -1,4 +1,4 @@
-//! Puts the server together, and shuts it down in order.
+//! Assembles and runs the order server, and shuts it down gracefully.
 
 use std::{future::Future, sync::Arc, time::Duration};
 
@@ -18,14 +18,16 @@ use crate::{
     checkout::Checkout,
 };
 
-/// Connections: a few of each front end, and of whoever buys here directly.
+/// The limits on HTTP connections. Each front end needs only a few; the rest are for clients that order here directly.
 const LIMITS: http::Limits = http::Limits { connections: 4_096, head: Duration::from_secs(30) };
-/// How long the server still answers, refusing orders, before it closes its port: front ends see at `/readyz` that it stops.
+/// How long the stopping server keeps responding, while refusing orders, before it closes its port. This lets front
+/// ends see at `/readyz` that it is shutting down.
 const NOTICE: Duration = Duration::from_millis(600);
-/// How long connections may take to close after the last answer.
+/// How long to wait during shutdown for open connections to close after the last response.
 const LAST_WORDS: Duration = Duration::from_secs(1);
 
-/// Serves until `stop`, then takes no more, finishes what it has within the layout's deadline, and returns.
+/// Serves requests until `stop` completes. Then refuses new orders, finishes the accepted orders within the layout's
+/// deadline, and returns.
 pub async fn run(
     layout: &Layout,
     node: &str,
@@ -48,7 +50,9 @@ pub async fn run(
     tracing::info!(queued = shop.checkout.queued(), "taking no more orders");
     shop.drain();
     if timeout(layout.deadline, shop.checkout.close()).await.is_err() {
-        tracing::warn!("some orders had no outcome by the deadline");
+        tracing::warn!(
+            "some orders had no outcome by the shutdown deadline: clients must retry them with the same key"
+        );
     }
     sleep(NOTICE).await;
     closing.cancel();
@@ -58,6 +62,6 @@ pub async fn run(
         }
     };
     if timeout(LAST_WORDS, finishing).await.is_err() {
-        tracing::debug!("connections were still open");
+        tracing::debug!("shutting down with connections still open");
     }
 }

@@ -1,21 +1,23 @@
-//! Makes one timing of all attempts to deliver a batch. They may overlap, so their times cannot be added.
+//! Combines all attempts to deliver a batch into one latency breakdown. Attempts may overlap, so their times cannot
+//! simply be added.
 
 use std::time::Duration;
 
 use catalog_net::timing::{Stage, Timing};
 use tokio::time::Instant;
 
-/// A batch was stuck at its first server if that had it for this much longer than another one needed.
+/// A batch counts as stuck at its first order server if that server had it for this much longer than another server
+/// needed to finish it.
 pub(crate) const STUCK: Duration = Duration::from_millis(400);
 
 #[derive(Debug)]
 pub(crate) struct Attempts {
     began: Instant,
-    /// The attempt that explains most: the last that decided orders, or else the longest.
+    /// The attempt that best explains the latency: the last attempt that got outcomes for orders, or else the longest.
     telling: Option<Attempt>,
 }
 
-/// An attempt that got a response.
+/// An attempt to deliver a batch to one order server, which got a response.
 #[derive(Debug)]
 pub(crate) struct Attempt {
     pub timing: Timing,
@@ -23,7 +25,7 @@ pub(crate) struct Attempt {
     pub took: Duration,
     pub is_first: bool,
     pub has_decided: bool,
-    /// Whether the server of the first attempt has yet to respond.
+    /// Whether this attempt finished while the server of the first attempt had not responded yet.
     pub has_overtaken: bool,
 }
 
@@ -38,7 +40,8 @@ impl Attempts {
         }
     }
 
-    /// `silent`: a server that has not responded to its attempt.
+    /// Returns the latency breakdown of the whole delivery. `silent` is the index of a server that has not responded to
+    /// its attempt, if any.
     pub fn timing(&self, silent: Option<usize>, now: Instant) -> Timing {
         let Some(Attempt { mut timing, began, took, is_first, has_overtaken, .. }) = self.telling else {
             let mut timing = Timing::default();
@@ -48,7 +51,8 @@ impl Attempts {
         };
         if !is_first {
             let delay = began - self.began;
-            // What held up this attempt has held up the first one too, which is no fault of its order server.
+            // If this attempt overtook the first, whatever delayed it has probably delayed the first too. Attribute the
+            // wait to that stage instead of blaming the first order server.
             let stage = match has_overtaken {
                 true if !timing.get(Stage::Election).is_zero() => Stage::Election,
                 true if delay <= took + STUCK => timing.longest(),

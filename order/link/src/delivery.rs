@@ -1,5 +1,5 @@
-//! Delivers one batch: tries one order server after another, under the same ids, until every order has its answer or the deadline
-//! passes. An order's outcome is unknown only if some try of it may have had an effect.
+//! Delivers one batch: tries one order server after another, with the same order ids, until every order has a result or
+//! the deadline passes. An order's outcome is unknown only if one of its attempts may have taken effect.
 
 use std::{
     sync::{
@@ -27,19 +27,20 @@ use crate::{
     v2::{Batch, Placed, Results, parts_by_lines},
 };
 
-/// For how long a server is the last choice after a batch was stuck there. Its health checks are small, and may succeed
-/// all along.
+/// How long an order server is chosen last after a batch was stuck there. Its health checks are small requests, so they
+/// may keep succeeding.
 const AVOIDED_AFTER_STUCK: Duration = Duration::from_secs(10);
-/// The same after it was overloaded.
+/// How long an order server is chosen last after it reported an overload.
 const AVOIDED_AFTER_OVERLOAD: Duration = Duration::from_secs(1);
 /// The first pause after all servers have failed; doubled each time.
 const FIRST_PAUSE: Duration = Duration::from_millis(10);
 /// The longest pause.
 const LONGEST_PAUSE: Duration = Duration::from_millis(200);
-/// So close to the deadline nothing is tried again: the answer could not come in time, and would leave the order
-/// unknown where it is now known not to be placed.
+/// No retry starts this close to the deadline. Its response could not arrive in time, so an order that is known not to
+/// be placed would become unknown.
 const LAST_TRY: Duration = Duration::from_millis(100);
-/// An order server is asked to answer so much before our own deadline, so that its answer is still heard.
+/// An order server is asked to respond this long before the sender's deadline, so that the response still arrives in
+/// time.
 const HEARD_BEFORE: Duration = Duration::from_millis(50);
 
 /// An order to deliver.
@@ -49,25 +50,27 @@ pub(crate) struct Item {
     pub(crate) tries: Tries,
 }
 
-/// How many tries of an order may have had an effect, or [`Tries::WITHDRAWN`]. Shared with whoever waits.
+/// The number of an order's attempts that may have taken effect, or [`Tries::WITHDRAWN`]. Shared with the caller that
+/// waits for the order.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Tries(Arc<AtomicU32>);
 
 impl Tries {
     const WITHDRAWN: u32 = u32::MAX;
 
-    /// Takes the order back for good, unless some try of it may have had an effect.
+    /// Cancels the order so that it is never sent, and returns true. Returns false if an attempt may already have taken
+    /// effect.
     pub(crate) fn withdraw(&self) -> bool {
         self.0.compare_exchange(0, Self::WITHDRAWN, Ordering::AcqRel, Ordering::Acquire).is_ok()
     }
 
-    /// Counts a try; false when the order was withdrawn and must not be sent.
+    /// Counts a new attempt. Returns false if the order was withdrawn and must not be sent.
     fn begin(&self) -> bool {
         let one_more = |tries| (tries != Self::WITHDRAWN).then_some(tries + 1);
         self.0.fetch_update(Ordering::AcqRel, Ordering::Acquire, one_more).is_ok()
     }
 
-    /// A try turned out to have had no effect.
+    /// Uncounts an attempt that turned out to have had no effect.
     fn end_without_effect(&self) {
         self.0.fetch_sub(1, Ordering::AcqRel);
     }
@@ -77,7 +80,8 @@ impl Tries {
     }
 }
 
-/// Delivers a batch; one result an item, in order. The timing is that of its slowest part.
+/// Delivers a batch, and returns one result per item, in order. A large batch is split, and the returned timing is that
+/// of its slowest part.
 pub(crate) async fn deliver(servers: Arc<Servers>, items: Vec<Item>, deadline: Instant) -> (Results, Timing) {
     let parts = parts_by_lines(items, |item| &item.command);
     let sizes = &servers.deliveries.sizes;
@@ -97,23 +101,23 @@ struct Delivery {
     items: Vec<Item>,
     results: Vec<Option<Result<Placed, NotPlaced>>>,
     deadline: Instant,
-    /// Decides between servers that are equally near.
+    /// The round-robin counter that chooses between servers with equal round-trip times.
     turn: usize,
-    /// Servers that have a try of this batch under way.
+    /// For each server, whether an attempt of this batch is in flight there.
     under_way: Vec<bool>,
-    /// Servers that have failed since the last pause.
+    /// For each server, whether it has failed this batch since the last backoff pause.
     failed: Vec<bool>,
-    /// Where and when the batch was first sent.
+    /// The server to which the batch was first sent, and when.
     first_try: Option<(usize, Instant)>,
     pause: Duration,
-    /// When to try the next server; `None` while there is none to try.
+    /// When to start the next attempt. `None` if no further attempt is planned.
     next_try: Option<Instant>,
-    /// What went wrong last.
+    /// The most recent error, which is reported for orders that end up not placed.
     why: String,
     attempts: Attempts,
 }
 
-/// A try that came back: the server, when it began, the places of the orders sent, the answer.
+/// A finished attempt: the server's index, the start time, the indexes of the orders that were sent, and the response.
 type Back = (usize, Instant, Vec<usize>, Result<(Results, Option<Timing>), Failure>);
 
 impl Delivery {
@@ -161,7 +165,8 @@ impl Delivery {
         (results.map(|(result, item)| result.unwrap_or_else(|| Err(unanswered(item)))).collect(), timing)
     }
 
-    /// Sends what has no answer yet to the next server; nothing when there is no server left to try, or no time.
+    /// Starts an attempt that sends the unanswered orders to the next server. Returns `None` if no server is left to
+    /// try, or if no order can be sent to the chosen server.
     fn begin_try(&mut self) -> Option<impl Future<Output = Back> + use<>> {
         self.next_try = None;
         let excluded: Vec<bool> = self.under_way.iter().zip(&self.failed).map(|(a, b)| *a || *b).collect();
@@ -182,7 +187,7 @@ impl Delivery {
             }
         }
         if sent.is_empty() {
-            // What is left needs another server.
+            // The remaining orders need a feature level that this server lacks, so try another server.
             self.failed[server] = true;
             self.plan_next_try();
             return None;
@@ -205,8 +210,8 @@ impl Delivery {
         Some(async move { (server, now, sent, servers.post(server, body.into(), level, timeout).await) })
     }
 
-    /// Ends the commands whose level no live server knows. Waiting for one would hold up the orders behind them.
-    /// The `chosen` server counts as live, since it may have started after its last health check.
+    /// Fails the commands whose feature level no live server supports. Waiting for such a server would delay the orders
+    /// queued behind them. The `chosen` server counts as live, since it may have started after its last health check.
     fn refuse_unsupported(&mut self, chosen: usize) {
         let live = (0..self.servers.len()).filter(|i| *i == chosen || self.servers.is_live(*i));
         let known = live.map(|i| self.servers.level(i)).fold(FIRST_LEVEL - 1, u8::max);
@@ -272,7 +277,8 @@ impl Delivery {
     }
 
     fn take_answers(&mut self, sent: Vec<usize>, answers: Vec<Result<Placed, NotPlaced>>) {
-        // Another live server may still have room; one that is down is not worth waiting for.
+        // After an overload, retry only if another live server is left: it may have room, but a server that is down is
+        // not worth waiting for.
         let other = (0..self.servers.len()).any(|i| self.servers.is_live(i) && !self.under_way[i] && !self.failed[i]);
         for (i, answer) in sent.into_iter().zip(answers) {
             let tries = &self.items[i].tries;

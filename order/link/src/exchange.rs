@@ -1,7 +1,7 @@
-//! HTTP requests to order servers, over connections that are kept open.
+//! HTTP requests to order servers, over persistent connections.
 //!
-//! Tools and tests use reqwest. This uses hyper itself, because every order waits for such a request, and because hyper
-//! tells whether a failed request was ever sent. Only one that was not sent certainly had no effect.
+//! Tools and tests use reqwest. This module uses hyper directly, because it is on the path of every order, and because
+//! hyper reports whether a failed request was ever sent. Only a request that was not sent certainly had no effect.
 
 use std::{
     collections::HashMap,
@@ -25,18 +25,17 @@ use tokio::time::timeout;
 
 use crate::{BATCH_CONTENT_TYPE, MAX_BATCH_ANSWER, Server, v2::LEVEL_HEADER};
 
-/// How long a connection may take to be made.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
-/// Idle connections kept to one server: one for each batch in flight, and one for the health check.
+/// The most idle connections to keep per server: one for each batch in flight, and one for the health check.
 const IDLE_CONNECTIONS: usize = MAX_IN_FLIGHT + 1;
 
-/// Why an exchange brought no answer.
+/// Why a request to an order server got no usable response.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Failure {
     /// The server did nothing, and will do nothing.
     #[error("{0}")]
     NoEffect(String),
-    /// It may have got the request.
+    /// The server may have received the request, so the request may have taken effect.
     #[error("{0}")]
     Lost(String),
     /// The server did nothing, because it cannot decode the batch.
@@ -51,7 +50,7 @@ type Connection = http1::SendRequest<Full<Bytes>>;
 pub(crate) struct Http {
     sender: String,
     transport: Transport,
-    /// By address.
+    /// The idle connections, keyed by the server's address.
     idle: Mutex<HashMap<String, Vec<Connection>>>,
 }
 
@@ -60,17 +59,15 @@ impl Http {
         Self { sender: sender.to_owned(), transport, idle: Mutex::default() }
     }
 
-    /// The status of an answer within `time_limit`.
+    /// Sends a GET request, and returns the response's status. Fails after `time_limit`.
     pub(crate) async fn get(&self, server: &Server, path: &str, time_limit: Duration) -> Result<StatusCode, String> {
         let exchange = self.exchange(Method::GET, server, path, Bytes::new());
-        let (status, _) = self
-            .within(server, self.transport.connect_timeout(time_limit), exchange)
-            .await
-            .map_err(|failure| failure.to_string())?;
-        Ok(status)
+        let response = self.within(server, self.transport.connect_timeout(time_limit), exchange).await;
+        response.map(|(status, _)| status).map_err(|failure| failure.to_string())
     }
 
-    /// The status of an answer within `time_limit`, and its body if that is 200.
+    /// Sends a POST request, and returns the response's status, with the body if the status is 200. Fails after
+    /// `time_limit`.
     pub(crate) async fn post(
         &self,
         server: &Server,
@@ -88,7 +85,8 @@ impl Http {
         exchange: impl Future<Output = Result<T, Failure>>,
     ) -> Result<T, Failure> {
         let result = timeout(time_limit, exchange).await.unwrap_or_else(|_| Err(lost("no answer in time")));
-        // If the server's machine has restarted, each idle connection would fail one more request.
+        // After a failure, drop the server's idle connections. If its machine has restarted, each would fail one more
+        // request.
         result.inspect_err(|_| drop(self.idle.lock().unwrap_or_else(PoisonError::into_inner).remove(&server.address)))
     }
 
@@ -111,7 +109,7 @@ impl Http {
         let (connection, response) = self.send(server, request).await?;
         let status = response.status();
         if status != StatusCode::OK {
-            // The body is not needed.
+            // The body of an error response is not needed.
             return Ok((status, BytesMut::new()));
         }
         let body = Limited::new(response.into_body(), MAX_BATCH_ANSWER).collect().await.map_err(lost)?;
@@ -119,7 +117,8 @@ impl Http {
         Ok((status, body.to_bytes().into()))
     }
 
-    /// Sends a request over an idle connection, or a new one. An idle one that the server has closed returns the unsent request.
+    /// Sends a request over an idle connection, or else a new one. If the server has closed an idle connection before
+    /// the request was sent, the next connection is tried.
     async fn send(
         &self,
         server: &Server,
@@ -169,13 +168,14 @@ async fn connect(transport: &Transport, Server { name, address }: &Server) -> Re
         connecting.map_err(|_| no_effect(format!("{address}: no connection in time")))?.map_err(no_effect)?;
     catalog_net::detect_dead_peer(stream.socket()).map_err(no_effect)?;
     let (connection, driver) = http1::handshake(TokioIo::new(stream)).await.map_err(no_effect)?;
-    // Ends with the connection.
+    // The spawned task ends when the connection closes.
     tokio::spawn(driver);
     Ok(connection)
 }
 
-/// In TLS 1.3 a client learns that its certificate was refused only after it has sent its first request. Servers send these
-/// alerts only during the handshake, so the request was never read.
+/// Whether `error` is a TLS alert that refuses the client's certificate. In TLS 1.3, a client receives the alert only
+/// after it has sent its first request. Servers send these alerts only during the handshake, so the request was never
+/// read.
 fn is_certificate_refusal(error: &hyper::Error) -> bool {
     let cause = std::error::Error::source(error).and_then(|cause| cause.downcast_ref::<std::io::Error>());
     let alert = cause.filter(|cause| catalog_net::is_refusal_by_peer(cause)).map(ToString::to_string);

@@ -20,61 +20,62 @@ pub use http_api::backend::NotPlaced;
 pub use orders::Orders;
 pub use servers::Trouble;
 
-/// Where an order server is.
+/// The name and address of an order server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Server {
-    /// Its name, `order-1`.
+    /// The server's name, such as `order-1`.
     pub name: String,
-    /// `host:port`.
+    /// The server's address, as `host:port`.
     pub address: String,
 }
 
-/// The path of the batch route: the body is bincode of [`PlaceBatch`], the answer bincode of [`BatchAnswer`].
-/// A 4xx or 503 means that nothing of this request took or will take effect; of earlier ones with the same orders it says nothing.
+/// The path of the batch route. The request body is a bincode-encoded [`PlaceBatch`], and the response body a
+/// bincode-encoded [`BatchAnswer`]. A 4xx or 503 means that nothing in this request took or will take effect. It says
+/// nothing about earlier requests with the same orders.
 pub const BATCH_PATH: &str = "/v1/orders:batch";
-/// The content type of both.
+/// The content type of the batch route's requests and responses.
 pub const BATCH_CONTENT_TYPE: &str = "application/octet-stream";
 /// The most commands in one [`PlaceBatch`].
 pub const MAX_BATCH: usize = 1024;
-/// The most lines of all orders that are sent on together: each comes back with a title, and an answer must fit
-/// one frame of the catalog's peer port.
+/// The most order lines in one batch. Each line comes back with its title, and the response must fit into one frame of
+/// a replica's peer port.
 pub const MAX_BATCH_LINES: usize = 16_384;
 /// The longest body of a batch request, in bytes.
 pub const MAX_BATCH_BODY: usize = 8 << 20;
-/// The longest body of a batch answer, in bytes.
+/// The longest body of a batch response, in bytes.
 pub const MAX_BATCH_ANSWER: usize = 32 << 20;
 
-/// Many orders in one request. Append-only.
+/// The request of the batch route: many orders at once. This is a wire format, so it may only be extended at its end.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PlaceBatch<C = Command> {
-    /// Each [is an order](catalog_model::Action::is_order), or about one, or about a hold.
+    /// The commands. Each must [concern an order or a hold](catalog_model::Action::is_order).
     pub commands: Vec<C>,
-    /// How long the sender still waits, in milliseconds.
+    /// How much longer the sender waits for the response, in milliseconds.
     pub wait_ms: u32,
 }
 
-/// What became of each, in order.
+/// The response of the batch route.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BatchAnswer {
-    /// One a command.
+    /// One result for each command of the request, in the same order.
     pub answers: Vec<Result<Placed, NotPlaced>>,
 }
 
-/// An answer of the catalog.
+/// The result of a command that the replicas have committed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Placed {
-    /// The leader that committed it.
+    /// The id of the leader that committed the command.
     pub leader: NodeId,
-    /// The order, or why there is none.
+    /// The command's outcome: the order, or why it was refused.
     pub answer: Answer,
 }
 
-/// Cuts a batch, in order, into parts of at most [`MAX_BATCH_LINES`] lines; an order is never cut.
+/// Splits a batch, in order, into parts of at most [`MAX_BATCH_LINES`] lines. An order is never split.
 pub fn parts_by_lines<T>(items: Vec<T>, command: impl Fn(&T) -> &Command) -> Vec<Vec<T>> {
     v2::split(items, MAX_BATCH_LINES, |item| Action::from(command(item).action.clone()).answered_lines())
 }
 
-/// The codes of refusals that all servers count.
+/// The refusal codes that every server counts in its metrics.
 pub const REFUSALS: [&str; 14] = [
     "overloaded",
     "unavailable",

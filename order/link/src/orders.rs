@@ -1,4 +1,4 @@
-//! The client: queues orders, batches them, and has the batches delivered.
+//! The client of the order servers: queues orders, groups them into batches, and delivers the batches.
 
 use std::{convert::Infallible, fmt, sync::Arc};
 
@@ -22,23 +22,23 @@ use crate::{
     v2::Results,
 };
 
-/// The orders in flight, in full batches.
+/// The limit on orders in flight, measured in full batches.
 const IN_FLIGHT: usize = 2;
-/// The most orders of one request that share a place in the queue, a timer and a wake-up. They stay in order, which two
-/// batches need not.
+/// The most orders of one request that are queued as a group, sharing one queue entry, timer and wake-up. A group's
+/// orders stay in order, which is not guaranteed across batches.
 const GROUP: usize = MAX_BATCH;
 
-/// A handle on the order service. Cheap to clone; its background tasks end with the last handle.
+/// A client of the order servers. It is cheap to clone, and its background tasks end when the last clone is dropped.
 #[derive(Clone)]
 pub struct Orders(Arc<Inner>);
 
 struct Inner {
     servers: Arc<Servers>,
-    /// Groups of orders, weighed by their number.
+    /// Queues groups of orders. Each group counts towards the limits with its number of orders.
     batcher: Batcher<Vec<Item>, (Results, Timing), Infallible>,
-    /// How many orders may wait.
+    /// The most orders that may wait in the queue.
     queue: usize,
-    /// Aborted when dropped.
+    /// The health-check tasks, which are aborted when this field is dropped.
     _health: JoinSet<()>,
 }
 
@@ -49,13 +49,13 @@ impl fmt::Debug for Orders {
 }
 
 impl Orders {
-    /// A client of which `queue` orders at most may wait; must be called within a tokio runtime. Watches the
-    /// health of the servers in the background and logs changes of it.
+    /// Creates a client whose queue holds at most `queue` orders. Must be called within a Tokio runtime. The client
+    /// checks the servers' health in the background, and logs each change.
     pub fn new(sender: String, servers: Vec<Server>, queue: usize) -> Self {
         Self::with_transport(sender, servers, queue, Transport::default())
     }
 
-    /// The same for a cluster that may have TLS.
+    /// Like [`Orders::new`], but connects through `transport`, which may use TLS.
     pub fn with_transport(sender: String, servers: Vec<Server>, queue: usize, transport: Transport) -> Self {
         let servers = Arc::new(Servers::new(&sender, servers, transport));
         let mut health = JoinSet::new();
@@ -77,25 +77,26 @@ impl Orders {
         Self(Arc::new(Inner { servers, batcher, queue, _health: health }))
     }
 
-    /// Places one order: coalesced with others that wait, sent to the nearest live server, re-issued to another
-    /// under the same id when one fails, until `deadline`.
+    /// Places one order. The order is batched with other waiting orders and sent to the nearest live server. If that
+    /// server fails, the order is retried at another server with the same id, until `deadline`.
     ///
     /// # Errors
-    /// [`NotPlaced`] says whether it may have been placed.
+    /// [`NotPlaced`] says whether the order may have been placed.
     pub async fn place(&self, command: Command, deadline: Instant) -> Result<Placed, NotPlaced> {
         let form = OrderForm::of_action(&command.action);
         Ok(crate::v2::into_legacy(self.place_v2(command.into(), deadline).await?, form))
     }
 
-    /// As [`Orders::place`], for a [`v2`] command. One that no order server understands gets [`v2::Outcome::UpgradeRequired`].
+    /// Like [`Orders::place`], for a [`v2`] command. A command that no order server supports gets the outcome
+    /// [`v2::Outcome::UpgradeRequired`].
     ///
     /// # Errors
-    /// As [`Orders::place`].
+    /// [`NotPlaced`] says whether the command may have taken effect.
     pub async fn place_v2(&self, command: v2::Command, deadline: Instant) -> Result<crate::v2::Placed, NotPlaced> {
         without_notes(self.place_with_notes(command, deadline).await)
     }
 
-    /// As [`Orders::place_v2`], but the outcome keeps its notes.
+    /// Like [`Orders::place_v2`], but keeps the notes, such as stock warnings, that are attached to the outcome.
     #[doc(hidden)]
     pub async fn place_with_notes(
         &self,
@@ -105,7 +106,7 @@ impl Orders {
         self.place_timed(command, deadline, &mut Timing::default()).await
     }
 
-    /// As [`Orders::place_with_notes`], and `timing` gets the stages.
+    /// Like [`Orders::place_with_notes`], and also records the time spent in each stage in `timing`.
     #[doc(hidden)]
     pub async fn place_timed(
         &self,
@@ -141,12 +142,12 @@ impl Orders {
         tries.iter().map(|tries| Err(why(tries))).collect()
     }
 
-    /// Places many orders, each for itself as [`Orders::place`] does: they travel together as far as there is room.
+    /// Places many orders, each independently as with [`Orders::place`]. They share batches as far as there is room.
     pub async fn place_all(&self, commands: Vec<Command>, deadline: Instant) -> Vec<Result<Placed, NotPlaced>> {
         join_all(commands.into_iter().map(|command| self.place(command, deadline))).await
     }
 
-    /// As [`Orders::place_all`], for [`v2`] commands.
+    /// Like [`Orders::place_all`], for [`v2`] commands.
     pub async fn place_all_v2(
         &self,
         commands: Vec<v2::Command>,
@@ -155,7 +156,7 @@ impl Orders {
         self.place_all_with_notes(commands, deadline).await.into_iter().map(without_notes).collect()
     }
 
-    /// As [`Orders::place_all_v2`], but outcomes keep their notes.
+    /// Like [`Orders::place_all_v2`], but keeps the notes, such as stock warnings, that are attached to the outcomes.
     #[doc(hidden)]
     pub async fn place_all_with_notes(
         &self,
@@ -165,7 +166,7 @@ impl Orders {
         self.place_all_timed(commands, deadline, &mut Timing::default()).await
     }
 
-    /// As [`Orders::place_all_with_notes`], and `timing` gets the stages.
+    /// Like [`Orders::place_all_with_notes`], and also records the time spent in each stage in `timing`.
     #[doc(hidden)]
     pub async fn place_all_timed(
         &self,
@@ -173,7 +174,7 @@ impl Orders {
         deadline: Instant,
         timing: &mut Timing,
     ) -> Vec<Result<crate::v2::Placed, NotPlaced>> {
-        // Near the end of the queue, each order takes its own place, so that as many get in as there is room for.
+        // If the queue lacks room for all orders, queue them one by one, so that as many as possible are accepted.
         let size = if self.queued() + commands.len() <= self.0.queue { GROUP } else { 1 };
         let mut timings = vec![Timing::default(); commands.len().div_ceil(size)];
         let mut commands = commands.into_iter();
@@ -186,27 +187,27 @@ impl Orders {
         results
     }
 
-    /// Each server and whether it is live.
+    /// Returns each order server, and whether it is live.
     pub fn servers(&self) -> Vec<(Server, bool)> {
         self.0.servers.view()
     }
 
-    /// Each server, and why it takes no orders if it does not.
+    /// Returns each order server, with the reason if it cannot take orders.
     pub fn health(&self) -> Vec<(Server, Option<Trouble>)> {
         self.0.servers.health()
     }
 
-    /// What was counted of the batches on their way.
+    /// Returns the metrics of batch deliveries: their sizes, attempts and round-trip times.
     pub fn deliveries(&self) -> &Deliveries {
         &self.0.servers.deliveries
     }
 
-    /// How many orders wait.
+    /// Returns the number of orders in the queue.
     pub fn queued(&self) -> usize {
         self.0.batcher.queued()
     }
 
-    /// Takes no more, and returns when all that was taken has its answer.
+    /// Stops accepting orders, and returns once every accepted order has its result.
     pub async fn close(&self) {
         self.0.batcher.close().await;
     }

@@ -1,4 +1,4 @@
-//! The order servers: which of them are live and near, which is next, and sending a batch to one of them.
+//! Tracks the health and round-trip time of each order server, chooses the server for a batch, and sends the batch.
 
 use std::{
     sync::{
@@ -26,37 +26,38 @@ use crate::{
     v2::{Placed, Results, decode_results},
 };
 
-/// How often each server is asked for its health.
+/// The interval between health checks of each order server.
 const HEALTH_EVERY: Duration = Duration::from_millis(250);
-/// How long a server may take to answer that.
 const HEALTH_TIMEOUT: Duration = Duration::from_millis(500);
-/// How long a server that could not decode a batch gets only commands of lower levels, before it is tried again.
+/// After a server fails to decode a batch, it gets only commands of lower feature levels for this long. Then newer
+/// commands are tried again.
 const OUTDATED_FOR: Duration = Duration::from_secs(1);
-/// Without an answer for so long, the same orders go to another server as well: the first may be stopped. It keeps
-/// its try, so a cluster in the middle of an election sees each batch once a server, not again and again.
+/// If a batch gets no response for this long, it is also sent to another server, because the first may have stopped.
+/// The first attempt stays open, so during an election each server gets the batch once, not repeatedly.
 const REISSUE_AFTER: Duration = Duration::from_millis(700);
-/// The same at most, where all batches take long. Each copy costs slow disks another sync.
+/// The upper limit of the delay before a batch is also sent to another server. The delay grows while all batches are
+/// slow, because each duplicate costs slow disks another sync.
 const LATEST_REISSUE: Duration = Duration::from_millis(2_500);
 
-/// Why a server takes no orders.
+/// Why an order server cannot take orders.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Trouble {
-    /// Whether it answers all the same: it runs, and waits for a leader of the catalog, or shuts down.
+    /// Whether the server still responds. If so, it is running, but is waiting for a leader or shutting down.
     pub answers: bool,
-    /// What was wrong when it was last asked.
+    /// The error of the last health check.
     pub why: String,
 }
 
 #[derive(Debug)]
 struct Entry {
     server: Server,
-    /// `None` until it was first seen or missed.
+    /// Whether the server is live. `None` until the first request to it succeeds or fails.
     live: Mutex<Option<bool>>,
-    /// What its health was when it was last asked for it.
+    /// The result of the last health check. `None` if the server was healthy.
     trouble: Mutex<Option<Trouble>>,
-    /// Whether the log has a certificate error since it was last live.
+    /// Whether a certificate error has been logged since the server was last live.
     has_logged_certificate: AtomicBool,
-    /// When it last refused a batch, and the highest level that it may know.
+    /// When the server last failed to decode a batch, and the highest feature level that it may support.
     outdated: Mutex<Option<(Instant, u8)>>,
     round_trips: Mutex<RoundTrips>,
 }
@@ -67,7 +68,7 @@ pub(crate) struct Servers {
     entries: Vec<Entry>,
     http: Http,
     turn: AtomicUsize,
-    /// How long the last batches took that were decided.
+    /// How long the last two batches that got outcomes took, newest first.
     recent: Mutex<[Duration; 2]>,
     pub(crate) deliveries: Deliveries,
 }
@@ -84,16 +85,16 @@ impl Servers {
             server,
         };
         let entries = servers.into_iter().map(entry).collect();
-        let turn = AtomicUsize::new(0);
-        let deliveries = Deliveries::default();
-        Self { entries, http: Http::new(sender, transport), turn, recent: Mutex::default(), deliveries }
+        let http = Http::new(sender, transport);
+        Self { entries, http, turn: AtomicUsize::new(0), recent: Mutex::default(), deliveries: Deliveries::default() }
     }
 
     pub(crate) fn len(&self) -> usize {
         self.entries.len()
     }
 
-    /// The nearest live server that is not `excluded`, or else any such server. Equals take turns.
+    /// Returns the live server with the shortest round-trip time that is not `excluded`, or else any server that is not
+    /// `excluded`. `turn` rotates among equally good servers.
     pub(crate) fn choose(&self, turn: usize, excluded: &[bool]) -> Option<usize> {
         let live = (0..self.len()).filter(|&i| !excluded[i] && self.is_live(i));
         let any = || (0..self.len()).map(|i| (turn % self.len() + i) % self.len()).find(|&i| !excluded[i]);
@@ -114,7 +115,7 @@ impl Servers {
         (last.min(before) * 2).clamp(REISSUE_AFTER, LATEST_REISSUE)
     }
 
-    /// The next turn.
+    /// Advances the round-robin counter, and returns its previous value.
     pub(crate) fn next_turn(&self) -> usize {
         self.turn.fetch_add(1, Ordering::Relaxed)
     }
@@ -123,7 +124,8 @@ impl Servers {
         *self.entries[index].live.lock().unwrap_or_else(PoisonError::into_inner) == Some(true)
     }
 
-    /// The highest level that a server may know. Below [`FIRST_LEVEL`] it understands only the frozen types.
+    /// Returns the highest feature level that a server may support. Below [`FIRST_LEVEL`], it understands only the
+    /// original (v1) command types.
     pub(crate) fn level(&self, index: usize) -> u8 {
         let outdated = *self.entries[index].outdated.lock().unwrap_or_else(PoisonError::into_inner);
         outdated.filter(|(at, _)| at.elapsed() < OUTDATED_FOR).map_or(u8::MAX, |(_, level)| level)
@@ -133,17 +135,17 @@ impl Servers {
         self.entries.iter().enumerate().map(|(i, entry)| (entry.server.clone(), self.is_live(i))).collect()
     }
 
-    /// Each server, and why it takes no orders if it does not.
+    /// Returns each order server, with the reason if it cannot take orders.
     pub(crate) fn health(&self) -> Vec<(Server, Option<Trouble>)> {
         let trouble = |entry: &Entry| entry.trouble.lock().unwrap_or_else(PoisonError::into_inner).clone();
         self.entries.iter().map(|entry| (entry.server.clone(), trouble(entry))).collect()
     }
 
-    /// Notes what was seen of a server, and logs it if that is a change.
+    /// Records whether a request to a server succeeded, and logs when the server goes up or down.
     pub(crate) fn mark(&self, index: usize, seen: Result<(), &str>) {
         let Entry { server: Server { name, address }, live, has_logged_certificate, .. } = &self.entries[index];
         let before = live.lock().unwrap_or_else(PoisonError::into_inner).replace(seen.is_ok());
-        // An earlier timeout must not hide an error that only an operator can mend.
+        // Log a certificate error even if the server is already marked as down, because only an operator can fix it.
         let is_news = |why: &str| why.contains("certificate") && !has_logged_certificate.swap(true, Ordering::Relaxed);
         match seen {
             Ok(()) if before != Some(true) => {
@@ -155,7 +157,7 @@ impl Servers {
         }
     }
 
-    /// Checks one server's health for ever.
+    /// Checks one server's health periodically. Never returns.
     pub(crate) async fn watch(&self, index: usize) {
         loop {
             let began = Instant::now();
@@ -174,7 +176,7 @@ impl Servers {
         }
     }
 
-    /// Sends one batch to one server. `level` is what it takes to decode it.
+    /// Sends one batch to one server. `level` is the feature level that the server needs to decode the batch.
     pub(crate) async fn post(
         &self,
         index: usize,

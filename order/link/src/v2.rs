@@ -1,9 +1,9 @@
 //! Batches of [`catalog_model::v2`] commands.
 //!
-//! They use the same route as those of the frozen types. Their body begins with a byte that bincode never writes there, so an order
-//! server of an earlier release refuses them with 400 and does nothing. The sender announces its level in a header, which such servers
-//! ignore. A response whose outcomes carry their lengths begins with the same byte.
-//! From level 10 on, the timing of the batch may follow the outcomes.
+//! They use the same route as batches of the original (v1) commands. Their body begins with a marker byte that bincode
+//! never writes there, so an order server of an earlier release refuses them with 400 and does nothing. The sender
+//! announces its feature level in a header, which such servers ignore. A response whose outcomes are prefixed with
+//! their lengths begins with the same marker byte. From level 10 on, the timing of the batch may follow the outcomes.
 
 use std::io;
 
@@ -22,10 +22,10 @@ pub use http_api::backend::Placed;
 use crate::{BatchAnswer, MAX_BATCH_LINES, NotPlaced, PlaceBatch};
 
 const MARKER: u8 = 0xff;
-/// The request header with the newest level that the sender knows.
+/// The request header in which the sender announces the highest feature level that it supports.
 pub const LEVEL_HEADER: &str = "catalog-level";
 
-/// One result for each command.
+/// The results of a batch: one for each command, in order.
 pub(crate) type Results = Vec<Result<Placed, NotPlaced>>;
 type SizedResult = Result<(NodeId, SizedAnswer), NotPlaced>;
 
@@ -39,25 +39,25 @@ impl From<crate::Placed> for Placed {
     }
 }
 
-/// A request at [`BATCH_PATH`](crate::BATCH_PATH), as an order server sees it.
+/// A decoded request to [`BATCH_PATH`](crate::BATCH_PATH).
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Batch {
-    /// The commands.
+    /// The commands, converted to their v2 form if the sender used the original encoding.
     pub commands: Vec<Command>,
-    /// How long the sender still waits, in milliseconds.
+    /// How much longer the sender waits for the response, in milliseconds.
     pub wait_ms: u32,
-    /// How the sender expects the response.
+    /// The encoding in which the sender expects the response.
     pub encoding: Encoding,
 }
 
 impl Batch {
-    /// The body of a request.
+    /// Encodes a batch of v2 commands as a request body.
     pub fn encode(batch: &PlaceBatch<&Command>) -> Vec<u8> {
         encode(&(MARKER, batch))
     }
 
-    /// Decodes a body of either encoding.
+    /// Decodes a request body in either the v2 or the original encoding.
     pub fn decode(body: &[u8]) -> io::Result<Self> {
         if let [MARKER, rest @ ..] = body {
             let PlaceBatch { commands, wait_ms } = decode(rest)?;
@@ -81,14 +81,16 @@ pub struct Encoding {
 }
 
 impl Encoding {
-    /// The same for a sender that has announced `level`. Without this, the response is for 1.0.0.
+    /// Adapts the encoding to the feature level that the sender announced. Without this call, the response is encoded
+    /// for release 1.0.0.
     #[must_use]
     pub fn for_level(self, level: u8) -> Self {
         if self.legacy.is_some() { self } else { Self { level, ..self } }
     }
 
-    /// The body with one result for each command, in order. Results that would make it longer than
-    /// [`MAX_BATCH_ANSWER`](crate::MAX_BATCH_ANSWER) become [`NotPlaced::Unknown`], so the sender asks for them again.
+    /// Encodes the response body, with one result for each command, in order. Results that would make the body longer
+    /// than [`MAX_BATCH_ANSWER`](crate::MAX_BATCH_ANSWER) become [`NotPlaced::Unknown`], so that the sender retries
+    /// those commands.
     pub fn encode(&self, mut results: Vec<Result<Placed, NotPlaced>>) -> Vec<u8> {
         let beyond = first_beyond_frame(&results, |result| result.as_ref().is_ok_and(|it| may_be_long(&it.answer)));
         if let Some(at) = beyond {
@@ -111,7 +113,7 @@ impl Encoding {
     }
 }
 
-/// As [`Encoding::encode`], with the timing if the sender can read it.
+/// Encodes the response body like [`Encoding::encode`], and appends `timing` if the sender's feature level supports it.
 pub fn encode_timed(encoding: &Encoding, results: Results, timing: &Timing) -> Vec<u8> {
     let mut body = encoding.encode(results);
     if encoding.level >= TIMING_LEVEL {
@@ -120,7 +122,7 @@ pub fn encode_timed(encoding: &Encoding, results: Results, timing: &Timing) -> V
     body
 }
 
-/// Decodes the response to [`Batch::encode`].
+/// Decodes the response to a request that was encoded with [`Batch::encode`].
 pub(crate) fn decode_results(body: &[u8]) -> io::Result<(Results, Option<Timing>)> {
     let [MARKER, rest @ ..] = body else { return Ok((decode(body)?, None)) };
     let placed = |(leader, answer): (_, SizedAnswer)| Placed { leader, answer: answer.into() };
@@ -128,9 +130,9 @@ pub(crate) fn decode_results(body: &[u8]) -> io::Result<(Results, Option<Timing>
     Ok((results.into_iter().map(|result| result.map(placed)).collect(), Timing::decode(timing)))
 }
 
-/// Cuts a batch, in order, into parts whose answers have at most [`MAX_BATCH_LINES`] lines.
+/// Splits a batch, in order, into parts whose responses have at most [`MAX_BATCH_LINES`] lines.
 pub fn parts_by_lines<T>(items: Vec<T>, command: impl Fn(&T) -> &Command) -> Vec<Vec<T>> {
-    // These lines come back with their SKUs and options, so fewer fit into an answer.
+    // Use a lower limit, because v2 responses also carry each line's SKU and options.
     split(items, MAX_BATCH_LINES * 3 / 4, |item| command(item).action.answered_lines())
 }
 

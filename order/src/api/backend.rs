@@ -1,4 +1,4 @@
-//! The order server as the backend of the shared routes.
+//! Implements [`Backend`] for the order server, so that it can serve the `/v1` routes that all servers share.
 
 use std::{future::ready, sync::Arc};
 
@@ -45,7 +45,7 @@ impl Backend for Shop {
     }
 
     fn read(&self, scope: ReadScope, options: ReadOptions, deadline: Instant) -> BoxFuture<'_, Result<Read, Refusal>> {
-        // Never older than what this server has answered.
+        // Never read a state older than a revision that this server has already returned.
         let revision = options.min_revision.max(self.checkout.revision().unwrap_or(0));
         let at = if options.linearizable { ReadAt::Linearizable } else { ReadAt::AtLeast(revision) };
         Box::pin(async move {

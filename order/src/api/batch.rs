@@ -1,5 +1,5 @@
-//! The batch route: many commands about orders and holds in one request, from front ends. The front end sets each id and
-//! `issued_at`.
+//! The batch route, on which front ends send many order and hold commands in one request. The front end sets each
+//! command's id and `issued_at`.
 
 use std::{sync::Arc, time::Duration};
 
@@ -26,7 +26,7 @@ use tokio::time::Instant;
 
 use super::Shop;
 
-/// `POST` [`order_link::BATCH_PATH`]
+/// Handles `POST` requests to [`order_link::BATCH_PATH`].
 pub(super) async fn place(
     State(shop): State<Arc<Shop>>,
     author: Option<Extension<Author>>,
@@ -36,14 +36,16 @@ pub(super) async fn place(
     let body = call.body_within(MAX_BATCH_BODY).await?;
     let mut batch = Batch::decode(&body).map_err(|error| bad(error.to_string()))?;
     if batch.commands.len() > MAX_BATCH {
-        return Err(bad(format!("{} commands, beyond {MAX_BATCH}", batch.commands.len())));
+        return Err(bad(format!("{} commands in one batch: send at most {MAX_BATCH}", batch.commands.len())));
     }
     if !batch.commands.iter().all(is_order) {
         return Err(bad(format!("each command must be about an order or a hold, of 1 to {MAX_LINES} lines")));
     }
-    // Only front ends may name the authors of their commands. The gate names every other sender.
+    // Only front ends may set the authors of their commands. For any other sender, authentication supplies `author`,
+    // which overrides them.
     if let Some(Extension(Author(name))) = &author {
-        // This route needs only the right to buy. A front end has checked the rights of its own clients.
+        // This route requires only the right `buy`, so refuse commands that need more. Front ends skip this check,
+        // because they have checked their own clients' rights.
         if batch.commands.iter().any(|command| command.action.goes_ahead()) {
             let detail = "an order ahead of a waiting list needs the right edit: send it to /v1/orders?ahead=true";
             return Err(Refused::new(403, "not-permitted", detail));
@@ -69,7 +71,8 @@ pub(super) async fn place(
     Ok(response)
 }
 
-/// The names of tokens need the right `read`, and this route does not.
+/// Removes the name of the token that created a hold from `outcome`. Seeing token names needs the right `read`, which
+/// this route does not require.
 fn hide_holder(outcome: &mut Outcome) {
     let notes = outcome.take_notes();
     if let Outcome::Held(hold) = outcome {
@@ -78,7 +81,8 @@ fn hide_holder(outcome: &mut Outcome) {
     outcome.annotate(notes);
 }
 
-/// Whether a command belongs here, with as many lines as it can have. Only what takes units needs any.
+/// Whether a command concerns an order or a hold, and has a valid number of lines. Only a command that takes units from
+/// stock needs at least one line.
 fn is_order(Command { action, .. }: &Command) -> bool {
     let least = usize::from(action.takes_units());
     action.is_order() && (least..=MAX_LINES).contains(&action.line_count())
