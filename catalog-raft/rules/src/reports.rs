@@ -1,17 +1,17 @@
 //! Queries of the ledger and the journal, and the indexes that serve them.
 //!
-//! An order is its own journal entry: a page of the journal merges the ledger's orders with the stored entries of other
-//! kinds. The indexes are built in the background. Writing a journal row and index rows in `apply` would be simpler,
-//! but every sale would pay for them.
+//! An order serves as its own journal entry: a page of the journal merges the ledger's orders with the stored entries
+//! of other kinds. The indexes are built in the background. Writing a journal row and index rows in `apply` would be
+//! simpler, but would slow every sale.
 //!
-//! The indexes cover all revisions below a stored watermark. A query takes candidates from an index, scans the short
-//! tail beyond the watermark, and checks each against its filters. If the tail is too long, the query waits for the
-//! indexer.
+//! The indexes cover all revisions below a stored watermark. The revisions from the watermark on are the "tail". A
+//! query takes candidates from an index, scans the tail, and checks each candidate against its filters. If the tail is
+//! too long, the query waits for the indexer.
 //!
 //! # Invariants
 //!
-//! - The result for a revision does not depend on how far the indexer has come.
-//! - The indexes are derived: not hashed, in no snapshot, and never read by `apply`.
+//! - The result for a revision does not depend on the indexer's progress.
+//! - The indexes are derived data: they are not hashed, are in no snapshot, and are never read by `apply`.
 
 mod aged_orders;
 mod channels;
@@ -50,26 +50,27 @@ use crate::{
     warehouse::shortages::Shortages,
 };
 
-/// The keys and values of a scan.
+/// An iterator over the keys and values of a table scan.
 pub type Rows<'a> = Box<dyn Iterator<Item = io::Result<(Box<[u8]>, Box<[u8]>)>> + 'a>;
 
-/// The stored rows at one moment.
+/// Read access to a consistent snapshot of the stored tables.
 pub trait Tables {
     /// The value of a row.
     fn get(&self, table: Table, key: &[u8]) -> io::Result<Option<Vec<u8>>>;
 
-    /// The rows from `key` on, inclusive, in ascending or descending order.
+    /// Scans `table` from `key` on (inclusive), in ascending order of key, or descending if `backwards`.
     fn scan(&self, table: Table, key: &[u8], backwards: bool) -> Rows<'_>;
 }
 
-/// Bounds on the work of one call, in bytes of rows.
+/// Limits on the work of one query or indexer step, in bytes of rows read.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Bounds {
-    /// What a page reads. This also keeps it within a frame.
+    /// The maximum bytes read for one page of results. This also keeps the page within one network frame.
     pub page: usize,
-    /// The longest tail that a query scans, in the ledger and in the journal.
+    /// The maximum bytes of unindexed rows that a query scans, in each of the ledger and the journal.
     pub tail: usize,
-    /// What one batch indexes of each. A large batch rewrites the sums of an item once for many orders.
+    /// The maximum bytes that one batch indexes, in each of the ledger and the journal. A large batch rewrites an
+    /// item's sums only once for many orders.
     pub batch: usize,
 }
 
@@ -79,7 +80,7 @@ impl Default for Bounds {
     }
 }
 
-/// One query or one step of the indexer.
+/// The state of one query or one indexer step over the stored orders and journal.
 pub struct Reports<'a> {
     tables: &'a dyn Tables,
     revision: Revision,
@@ -89,12 +90,13 @@ pub struct Reports<'a> {
     progress: Progress,
     pub(crate) bounds: Bounds,
     bytes_read: Cell<usize>,
-    /// The first failure. It ends its scan, and replaces the result in [`Reports::finish`].
+    /// The first read error. It ends the scan in which it occurred, and [`Reports::finish`] returns it instead of the
+    /// result.
     error: Cell<Option<io::Error>>,
 }
 
 impl<'a> Reports<'a> {
-    /// `revision` and `meta` are those of `tables`.
+    /// Starts a query or an indexer step. `revision` and `meta` must describe the state in `tables`.
     pub fn new(tables: &'a dyn Tables, revision: Revision, meta: Meta) -> Self {
         let (shop, progress, bounds, bytes_read, error) = Default::default();
         let shortages = Shortages::default();
@@ -104,17 +106,19 @@ impl<'a> Reports<'a> {
         reports
     }
 
-    /// Lets orders say what they wait for. The shortages must not be newer than the tables.
+    /// Supplies the shelves' shortages, so that returned orders list the units that they wait for. `shortages` must not
+    /// be newer than the tables.
     pub fn with_shortages(self, shortages: Shortages) -> Self {
         Self { shortages, ..self }
     }
 
-    /// Reads orders, the journal or sales, and returns the revision of the result. If the tail is too long, that is the last indexed
-    /// one, provided it is `at_least`: a reader that has waited for the indexer need not chase later writes. The returns of an order
-    /// may be newer then. Sales by item take their titles from `items`.
+    /// Reads orders, the journal or sales, and returns the result with its revision. If too many revisions are
+    /// unindexed, the read uses the last indexed revision, provided that is `at_least` or later, so that a reader that
+    /// has waited for the indexer need not also wait for later writes. An order's returns may then be newer than the
+    /// result's revision. Sales by item take their titles from `items`.
     ///
     /// # Errors
-    /// The disk's; `InvalidData` if a row is damaged; `InvalidInput` for any other scope.
+    /// If reading from the disk fails. `InvalidData` if a row is corrupt. `InvalidInput` for any other kind of `scope`.
     pub fn read(mut self, scope: &ReadScope, at_least: Revision, items: Option<&View>) -> io::Result<(Revision, Data)> {
         let data = match scope {
             ReadScope::Orders(query) if !orders::is_filtered(query) || orders::wants_unshipped(query) => {

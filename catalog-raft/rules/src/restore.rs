@@ -1,4 +1,5 @@
-//! Makes a catalogue from stored rows, at a start and when a snapshot is installed, and checks that the rows belong together.
+//! Builds a catalogue from stored rows, at startup and when a snapshot is installed, and checks that the rows are
+//! consistent.
 
 use std::{collections::BTreeMap, io};
 
@@ -17,11 +18,11 @@ use crate::{
     },
 };
 
-/// A catalogue that is being restored. The rows of each table must come in ascending order of their keys.
+/// Builds a catalogue from stored rows. The rows of each table must be passed in ascending order of key.
 #[derive(Debug)]
 pub struct Restore {
     catalogue: Catalogue,
-    /// Items that are not in the catalogue yet.
+    /// The items that have been read but not yet added to the catalogue.
     items: ItemRange,
     last_item: Option<ItemNumber>,
     last_order: Option<Version>,
@@ -29,20 +30,21 @@ pub struct Restore {
     /// The hashes of the rows read so far, to be compared with those in `Meta`.
     hashes: Hashes,
     horizon: Revision,
-    // The records for the dedup window, each list sorted by version.
+    // The records for the deduplication window, in three lists that are each sorted by version.
     placed: Vec<VersionedRecord>,
     others: Vec<VersionedRecord>,
     idempotency_keys: Vec<VersionedRecord>,
-    /// What is known of orders since the horizon besides their lines.
+    /// The extras (data other than lines) of the orders at or above the deduplication horizon, kept until those orders
+    /// are read.
     extras: BTreeMap<Version, OrderExtras>,
-    /// The last row of each table without a method of its own.
+    /// The last key read from each table that has no method of its own, for checking the order of rows.
     last_keys: BTreeMap<Table, Vec<u8>>,
 }
 
 type VersionedRecord = (Version, DedupRecord);
 
 impl Restore {
-    /// An empty catalogue whose dedup window begins at `horizon`, see [`Meta::horizon`].
+    /// Starts with an empty catalogue whose deduplication window begins at `horizon`: see [`Meta::horizon`].
     pub fn new(horizon: Revision) -> Self {
         Self::with_limits(Limits::default(), horizon)
     }
@@ -50,24 +52,19 @@ impl Restore {
     pub(super) fn with_limits(limits: Limits, horizon: Revision) -> Self {
         let mut catalogue = Catalogue::with_limits(limits);
         catalogue.view.index = IndexState::building();
-        let items = ItemRange::default();
-        let last_item = None;
-        let last_order = None;
-        let last_idempotency_keys = None;
-        let (hashes, placed, others, idempotency_keys, extras, last_keys) = Default::default();
         Self {
             catalogue,
-            items,
-            last_item,
-            last_order,
-            last_idempotency_keys,
-            hashes,
+            items: ItemRange::default(),
+            last_item: None,
+            last_order: None,
+            last_idempotency_keys: None,
+            hashes: Hashes::default(),
             horizon,
-            placed,
-            others,
-            idempotency_keys,
-            extras,
-            last_keys,
+            placed: Vec::new(),
+            others: Vec::new(),
+            idempotency_keys: Vec::new(),
+            extras: BTreeMap::new(),
+            last_keys: BTreeMap::new(),
         }
     }
 
@@ -106,8 +103,8 @@ impl Restore {
         Ok(())
     }
 
-    /// Reads one row of [`Table::IdempotencyKeys`]. [`Restore::verified`] needs all of them, and [`Restore::trusting`] those from the
-    /// horizon on.
+    /// Reads one row of [`Table::IdempotencyKeys`]. [`Restore::verified`] needs all rows of that table, and
+    /// [`Restore::trusting`] only the rows from the horizon on.
     pub fn idempotency_keys(&mut self, key: &[u8], value: &[u8]) -> io::Result<()> {
         let revision = rows::read_revision_key(key)?;
         if self.last_idempotency_keys.is_some_and(|last| last >= revision) {
@@ -119,15 +116,15 @@ impl Restore {
         self.catalogue.idempotency_keys.oldest.get_or_insert((revision, age_ms));
         append(&mut self.idempotency_keys, revision, records)?;
         if revision < self.horizon {
-            // Only their number is needed, and they may not fit into memory.
+            // Records below the horizon only need to be counted. Drop them, because they may not all fit into memory.
             self.idempotency_keys.clear();
         }
         self.hashes.add(Table::IdempotencyKeys, key, value);
         Ok(())
     }
 
-    /// Reads one row of any table, in the order of [`Table::ALL`]. [`Restore::verified`] needs all rows of a snapshot, and
-    /// [`Restore::trusting`] those from [`Table::load_from`] on.
+    /// Reads one row of any table. Tables must come in the order of [`Table::ALL`]. [`Restore::verified`] needs all
+    /// rows of a snapshot, and [`Restore::trusting`] only the rows from [`Table::load_from`] on.
     pub fn row(&mut self, table: Table, key: &[u8], value: &[u8]) -> io::Result<()> {
         let selling = &mut self.catalogue.selling;
         match table {
@@ -185,9 +182,9 @@ impl Restore {
         Ok(())
     }
 
-    /// Reads one row of [`Table::Orders`] and returns its orders. All items, and what is known of the orders besides, must come
-    /// before. [`Restore::verified`] needs all
-    /// rows, and [`Restore::trusting`] those from the horizon on.
+    /// Reads one row of [`Table::Orders`] and returns its orders. All items and order extras must have been read
+    /// before. [`Restore::verified`] needs all rows of the table, and [`Restore::trusting`] only the rows from the
+    /// horizon on.
     pub fn orders(&mut self, key: &[u8], value: &[u8]) -> io::Result<Vec<Order>> {
         self.finish_items()?;
         let first = rows::read_version_key(key)?;
@@ -210,7 +207,7 @@ impl Restore {
         Ok(orders)
     }
 
-    /// Repeats in memory what an order since the horizon did.
+    /// Replays in memory the effects of an order at or above the horizon, which the stored item rows may lack.
     fn repeat(&mut self, order: &Order) -> io::Result<()> {
         let extras = self.extras.remove(&order.version).unwrap_or_default();
         match extras.source {
@@ -228,9 +225,9 @@ impl Restore {
         Ok(())
     }
 
-    /// The catalogue at revision `applied`, from this replica's own disk. Call this after all items and dedup records, and
-    /// after the other tables as far as they are needed. The counts and hashes of those are taken from `meta`, so that a start
-    /// does not read every order ever placed.
+    /// Finishes loading from this replica's own disk, and returns the catalogue at revision `applied`. Call this after
+    /// all items and deduplication records, and the needed rows of the other tables. The counters and hashes of those
+    /// other tables are taken from `meta`, so that startup does not read every order ever placed.
     ///
     /// # Errors
     /// `InvalidData` if the rows do not match `meta`.
@@ -243,8 +240,8 @@ impl Restore {
         self.verified(applied, meta)
     }
 
-    /// The catalogue at revision `applied`, from another replica's snapshot. Call this after all rows. The catalogue has no
-    /// search index yet, see [`IndexBuilder`](super::IndexBuilder).
+    /// Finishes loading another replica's snapshot, checks all rows against `meta`, and returns the catalogue at
+    /// revision `applied`. The catalogue has no search index yet: see [`IndexBuilder`](super::IndexBuilder).
     pub fn verified(mut self, applied: Revision, meta: &Meta) -> io::Result<Catalogue> {
         self.finish_items()?;
         let Self { mut catalogue, last_order, mut hashes, horizon, placed, mut others, idempotency_keys, .. } = self;
@@ -284,9 +281,8 @@ impl Restore {
             return Err(rows::invalid(format!("the window has {found} commands instead of {}", meta.remembered)));
         }
         let newest = catalogue.window.newest().max(last_order);
-        let oldest = catalogue.window.oldest();
         if newest.is_some_and(|version| version.revision > applied)
-            || oldest.is_some_and(|version| version.revision < meta.horizon)
+            || catalogue.window.oldest().is_some_and(|version| version.revision < meta.horizon)
             || horizon != meta.horizon
         {
             return Err(rows::invalid(format!(
@@ -303,7 +299,8 @@ impl Restore {
 }
 
 impl Catalogue {
-    /// Updates the hashes of items that have sold since their rows were written: the state hash is of the items as they are.
+    /// Updates the hashes of the items that were sold after their rows were written, because the state hash covers the
+    /// current items.
     fn hash_sold_items(&mut self, hashes: &mut Hashes) {
         for (_, item_number) in self.write_back.sorted() {
             let Some(kept) = self.view.kept_mut(*item_number) else { continue };
@@ -314,7 +311,8 @@ impl Catalogue {
     }
 }
 
-/// Appends the records of one entry to those of earlier entries. None may be of a placed order.
+/// Appends the deduplication records of one log entry to `records`. Fails if a record is out of order or belongs to a
+/// placed order.
 fn append(records: &mut Vec<VersionedRecord>, revision: Revision, row: Vec<(u32, DedupRecord)>) -> io::Result<()> {
     for (n, record) in row {
         let version = Version { revision, n };
@@ -327,7 +325,7 @@ fn append(records: &mut Vec<VersionedRecord>, revision: Revision, row: Vec<(u32,
     Ok(())
 }
 
-/// Merges two sorted lists into the window.
+/// Merges two lists of records, each sorted by version, into the deduplication window.
 fn fill(window: &mut Window, placed: Vec<VersionedRecord>, others: Vec<VersionedRecord>) -> io::Result<()> {
     let mut placed = placed.into_iter().peekable();
     let mut others = others.into_iter().peekable();

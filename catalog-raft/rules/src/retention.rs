@@ -1,16 +1,16 @@
-//! Erasure by age: about once a day, a run erases the orders that are older than the shop's `erase_after_days`.
+//! Erasure by age: about once a day, a run erases the personal data of orders older than the shop's `erase_after_days`.
 //!
-//! While [`Catalogue::is_erasure_due`], the leader proposes one step after another. It finds the orders outside of
-//! `apply` (`reports/aged_orders.rs`), so no sale waits for a scan or pays for an index. Each run reads the whole
-//! ledger, as the snapshot of its scrub does anyway. So it also finds an order that has been shipped since, or to which
-//! a channel has added a name.
+//! While [`Catalogue::is_erasure_due`] is true, the leader proposes one step after another. It finds the orders outside
+//! of `apply` (`reports/aged_orders.rs`), so no sale waits for a scan or pays for an index. Each run reads the whole
+//! ledger, as the snapshot of its scrub (the rewrite of a replica's files) does anyway. So a run also finds an order
+//! that has been shipped since the last run, or to which a channel has added a customer.
 //!
 //! # Invariants
 //!
 //! - All progress is in the replicated state. A new leader or a restored store continues with the next step.
-//! - A step that was computed before another step, or before a change of the setting, does nothing.
-//! - The cut-off follows the earlier of two times: the entry's, and the last trusted date plus the time that the store
-//!   has counted since. So it does not jump even if all clocks do.
+//! - A step does nothing if another step, or a change of the setting, was applied after the step was computed.
+//! - The cut-off uses the earlier of two times: the log entry's timestamp, and the last trusted date plus the time that
+//!   the store has counted since. So the cut-off does not jump even if all clocks do.
 //! - A run causes one scrub, at its end. It never postpones the scrub of another erasure.
 
 use std::io;
@@ -31,21 +31,23 @@ use crate::{
 };
 
 pub(crate) const DAY_MS: u64 = 86_400_000;
-/// The store counts no time during an outage. A clock that differs by up to this much is trusted from the next run on.
+/// The largest difference between the leader's clock and the store's own count for which the next erasure run trusts
+/// the clock. Some difference is normal, because the store counts no time during an outage.
 const TOLERATED_MS: u64 = DAY_MS;
 
 impl Catalogue {
-    /// Whether erasure by age has a step to take at the agreed time `time_ms`. If not, its due work is done.
+    /// Whether erasure by age has a step to run at the log time `time_ms`. False once the current day's run has
+    /// finished.
     pub fn is_erasure_due(&self, time_ms: u64) -> bool {
         is_due(&self.selling, time_ms)
     }
 
-    /// The revision up to which a replica should have scrubbed its files.
+    /// The revision up to which a replica must rewrite its files, so that they no longer contain erased data.
     pub fn scrub_to(&self) -> Revision {
         self.selling.retention.and_then(|retention| retention.scrub_to).unwrap_or(self.selling.erased_at)
     }
 
-    /// How far erasure by age has come.
+    /// The progress of erasure by age.
     pub fn retention(&self) -> RetentionStatus {
         let retention = self.selling.retention.unwrap_or_default();
         let mut status = RetentionStatus::new();
@@ -61,14 +63,16 @@ fn finished_run(selling: &Selling) -> Option<ErasureRun> {
     selling.retention?.run.filter(|run| run.finished_ms.is_some())
 }
 
-/// The distance counts both ways, so that a run with a date in the future does not block the next.
+/// Whether an erasure run is unfinished or due. The time since the last run is an absolute difference, so that a run
+/// with a future date does not block the next.
 fn is_due(selling: &Selling, time_ms: u64) -> bool {
     selling.shop.erase_after_days.is_some()
         && finished_run(selling).is_none_or(|run| run.started_ms.abs_diff(time_ms) >= DAY_MS)
 }
 
 impl Context<'_> {
-    /// Abandons the current run, and trusts the clock: whoever sets the age has seen the cut-off in the preview.
+    /// Abandons the current erasure run, and trusts the current clock, because the operator who sets the age has seen
+    /// the cut-off date in the preview.
     pub fn reset_retention(&mut self) {
         let sequence = self.selling.retention.map_or(0, |retention| retention.sequence + 1);
         self.selling.retention = Some(Retention::new(sequence, self.changes.time_ms, self.selling.clock.now_ms));
@@ -114,13 +118,15 @@ pub(crate) fn take_step(context: &mut Context<'_>, step: &ErasureStep) -> Result
     };
     run.orders += orders;
     run.holds += holds;
-    // An order that the survey found waiting may have been shipped since.
+    // Raise the estimate if needed: an order that was unshipped during the survey may have been shipped since, and then
+    // erased.
     run.due = run.due.max(run.orders);
     let revision = context.changes.version.revision;
     if retention.stage == Stage::Idle {
         run.finished_ms = Some(time_ms);
         run.revision = revision;
-        // Even if nothing was erased: the files also have the names in refused orders and forgotten holds.
+        // Request a rewrite of the files even if nothing was erased: they also hold customer ids from refused orders
+        // and deleted holds.
         retention.scrub_to = None;
         context.selling.erased_at = revision;
     } else if orders + holds > 0 {
@@ -133,7 +139,8 @@ pub(crate) fn take_step(context: &mut Context<'_>, step: &ErasureStep) -> Result
     Ok(Outcome::Erased { orders, holds })
 }
 
-/// Returns today's date by the store's own count, and decides whether the next run can trust `time_ms`.
+/// Returns the current date by the store's own count. Also records `time_ms` as trusted for the next run if it is close
+/// to that date.
 fn check_clock(retention: &mut Retention, time_ms: u64, store_ms: u64) -> u64 {
     let counted_ms = retention.trusted_ms.saturating_add(store_ms.saturating_sub(retention.trusted_at_ms));
     retention.trusted_ms = if time_ms.abs_diff(counted_ms) <= TOLERATED_MS { time_ms } else { counted_ms };
@@ -150,7 +157,8 @@ fn after_survey(survey: ErasureSurvey) -> Stage {
     }
 }
 
-/// Skips an order that has units to ship again: a shipment may have been cancelled since the leader looked.
+/// Erases the personal data of `orders`, and returns how many had any. Skips orders with units left to ship, because a
+/// shipment may have been cancelled since the leader selected them.
 fn erase_orders(context: &mut Context<'_>, orders: &[(Version, OrderId)]) -> io::Result<u64> {
     let mut erased = 0;
     for &(order, _) in orders {
@@ -162,9 +170,10 @@ fn erase_orders(context: &mut Context<'_>, orders: &[(Version, OrderId)]) -> io:
     Ok(erased)
 }
 
-/// The next holds and places that ended at least `age_ms` ago by the store's own time, and where to continue.
+/// Scans the next batch of holds and waiting-list entries. Returns the ids of those that ended at least `age_ms` ago by
+/// the store's time, and the id from which to continue.
 fn aged_holds(selling: &Selling, after: Option<OrderId>, age_ms: u64) -> (Vec<OrderId>, Option<OrderId>) {
-    // They are forgotten before they get that old.
+    // Ended holds and waiting-list entries are deleted before they reach this age.
     if age_ms >= u64::from(MAX_GRACE_SECONDS) * 1000 {
         return (Vec::new(), None);
     }
@@ -172,7 +181,7 @@ fn aged_holds(selling: &Selling, after: Option<OrderId>, age_ms: u64) -> (Vec<Or
     let holds = selling.holds.ended_after(after).map(|(id, hold)| (id, is_aged(hold.ends_ms)));
     let places = selling.waiting.after(after).map(|(id, place)| {
         let grace_ms = u64::from(place.grace_seconds.unwrap_or(MAX_GRACE_SECONDS)) * 1000;
-        let forgotten_ms = place.deadline_ms.filter(|_| place.state != HoldState::Waiting);
+        let forgotten_ms = if place.state == HoldState::Waiting { None } else { place.deadline_ms };
         (id, forgotten_ms.is_some_and(|at_ms| is_aged(at_ms.saturating_sub(grace_ms))))
     });
     let mut seen: Vec<_> = holds.take(selling.max_steps).chain(places.take(selling.max_steps)).collect();

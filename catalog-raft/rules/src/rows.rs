@@ -1,7 +1,7 @@
-//! The rows that the catalogue is stored as: tables, keys, values and hashes.
+//! The storage format of the catalogue: tables, keys, values and hashes.
 //!
-//! This is the only place that knows how state is encoded on disk and in snapshots. Bytes that do not decode are an error
-//! and never count as a missing row; the caller ends the process.
+//! Only this module defines how state is encoded on disk and in snapshots. Bytes that do not decode are an error and
+//! never count as a missing row; the caller must end the process.
 
 mod encoding;
 mod journal;

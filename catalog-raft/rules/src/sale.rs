@@ -1,13 +1,14 @@
-//! The one path of a sale: resolve, price, check, allocate, take.
+//! The steps that every sale goes through: resolve, price, check, allocate, take.
 //!
-//! A new order or hold goes all the way. A place in a waiting list stops after the check, and goes on when it is served.
-//! An ended hold, or a place that goes ahead, has its prices already, and begins with the check.
+//! A new order or hold goes through all steps. A waiting-list entry stops after the check, and continues when it is
+//! served. An ended hold, or a waiting-list entry that bypasses its list, already has its prices and begins with the
+//! check.
 //!
 //! # Invariants
 //!
 //! - Only the last step changes anything, so a refused sale leaves no trace.
-//! - Stock and limits see only `Units`: the sum of each item, however it was packed or priced.
-//! - Refusals are stored and hashed, so the order of the checks is part of the rules of each level.
+//! - Stock and purchase limits see only `Units`: the total of each item, however it was packed or priced.
+//! - Refusals are stored and hashed, so the order of the checks is part of the rules of each feature level.
 
 pub(crate) mod check;
 pub(crate) mod price;
@@ -34,13 +35,14 @@ use crate::{
 
 /// A purchase with its prices.
 pub(crate) struct Sale {
-    /// Sorted by item.
+    /// The order's rows, sorted by item.
     pub rows: Vec<OrderLine>,
-    /// With the basket, if what was bought differs from the rows.
+    /// The reference, channel and list prices, if any. Includes the basket if the rows alone do not show what was
+    /// bought.
     pub terms: Option<Arc<Terms>>,
-    /// What leaves the stock.
+    /// The units that leave the stock, summed by item.
     pub units: Units,
-    /// Where that comes from, once it is allocated. Empty if all comes from main.
+    /// The locations that supply the units, set by `allocate`. Empty if all units come from `main`.
     pub from: Vec<Allocation>,
 }
 
@@ -58,7 +60,7 @@ impl Sale {
             check::stock_of_items(context, request.items.iter().copied().map(Ok), sourcing, supply)?;
         }
         sale.check_limits(context, purchase.buyer.customer.as_deref(), supply)?;
-        // Without terms the rows have list prices, whose total was checked with the stock.
+        // A sale without terms has list prices, and the stock check above has already checked their total.
         if sale.terms.is_some() {
             check::terms(&request, &sale.rows)?;
         }
@@ -69,7 +71,7 @@ impl Sale {
         Self { units: Units::of_rows(&rows), rows, terms, from: Vec::new() }
     }
 
-    /// Checks that what was priced earlier can still be had.
+    /// Checks that a sale that was priced earlier is still on offer and in stock.
     pub fn check_again(
         &self,
         context: &Context<'_>,
@@ -90,7 +92,8 @@ impl Sale {
         context.check_limits_with_places(customer, &self.units, supply)
     }
 
-    /// Chooses the locations. What `is_shipped` at once must have arrived there.
+    /// Chooses the locations that supply the units. If `is_shipped`, the units must be physically there, and not just
+    /// promised.
     pub fn allocate(
         &mut self,
         context: &Context<'_>,
@@ -121,8 +124,9 @@ impl Sale {
         Ok(())
     }
 
-    /// Takes the allocated units from `account` for an order. Those that wait for a shipment are committed, and the
-    /// others leave at once. Returns the sources to store, which are none if all have left from main without shipments.
+    /// Takes the allocated units from `account` for an order. Units that wait for a shipment become committed, and the
+    /// others leave the stock at once. Returns the sources to store with the order, which are empty if all units left
+    /// from `main` with no shipment to follow.
     pub fn take(&self, context: &mut Context<'_>, account: Account, is_shipped: bool) -> Vec<Source> {
         let ships_later = context.selling.shop.shipments && !is_shipped;
         let mut sources = Vec::new();

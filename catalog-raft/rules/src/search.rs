@@ -1,8 +1,8 @@
-//! The search index: the numbers of the items with a topic, and of those with a word.
+//! The search index, which maps each topic and each word to the numbers of its items.
 //!
-//! The index is part of the state: `apply` updates it with the items, and a view has both. So a search is answered at
-//! an exact revision, and a front end caches it like any list. A separate search engine could do neither. Plurals,
-//! divided words and typos are tried at search time (`finder`), so they take no memory.
+//! The index is part of the state: `apply` updates it together with the items, and a view has both. So a search is
+//! answered at an exact revision, and a front end caches it like any list. A separate search engine could do neither.
+//! Plurals, split words and typos are tried at search time (`finder`), so they take no memory.
 //!
 //! # Invariants
 //!
@@ -11,9 +11,9 @@
 //!
 //! # What a search costs
 //!
-//! The sets of all words and of the topic are read together, page by page of 64 numbers. Each skips to where the others
-//! are, until enough items are found. The worst search finds nothing: it takes as many steps as its smallest set has
-//! pages. A ranked search may have to take them all, too.
+//! The sets of all search words and of the topic are read together, in pages of 64 item numbers. Each set skips ahead
+//! to the position of the others, until enough items are found. The worst case is a search that finds nothing: it takes
+//! as many steps as its smallest set has pages. A ranked search may take that many steps too.
 
 mod dictionary;
 mod finder;
@@ -54,15 +54,16 @@ use word_lists::{Entry, WordLists};
 
 use crate::items::profiles::Profiles;
 
-/// How many items are indexed at once after a start. Their lists of words take several times the memory of their index.
+/// The number of items indexed per batch after startup. A batch's word lists take several times the memory of the
+/// finished index entries.
 const BUILD_BATCH: usize = if cfg!(test) { 16 } else { 1 << 16 };
 
-/// The index. Like the items, it is cloned in constant time. It has all live items, and no others.
+/// The search index of exactly the live items. It can be cloned in constant time.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Index {
     topics: Sets,
     titles: Dictionary,
-    /// What only a fuzzy search finds: see [`Described::each_term`].
+    /// The additional terms that only a fuzzy search uses: see [`Described::each_term`].
     terms: ByField<Dictionary>,
 }
 
@@ -79,8 +80,8 @@ impl Index {
         index
     }
 
-    /// The numbers above `after`, in order, of the items of `topic` whose title has, for each of `prefixes`, a word that begins
-    /// with it. There must be a topic or a prefix.
+    /// The ascending numbers, above `after`, of the items in `topic` whose title has a word starting with each of
+    /// `prefixes`. A topic or at least one prefix must be given.
     pub fn find<'a>(
         &'a self,
         topic: Option<&str>,
@@ -88,7 +89,8 @@ impl Index {
         after: ItemNumber,
     ) -> impl Iterator<Item = ItemNumber> {
         let of_topic = topic.map(|topic| self.topics.get(topic.as_bytes()).into_iter().collect::<Vec<_>>());
-        // Skip what is a prefix of another prefix. In the sorted set, the next one then begins with it.
+        // Skip a prefix that is itself the start of a longer prefix. In the sorted set, the longer prefix comes right
+        // after it.
         let next = |a: &String| prefixes.range::<String, _>((Included(a), Unbounded)).nth(1);
         let longest = prefixes.iter().filter(|a| next(a).is_none_or(|b| !b.starts_with(a.as_str())));
         let mut unions: Vec<Vec<&Postings>> =
@@ -99,8 +101,8 @@ impl Index {
         intersection(unions.iter().map(|sets| Union::of(sets, from)).collect(), after)
     }
 
-    /// Adds items that are not in the index. Makes items of one topic share its text, since there are far fewer topics than
-    /// items.
+    /// Adds items that are not in the index yet. Also makes the items of a topic share one string, since there are far
+    /// fewer topics than items.
     pub fn add(&mut self, items: &mut [Item], profiles: &Profiles) {
         let mut lists = WordLists::default();
         for item in items {
@@ -113,7 +115,7 @@ impl Index {
         self.add_lists(lists);
     }
 
-    /// The shared text of a topic, if an item has it.
+    /// The shared string for `topic`, if any indexed item has that topic.
     fn topic(&self, topic: &str) -> Option<&Arc<str>> {
         match self.topics.iter_from(topic.as_bytes()).next()? {
             (Word::Shared(text), _) if **text == *topic => Some(text),
@@ -136,11 +138,11 @@ impl Index {
         self.change_terms(*item_number, &described.terms(), &ByField::default());
     }
 
-    /// Updates the sets of a changed item. Most changes leave its texts as they are, and cost nothing here.
+    /// Updates the index for a changed item. Most changes leave the item's texts unchanged, and then cost nothing here.
     pub fn change(&mut self, before: Described<'_>, now: Described<'_>) {
         let old = before.item;
         let new = now.item;
-        let number = now.item.item_number;
+        let number = new.item_number;
         if old.topic != new.topic {
             dictionary::remove(&mut self.topics, &old.topic, number);
             let entry = Entry { text: new.topic.clone(), pages: vec![page_of(number)] };
@@ -160,7 +162,7 @@ impl Index {
         }
     }
 
-    /// A fuzzy search among the items of `topic`, or all.
+    /// Starts a fuzzy search among the items of `topic`, or among all items if `topic` is `None`.
     pub fn fuzzy<'a>(&'a self, topic: Option<&str>, items: &'a dyn Lookup) -> Fuzzy<'a> {
         let topic = topic.map(|topic| self.topics.get(topic.as_bytes()).into_iter().collect());
         Fuzzy { index: self, topic, items }

@@ -1,4 +1,5 @@
-//! The state in memory besides items and remembered commands: holds, waiting lists, limits, subscriptions and settings.
+//! The in-memory state other than items and deduplication records: holds, waiting lists, purchase limits, webhooks and
+//! settings.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -13,22 +14,22 @@ use crate::{
     waiting::set::Waiting,
 };
 
-/// The most that the store's time goes on from one entry to the next, in milliseconds.
+/// The most that the store's clock advances from one log entry to the next, in milliseconds.
 pub const LONGEST_STEP_MS: u64 = 2_000;
 
 #[derive(Debug, Default)]
 pub(super) struct Selling {
-    /// The most holds, with those that have ended and are not forgotten.
+    /// The maximum number of holds, including ended holds that are still in their grace period.
     pub max_holds: u64,
     pub clock: Clock,
     pub holds: Holds,
-    /// The items that have, or had, a limit for each customer.
+    /// The items that have, or once had, a per-customer purchase limit.
     pub limits: BTreeMap<ItemNumber, CustomerLimit>,
     pub shop: Shop,
     pub webhooks: BTreeMap<CommandId, StoredWebhook>,
     pub removed_tokens: BTreeSet<TokenHash>,
     pub voided: Voided,
-    /// The most places, counted as the holds are.
+    /// The maximum number of waiting-list entries, including ended entries that are still in their grace period.
     pub max_places: u64,
     /// See `Limits::steps`.
     pub max_steps: usize,
@@ -39,12 +40,14 @@ pub(super) struct Selling {
     pub erased_at: Revision,
     pub retention: Option<Retention>,
     pub must_pause_sales: bool,
-    /// Set only from [`Catalogue::skip`](crate::Catalogue::skip) to the end of its entry, so it is not stored.
+    /// Whether the current log entry follows a [`Catalogue::skip`](crate::Catalogue::skip). It is reset when that entry
+    /// ends, so it is not stored.
     pub is_skipping: bool,
 }
 
 impl Selling {
-    /// The hold or place with this id as clients see it, if it is remembered.
+    /// The hold or waiting-list entry with this id as clients see it, or the reason why it is gone. `None` if the id is
+    /// unknown.
     pub fn hold_or_place(&self, id: OrderId) -> Option<Result<HoldDetails, Absence>> {
         match self.holds.get(id) {
             Some(hold) if hold.released => Some(Err(Absence::Released)),
@@ -53,7 +56,8 @@ impl Selling {
         }
     }
 
-    /// Records an erasure, and has replicas scrub their files without waiting for the end of an erasure by age.
+    /// Records an erasure at `revision`, so that replicas rewrite their files without waiting for a running erasure by
+    /// age to end.
     pub fn request_scrub(&mut self, revision: Revision) {
         self.erased_at = revision;
         if let Some(retention) = &mut self.retention {
@@ -61,22 +65,22 @@ impl Selling {
         }
     }
 
-    /// The most units of an item for one customer.
+    /// The item's purchase limit: the maximum number of units per customer.
     pub fn limit(&self, item_number: ItemNumber) -> Option<u64> {
         self.limits.get(&item_number)?.units
     }
 }
 
 impl Clock {
-    /// Moves the store's time on by an entry that was proposed at `time_ms`.
+    /// Advances the store's clock for a log entry that was proposed at `time_ms`.
     pub(super) fn advance(&mut self, time_ms: u64) {
         self.now_ms += time_ms.saturating_sub(self.time_ms).min(LONGEST_STEP_MS);
         self.time_ms = time_ms;
     }
 }
 
-/// The orders that were cancelled before they were placed, within the dedup window. The ledger has all of them, but is not read
-/// for an id that a front end has just made.
+/// The order ids that were cancelled before any order used them, within the deduplication window. The ledger has all
+/// such ids, but it is not read for an id that a front end has just generated.
 #[derive(Debug, Default)]
 pub(super) struct Voided {
     ids: BTreeMap<OrderId, Revision>,
@@ -93,7 +97,7 @@ impl Voided {
         self.by_revision.push_back((revision, id));
     }
 
-    /// Forgets those below the horizon.
+    /// Drops the ids that were voided at a revision below `horizon`.
     pub fn forget(&mut self, horizon: Revision) {
         let passed = self.by_revision.partition_point(|(revision, _)| *revision < horizon);
         for (_, id) in self.by_revision.drain(..passed) {

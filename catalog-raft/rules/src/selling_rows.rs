@@ -1,6 +1,7 @@
-//! The rows of holds, of limits and of what is known of orders besides their lines, as the entry being applied leaves them.
+//! Buffers the current log entry's changes to the rows of holds, purchase limits, order extras and similar tables.
 //!
-//! Several commands of an entry may change the same row. It is written and hashed once, at the end of the entry.
+//! Several commands of a log entry may change the same row. The row is written and hashed once, at the end of the
+//! entry.
 
 use std::{
     collections::{BTreeMap, btree_map::Entry},
@@ -15,25 +16,25 @@ use crate::{
     rows::{RowWrite, Table, read_value},
 };
 
-/// The size of most of these rows, in bytes.
+/// The typical size of a buffered row in bytes, for reserving capacity.
 const ROW_BYTES: usize = 160;
 
-/// The rows that the entry has changed so far, by table and key.
+/// The rows that the current log entry has changed so far, by table and key.
 #[derive(Debug, Default)]
 pub(super) struct SellingRows(BTreeMap<(Table, Key), RowChange>);
 
-/// Most keys are short enough to need no allocation.
+/// A row key. Most keys are short enough to be stored without an allocation.
 type Key = SmallVec<[u8; 24]>;
 
 #[derive(Debug)]
 struct RowChange {
-    /// The hash of the row before the entry.
+    /// The row's hash before the current log entry, or `None` if the row did not exist.
     before: Option<u128>,
     now: RowWrite,
 }
 
 impl SellingRows {
-    /// A row as the commands before have left it.
+    /// Reads a row, including the changes made by earlier commands of the current log entry.
     pub fn read<T: DeserializeOwned>(&self, table: Table, key: &[u8], ledger: &dyn Ledger) -> io::Result<Option<T>> {
         match self.0.get(&(table, Key::from_slice(key))) {
             Some(change) => change.now.value().map(read_value).transpose(),
@@ -41,7 +42,7 @@ impl SellingRows {
         }
     }
 
-    /// Replaces the row `before`, as it was read, by `now`. `None` stands for no row.
+    /// Replaces a row's current value `before` with `now`. `None` means that the row does not exist.
     pub fn change<T: Serialize>(&mut self, table: Table, key: &[u8], before: Option<&T>, now: Option<&T>) {
         let put = |value| RowWrite::put(table, key, value, ROW_BYTES);
         let now = now.map_or_else(|| RowWrite::delete(table, key), put);
@@ -51,7 +52,7 @@ impl SellingRows {
         }
     }
 
-    /// The rows to write. Updates the hash of the tables.
+    /// Returns the rows that really changed, and updates `hash`, the hash of their tables.
     pub fn finish(self, hash: &mut u128) -> Vec<RowWrite> {
         let mut writes = Vec::with_capacity(self.0.len());
         for RowChange { before, now } in self.0.into_values() {

@@ -1,8 +1,8 @@
-//! Skipped time: how the test clock of a dev store moves the catalogue ahead.
+//! Time skips: how the test clock of a dev store moves the catalogue ahead.
 //!
-//! The rules distrust the dates of entries. They count at most a few seconds from one entry to the next, and give holds
-//! some slack, so that a clock that jumps ends nothing early. A skip is a jump on purpose. So it counts in full, and its
-//! entry needs no slack: a hold of 60 seconds has ended after a skip of 60 seconds.
+//! The rules do not trust the timestamps of log entries. They count at most a few seconds from one entry to the next,
+//! and give holds some slack, so that a clock jump ends nothing early. A skip is a deliberate jump, so it counts in
+//! full and its entry ignores the slack: a hold of 60 seconds has ended after a skip of 60 seconds.
 
 use std::io;
 
@@ -11,7 +11,8 @@ use crate::{
 };
 
 impl Catalogue {
-    /// Moves the store's time on before an entry that has no commands, and whose date is later by `skipped_ms` too.
+    /// Advances the store's clock by `skipped_ms`. The next log entry must have no commands, and its timestamp must
+    /// include the skip.
     pub fn skip(&mut self, skipped_ms: u64) {
         let clock = &mut self.selling.clock;
         clock.now_ms = clock.now_ms.saturating_add(skipped_ms);
@@ -22,8 +23,8 @@ impl Catalogue {
         self.selling.is_skipping = true;
     }
 
-    /// The longest skip from the date `time_ms` that passes over no deadline of a hold, a place or a sale. It is 0 while
-    /// work is due, and `None` if nothing has a deadline.
+    /// The longest skip from `time_ms` that passes no deadline of a hold, a waiting-list entry or a sale's opening. 0
+    /// while background work is due, and `None` if nothing has a deadline.
     pub fn longest_skip(&self, time_ms: u64) -> Option<u64> {
         if self.has_backlog() {
             return Some(0);
@@ -37,7 +38,8 @@ impl Catalogue {
         deadlines.map(|at_ms| at_ms.saturating_sub(clock.now_ms)).chain(opening).min()
     }
 
-    /// Ends the entry after a skip. Its old keys leave the dedup window too, which otherwise only more entries move.
+    /// Finishes the log entry after a skip. Deletes the expired idempotency records, and also drops them from the
+    /// deduplication window, which otherwise advances only with further entries.
     pub(super) fn end_skip(&mut self, changes: &mut EntryChanges, ledger: &dyn Ledger) -> io::Result<()> {
         self.selling.is_skipping = false;
         let hash = &mut self.hashes.idempotency_keys;
@@ -49,7 +51,8 @@ impl Catalogue {
 }
 
 impl Selling {
-    /// The store's time up to which deadlines with slack are due in this entry.
+    /// The store's time up to which deadlines count as due in this log entry. After a skip, this cancels the deadlines'
+    /// slack.
     pub fn due_ms(&self) -> u64 {
         self.clock.now_ms + if self.is_skipping { SLACK_MS } else { 0 }
     }

@@ -1,12 +1,12 @@
-//! The one module that changes stock. A rule says which units have moved, and the stored figures follow from that.
+//! The only module that changes stock. A rule reports which units have moved, and this module updates the figures.
 //!
 //! An item has four accounts at each location:
 //!
 //! | account | units that |
 //! |---|---|
 //! | shelf | are physically there |
-//! | promised | will come |
-//! | committed | are sold and have not left |
+//! | promised | are expected to arrive |
+//! | committed | are sold and not yet shipped |
 //! | held | are reserved |
 //!
 //! With `net = shelf + promised − committed − held`, the free units are `max(net, 0)` and the owed ones `max(−net, 0)`.
@@ -21,8 +21,8 @@
 //!
 //! # Invariants
 //!
-//! - After each command, a location that owes units has no free ones. So no order or place gets a unit that is owed.
-//! - Only a fact raises what is owed: a channel's order, a count, a broken promise, or the start of tracking.
+//! - After each command, a location that owes units has no free units. So no new sale gets a unit that is owed.
+//! - Only a channel order, a count, a cancelled promise or the start of tracking can raise the owed units.
 //! - Each change of owed or promised units is an entry in the journal.
 //! - The stored figures, the movements and the journal of a command agree, or the replica halts: see [`books`].
 
@@ -50,7 +50,8 @@ pub(crate) use self::{
 use crate::context::Context;
 
 impl Context<'_> {
-    /// Completes the movements of a command, or of the work that an entry does without one.
+    /// Settles debts and losses and checks the books, after the stock movements of a command or of a log entry's
+    /// background work.
     pub fn settle_stock(&mut self) {
         self.record_debts(None);
         self.write_off_losses();

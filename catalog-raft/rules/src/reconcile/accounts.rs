@@ -1,4 +1,4 @@
-//! The sums for each item and location, and their comparison.
+//! Sums the stock and the journal's changes for each item and location, and compares the two.
 
 use std::{collections::BTreeMap, io, num::Wrapping};
 
@@ -10,7 +10,8 @@ use catalog_model::{
 use super::report::{Difference, Reconciliation};
 use crate::rows::{JournalStart, Row, StoredHold, StoredShelves};
 
-/// Tables are added up one after the other, so a sum can leave the range of a number before it comes back.
+/// A wrapping sum of units. Tables are added one after the other, so an intermediate sum may overflow although the
+/// final sum is in range.
 type Sum = Wrapping<i64>;
 
 fn sum(units: u64) -> Sum {
@@ -23,7 +24,7 @@ struct Sums {
     /// Free and held units.
     on_hand: Sum,
     committed: Sum,
-    /// The units that orders have left to ship.
+    /// The units that orders have not shipped yet.
     open: Sum,
 }
 
@@ -31,7 +32,7 @@ struct Sums {
 enum Kind {
     Tracked,
     Untracked,
-    /// Withdrawn, or a kit.
+    /// The item is withdrawn or is a kit, so it has no stock of its own.
     WithoutStock,
 }
 
@@ -53,9 +54,9 @@ impl Account {
 
 #[derive(Debug, Default)]
 pub(super) struct Accounts {
-    /// Sorted by number.
+    /// One account for each item, sorted by item number.
     items: Vec<Account>,
-    /// The sums outside main, and those of numbers that have no item.
+    /// The sums for locations other than `main`, and for item numbers that have no item.
     others: BTreeMap<ItemNumber, Vec<(Box<str>, Sums)>>,
 }
 
@@ -79,7 +80,7 @@ impl Accounts {
         let account = &mut self.items[at];
         if !profile.parts.is_empty() {
             account.kind = Kind::WithoutStock;
-            // A kit's quantity only says how many its parts would make.
+            // A kit has no stock of its own: its quantity is only the number of kits that its parts would make.
             account.main.on_hand = sum(0);
         } else if profile.untracked {
             account.kind = Kind::Untracked;
@@ -90,7 +91,8 @@ impl Accounts {
         self.kind(item_number) == Kind::Untracked
     }
 
-    /// A sale does not write its items' rows, so a row lacks the orders after its version.
+    /// Subtracts an order's units from the items whose stored rows predate the order. A sale does not write its items'
+    /// rows.
     pub fn replay_sale(&mut self, order: &Order) {
         for rows in order.lines.chunk_by(|one, next| one.item_number == next.item_number) {
             let Some(at) = self.position(rows[0].item_number) else { continue };
@@ -116,7 +118,8 @@ impl Accounts {
         }
     }
 
-    /// A hold can outlast its item's stock.
+    /// Adds held units to an item's units on hand, but only for a tracked item: a hold can remain after its item is
+    /// withdrawn or no longer tracked.
     fn add_held(&mut self, item_number: ItemNumber, location: &str, units: u64) {
         if self.kind(item_number) == Kind::Tracked {
             self.sums(item_number, location).on_hand += sum(units);
@@ -128,7 +131,7 @@ impl Accounts {
             let sums = self.sums(item_number, &shelf.location);
             sums.on_hand += sum(shelf.available);
             sums.committed += sum(shelf.committed);
-            // Main has what the shelves leave of the item's quantity.
+            // The item's quantity was first attributed to `main`, so subtract the part that is on this shelf.
             if self.kind(item_number) == Kind::Tracked && is_in_quantity(shop, item_number, &shelf.location) {
                 self.sums(item_number, MAIN).on_hand -= sum(shelf.available);
             }
@@ -198,25 +201,19 @@ impl Accounts {
 impl Sums {
     fn compare(&self, item_number: ItemNumber, location: &str, has_journal: bool, report: &mut Reconciliation) {
         if has_journal && self.journal != self.on_hand {
-            report.add(Difference::OnHand {
-                item_number,
-                location: location.to_owned(),
-                on_hand: self.on_hand.0,
-                journal: self.journal.0,
-            });
+            let location = location.to_owned();
+            report.add(Difference::OnHand { item_number, location, on_hand: self.on_hand.0, journal: self.journal.0 });
         }
         if self.committed != self.open {
-            report.add(Difference::Committed {
-                item_number,
-                location: location.to_owned(),
-                committed: self.committed.0,
-                open_in_orders: self.open.0,
-            });
+            let location = location.to_owned();
+            let committed = self.committed.0;
+            report.add(Difference::Committed { item_number, location, committed, open_in_orders: self.open.0 });
         }
     }
 }
 
-/// Whether an item's quantity includes its free units at a location. Quantities follow a change of `sells` in steps, by number.
+/// Whether an item's `quantity` includes its free units at the location `code`. After a location's `sells` setting
+/// changes, quantities are updated in steps, in order of item number.
 fn is_in_quantity(shop: &Shop, item_number: ItemNumber, code: &str) -> bool {
     let Some(location) = shop.locations.iter().find(|location| *location.code == *code) else { return true };
     let sells_always = location.sells == Sells::Always;

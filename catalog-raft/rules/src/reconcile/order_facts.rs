@@ -1,4 +1,4 @@
-//! The part of an order's extras that can only be judged together with its lines.
+//! The data from an order's extras that the consistency check can only evaluate together with the order's lines.
 
 use catalog_model::{
     ItemNumber, Line, Order, OrderLine,
@@ -8,20 +8,21 @@ use serde::{Deserialize, Serialize};
 
 use crate::rows::{OrderExtras, OrderSource};
 
-/// The default is an order that took all its units from the free ones at main, and had nothing paid back.
+/// What the consistency check needs from an order's extras. The default describes an order that took all its units from
+/// the free stock at `main`, and had nothing paid back.
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct OrderFacts {
-    /// Whether a hold had taken its units out of the items' rows already.
+    /// Whether the order came from a live hold, which had already deducted the units from the items' rows.
     pub is_from_hold: bool,
-    /// The items of which it took no units.
+    /// The items for which the order deducted no stock.
     pub unstocked: Vec<ItemNumber>,
-    /// Where it took its units when it was placed. Empty if all were at main.
+    /// The locations from which the order took its units when it was placed. Empty if all came from `main`.
     pub origins: Vec<Allocation>,
-    /// For a channel's order, whose lines are not in the ledger.
+    /// The amount paid. Set only for a channel order, whose lines are not in the ledger.
     paid: Option<u64>,
-    /// What was paid back, as far as the extras tell the amount.
+    /// The amount paid back, as far as it can be computed from the order's extras alone.
     credited: u64,
-    /// The returned units whose prices only the order's lines tell.
+    /// The returned units whose value must be looked up in the order's lines.
     returned: Vec<Line>,
 }
 
@@ -34,7 +35,8 @@ impl OrderFacts {
             facts.returned.clone_from(&extras.returned);
         }
         if let Some(report) = &extras.report {
-            // What a till takes back of other sales is in neither figure, so an exchange may pay out more than it takes in.
+            // Units that a till takes back from other sales count neither as paid nor as paid back, so an exchange may
+            // pay out more than it takes in.
             let rows = Vec::from_iter(report.order.all_lines().filter_map(|line| line.item.clone()));
             let basket = extras.terms.as_ref().and_then(|terms| terms.basket.as_ref());
             let paid = basket.map_or_else(|| cost(&rows), |basket| total(basket.lines.iter().map(|line| line.total)));
@@ -75,7 +77,8 @@ fn cost(rows: &[OrderLine]) -> u64 {
     total(rows.iter().map(|row| row.quantity.saturating_mul(row.unit_cost)))
 }
 
-/// Only a channel's order can have several prices for an item and no credits. The lowest never raises a false alarm.
+/// The value of the `returned` units at each item's lowest price in `rows`. Only a channel order without credits can
+/// have several prices for an item, and using the lowest avoids false alarms.
 fn least_worth(returned: &[Line], rows: &[OrderLine]) -> u64 {
     total(returned.iter().map(|units| {
         let sold = rows.iter().filter(|row| row.item_number == units.item_number && row.quantity > 0);

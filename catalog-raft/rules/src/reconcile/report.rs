@@ -5,15 +5,15 @@ use std::fmt;
 use catalog_model::ItemNumber;
 use serde::Serialize;
 
-/// The most differences that are listed. All are counted.
+/// The maximum number of differences that a reconciliation lists. Further differences are only counted.
 pub const MAX_DIFFERENCES: usize = 100;
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct Reconciliation {
-    /// The items that were compared with the journal.
+    /// The number of items that were compared with the journal.
     pub items: u64,
     pub difference_count: u64,
-    /// The first [`MAX_DIFFERENCES`].
+    /// The first [`MAX_DIFFERENCES`] inconsistencies that were found.
     pub differences: Vec<Difference>,
     pub not_checked: NotChecked,
 }
@@ -27,10 +27,11 @@ impl Reconciliation {
     }
 }
 
-/// What was not compared with the journal. Committed units and money are checked for these too.
+/// The items and orders that could not be compared with the journal. Their committed units and amounts are still
+/// checked.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct NotChecked {
-    /// Why nothing at all was checked.
+    /// If set, nothing at all was checked, and this is the reason.
     pub everything: Option<String>,
     pub untracked_items: u64,
     pub items_without_opening: u64,
@@ -53,7 +54,7 @@ pub enum Difference {
         committed: i64,
         open_in_orders: i64,
     },
-    /// The amounts are in minor units of the order's currency.
+    /// More was paid back for an order than was paid. The amounts are in minor units of the order's currency.
     PaidBack {
         order: String,
         paid: u64,

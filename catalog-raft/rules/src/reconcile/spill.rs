@@ -1,5 +1,5 @@
-//! Keeps facts about orders outside memory until the orders themselves are read. A backup cannot be read twice instead,
-//! because it may come through a pipe.
+//! Keeps data about orders in temporary storage until the orders themselves are read. Reading the backup twice is not
+//! an option, because it may come through a pipe.
 
 use std::io::{self, BufReader, Read, Seek, Write};
 
@@ -10,15 +10,16 @@ use catalog_model::{
 
 use super::order_facts::OrderFacts;
 
-/// The bytes that are collected for one write.
+/// The number of bytes that are buffered before a write to temporary storage.
 const WRITE_BYTES: usize = 64 << 10;
 
-/// Temporary room, such as a file. It is written once, and then read from its start.
+/// Temporary storage, such as a file. It is written once, and then read from the start.
 pub trait Spill: Read + Write + Seek {}
 
 impl<T: Read + Write + Seek> Spill for T {}
 
-/// All facts are pushed before the first are taken, and both happen in the order of versions.
+/// A queue of `OrderFacts` in temporary storage. All pushes must come before the first take, and both must be in order
+/// of version.
 pub(super) struct Queue {
     spill: BufReader<Box<dyn Spill>>,
     unwritten: Vec<u8>,
@@ -43,7 +44,7 @@ impl Queue {
         if self.unwritten.len() >= WRITE_BYTES { self.write() } else { Ok(()) }
     }
 
-    /// The default if none were pushed for this order.
+    /// Takes the facts of the order at this version, or returns the default if none were pushed for the order.
     pub fn take(&mut self, order: Version) -> io::Result<OrderFacts> {
         if !self.is_reading {
             self.write()?;

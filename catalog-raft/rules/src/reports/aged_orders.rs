@@ -1,12 +1,13 @@
-//! Finds the orders that erasure by age erases, one page of the ledger at a time.
+//! Finds the orders that are old enough for erasure by age, one page of the ledger at a time.
 //!
-//! The ledger has the orders in the sequence in which they were really placed, so the old ones are a prefix of it. Their
-//! dates are only evidence of where that prefix ends, because a clock may have been wrong:
+//! The ledger has the orders in the sequence in which they were really placed, so the old orders are a prefix of it.
+//! Their dates are only evidence of where that prefix ends, because a clock may have been wrong:
 //!
-//! - A date in the future, before 2020, or before that of an earlier old order proves nothing. Such an order is erased
-//!   together with the next one that is old.
-//! - If old dates follow recent ones, either may be wrong. The old ones count only once they cover more than twice as
-//!   many days. So a clock that was ahead delays other orders by days, not until its own date is old.
+//! - A date is ignored if it is in the future, before 2020, or before the date of an earlier old order. An order with
+//!   such a date is erased together with the next order that is old.
+//! - If old dates follow recent dates, either may be wrong. The old dates count only once they cover more than twice as
+//!   many days. So a clock that was ahead delays the erasure of other orders by days, and not until its own date is
+//!   old.
 
 use std::io;
 
@@ -22,13 +23,13 @@ use crate::{
     rows::{OrderExtras, Stage, Table},
 };
 
-/// 1 January 2020. A clock that has lost its time starts earlier.
+/// 1 January 2020. Earlier order dates are ignored, because they come from a clock that was reset.
 const EARLIEST_MS: u64 = 1_577_836_800_000;
-/// How far dates may go back without being wrong, as when the leader changes.
+/// How far order dates may go backwards and still count as correct, as happens when the leader changes.
 const JITTER_MS: u64 = 60_000;
-/// How many days of old dates one day of recent dates outweighs.
+/// When order dates conflict, one day of recent dates outweighs this many days of old dates that follow.
 const DOUBT_PER_DAY: u64 = 2;
-/// The most lines whose orders one step erases, since sales wait meanwhile.
+/// The maximum number of order lines erased in one step, because the step blocks sales.
 const LINES_PER_STEP: usize = 250;
 
 /// What erasure by age does with an order once it is old.
@@ -39,13 +40,13 @@ enum Fate {
     Erase { lines: usize },
 }
 
-/// A survey of the orders that are older than `days` at `now_ms`, before its first page.
+/// Starts a survey: a paged scan of the ledger for the orders that are older than `days` at `now_ms`.
 pub fn new_survey(days: u32, now_ms: u64) -> ErasureSurvey {
     ErasureSurvey::new(now_ms.saturating_sub(u64::from(days) * DAY_MS), now_ms)
 }
 
 impl Reports<'_> {
-    /// The step to propose while [erasure is due](crate::Catalogue::is_erasure_due).
+    /// The next erasure step for the leader to propose while [erasure is due](crate::Catalogue::is_erasure_due).
     pub fn next_erasure_step(self) -> io::Result<ErasureStep> {
         let retention = self.meta.retention.unwrap_or_default();
         let mut step = ErasureStep::new(retention.sequence);
@@ -62,7 +63,8 @@ impl Reports<'_> {
         self.continue_survey(query.resume.as_deref().copied().unwrap_or(first))
     }
 
-    /// The sums saturate because a client sends the survey.
+    /// Scans the next page of orders for an erasure survey. The counters saturate, because `survey` may come from a
+    /// client.
     fn continue_survey(&self, mut survey: ErasureSurvey) -> ErasureSurvey {
         let until = *survey.cursor.until.get_or_insert(self.revision);
         for (order, fate) in self.fates(survey.cursor.after, until) {
@@ -119,7 +121,8 @@ impl Reports<'_> {
     }
 }
 
-/// Takes the date of the next order as evidence. Returns whether that order, and so each before it, is old.
+/// Updates `survey` with the date of the next order. Returns whether that order, and therefore every earlier order, is
+/// old enough to erase.
 fn weigh_date(survey: &mut ErasureSurvey, time_ms: u64) -> bool {
     let cursor = &mut survey.cursor;
     let earliest_ms = cursor.latest_old_ms.saturating_sub(JITTER_MS).max(EARLIEST_MS);
@@ -134,7 +137,7 @@ fn weigh_date(survey: &mut ErasureSurvey, time_ms: u64) -> bool {
         cursor.latest_old_ms = cursor.latest_old_ms.max(time_ms);
         cursor.doubt = cursor.doubt.saturating_sub(is_new_evidence.into());
     } else if is_new_evidence {
-        // The 1 makes a tie count as doubt.
+        // Start from at least 1, so that a tie between old and recent dates leaves the orders unerased.
         cursor.doubt = cursor.doubt.max(1).saturating_add(DOUBT_PER_DAY);
     }
     is_old && cursor.doubt == 0

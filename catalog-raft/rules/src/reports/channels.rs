@@ -1,6 +1,8 @@
-//! The indexes of orders by channel, and of what a channel's later versions change: items, the customer, and unmatched lines.
+//! The indexes of orders by channel, and by the fields that a later version of a channel order can change: items,
+//! customer and unmatched lines.
 //!
-//! The rows share the table of customers, under hashes of their own. One stays when a version outdates it, so queries check.
+//! The index rows are stored in the customer index table, under separately seeded hashes. A row is not deleted when a
+//! later version makes it obsolete, so queries must verify each candidate.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -22,10 +24,11 @@ use crate::{
 #[derive(Clone, Copy)]
 pub(super) enum ChannelTerm<'a> {
     Channel(&'a str),
-    /// Only for kits, and for the orders that channels report: the ledger's rows have neither.
+    /// An item in an order. Indexed only for kits and for channel orders, because the ledger's order lines contain
+    /// neither.
     Item(ItemNumber),
     Unmatched,
-    /// The prefix of a channel's sums of sales.
+    /// The key prefix of one channel's sales totals.
     Sales(&'a str),
 }
 
@@ -45,7 +48,7 @@ pub(super) fn channel_of(extras: &OrderExtras) -> Option<&Arc<str>> {
     extras.terms.as_ref()?.channel.as_ref()
 }
 
-/// The rows for an order as it is now.
+/// The channel index rows for the current state of an order.
 pub(super) fn channel_rows(extras: &OrderExtras, order: Version) -> impl Iterator<Item = RowWrite> {
     let reported = extras.report.as_ref().map(|report| &report.order);
     let items = reported.into_iter().flat_map(|order| order.all_lines()).flat_map(|line| units_of(line, 0));
@@ -58,14 +61,14 @@ pub(super) fn channel_rows(extras: &OrderExtras, order: Version) -> impl Iterato
 }
 
 impl Reports<'_> {
-    /// The orders of which a row records a version.
+    /// The ledger versions of the channel orders whose reports the journal `row` records.
     pub(super) fn reported_orders(&self, row: &JournalRow) -> impl Iterator<Item = Version> {
         let reports = row.entries.iter().filter(|entry| entry.kind == EntryKind::ChannelOrder);
         reports.filter_map(|entry| self.get(Table::OrderIds, &id_key(entry.order?)))
     }
 
     pub(super) fn channel_of_id(&self, order: OrderId) -> Option<Arc<str>> {
-        let version = (self.meta.level.has(Feature::Channels)).then(|| self.get(Table::OrderIds, &id_key(order)))??;
+        let version = self.meta.level.has(Feature::Channels).then(|| self.get(Table::OrderIds, &id_key(order)))??;
         channel_of(&self.extras(version)).cloned()
     }
 
@@ -73,7 +76,7 @@ impl Reports<'_> {
         Box::new(self.rows(Table::CustomerOrders, &term.hash(), span).map(|(version, _)| version))
     }
 
-    /// Adds the orders in `span` that a version in the tail has changed.
+    /// Adds to `versions` the channel orders in `span` that were changed by a report that is not indexed yet.
     pub(super) fn with_reported<'s>(&'s self, versions: Scan<'s, Version>, span: Span) -> Scan<'s, Version> {
         let mut changed = BTreeSet::new();
         for (_, row) in self.journal_rows(self.tail()) {

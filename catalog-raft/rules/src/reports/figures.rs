@@ -1,14 +1,14 @@
 //! The columns in which sales are summed, and how a report combines them.
 //!
-//! Every amount counts under the item that left the stock. What was sold in kits is summed twice more, by part and by
-//! kit, so a report can move it from the one to the other. Plain sales and returns fill only the first column.
+//! Every amount counts under the item that left the stock. Sales of kits are also summed by part and by kit, so that a
+//! report can move their amounts from the parts to the kits. Plain sales and returns fill only the first column.
 
 use catalog_model::{
     ItemNumber,
     v2::{EntryKind, JournalLine, Sum, Totals},
 };
 
-/// Its number is part of stored keys.
+/// One kind of sales total. The discriminants are part of stored keys, so they must not change.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Column {
     Goods = 0,
@@ -23,7 +23,8 @@ pub(super) enum Column {
 }
 
 impl Column {
-    /// The columns of a report. Those that it subtracts come last.
+    /// The columns that a sales report reads. The columns that the report subtracts come last, so that no sum
+    /// underflows.
     pub fn of_report(whole_kits: bool) -> &'static [Self] {
         use Column::*;
         if whole_kits {
@@ -44,7 +45,8 @@ impl Column {
     }
 }
 
-/// What a line of the journal adds to which column and item. Whatever lowers the sales is in `Totals::returned`.
+/// The amounts that a journal line adds to the sales totals, each with its column and item. Anything that lowers sales
+/// is put in `Totals::returned`.
 pub(super) fn bookings(
     kind: EntryKind,
     line: &JournalLine,
@@ -71,7 +73,7 @@ pub(super) fn bookings(
     bookings.into_iter().flatten().filter(|(_, _, totals)| *totals != Totals::default())
 }
 
-/// One row of a report.
+/// The totals in one row of a sales report.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Figures {
     pub totals: Totals,

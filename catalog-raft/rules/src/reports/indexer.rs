@@ -1,4 +1,4 @@
-//! Turns the start of the tail into index rows.
+//! Builds the index rows for the oldest revisions that are not indexed yet.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -29,21 +29,21 @@ pub(super) struct Progress {
     pub orders: u64,
 }
 
-/// The index rows of a run of revisions.
+/// The index rows for a range of consecutive revisions.
 #[derive(Debug)]
 pub struct IndexBatch {
-    /// To write first, in any number of writes: queries ignore them until the watermark has passed. After an erasure, leave out those
-    /// that [`is_erased`](super::is_erased) names.
+    /// The customer index rows. Write these first, in any number of writes: queries ignore them until the watermark has
+    /// passed them. After an erasure, skip the rows for which [`is_erased`](super::is_erased) is true.
     pub customers: Vec<RowWrite>,
-    /// To write atomically. They include the watermark.
+    /// The remaining index rows, including the new watermark. They must be written atomically.
     pub rows: Vec<RowWrite>,
-    /// The last revision that is indexed then.
+    /// The last revision that is indexed once this batch is written.
     pub revision: Revision,
 }
 
 impl Reports<'_> {
-    /// The next batch, or `None` if there is nothing to index. Below level 6 there never is: a return leaves no entry there, and an
-    /// older program may still take over the disk.
+    /// Builds the next batch of index rows, or returns `None` if there is nothing to index. Nothing is indexed below
+    /// feature level 6, where a return leaves no journal entry and an older release may still take over the disk.
     pub fn next_batch(self) -> io::Result<Option<IndexBatch>> {
         let tails =
             [(Table::Orders, self.tail()), (Table::Journal, self.tail()), (Table::Journal, self.shipment_tail())];
@@ -67,7 +67,7 @@ impl Reports<'_> {
             customers.extend(extras.buyer.customer.as_ref().map(|customer| customer_key(customer, *version)));
             with_returns.extend((!extras.returned.is_empty()).then_some(*version));
         };
-        // They are large, so they are indexed as they pass instead of being collected.
+        // Order extras are large, so index them while streaming instead of collecting them.
         let mut all_extras = self.values::<OrderExtras>(Table::OrderExtras, span).inspect(&mut add_extras).peekable();
         let mut reported = BTreeSet::new();
         for (version, row, order) in span.join(self.journal_rows(span), self.orders(span)) {
@@ -105,7 +105,7 @@ impl Reports<'_> {
             add_extras(&(order, self.extras(order)));
         }
         returned.extend(with_returns);
-        // A write buffer takes sorted keys faster.
+        // Sort the keys, because the database's write buffer inserts sorted keys faster.
         customers.sort_unstable();
         let customers = customers.iter().map(|key| RowWrite::put(Table::CustomerOrders, key, &(), 24)).collect();
 
@@ -124,7 +124,7 @@ impl Reports<'_> {
     }
 }
 
-/// The postings of a batch, added in ascending order.
+/// Collects the inverted index entries (postings) of one batch. They must be added in ascending order of version.
 #[derive(Default)]
 struct NewPostings {
     buckets: BTreeMap<u8, Vec<ItemPosting>>,

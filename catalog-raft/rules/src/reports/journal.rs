@@ -27,7 +27,7 @@ use crate::{
     warehouse::locations::main,
 };
 
-/// What one command left in the journal and in the ledger.
+/// The version of one command, with the journal row and the order that the command wrote, if any.
 type Change = (Version, Option<JournalRow>, Option<Order>);
 
 impl Reports<'_> {
@@ -35,7 +35,8 @@ impl Reports<'_> {
         let after = query.after.unwrap_or(Cursor::START);
         let resume_after = self.last_entry_up_to(after);
         if resume_after != after {
-            // Only this group and the one that it was restored from are known to share the entries before the cursor.
+            // The cursor's entry does not exist. Resume near it only if the cursor is from this Raft group or the group
+            // that it was restored from; no other group is known to share the earlier entries.
             let is_related = [self.meta.group, self.meta.parent_group].iter().any(|id| is_of_group(after.version, *id));
             return Data::CursorGone { resume_after: if is_related { resume_after } else { Cursor::START } };
         }
@@ -77,11 +78,8 @@ impl Reports<'_> {
                     && (is_at_main || line.locations.iter().any(|(other, _)| other == code))
             };
             let found = matches.then(|| self.with_extras(entry)).filter(|entry| {
-                (query.channel.is_none() || entry.channel == query.channel)
-                    && query
-                        .location
-                        .as_ref()
-                        .is_none_or(|code| has_stock(entry.kind) && entry.lines.iter().any(|line| is_there(line, code)))
+                let is_at = |code| has_stock(entry.kind) && entry.lines.iter().any(|line| is_there(line, code));
+                (query.channel.is_none() || entry.channel == query.channel) && query.location.as_ref().is_none_or(is_at)
             });
             if (found.is_some() && entries.len() == limit) || (next != start && self.is_page_spent()) {
                 return JournalPage::new(entries, next, true);
@@ -90,7 +88,8 @@ impl Reports<'_> {
             entries.extend(found);
         }
         if !query.newest_first && *query != JournalQuery::new(query.after, query.limit, false) {
-            // A consumer of rare entries need not search the same stretch again.
+            // Move the cursor to the end of the journal, so that a reader with a selective filter does not scan the
+            // same entries again.
             next = self.last_entry_up_to(Cursor { version: all.end, step: 0 });
         }
         JournalPage::new(entries, next, false)
@@ -100,7 +99,7 @@ impl Reports<'_> {
         span.join(self.journal_rows(span), self.orders(span))
     }
 
-    /// A superset of the changes with a match.
+    /// The changes in `span` that may match `query`. The caller must still apply the filters.
     fn journal_candidates<'s>(&'s self, query: &'s JournalQuery, span: Span) -> Scan<'s, Change> {
         let indexed = span.within(self.indexed());
         let versions = match query.item {
@@ -122,10 +121,11 @@ impl Reports<'_> {
         span.chain(found, self.changes(span.within(self.tail())))
     }
 
-    /// Completes an entry. For an order that takes a lookup, so it is left until the entry has passed the filters.
+    /// Fills in a journal entry's remaining fields. For an order this needs a lookup, so call it only after the entry
+    /// has passed the cheap filters.
     fn with_extras(&self, mut entry: JournalEntry) -> JournalEntry {
         let mut mark = None;
-        // The sales of a channel's order are stored entries, which are complete.
+        // Skip channel orders here: their sales are stored as journal entries whose lines are already complete.
         if entry.kind == EntryKind::Order && !entry.order.is_some_and(is_channel_order_id) {
             let extras = self.extras(entry.cursor.version);
             complete_rows(&extras, &mut entry.lines);
@@ -160,7 +160,7 @@ impl Reports<'_> {
     }
 }
 
-/// Adds to the rows of an order's entry what its extras know.
+/// Completes the journal rows of an order with the locations, stock changes, SKUs and basket lines from its extras.
 fn complete_rows(extras: &OrderExtras, rows: &mut [JournalLine]) {
     for rows in rows.chunk_by_mut(|one, other| one.item_number == other.item_number) {
         let item_number = rows[0].item_number;
@@ -187,7 +187,7 @@ fn complete_rows(extras: &OrderExtras, rows: &mut [JournalLine]) {
     }
 }
 
-/// Gives the first row of each item the changes of its shelves.
+/// Adds each item's shelf changes to the first of the item's journal rows.
 fn add_shelves(extras: &OrderExtras, rows: &mut [JournalLine]) {
     for rows in rows.chunk_by_mut(|one, other| one.item_number == other.item_number) {
         let item_number = rows[0].item_number;
@@ -228,7 +228,7 @@ fn entries_of((version, row, order): Change) -> Vec<JournalEntry> {
                 entry.reference = row.reference.clone();
                 entry.shipment = row.shipment;
             }
-            // They follow from the row's shipment, and are not about it.
+            // These kinds of entry are side effects of the row's shipment, so they do not carry its id or reference.
             if matches!(stored.kind, EntryKind::Owed | EntryKind::ChannelOrder) {
                 entry.reference = None;
                 entry.shipment = None;

@@ -1,4 +1,4 @@
-//! The last names of the items in a report of sales.
+//! Looks up the latest titles, SKUs and options of the items in a sales report.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,10 +19,11 @@ use crate::{
 };
 
 impl Reports<'_> {
-    /// A withdrawn item has its name in the entry of its withdrawal. If that is from below level 7, its last order names it.
+    /// Fills in the title, SKU and options of each row. A withdrawn item's name comes from the journal entry of its
+    /// withdrawal or, if that predates feature level 7, from its last order.
     ///
-    /// Each bucket is read once, backwards, and only until its items are named. They have sold in the report's period, so that is
-    /// about as far back as it goes.
+    /// Each index bucket is read once, newest first, and only until its items are named. The items were sold in the
+    /// report's period, so the scan goes back about that far.
     pub(super) fn name_items(&self, rows: &mut [ItemSales], items: Option<&View>) {
         let mut unnamed = BTreeMap::new();
         for row in rows {
@@ -53,7 +54,7 @@ impl Reports<'_> {
         }
     }
 
-    /// The orders and withdrawals that are not indexed yet, newest first.
+    /// The index entries (postings) for the orders and withdrawals that are not indexed yet, newest first.
     fn postings_of_tail(&self) -> impl Iterator<Item = ItemPosting> {
         let span = Span { backwards: true, ..self.tail() };
         span.join(self.journal_rows(span), self.orders(span)).flat_map(|(version, row, order)| {
@@ -64,7 +65,8 @@ impl Reports<'_> {
         })
     }
 
-    /// Returns whether the change has named an item, and removes that.
+    /// Tries to name an item from the order or withdrawal that `posting` points to. On success, removes the item from
+    /// `unnamed` and returns true.
     fn name_from(&self, posting: ItemPosting, unnamed: &mut BTreeMap<ItemNumber, &mut ItemSales>) -> bool {
         let Some(row) = unnamed.get_mut(&posting.item) else { return false };
         if posting.kind == EntryKind::Withdrawn {

@@ -36,12 +36,12 @@ pub(super) fn sku_of(skus: &LineSkus, item: ItemNumber) -> Option<Arc<str>> {
     skus.iter().find(|(number, _)| *number == item).map(|(_, sku)| sku.clone())
 }
 
-/// Whether all that a query can match have units left to ship.
+/// Whether `query` can only match orders that have units left to ship.
 pub(super) fn wants_unshipped(query: &OrderQuery) -> bool {
     query.ready.is_some() || query.fulfilment.is_some_and(|wanted| wanted != Fulfilment::Shipped)
 }
 
-/// The line of the kit that a query asks for.
+/// The order's basket line for the kit that `query` filters by, if any.
 fn wanted_kit<'a>(details: &'a OrderDetails, query: &OrderQuery) -> Option<&'a BasketLine> {
     kits_in(details.terms.as_deref()).find(|kit| Some(kit.item_number) == query.item)
 }
@@ -88,7 +88,8 @@ impl Reports<'_> {
             let mut found = order.and_then(|order| self.matching(order, query));
             found.iter_mut().for_each(|details| waiting.mark(details));
             if let Some(details) = found.filter(|details| fits_readiness(details, query)) {
-                // Released clients continue behind the last order, so a page without filters must have one.
+                // Released clients continue after the last order of a page, so an unfiltered page must contain at least
+                // one order.
                 if orders.len() == limit || (self.is_page_spent() && !orders.is_empty()) {
                     return Data::Orders { orders, more: true, resume: None };
                 }
@@ -100,10 +101,11 @@ impl Reports<'_> {
     }
 
     fn matching(&self, order: Order, query: &OrderQuery) -> Option<OrderDetails> {
-        // A void id has no line, and a channel's order has its lines in its extras.
+        // The ledger row has no lines for a void id, nor for a channel order, whose lines are in its extras.
         let has_item =
             |order: &Order| order.lines.iter().any(|line| query.item.is_none_or(|item| line.item_number == item));
-        // Released programs expect a line, so an order without a known item is listed only for those who ask for it.
+        // Released programs expect every order to have a line. So an order with no matched item is listed only if the
+        // query filters by channel, unmatched lines, customer or reference.
         let is_asked_for = query.item.is_none()
             && (query.channel.is_some() || query.unmatched || query.customer.is_some() || query.reference.is_some());
         let may_have_kit = self.meta.level.has(Feature::Baskets) && !order.lines.is_empty();
@@ -128,7 +130,8 @@ impl Reports<'_> {
         })
     }
 
-    /// A superset of the matches, from the index that is likely to be the most selective.
+    /// The orders in `span` that may match `query`, from the index that is likely to be the most selective. The caller
+    /// must still apply the filters.
     fn order_candidates(&self, query: &OrderQuery, span: Span) -> Scan<'_, (Version, Option<Order>)> {
         let scan = |span| self.orders(span).map(|(version, order)| (version, Some(order)));
         if !is_filtered(query) {
@@ -161,7 +164,7 @@ impl Reports<'_> {
         span.chain(versions.map(move |version| (version, find(version))), tail)
     }
 
-    /// A span with all indexed orders between two times.
+    /// A range of versions that contains all indexed orders placed between `from_ms` and `to_ms`.
     pub(super) fn indexed_in_time(&self, from_ms: Option<u64>, to_ms: Option<u64>) -> Span {
         if from_ms.is_none() && to_ms.is_none() {
             return self.indexed();
@@ -172,7 +175,8 @@ impl Reports<'_> {
         orders.map_or(Span::of_revisions(0..0), |(first, last)| Span::inclusive(first, last))
     }
 
-    /// A return in the tail may have changed the state of an indexed order.
+    /// The indexed orders in `span` that may have `state`. Includes orders with a return that is not indexed yet, which
+    /// may have changed their state.
     fn versions_of_state(&self, state: OrderState, span: Span) -> Scan<'_, Version> {
         let mut changed = BTreeSet::new();
         for (_, row) in self.journal_rows(self.tail()) {
@@ -183,10 +187,8 @@ impl Reports<'_> {
     }
 
     pub(super) fn returned_orders(&self, row: &JournalRow) -> impl Iterator<Item = Version> {
-        let returns = row
-            .entries
-            .iter()
-            .filter(|entry| matches!(entry.kind, EntryKind::Return | EntryKind::Cancel | EntryKind::ChannelOrder));
+        let kinds = [EntryKind::Return, EntryKind::Cancel, EntryKind::ChannelOrder];
+        let returns = row.entries.iter().filter(move |entry| kinds.contains(&entry.kind));
         returns.filter_map(|entry| self.get(Table::OrderIds, &id_key(entry.order?)))
     }
 }

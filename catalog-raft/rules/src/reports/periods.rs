@@ -1,5 +1,5 @@
-//! [`Table::Sales`]: sums by quarter hour, rolled up into longer periods so that a long range reads few rows. Each channel has
-//! the same sums of its own orders, in [`Table::CustomerOrders`].
+//! [`Table::Sales`]: sales totals by quarter hour, rolled up into longer periods so that a long range reads few rows.
+//! The same totals are kept for each channel's orders, in [`Table::CustomerOrders`].
 
 use std::{collections::BTreeMap, ops::Range, sync::Arc};
 
@@ -15,16 +15,17 @@ use crate::{
     rows::{RowWrite, Table, read_value},
 };
 
-/// The lengths of periods in quarter hours: one, a day, 16 days. Each divides the next.
+/// The lengths of the periods for which sales are summed, in quarter hours: one quarter hour, a day, and 16 days. Each
+/// length divides the next.
 const LENGTHS: [u64; 3] = [1, 96, 16 * 96];
 
-/// Quarter hours since the Unix epoch.
+/// A time range, in quarter hours since the Unix epoch.
 pub(super) type Quarters = Range<u64>;
-/// Sorted by item.
+/// Sales totals for each item, sorted by item number.
 pub(super) type ItemTotals = Vec<(ItemNumber, Totals)>;
 type Key = (Table, Vec<u8>);
 
-/// Whose sums: those of one currency, of all orders or of a channel's.
+/// Identifies a series of sales totals: one currency, one column, and either one channel or all orders.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Book {
     era: Era,
@@ -40,13 +41,14 @@ impl Book {
 
 #[derive(Clone, Copy)]
 enum Part {
-    /// One [`Summary`] for each period.
+    /// The rows that hold one [`Summary`] for each period.
     Summary = 0,
-    /// [`ItemTotals`] for each period and bucket.
+    /// The rows that hold [`ItemTotals`] for each period and each bucket of items.
     Items = 1,
 }
 
-/// The number of a period takes less than six bytes, so the era of its currency has the two before it.
+/// The table and key of a row of sales totals. A period's number needs fewer than six bytes, so the currency era is
+/// stored in the top two of its eight bytes.
 fn key(part: Part, tier: usize, Book { era, channel, column }: Book, quarter: u64, bucket: u8) -> Key {
     let mut key = [0; 11];
     key[0] = 2 * column as u8 + part as u8;
@@ -58,7 +60,8 @@ fn key(part: Part, tier: usize, Book { era, channel, column }: Book, quarter: u6
         .map_or_else(|| (Table::Sales, key.to_vec()), |hash| (Table::CustomerOrders, [&hash[..], &key, &[0]].concat()))
 }
 
-/// Splits a range into runs of whole periods, as long ones as possible, each with its position in [`LENGTHS`].
+/// Splits a time range into runs of whole periods, using the longest periods possible. Returns each run with its index
+/// in [`LENGTHS`].
 fn cover(mut rest: Quarters) -> Vec<(usize, Quarters)> {
     let mut runs = Vec::new();
     let mut tier = 0;
@@ -69,22 +72,22 @@ fn cover(mut rest: Quarters) -> Vec<(usize, Quarters)> {
         }
         runs.extend([(tier, rest.start..inner.start), (tier, inner.end..rest.end)]);
         rest = inner;
-        tier = tier + 1;
+        tier += 1;
     }
     runs.push((tier, rest));
     runs.retain(|(_, run)| !run.is_empty());
     runs
 }
 
-/// What one line adds to the sales.
+/// The contribution of one order line or journal line to the sales totals.
 pub(super) struct Sale {
     pub time_ms: u64,
-    /// Of the order's currency.
+    /// Identifies the order's currency.
     pub era: Era,
     pub column: Column,
     pub item: ItemNumber,
     pub totals: Totals,
-    /// The order, unless this is a return.
+    /// The version of the order in the ledger. `None` for anything but an order's own line, such as a return.
     pub placed: Option<Version>,
     pub channel: Option<Arc<str>>,
 }
@@ -92,7 +95,8 @@ pub(super) struct Sale {
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 pub(super) struct Summary {
     pub totals: Totals,
-    /// The first and the last order. Times can go backwards, so orders of other periods may lie between them.
+    /// The versions of the period's first and last order. Timestamps can go backwards, so orders of other periods may
+    /// lie between them.
     pub orders: Option<(Version, Version)>,
 }
 
@@ -104,7 +108,7 @@ impl Summary {
     }
 }
 
-/// The sales of a batch, by book, quarter hour and bucket.
+/// The sales of one index batch, keyed by series of totals (`Book`), quarter hour and item bucket.
 #[derive(Default)]
 pub(super) struct NewSales(BTreeMap<(Book, u64, u8), (Summary, ItemTotals)>);
 
@@ -121,15 +125,16 @@ impl NewSales {
         }
     }
 
-    /// Lets a search by time find an order that has no lines in the ledger.
+    /// Records an order that has no lines in the ledger, so that a search by time finds it.
     pub fn add_order(&mut self, time_ms: u64, order: Version) {
         let (summary, _) = self.0.entry((Book::new(0, None, Column::Goods), time_ms / SALES_STEP_MS, 0)).or_default();
         *summary = summary.plus(Summary { totals: Totals::default(), orders: Some((order, order)) });
     }
 
-    /// The stored rows with these sales added.
+    /// The index rows that result from adding these sales to the stored totals.
     pub fn into_rows(self, reports: &Reports<'_>) -> Vec<RowWrite> {
-        let (mut summaries, mut lists) = (BTreeMap::<Key, Summary>::new(), BTreeMap::<Key, ItemTotals>::new());
+        let mut summaries = BTreeMap::<Key, Summary>::new();
+        let mut lists = BTreeMap::<Key, ItemTotals>::new();
         for ((book, quarter, bucket), (summary, mut items)) in self.0 {
             sum_by_item(&mut items);
             for tier in 0..LENGTHS.len() {
@@ -151,7 +156,7 @@ impl NewSales {
 }
 
 fn sum_by_item(items: &mut ItemTotals) {
-    // The stable sort merges runs that are sorted already.
+    // Use the stable sort, which is fast on runs that are already sorted.
     items.sort_by_key(|(item, _)| *item);
     items.dedup_by(|next, kept| {
         if next.0 == kept.0 {
@@ -162,14 +167,14 @@ fn sum_by_item(items: &mut ItemTotals) {
 }
 
 impl Reports<'_> {
-    /// The indexed sales of a range, in the currencies of `eras`.
+    /// The total indexed sales in the time range `quarters`, in the currencies identified by `eras`.
     pub(super) fn summary(&self, eras: &[Era], channel: Option<&str>, column: Column, quarters: Quarters) -> Summary {
         let periods =
             eras.iter().flat_map(|era| self.periods(Part::Summary, Book::new(*era, channel, column), quarters.clone()));
         periods.fold(Summary::default(), Summary::plus)
     }
 
-    /// The indexed sales of a range by item. An item may come several times.
+    /// The indexed sales in the time range `quarters`, by item. An item may appear several times.
     pub(super) fn item_totals(&self, book: Book, quarters: Quarters) -> impl Iterator<Item = (ItemNumber, Totals)> {
         self.periods::<ItemTotals>(Part::Items, book, quarters).flatten()
     }

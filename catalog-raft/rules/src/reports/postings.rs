@@ -1,4 +1,5 @@
-//! The inverted indexes: which changes concern an item, a kind of entry, a state, a customer or a reference.
+//! The inverted indexes, which find the changes for an item, a kind of journal entry, an order state, a customer or a
+//! reference.
 
 use std::{io, sync::Arc};
 
@@ -15,28 +16,28 @@ use super::{
 };
 use crate::rows::{OrderExtras, RowWrite, Table, read_value, version_key};
 
-/// The key of the indexer's progress. No term has this prefix.
+/// The key under which the indexer's progress is stored. No index term has this prefix.
 pub(super) const PROGRESS_KEY: [u8; 14] = [0; 14];
 const HASH_BYTES: usize = 8;
-/// A prime, so that item numbers in round steps spread evenly too.
+/// The number of item buckets in the index. It is prime, so that item numbers in round steps also spread evenly.
 const BUCKETS: u64 = 251;
 
-/// The prefix of a key in [`Table::Postings`].
+/// An index term: the prefix of a key in [`Table::Postings`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Term([u8; 2]);
 
 impl Term {
-    /// Its rows list [`ItemPosting`]s.
+    /// The index term for a bucket of items. Its rows list [`ItemPosting`]s.
     pub fn bucket(bucket: u8) -> Self {
         Self([1, bucket])
     }
 
-    /// Its rows list versions of stored entries.
+    /// The index term for a kind of journal entry. Its rows list the versions of the stored entries of that kind.
     pub fn kind(kind: EntryKind) -> Self {
         Self([2, kind as u8])
     }
 
-    /// Each row lists the version of one order that has or had this state.
+    /// The index term for an order state. Each of its rows holds the version of one order that has or had this state.
     pub fn state(state: OrderState) -> Self {
         Self([3, state as u8])
     }
@@ -46,7 +47,7 @@ impl Term {
     }
 }
 
-/// A line of an order or of a stored entry.
+/// An index entry that points to the order or stored journal entry in which an item occurs.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub(super) struct ItemPosting {
     pub version: Version,
@@ -54,7 +55,8 @@ pub(super) struct ItemPosting {
     pub kind: EntryKind,
 }
 
-/// Items share buckets, so the number of rows that a batch writes does not grow with the number of items.
+/// The index bucket of an item. Items share buckets, so that the number of rows per batch does not grow with the number
+/// of items.
 pub(crate) fn bucket_of(item: ItemNumber) -> u8 {
     (item % BUCKETS) as u8
 }
@@ -63,7 +65,8 @@ fn customer_hash(customer: &str) -> [u8; HASH_BYTES] {
     xxh3_64(customer.as_bytes()).to_be_bytes()
 }
 
-/// References share the table of customers, under hashes of their own.
+/// The index key prefix for an order reference. References are stored in the customer index table, with a different
+/// hash seed.
 fn reference_hash(reference: &str) -> [u8; HASH_BYTES] {
     xxh3_64_with_seed(reference.as_bytes(), 1).to_be_bytes()
 }
@@ -83,12 +86,14 @@ pub(super) fn key_of(hash: [u8; HASH_BYTES], order: Version) -> [u8; 20] {
     key
 }
 
-/// The index rows to delete together with an entry, for its [`Applied::erased`](crate::Applied::erased).
+/// The customer index rows to delete for a log entry's [`Applied::erased`](crate::Applied::erased). Delete them
+/// together with that entry's rows.
 pub fn erased_rows(erased: &[(Arc<str>, Version)]) -> impl Iterator<Item = RowWrite> {
     erased.iter().map(|(customer, order)| RowWrite::delete(Table::CustomerOrders, &customer_key(customer, *order)))
 }
 
-/// Whether a row of [`IndexBatch::customers`](super::IndexBatch::customers) is for an order that has been erased since.
+/// Whether a row of [`IndexBatch::customers`](super::IndexBatch::customers) belongs to an order that was erased after
+/// the batch was built.
 pub fn is_erased(tables: &dyn Tables, row: &RowWrite) -> io::Result<bool> {
     let extras = tables.get(Table::OrderExtras, &row.key()[HASH_BYTES..])?;
     extras.map_or(Ok(true), |value| Ok(read_value::<OrderExtras>(&value)?.buyer.customer.is_none()))
@@ -111,7 +116,9 @@ impl Reports<'_> {
         self.elements(Table::Postings, &Term::bucket(bucket).0, span, |posting: &ItemPosting| posting.version)
     }
 
-    /// Empty `kinds` stand for all. Once the page is spent this yields other items' changes too, so that the page can end at one.
+    /// The versions of the changes in `span` that concern `item` and have one of `kinds` (any kind if empty). Once the
+    /// page's read budget is used up, changes of other items are yielded too, so that the caller can end the page
+    /// there.
     pub(super) fn versions_of_item<'s>(
         &'s self,
         item: ItemNumber,

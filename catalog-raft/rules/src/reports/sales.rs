@@ -22,7 +22,7 @@ use crate::{
     rows::{JournalRow, OrderExtras, Table, id_key},
 };
 
-/// Checks the bounds of a query.
+/// Validates the period boundaries of a sales query.
 pub fn check_sales_query(SalesQuery { bounds_ms, .. }: &SalesQuery) -> Result<(), String> {
     let are_steps = bounds_ms.is_sorted() && bounds_ms.iter().all(|bound| bound % SALES_STEP_MS == 0);
     if are_steps && (2..=CHUNK + 1).contains(&bounds_ms.len()) {
@@ -36,7 +36,8 @@ fn sum(quantity: u64, unit_cost: u64) -> Sum {
 }
 
 impl Reports<'_> {
-    /// The era of an order's currency. Only one from after a change of the currency can have a mark, which takes a lookup.
+    /// The era (currency) of the order at version `order`. Only an order placed after a change of currency can store
+    /// its own era, so only those need a lookup.
     pub(super) fn era_of(&self, order: Version) -> Era {
         match era_at(&self.shop, order) {
             0 => 0,
@@ -44,7 +45,7 @@ impl Reports<'_> {
         }
     }
 
-    /// The same, by the order's id.
+    /// The era (currency) of the order with this id.
     pub(super) fn era_of_id(&self, order: OrderId) -> Era {
         if present_era(&self.shop) == 0 && self.shop.foreign_currencies.is_empty() {
             return 0;
@@ -53,14 +54,11 @@ impl Reports<'_> {
         version.map_or(0, |version| self.extras(version).currency_era.unwrap_or_else(|| era_at(&self.shop, version)))
     }
 
-    /// The returns, refunds and corrections in a row, and what a channel's order sells in it.
+    /// The contributions of a journal row to the sales totals: its returns, refunds, corrections, and sales of channel
+    /// orders.
     pub(super) fn sales_in(&self, row: &JournalRow) -> impl Iterator<Item = Sale> {
-        let entries = row.entries.iter().filter(|entry| {
-            matches!(
-                entry.kind,
-                EntryKind::Order | EntryKind::Return | EntryKind::Cancel | EntryKind::Refund | EntryKind::Correction
-            )
-        });
+        let kinds = [EntryKind::Order, EntryKind::Return, EntryKind::Cancel, EntryKind::Refund, EntryKind::Correction];
+        let entries = row.entries.iter().filter(move |entry| kinds.contains(&entry.kind));
         entries.flat_map(move |entry| {
             let era = entry.order.map_or(0, |order| self.era_of_id(order));
             let channel = entry.order.and_then(|order| self.channel_of_id(order));
@@ -77,7 +75,7 @@ impl Reports<'_> {
         })
     }
 
-    /// What an order of the ledger adds to the columns of kits.
+    /// The contributions of a ledger order to the sales columns for kits.
     pub(super) fn kit_sales_of(&self, order: &Order, extras: &OrderExtras) -> Vec<Sale> {
         let Some(basket) = extras.basket() else { return Vec::new() };
         let mut rows: Vec<_> =
@@ -97,7 +95,8 @@ impl Reports<'_> {
         sales.filter(|sale| sale.column != Column::Goods).collect()
     }
 
-    /// Includes the returns from before the journal, which have no time of their own. It leaves the channel to the caller.
+    /// The contributions of a ledger order to the sales totals. Returns that predate the journal have no time of their
+    /// own, so they are included here. The caller must fill in the channel.
     pub(super) fn sales_of(&self, order: &Order) -> impl Iterator<Item = Sale> {
         let extras = (order.version.revision < self.meta.journal.since).then(|| self.extras(order.version));
         let undated = extras.map(|extras| extras.undated_returns.unwrap_or(extras.returned)).unwrap_or_default();
@@ -143,7 +142,7 @@ impl Reports<'_> {
         };
         let code = |era: &Era| code_of(&self.shop, *era);
         let mut eras: Vec<_> = all_eras(&self.shop).filter(has_sales).collect();
-        let latest = eras.last().filter(|_| eras.iter().all(|era| code(era) != self.shop.currency));
+        let latest = if eras.iter().any(|era| code(era) == self.shop.currency) { None } else { eras.last() };
         let currency = query.currency.clone().or_else(|| latest.map_or_else(|| self.shop.currency.clone(), code));
         let others: BTreeSet<_> =
             eras.extract_if(.., |era| code(era) != currency).filter_map(|era| code(&era)).collect();
@@ -151,12 +150,13 @@ impl Reports<'_> {
         let mut periods = vec![Figures::default(); bounds.len() - 1];
         let mut by_item = HashMap::<ItemNumber, Figures>::default();
         let lists_items = query.item_limit > 0;
+        let itemised_eras = if lists_items { &eras[..] } else { &[] };
         let columns = Column::of_report(query.whole_kits);
         for &column in columns.iter().filter(|column| is_indexed(&eras, **column)) {
             for (period, ends) in periods.iter_mut().zip(bounds.windows(2)) {
                 period.book(column, self.summary(&eras, channel, column, ends[0]..ends[1]).totals);
             }
-            for era in eras.iter().filter(|_| lists_items) {
+            for era in itemised_eras {
                 self.item_totals(Book::new(*era, channel, column), whole.clone())
                     .for_each(|(item, totals)| by_item.entry(item).or_default().book(column, totals));
             }
@@ -193,7 +193,7 @@ impl Reports<'_> {
     }
 }
 
-/// The first `count` items by net units.
+/// The `count` items with the most net units sold, in descending order.
 fn best(mut items: Vec<(ItemNumber, Figures)>, count: usize) -> Vec<(ItemNumber, Figures)> {
     let rank = |(item, Figures { totals, .. }): &(ItemNumber, Figures)| {
         (Reverse(totals.sold.units.cast_signed() - totals.returned.units.cast_signed()), *item)

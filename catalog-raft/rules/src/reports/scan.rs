@@ -1,4 +1,4 @@
-//! Scans of the tables whose keys end in a version, in both directions.
+//! Forward and backward scans of the tables whose keys end in a version.
 
 use std::{iter, ops::Range};
 
@@ -8,7 +8,7 @@ use serde::de::DeserializeOwned;
 use super::Reports;
 use crate::rows::{JournalRow, OrderExtras, Table, read_orders, read_value, read_version_key, version_key};
 
-/// What finding a row counts towards the bound of a page, besides its bytes.
+/// The fixed cost of reading a row, in bytes, that counts towards a page's read budget in addition to the row's size.
 const ROW_COST: usize = 128;
 
 pub(super) type Scan<'a, T> = Box<dyn Iterator<Item = T> + 'a>;
@@ -30,17 +30,17 @@ impl Span {
         Self { start: first, end: successor(last), backwards: false }
     }
 
-    /// The intersection, in this one's direction.
+    /// The intersection of two spans, in the direction of `self`.
     pub fn within(self, other: Self) -> Self {
         Self { start: self.start.max(other.start), end: self.end.min(other.end), ..self }
     }
 
-    /// What is left from `version` on.
+    /// The rest of the span from `version` on (inclusive), in the span's direction.
     pub fn starting_at(self, version: Version) -> Self {
         self.cut(if self.backwards { successor(version) } else { version })
     }
 
-    /// What is left behind `version`.
+    /// The rest of the span after `version` (exclusive), in the span's direction.
     pub fn after(self, version: Version) -> Self {
         self.cut(if self.backwards { version } else { successor(version) })
     }
@@ -57,7 +57,7 @@ impl Span {
         if self.backwards { one > other } else { one < other }
     }
 
-    /// Puts an ascending list into this direction.
+    /// Reverses an ascending list if this span is read backwards.
     pub fn directed<T>(self, mut ascending: Vec<T>) -> Vec<T> {
         if self.backwards {
             ascending.reverse();
@@ -73,7 +73,7 @@ impl Span {
         if self.backwards { Box::new(newer.chain(older)) } else { Box::new(older.chain(newer)) }
     }
 
-    /// The full outer join of two scans in this direction.
+    /// The full outer join, by version, of two scans that are sorted in this span's direction.
     pub fn join<A, B>(
         self,
         left: impl Iterator<Item = (Version, A)>,
@@ -111,7 +111,7 @@ impl Reports<'_> {
         self.bytes_read.set(self.bytes_read.get() + ROW_COST + value.len());
     }
 
-    /// The rows whose key is `prefix` and a version, from `from` on.
+    /// Scans the rows whose key is `prefix` followed by a version, starting at the version `from`.
     fn seek(&self, table: Table, prefix: &[u8], from: Version, backwards: bool) -> Scan<'_, (Version, Box<[u8]>)> {
         let rows = self.tables.scan(table, &[prefix, &version_key(from)].concat(), backwards);
         let prefix = prefix.to_vec();
@@ -123,7 +123,7 @@ impl Reports<'_> {
         }))
     }
 
-    /// The rows whose key is `prefix` and a version in `span`.
+    /// Scans the rows whose key is `prefix` followed by a version in `span`.
     pub(super) fn rows(&self, table: Table, prefix: &[u8], span: Span) -> Scan<'_, (Version, Box<[u8]>)> {
         if span.start >= span.end {
             return Box::new(iter::empty());
@@ -132,7 +132,8 @@ impl Reports<'_> {
         Box::new(rows.skip_while(move |row| row.0 == span.end).take_while(move |row| span.contains(row.0)))
     }
 
-    /// The elements in `span`, of rows that each hold an ascending list under the version of its first element.
+    /// Scans the list elements whose version is in `span`. Each row must hold an ascending list, keyed by `prefix` and
+    /// the version of its first element.
     pub(super) fn elements<T: DeserializeOwned + 'static>(
         &self,
         table: Table,
@@ -153,7 +154,7 @@ impl Reports<'_> {
         self.rows(table, &[], span).map_while(|(version, value)| Some((version, self.ok(read_value(&value))?)))
     }
 
-    /// Includes void ids, which have no lines.
+    /// Scans the ledger's orders in `span`. Includes void ids, which are stored as orders without lines.
     pub(super) fn orders(&self, span: Span) -> Scan<'_, (Version, Order)> {
         let orders = self.elements(Table::Orders, &[], span, |order: &Order| order.version);
         Box::new(orders.map(|order| (order.version, order)))
@@ -167,7 +168,8 @@ impl Reports<'_> {
         self.get(Table::OrderExtras, &version_key(order)).unwrap_or_default()
     }
 
-    /// Finds orders by version. It keeps the last row, which neighbours share.
+    /// Returns a function that finds orders by version. It caches the last row read, since neighbouring orders share a
+    /// row.
     pub(super) fn order_finder(&self) -> impl FnMut(Version) -> Option<Order> {
         let mut row: Vec<Order> = Vec::new();
         move |version| {
@@ -183,14 +185,13 @@ impl Reports<'_> {
         }
     }
 
-    /// The start of the tail: whole revisions, up to the one that exceeds `bytes` of the ledger or of the journal.
+    /// The oldest unindexed revisions, up to and including the revision at which the ledger's or the journal's rows
+    /// exceed `bytes`.
     pub(super) fn tail_within(&self, bytes: usize) -> Span {
-        [Table::Orders, Table::Journal]
-            .into_iter()
-            .fold(self.tail(), |span, table| self.start_within(span, table, bytes))
+        self.start_within(self.start_within(self.tail(), Table::Orders, bytes), Table::Journal, bytes)
     }
 
-    /// The same of any span, in one table.
+    /// The first revisions of `span`, up to and including the revision at which the rows of `table` exceed `bytes`.
     pub(super) fn start_within(&self, span: Span, table: Table, bytes: usize) -> Span {
         let mut sum = 0;
         let last = self.rows(table, &[], span).find(|(_, value)| {

@@ -1,6 +1,6 @@
-//! The index of orders by the references of their shipments.
+//! The index of orders by the references (tracking numbers) of their shipments.
 //!
-//! It has a watermark of its own, because a disk that release 1.1.0 has indexed lacks it.
+//! This index has its own watermark, because a disk that was indexed by release 1.1.0 does not have the index.
 
 use std::collections::BTreeSet;
 
@@ -17,10 +17,12 @@ use super::{
 };
 use crate::rows::{JournalRow, RowWrite, Table, id_key};
 
-/// The key of the first revision that is not indexed, in [`Table::Postings`]. No term has this prefix.
+/// The key in [`Table::Postings`] that stores the first revision missing from the shipment index. No index term has
+/// this prefix.
 const WATERMARK_KEY: [u8; 14] = [0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
 
-/// The rows share the table of customers, under hashes of their own.
+/// The index key prefix for a shipment reference. These rows are stored in the customer index table, with a different
+/// hash seed.
 fn hash(reference: &str) -> [u8; 8] {
     xxh3_64_with_seed(reference.as_bytes(), 2).to_be_bytes()
 }
@@ -35,18 +37,18 @@ impl Reports<'_> {
         Span::of_revisions(self.get(Table::Postings, &WATERMARK_KEY).unwrap_or(0)..self.revision + 1)
     }
 
-    /// The rows for the start of that tail, and the new watermark.
+    /// Builds the next batch of rows for the shipment index. Also returns the first revision that is still unindexed
+    /// afterwards.
     pub(super) fn index_shipments(&self) -> (Vec<RowWrite>, Revision) {
         let span = self.start_within(self.shipment_tail(), Table::Journal, self.bounds.batch);
-        let keys = self
-            .journal_rows(span)
-            .filter_map(|(_, row)| Some(key_of(hash(row.reference.as_ref()?), self.order_of(&row)?)));
+        let key = |row: JournalRow| Some(key_of(hash(row.reference.as_ref()?), self.order_of(&row)?));
+        let keys = self.journal_rows(span).filter_map(|(_, row)| key(row));
         let mut rows: Vec<_> = keys.map(|key| RowWrite::put(Table::CustomerOrders, &key, &(), 24)).collect();
         rows.push(RowWrite::put(Table::Postings, &WATERMARK_KEY, &span.end.revision, 24));
         (rows, span.end.revision)
     }
 
-    /// As `with_index`, for a query by the reference of a shipment.
+    /// Answers a query by shipment reference. Like `with_index`, but checks the progress of the shipment index.
     pub(super) fn orders_by_shipment(&mut self, query: &OrderQuery, at_least: Revision) -> Data {
         let tail = self.shipment_tail();
         if self.start_within(tail, Table::Journal, self.bounds.tail) != tail {

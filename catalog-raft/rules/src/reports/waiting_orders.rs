@@ -1,7 +1,8 @@
-//! Which orders wait for units. Those on a shelf belong to its oldest orders, so its newest ones bear the shortage.
+//! Determines which orders wait for missing units. The units on a shelf go to the oldest orders first, so a shortage
+//! falls on the newest orders.
 //!
-//! This is derived when it is read: a stored mark would make each delivery rewrite any number of orders. It costs
-//! nothing unless an order needs a shelf that is short, and then one pass over the newer unshipped orders.
+//! This is computed on each read, because a stored flag would make each delivery rewrite any number of orders. It costs
+//! nothing unless an order needs a shelf that is short, and then takes one pass over the newer unshipped orders.
 
 use std::{collections::BTreeMap, io, iter::Peekable};
 
@@ -17,16 +18,16 @@ use super::{
 use crate::rows::Table;
 
 enum Shortage {
-    /// The orders that were read so far bear all but so many units.
+    /// This many missing units are not yet attributed to any of the orders read so far.
     Open(u64),
-    /// The oldest order that waits, and for how many. Newer ones wait for all their units.
+    /// The oldest order that waits for this shelf, and how many units it lacks. Newer orders lack all their units.
     EndsAt(Version, u64),
 }
 
 pub(super) struct WaitingOrders<'a> {
     reports: &'a Reports<'a>,
     shelves: BTreeMap<(ItemNumber, LocationCode), Shortage>,
-    /// The unshipped orders that were not read yet, the newest first.
+    /// The unshipped orders that have not been read yet, newest first.
     unread: Option<Peekable<Scan<'a, Version>>>,
 }
 
@@ -36,10 +37,10 @@ impl<'a> WaitingOrders<'a> {
         Self { reports, shelves: shelves.collect(), unread: None }
     }
 
-    /// Fills in what an order waits for.
+    /// Fills in `waiting_for`: the units that the order cannot ship yet because a shelf is short.
     pub fn mark(&mut self, details: &mut OrderDetails) {
         let Some(shipping) = &mut details.shipping else { return };
-        // These reads do not count towards the page, or each page would end after its first order.
+        // Exclude these reads from the page's read budget, or each page would end after its first order.
         let bytes_read = self.reports.bytes_read.get();
         for units in &shipping.to_ship {
             let quantity = self.missing(details.order.version, units);
@@ -59,7 +60,8 @@ impl<'a> WaitingOrders<'a> {
         }
     }
 
-    /// Reads the next order, unless that is older than `oldest`.
+    /// Attributes shortages to the next-newest unshipped order. Returns false if there is none, or if it is older than
+    /// `oldest`.
     fn read_next_from(&mut self, oldest: Version) -> bool {
         let reports = self.reports;
         let unread = self.unread.get_or_insert_with(|| {
@@ -83,10 +85,10 @@ impl<'a> WaitingOrders<'a> {
 }
 
 impl Reports<'_> {
-    /// Fills in what one order waits for, given its [shortages](Reports::with_shortages).
+    /// Fills in the missing units that `order` waits for, from the [shortages](Reports::with_shortages).
     ///
     /// # Errors
-    /// As [`Reports::read`].
+    /// If reading from the disk fails, or a row is corrupt.
     pub fn mark_waiting(&self, mut order: OrderDetails) -> io::Result<OrderDetails> {
         WaitingOrders::new(self).mark(&mut order);
         self.finish(order)

@@ -1,12 +1,12 @@
-//! How a value becomes bytes and back: a format byte, then bincode in its standard configuration.
+//! The encoding of row values: a format byte, then bincode in its standard configuration.
 
 use std::io;
 
 use catalog_model::encoding;
 use serde::{Serialize, de::DeserializeOwned};
 
-/// The first byte of every value. It never changes: rows are not migrated, and their hashes include it. A row grows by
-/// optional fields instead, see [`mod@catalog_model::record`].
+/// The first byte of every row value. It never changes, because rows are not migrated and their hashes include it. Rows
+/// are extended with optional fields instead: see [`mod@catalog_model::record`].
 pub const FORMAT: u8 = 2;
 
 pub(crate) fn encode_onto<T: Serialize>(bytes: &mut Vec<u8>, value: &T) {
@@ -26,7 +26,7 @@ pub(crate) fn invalid(message: String) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, message)
 }
 
-/// The error for a row that does not fit the rows before it.
+/// The error for a stored row that is out of order or does not match its key.
 pub(crate) fn misplaced(what: &str, key: impl std::fmt::Display) -> io::Error {
     invalid(format!("the {what} at {key} is out of order or does not match its key"))
 }

@@ -1,4 +1,4 @@
-//! The stored entries of the journal. Orders are not among them: the ledger has those.
+//! The stored entries of the journal. Orders are not stored here, but in the ledger.
 
 use std::sync::Arc;
 
@@ -10,30 +10,33 @@ use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct JournalStart {
-    /// The first revision of level 6, or 0 before it. Earlier orders are not entries.
+    /// The revision at which the journal began (the first at feature level 6), or 0 if it has not begun. Earlier orders
+    /// are not journal entries.
     pub since: Revision,
-    /// Items above this number lack their opening entry if they have not changed since. `None` when all have it.
+    /// The last item number reached by the sweep that journals opening balances. Higher items lack an opening entry
+    /// unless they have changed since the journal began. `None` when the sweep is complete.
     pub opened_to: Option<ItemNumber>,
 }
 
 record! {
-    /// The entries of one change, in [`Table::Journal`](super::Table::Journal). If it placed an order, that entry follows them.
+    /// The journal entries of one command, stored in [`Table::Journal`](super::Table::Journal). If the command placed
+    /// an order, the order's entry comes after them.
     pub struct JournalRow: Row {
-        /// When it was proposed, in milliseconds since the Unix epoch.
+        /// When the command was proposed, in milliseconds since the Unix epoch.
         time_ms: u64,
-        /// At least one. The position of each is the `step` of its cursor.
+        /// The command's journal entries, at least one. An entry's index is the `step` of its cursor.
         entries: Vec<StoredEntry>,
     }
     optional {
-        /// Who sent the command. It does not apply to opening entries, nor does the reason.
+        /// The name of the token that sent the command. Neither this nor `reason` applies to opening entries.
         by: Option<Arc<str>> = (tag 1, level 6),
         /// The reason that the command gave.
         reason: Option<Arc<str>> = (tag 2, level 6),
         /// The last title and options of the item that the command withdrew.
         withdrawn: Option<(Arc<str>, NamedTexts)> = (tag 3, level 7),
-        /// The reference of a shipment.
+        /// The reference (such as a tracking number) of the shipment that the command recorded.
         reference: Option<Arc<str>> = (tag 4, level 7),
-        /// Its id.
+        /// The id of the shipment that the command recorded or changed.
         shipment: Option<u64> = (tag 5, level 8),
     }
 }
@@ -42,8 +45,9 @@ record! {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoredEntry {
     pub kind: EntryKind,
-    /// The order of a return or a cancellation.
+    /// The order that the entry concerns, as for a return or a cancellation.
     pub order: Option<OrderId>,
-    /// Sorted by item. Below level 8, the cancellation of an order that was returned in full has none.
+    /// The entry's lines, sorted by item. Below feature level 8, the cancellation of a fully returned order has no
+    /// lines.
     pub lines: Vec<JournalLine>,
 }

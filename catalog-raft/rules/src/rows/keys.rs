@@ -1,4 +1,4 @@
-//! The keys of rows. They are big-endian, so they sort like the numbers in them.
+//! The keys of rows. Numbers are encoded big-endian, so that keys sort in numeric order.
 
 use std::io;
 

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::meta::{Clock, Hashes, IdempotencyKeys, Meta};
 
-/// A [`Meta`] of format 5, for groups below level 5.
+/// [`Meta`] as stored in format 5, which is used below feature level 5.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Meta5 {
     horizon: u64,
@@ -29,7 +29,8 @@ impl From<Meta> for Meta5 {
     }
 }
 
-/// A [`Meta`] of format 4, which has no holds, limits or returns. Disks and snapshots may still hold one.
+/// [`Meta`] as stored in format 4, which has no holds, limits or returns. Existing disks and snapshots may still use
+/// it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Meta4 {
     horizon: u64,
@@ -56,7 +57,7 @@ impl From<Meta4> for Meta {
     }
 }
 
-/// A [`Meta`] of the older formats that keep no outcomes for a day either.
+/// [`Meta`] as stored before format 4, without the idempotency records that are kept for a day.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct MetaBefore {
     horizon: u64,

@@ -1,4 +1,4 @@
-//! What is stored once, beside the tables: counts, and a hash of each table.
+//! The metadata that is stored once beside the tables: counters, and a hash of each table.
 
 use std::io;
 
@@ -16,46 +16,46 @@ use super::{
 };
 
 record! {
-    /// The counts and hashes of the state. They are written together with the rows of each entry.
+    /// The counters and hashes of the state. They are written together with the rows of each log entry.
     #[derive(Copy, Default)]
     pub struct Meta: Row {
-        /// Commands executed below this revision are forgotten.
+        /// The start of the deduplication window: commands executed below this revision are no longer in the window.
         horizon: u64,
         /// The number of orders in the ledger.
         orders: u64,
         /// The hashes of the tables.
         hashes: Hashes,
-        /// The number of commands in the dedup window.
+        /// The number of commands in the deduplication window.
         remembered: u64,
-        /// The counts of the records that are kept for a day.
+        /// The counters of the idempotency records that are stored for a day.
         idempotency_keys: IdempotencyKeys,
-        /// The store's time.
+        /// The store's own clock, by which holds expire.
         clock: Clock,
-        /// The level by whose rules the last entry was applied.
+        /// The feature level at which the last log entry was applied.
         level: Level,
-        /// The id of the group: replicas with other ids hold other data, such as that of before a restore. 0 before the first
-        /// entry of [`Level::Five`].
+        /// The id of the Raft group. Replicas with a different id hold different data, for example from before a
+        /// restore. 0 before the first entry of [`Level::Five`].
         group: u128,
     }
     optional {
         journal: JournalStart = (tag 1, level 6),
-        /// The revision of the last erasure, or 0. Files with older data must be rewritten.
+        /// The revision of the last erasure of personal data, or 0. Files with older data must be rewritten.
         erased_at: Revision = (tag 2, level 6),
-        /// Whether the state comes from a backup, and no entry has paused its sales yet.
+        /// Whether the state was restored from a backup, and no log entry has paused its sales yet.
         must_pause_sales: bool = (tag 3, level 7),
-        /// The group whose backup this one began with, or 0.
+        /// The id of the Raft group whose backup this store was restored from, or 0.
         parent_group: u128 = (tag 4, level 7),
-        /// Once the shop has set an age at which orders are erased.
+        /// The progress of erasure by age. `None` until the shop has set an age.
         retention: Option<Retention> = (tag 5, level 10),
-        /// The first revision from which the journal has the changes of shelves, or 0 before it.
+        /// The first revision from which the journal records shelf changes, or 0 if it does not yet.
         shelves_since: Revision = (tag 6, level 11),
-        /// The last change that switched shipments on, from level 11 on.
+        /// The version of the last change that turned shipments on. Recorded from feature level 11.
         shipments_since: Option<Version> = (tag 7, level 11),
     }
 }
 
 impl Meta {
-    /// The same state as the first of a new `group`, whose members all know `level`.
+    /// The metadata for restoring this state as the start of a new Raft `group`, whose members all support `level`.
     #[must_use]
     pub fn restored(self, level: Level, group: u128) -> Self {
         let is_marked = level.has(Feature::PauseAfterRestore);
@@ -63,33 +63,34 @@ impl Meta {
     }
 }
 
-/// The store's own time, by which holds end. It goes on by what the times of entries say, by 2 seconds at most from one to the
-/// next, and never back. So it stands still while no leader is there, and one jump of a leader's clock ends no hold early.
-/// Longer pauses count only where the leader reports them: [`Catalogue::idle`](crate::Catalogue::idle).
+/// The store's own clock, by which holds expire. It advances with the timestamps of log entries, by at most 2 seconds
+/// per entry, and never goes back. So it stops while there is no leader, and a single jump of a leader's clock ends no
+/// hold early. Longer idle periods count only if the leader reports them: see
+/// [`Catalogue::idle`](crate::Catalogue::idle).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Clock {
-    /// Milliseconds since the store's first entry, as far as entries told them.
+    /// The store's time: the milliseconds counted since its first log entry.
     pub now_ms: u64,
-    /// When the last entry with a time was proposed, in milliseconds since the Unix epoch.
+    /// When the last log entry with a timestamp was proposed, in milliseconds since the Unix epoch.
     pub time_ms: u64,
 }
 
-/// The counts of [`Table::IdempotencyKeys`]: outcomes of commands with client-chosen keys, kept for a day.
+/// The counters of [`Table::IdempotencyKeys`], which stores the outcomes of commands with client-chosen keys for a day.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct IdempotencyKeys {
-    /// The number of commands.
+    /// The number of stored idempotency records.
     pub keys: u64,
-    /// The store's age in milliseconds, as the entries' times tell it.
+    /// The store's age in milliseconds, accumulated from the timestamps of log entries.
     pub age_ms: u64,
     /// When the last entry with commands was proposed, in milliseconds since the Unix epoch.
     pub time_ms: u64,
-    /// The revision of the oldest row, and the store's age then. Searches of the table start here. From the first key,
-    /// they would step over the tombstones of all deleted rows.
+    /// The revision of the oldest row of idempotency records, and the store's age at that revision. Scans of the table
+    /// start here, to avoid stepping over the tombstones of all deleted rows.
     pub oldest: Option<(Revision, u64)>,
 }
 
 impl IdempotencyKeys {
-    /// The age of the oldest record, in milliseconds of the store's age.
+    /// The age of the oldest idempotency record in milliseconds, measured by the store's age.
     pub fn reach_ms(&self) -> u64 {
         self.oldest.map_or(0, |(_, age_ms)| self.age_ms.saturating_sub(age_ms))
     }
@@ -103,7 +104,7 @@ pub struct Hashes {
     pub orders: u128,
     pub dedup: u128,
     pub idempotency_keys: u128,
-    /// Of all other tables but indexes.
+    /// The hash of all remaining tables, except indexes.
     pub selling: u128,
 }
 
@@ -117,7 +118,7 @@ impl Hashes {
         format!("{:032x}", self.sum())
     }
 
-    /// Adds a row as it is on disk. Rows of indexes do not count.
+    /// Adds the hash of a row, given as stored on disk. Rows of indexes are ignored.
     pub fn add(&mut self, table: Table, key: &[u8], value: &[u8]) {
         let sum = match table.spec().hash {
             Some(HashPart::Items) => &mut self.items,
@@ -131,7 +132,7 @@ impl Hashes {
     }
 }
 
-/// The bytes of a [`Meta`].
+/// Encodes a [`Meta`] for storage.
 pub fn meta_value(meta: &Meta) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(80);
     encode_onto(&mut bytes, meta);

@@ -7,37 +7,38 @@ use catalog_model::{
 use serde::{Deserialize, Serialize};
 
 record! {
-    /// How far erasure by age has come. It is part of [`Meta`](super::Meta), so snapshots and backups have it.
+    /// The progress of erasure by age. It is part of [`Meta`](super::Meta), so snapshots and backups include it.
     #[derive(Copy, Default)]
     pub struct Retention: Row {
-        /// Counts steps and changes of the setting.
+        /// Increases with every erasure step and every change of the setting, so that an outdated step can be rejected.
         sequence: u64,
-        /// The last date that was believed, in milliseconds since the Unix epoch.
+        /// The last wall-clock time that was accepted as correct, in milliseconds since the Unix epoch.
         trusted_ms: u64,
-        /// The store's own time at that date.
+        /// The store's own time at the wall-clock time `trusted_ms`.
         trusted_at_ms: u64,
     }
     optional {
         stage: Stage = (tag 1, level 10),
-        /// The current or the last run.
+        /// The current erasure run, or the last one if none is in progress.
         run: Option<ErasureRun> = (tag 2, level 10),
         /// See [`RetentionStatus::behind_ms`](catalog_model::v2::RetentionStatus::behind_ms).
         behind_ms: u64 = (tag 3, level 10),
-        /// While a run postpones its scrub: the revision of the last erasure that must not wait for it.
+        /// Set while a run postpones the rewrite of the replicas' files. It is the revision of the last erasure whose
+        /// rewrite must not be postponed.
         scrub_to: Option<Revision> = (tag 4, level 10),
     }
 }
 
-/// What the next step of a run does. Append-only.
+/// What the next step of an erasure run does. Stages are stored, so variants may only be appended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub enum Stage {
-    /// It starts a run.
+    /// No run is in progress. The next step starts a run.
     #[default]
     Idle,
-    /// It looks for the last old order.
+    /// The next step continues the scan for the last order that is old enough to erase.
     Survey(ErasureSurvey),
-    /// It erases orders up to that one.
+    /// The next step erases the orders after `after`, up to and including `last`.
     Orders { after: Option<Version>, last: Version },
-    /// It erases ended holds and places.
+    /// The next step erases ended holds and waiting-list entries with ids above `after`.
     Holds { after: Option<OrderId> },
 }

@@ -1,4 +1,5 @@
-//! The values of the rows, and how they are read. All of these types are append-only: their bytes are on disk.
+//! The types of row values, and the functions that decode them. These types are stored on disk, so they may only be
+//! extended at the end.
 
 use std::{io, sync::Arc};
 
@@ -18,14 +19,14 @@ use crate::{
     units::kits_in,
 };
 
-/// The value in [`Table::Items`](super::Table::Items). Append-only.
+/// A value in [`Table::Items`](super::Table::Items). It is stored, so variants may only be appended.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Row {
-    /// An item that is for sale.
+    /// An item that has not been withdrawn.
     Live(Item),
     /// The item was withdrawn. Its row stays, so that its number is never given to another item.
     Withdrawn,
-    /// The same from level 7 on, with the revision of the withdrawal.
+    /// The item was withdrawn at this revision. Replaces `Withdrawn` from feature level 7.
     WithdrawnAt(Revision),
 }
 
@@ -38,7 +39,7 @@ impl Row {
         }
     }
 
-    /// The revision of its last change; 0 if that is not known.
+    /// The revision of the item's last change, or 0 if it is unknown.
     pub fn revision(&self) -> Revision {
         match self {
             Self::Live(item) => item.version.revision,
@@ -48,35 +49,37 @@ impl Row {
     }
 }
 
-/// What is remembered of an executed command, so that a copy of it gets the same answer. It is stored with the version at
+/// The record of an executed command, from which a duplicate gets the same answer. It is stored with the version at
 /// which the command was executed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DedupRecord {
     pub id: CommandId,
-    /// A hash of the command's body. The same id with another body is refused.
+    /// A hash of the command's content. A command with the same id and different content is refused.
     pub fingerprint: u64,
     pub outcome: Remembered,
 }
 
-/// The outcome of a remembered command. Append-only.
+/// A command's outcome as stored for duplicate detection. It is stored, so variants may only be appended.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Remembered {
-    /// An order was placed. The ledger has it, so this variant is never stored: a restart derives the record from the order.
+    /// An order was placed. This variant is never written to disk: a restart derives the record from the order in the
+    /// ledger.
     Placed,
-    /// Any other outcome that the frozen type can express.
+    /// Any other outcome that the legacy `Outcome` type can express.
     Other(Box<Outcome>),
-    /// A hold was made or extended. A copy of the command gets the hold as it is then.
+    /// A hold was created or extended. A duplicate of the command gets the hold's current state.
     Held,
-    /// Units of an order were taken back or shipped. A copy of the command gets the order as it is then.
+    /// Units of an order were returned or shipped. A duplicate of the command gets the order's current state.
     Returned,
-    /// Any outcome that it cannot. Since level 6.
+    /// An outcome that the legacy `Outcome` type cannot express. Used from feature level 6.
     Extended(Box<v2::Outcome>),
-    /// As `Returned`, with notes. Since level 10: before, the whole order was stored, where no erasure reached it.
+    /// Like `Returned`, with the notes of the first answer. Used from feature level 10; earlier levels stored the whole
+    /// order, where erasure could not reach it.
     ReturnedWith(Box<v2::Notes>),
 }
 
 impl From<&v2::Outcome> for Remembered {
-    /// The outcome itself, in the bytes of earlier releases where they have any.
+    /// Stores the outcome in full, in the legacy encoding if that can express it.
     fn from(outcome: &v2::Outcome) -> Self {
         outcome.to_legacy().map_or_else(|| Self::Extended(Box::new(outcome.clone())), |old| Self::Other(Box::new(old)))
     }
@@ -84,120 +87,129 @@ impl From<&v2::Outcome> for Remembered {
 
 record! {
     pub struct StoredHold: Row {
-        /// The change that made it.
+        /// The version of the command that created the hold.
         version: Version,
-        /// When it was proposed, in milliseconds since the Unix epoch.
+        /// When the hold's command was proposed, in milliseconds since the Unix epoch.
         time_ms: u64,
-        /// Its lines, sorted by item.
+        /// The held lines, sorted by item.
         lines: Vec<OrderLine>,
-        /// For whom, and a note.
+        /// The customer's id and note.
         buyer: Buyer,
-        /// The store's time at which it ends, or ended.
+        /// The store's time at which the hold ends, or ended.
         ends_ms: u64,
-        /// Whether it has ended, so that its units are in stock again.
+        /// Whether the hold has ended, so that its units are back in stock.
         has_ended: bool,
-        /// A hash of the body of the command that made it.
+        /// A hash of the content of the command that created the hold.
         fingerprint: u64,
     }
     optional {
-        /// Whether it was ended on purpose, so that it cannot be bought. It has no lines and no buyer then.
+        /// Whether the hold was released on purpose, so that it cannot be bought. A released hold has no lines and no
+        /// buyer.
         released: bool = (tag 1, level 6),
-        /// How long it is remembered after its end, if not as long as possible.
+        /// How long the hold is kept after it ends. `None` means the maximum grace period.
         grace_seconds: Option<u32> = (tag 2, level 6),
-        /// The SKUs that its items had.
+        /// The SKUs that the hold's items had when the hold was created.
         skus: Box<[(ItemNumber, Arc<str>)]> = (tag 3, level 6),
-        /// If it came from a waiting list.
+        /// The ticket and time limit of a hold that came from a waiting list.
         claim: Option<Box<Claim>> = (tag 4, level 6),
-        /// Whether its buyer was erased, so that no limit can apply to it.
+        /// Whether the hold's buyer was erased, so that no purchase limit can apply to the hold.
         erased: bool = (tag 5, level 6),
-        /// The options that its items had.
+        /// The options that the hold's items had when the hold was created.
         options: Box<[(ItemNumber, v2::NamedTexts)]> = (tag 6, level 7),
-        /// The era of its prices' currency, if that is not the one of its version.
+        /// The era (currency) of the hold's prices, if it differs from the era of the hold's version.
         currency_era: Option<Era> = (tag 7, level 7),
-        /// Where its units are, sorted by item, unless all are at main.
+        /// The locations of the held units, sorted by item. Empty if all are at `main`.
         from: Box<[v2::Allocation]> = (tag 8, level 7),
-        /// Where they may come from, unless that is the default.
+        /// The locations from which the hold may take units. `None` means the default.
         sourcing: Option<Box<v2::Sourcing>> = (tag 9, level 7),
-        /// Its reference and list prices, if it has any.
+        /// The hold's reference and list prices, if any.
         terms: Option<Arc<v2::Terms>> = (tag 10, level 7),
-        /// The name of the token that made it.
+        /// The name of the token that created the hold.
         by: Option<Arc<str>> = (tag 11, level 10),
     }
 }
 
-/// Where the units of an order came from. Append-only.
+/// Where the units of an order came from. It is stored, so variants may only be appended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub enum OrderSource {
-    /// From stock, by the command with the order's id.
+    /// The order took its units directly from stock, by the command with the order's id.
     #[default]
     Stock,
-    /// From a hold, which had taken them from stock before.
+    /// The order was bought from a live hold, which had already taken the units from stock.
     Hold,
-    /// From stock, for a hold that had ended, or for a place that went ahead of its list.
+    /// The order took its units from stock, for a hold that had ended or a waiting-list entry that bypassed its list.
     EndedHold,
-    /// There are none: the order was cancelled before it was placed.
+    /// The order has no units: its id was cancelled before any order was placed with it.
     Void,
-    /// From another channel. The ledger's order has no lines, because they change: see [`OrderExtras::report`].
+    /// The order was reported by an external channel. Its lines can change, so they are not in the ledger's order: see
+    /// [`OrderExtras::report`].
     Channel,
 }
 
 record! {
-    /// What the ledger knows of an order besides the [`Order`], in [`Table::OrderExtras`](super::Table::OrderExtras).
+    /// An order's stored data other than the [`Order`] itself, in [`Table::OrderExtras`](super::Table::OrderExtras).
     #[derive(Default)]
     pub struct OrderExtras: Row {
-        /// Where its units came from.
+        /// Where the order's units came from.
         source: OrderSource,
-        /// Who bought, and a note.
+        /// The customer's id and note.
         buyer: Buyer,
-        /// The units that were taken back, one line for each item, sorted by item.
+        /// The returned units, one line per item, sorted by item.
         returned: Vec<Line>,
     }
     optional {
         /// Whether the order was cancelled.
         cancelled: bool = (tag 1, level 6),
-        /// The SKUs that its items had.
+        /// The SKUs that the order's items had when they were sold.
         skus: v2::LineSkus = (tag 2, level 6),
-        /// The fingerprint of a request that cannot be computed from the order.
+        /// The hash of the request that placed the order. Stored only if it cannot be computed from the order.
         fingerprint: Option<u64> = (tag 3, level 6),
-        /// The name of the token that placed it.
+        /// The name of the token that placed the order.
         by: Option<Arc<str>> = (tag 4, level 6),
-        /// The items whose units on hand it left alone, because they were untracked or withdrawn. Sorted.
+        /// The items whose units on hand the order did not change, because they were untracked or withdrawn. Sorted by
+        /// number.
         unstocked: Vec<ItemNumber> = (tag 5, level 6),
-        /// For an order from before the journal that has a return in the journal: what `returned` was before that.
+        /// For an order that predates the journal: the value of `returned` before the order's first journalled return.
         undated_returns: Option<Vec<Line>> = (tag 6, level 6),
-        /// Whether its buyer was erased. A retry is then recognized by its lines alone.
+        /// Whether the order's buyer was erased. A retry of the order is then recognised by its lines alone.
         erased: bool = (tag 7, level 6),
-        /// The options that its items had.
+        /// The options that the order's items had when they were sold.
         options: v2::LineOptions = (tag 8, level 7),
-        /// The era of its prices' currency, if that is not the one of its version.
+        /// The era (currency) of the order's prices, if it differs from the era of the order's version.
         currency_era: Option<Era> = (tag 9, level 7),
-        /// Sorted by item. Empty if all its units came from main and count as shipped.
+        /// The order's units by item and location, sorted by item. Empty if all units came from `main` and count as
+        /// shipped.
         sources: Vec<Source> = (tag 10, level 7),
-        /// The last references of its shipments.
+        /// The most recent references (such as tracking numbers) of the order's shipments.
         references: Vec<Arc<str>> = (tag 11, level 7),
-        /// Its reference and list prices, if it has any.
+        /// The order's reference and list prices, if any.
         terms: Option<Arc<v2::Terms>> = (tag 12, level 7),
-        /// `None` without `sources`, and until an order from below level 8 is shipped or corrected.
+        /// The order's shipments. `None` if the order has no `sources`, or if it predates feature level 8 and has not
+        /// been shipped or corrected since.
         shipments: Option<Vec<v2::ShipmentRecord>> = (tag 13, level 8),
-        /// Those of `unstocked` whose shipped units were deducted all the same, so that a return restocks them.
+        /// The items in `unstocked` whose shipped units were deducted from stock nevertheless, so that a return
+        /// restocks them.
         tracked_later: Vec<ItemNumber> = (tag 14, level 8),
         /// See [`v2::Shipping::presumed_back`].
         presumed_back: u64 = (tag 15, level 8),
-        /// The items whose units were committed when it was placed. Sorted.
+        /// The items whose units were committed (awaiting shipment) when the order was placed. Sorted by number.
         committed_items: Vec<ItemNumber> = (tag 16, level 9),
-        /// With [`OrderSource::Channel`].
+        /// The channel's reported data. Set only if `source` is [`OrderSource::Channel`].
         report: Option<Box<StoredReport>> = (tag 17, level 9),
         /// See [`v2::OrderDetails::credits`].
         credits: Option<Box<v2::Credits>> = (tag 18, level 10),
         /// See [`v2::OrderDetails::warnings`].
         warnings: Vec<v2::OrderWarning> = (tag 19, level 10),
-        /// The items that needed no shipping when they came into the order. Sorted.
+        /// The items that needed no shipping when they were added to the order. Sorted by number.
         no_shipping: Vec<ItemNumber> = (tag 20, level 11),
-        /// Their units that were sold untracked and taken from no shelf, so that a return does not restock them.
+        /// The units of `no_shipping` items that were sold while untracked and deducted from no shelf. A return does
+        /// not restock them.
         undeducted: Vec<Line> = (tag 21, level 11),
-        /// How placing it has changed the shelves of `unstocked`. The changes of other items follow from its sources.
+        /// How placing the order changed the shelves of the items in `unstocked`. The changes for other items follow
+        /// from `sources`.
         shelf_changes: Vec<(ItemNumber, v2::ShelfChange)> = (tag 22, level 11),
-        /// From its first refund on, by line and part: what the journal's sales, returns and refunds add up to.
+        /// The net amount of the journal's sales, returns and refunds for each line and part. Empty until the order's
+        /// first refund.
         net_amounts: Vec<Vec<i64>> = (tag 23, level 11),
     }
 }
@@ -206,19 +218,20 @@ record! {
     /// How many units of an item one customer can have, in [`Table::CustomerLimits`](super::Table::CustomerLimits).
     #[derive(Copy)]
     pub struct CustomerLimit: Row {
-        /// The limit; `None` if it was removed. Units are counted all the same, in case it is set again.
+        /// The maximum units per customer, or `None` if the limit was removed. Units are still counted then, in case a
+        /// limit is set again.
         units: Option<u64>,
-        /// The change that set the item's first limit. Orders and holds before it are not counted.
+        /// The version of the change that set the item's first limit. Earlier orders and holds are not counted.
         since: Version,
     }
     optional {
-        /// Whether the holds that were live at `since` are counted all the same.
+        /// Whether the holds that were live at `since` count towards the limit, although they are older.
         counts_earlier_holds: bool = (tag 1, level 6),
     }
 }
 
 impl OrderExtras {
-    /// Only for a channel's order.
+    /// The reported data of a channel order. Panics for any other order.
     pub(crate) fn stored_report(&self) -> &StoredReport {
         self.report.as_deref().expect("it has a report")
     }
@@ -227,20 +240,21 @@ impl OrderExtras {
         self.terms.as_ref()?.basket.as_deref()
     }
 
-    /// The item or kit that had a SKU when it was sold.
+    /// The item or kit in the order that had this SKU when it was sold.
     pub(crate) fn item_with(&self, sku: &Arc<str>) -> Option<ItemNumber> {
         let item = self.skus.iter().find(|(_, other)| other == sku).map(|(item_number, _)| *item_number);
         item.or_else(|| Some(kits_in(self.terms.as_deref()).find(|kit| kit.sku.as_ref() == Some(sku))?.item_number))
     }
 
-    /// The journal's line for units of the order, without a change of stock.
+    /// A journal line for some units of the order, with the SKU and no stock change.
     pub(crate) fn journal_line(&self, item_number: ItemNumber, quantity: u64, unit_cost: u64) -> v2::JournalLine {
         let mut line = v2::JournalLine::new(item_number, quantity, 0, unit_cost);
         line.sku = self.skus.iter().find(|(number, _)| *number == item_number).map(|(_, sku)| sku.clone());
         line
     }
 
-    /// The ledger's order, with the lines that its channel has last reported if it has one.
+    /// For a channel order, returns `order` with the lines that the channel last reported. Other orders are returned
+    /// unchanged.
     pub(crate) fn with_reported_lines(&self, order: Arc<Order>) -> Arc<Order> {
         let Some(report) = &self.report else { return order };
         if let Some(basket) = self.basket() {
@@ -252,7 +266,7 @@ impl OrderExtras {
         Arc::new(Order { lines, ..*order })
     }
 
-    /// The order together with these extras.
+    /// Combines `order` with these extras into the form that clients see.
     pub fn into_details(self, order: Arc<Order>, shop: &v2::Shop) -> v2::OrderDetails {
         let currency = currency_of(shop, order.version, self.currency_era);
         let order = self.with_reported_lines(order);
@@ -273,12 +287,13 @@ impl OrderExtras {
     }
 }
 
-/// What one entry adds to the records that are kept for a day.
+/// The idempotency records, stored for a day, that one log entry adds.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct IdempotencyKeyRecords {
-    /// The store's age at that entry, see [`IdempotencyKeys::age_ms`](super::IdempotencyKeys::age_ms).
+    /// The store's age at the log entry that added these records: see
+    /// [`IdempotencyKeys::age_ms`](super::IdempotencyKeys::age_ms).
     pub age_ms: u64,
-    /// The records, each with its `n`.
+    /// The records, each with the `n` of its command's version.
     pub records: Vec<(u32, DedupRecord)>,
 }
 
@@ -298,19 +313,16 @@ pub fn read_order_id(value: &[u8]) -> io::Result<Version> {
     decode(value)
 }
 
-/// Reads a value of [`Table::Dedup`](super::Table::Dedup): the records of one entry, each with its `n`.
+/// Reads a value of [`Table::Dedup`](super::Table::Dedup): the records of one log entry, each with the `n` of its
+/// version.
 pub fn read_dedup(value: &[u8]) -> io::Result<Vec<(u32, DedupRecord)>> {
     decode(value)
 }
 
 /// Reads a value of [`Table::IdempotencyKeys`](super::Table::IdempotencyKeys).
 pub fn read_idempotency_keys(value: &[u8]) -> io::Result<IdempotencyKeyRecords> {
-    let idempotency_keys: IdempotencyKeyRecords = decode(value)?;
-    if idempotency_keys.records.is_empty() {
-        Err(invalid("a row of records has no record".to_owned()))
-    } else {
-        Ok(idempotency_keys)
-    }
+    let row: IdempotencyKeyRecords = decode(value)?;
+    if row.records.is_empty() { Err(invalid("a row of records has no record".to_owned())) } else { Ok(row) }
 }
 
 /// Reads a value of [`Table::IdempotencyKeyIds`](super::Table::IdempotencyKeyIds).
@@ -318,7 +330,7 @@ pub fn read_idempotency_key_id(value: &[u8]) -> io::Result<Revision> {
     decode(value)
 }
 
-/// Reads a value of any other table.
+/// Decodes a row value of any table that has no specific reader.
 pub fn read_value<T: DeserializeOwned>(value: &[u8]) -> io::Result<T> {
     decode(value)
 }

@@ -1,4 +1,4 @@
-//! The stored places and waiting lists.
+//! The stored waiting lists and their entries ("places").
 
 use std::sync::Arc;
 
@@ -12,45 +12,48 @@ use crate::baskets::rows::rows_of;
 
 record! {
     pub struct StoredPlace: Row {
-        /// The change that made it.
+        /// The version of the command that created the waiting-list entry.
         version: Version,
-        /// When it was proposed, in milliseconds since the Unix epoch.
+        /// When the command to join was proposed, in milliseconds since the Unix epoch.
         time_ms: u64,
-        /// What it waits for, at the price of joining. If `terms` have a basket, that has the exact amount.
+        /// The item and quantity that the customer waits for, at the price when they joined. If `terms` has a basket,
+        /// the exact amount is in the basket.
         line: OrderLine,
-        /// The SKU that the item had.
+        /// The SKU that the item had when the customer joined the list.
         sku: Option<Arc<str>>,
-        /// For whom, and a note.
+        /// The customer's id and note.
         buyer: Buyer,
-        /// A hash of the body of the command that made it.
+        /// A hash of the content of the command that created the waiting-list entry.
         fingerprint: u64,
-        /// Where it stands in the list.
+        /// The entry's position in the waiting list.
         turn: Turn,
-        /// Whether it waits, or why not. [`HoldState::Ended`] if its customer has left.
+        /// Whether the entry is still waiting, or why it is not. [`HoldState::Ended`] means that the customer left the
+        /// list.
         state: HoldState,
-        /// The store's time at which it times out, or, once it has ended, is forgotten.
+        /// While the entry waits: the store's time at which it times out. After it has ended: the time at which it is
+        /// deleted.
         deadline_ms: Option<u64>,
-        /// How long its hold can last once it is claimed.
+        /// How long the resulting hold can last once the customer claims it by extending it.
         seconds: u32,
-        /// How long its hold lasts unless it is claimed.
+        /// How long the resulting hold lasts if the customer does not claim it.
         claim_seconds: u32,
-        /// How long it, or its hold, is remembered after its end, if not as long as possible.
+        /// How long the entry, or its hold, is kept after it ends. `None` means the maximum grace period.
         grace_seconds: Option<u32>,
     }
     optional {
-        /// The options that the item had.
+        /// The options that the item had when the customer joined the list.
         options: Box<[(ItemNumber, NamedTexts)]> = (tag 1, level 7),
-        /// Whether its buyer was erased.
+        /// Whether the waiting-list entry's buyer was erased.
         erased: bool = (tag 2, level 7),
-        /// Its reference and list prices, if it has any.
+        /// The waiting-list entry's reference and list prices, if any.
         terms: Option<Arc<Terms>> = (tag 3, level 7),
-        /// The name of the token that made it.
+        /// The name of the token that created the waiting-list entry.
         by: Option<Arc<str>> = (tag 4, level 10),
     }
 }
 
 impl StoredPlace {
-    /// The rows of the hold or the order that it may become.
+    /// The rows of the hold or order that this waiting-list entry may become.
     pub(crate) fn rows(&self) -> Vec<OrderLine> {
         match self.terms.as_ref().and_then(|terms| terms.basket.as_deref()) {
             Some(basket) => rows_of(&basket.lines).0,
@@ -59,30 +62,32 @@ impl StoredPlace {
     }
 }
 
-/// Where a place stands in its list.
+/// An entry's position in its waiting list.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Turn {
-    /// Its ticket. The lowest is served first.
+    /// The entry has this ticket number. The lowest ticket is served first.
     Ticket(u64),
-    /// It came before the opening and is not drawn yet. The number counts arrivals.
+    /// The entry joined before the sale opened and has not been given a ticket by the draw yet. The number is its order
+    /// of arrival.
     Early(u64),
 }
 
 record! {
-    /// The counters of a list in [`Table::WaitingLists`](super::Table::WaitingLists).
+    /// The counters of one item's waiting list, in [`Table::WaitingLists`](super::Table::WaitingLists).
     #[derive(Copy, Default)]
     pub struct StoredList: Row {
-        /// The places that ever joined.
+        /// The number of entries that have ever joined the waiting list.
         joined: u64,
-        /// Those that became holds.
+        /// The number of waiting-list entries that became holds.
         served: u64,
-        /// Those that were sold out.
+        /// The number of waiting-list entries that ended because the item sold out.
         sold_out: u64,
-        /// The highest ticket that was given, or is reserved for the draw.
+        /// The highest ticket number that was issued or is reserved for the draw.
         last_ticket: u64,
         /// When the sale was last opened, in milliseconds since the Unix epoch.
         opened_at_ms: Option<u64>,
-        /// From the opening until all early places have tickets.
+        /// The state of the random draw. Set from the sale's opening until all entries that joined earlier have
+        /// tickets.
         draw: Option<Draw>,
     }
     optional {}
@@ -91,16 +96,16 @@ record! {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Draw {
     pub seed: u64,
-    /// The ticket to draw next.
+    /// The next ticket number that the draw assigns.
     pub next_ticket: u64,
 }
 
-/// What a hold keeps of the place that it was.
+/// The data that a hold keeps from the waiting-list entry that it came from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Claim {
     pub ticket: u64,
-    /// How long the hold can last from its first extension on.
+    /// How long the hold can last, counted from its first extension.
     pub seconds: u32,
-    /// The store's time at which those seconds are over, once it has been extended.
+    /// The store's time by which the hold must end. Set at the hold's first extension.
     pub latest_end_ms: Option<u64>,
 }

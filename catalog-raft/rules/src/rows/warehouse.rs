@@ -1,4 +1,5 @@
-//! What is stored of locations and shipments. Units at main are what the totals leave, so a shop without either stores nothing.
+//! The stored data for locations and shipments. The units at `main` are derived from the totals, so a shop without
+//! locations or shipments stores none of this.
 
 use std::sync::Arc;
 
@@ -9,32 +10,35 @@ use catalog_model::{
 use serde::{Deserialize, Serialize};
 
 record! {
-    /// An item with units outside main, or with committed ones, in [`Table::Shelves`](super::Table::Shelves).
+    /// The per-location stock of an item that has units outside `main`, or committed units. Stored in
+    /// [`Table::Shelves`](super::Table::Shelves).
     #[derive(Default)]
     pub struct StoredShelves: Row {
-        /// Sorted by location. None is empty.
+        /// The item's shelves, sorted by location. Empty shelves are omitted.
         shelves: Box<[Shelf]>,
     }
     optional {
-        /// Committed units that were sold while the item was untracked, since the last count of their location. Its free units still
-        /// include them.
+        /// By location: the committed units that were sold while the item was untracked, since that location's last
+        /// count. The item's free units still include them.
         undeducted: Box<[(LocationCode, u64)]> = (tag 1, level 8),
-        /// Sorted by location. None is all zeros.
+        /// The owed and promised units and the drift, sorted by location. Locations where all are 0 are omitted.
         balances: Box<[Balance]> = (tag 2, level 9),
         /// The SKU that a withdrawn item had.
         former_sku: Option<Arc<str>> = (tag 3, level 9),
-        /// For an untracked item: since when the store has followed all units that came and went, provided that the
-        /// shop has had shipments all that time.
+        /// For an untracked item: the version since which the store has counted every unit that arrived or left. Only
+        /// valid if the shop has had shipments turned on the whole time.
         followed_since: Option<Version> = (tag 4, level 11),
-        /// For an item that was withdrawn with owed or promised units in orders or holds: the units on each shelf.
+        /// The units on each shelf, for an item that was withdrawn while its orders or holds had owed or promised
+        /// units.
         remaining: Option<Box<[(LocationCode, u64)]>> = (tag 5, level 11),
-        /// Whether the item has been a kit with other parts.
+        /// Whether the item has ever been a kit with different parts.
         had_other_parts: bool = (tag 6, level 11),
     }
 }
 
 impl StoredShelves {
-    /// Whether the row can be deleted. The other fields only describe committed units.
+    /// Whether the row holds nothing and can be deleted. `undeducted` and `former_sku` are ignored, because they only
+    /// describe committed units.
     pub(crate) fn is_empty(&self) -> bool {
         self.shelves.is_empty()
             && self.balances.is_empty()
@@ -44,69 +48,73 @@ impl StoredShelves {
     }
 }
 
-/// The units of an item at one location, besides held ones.
+/// The free and committed units of an item at one location. Held units are not stored here.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Shelf {
     pub location: LocationCode,
-    /// Free units. 0 for main while its units are in the quantity.
+    /// The free units. 0 for `main` while its units are included in the item's quantity.
     pub available: u64,
     /// Units that are sold and not shipped.
     pub committed: u64,
 }
 
-/// What became of the units of one line of an order at one location.
+/// The state of an order's units of one item at one location.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Source {
     pub item_number: ItemNumber,
     pub location: LocationCode,
-    /// The units that the order took when it was placed. This is part of its journal entry, so it stays if a shipment moves them.
+    /// The units that the order took from this location when it was placed. The order's journal entry shows this
+    /// number, so it does not change if a shipment moves the units.
     pub ordered: u64,
     /// Units that are left to ship.
     pub committed: u64,
-    /// Units that have left.
+    /// The units that have been shipped.
     pub shipped: u64,
-    /// Those of them that were taken back.
+    /// The shipped units that were returned.
     pub returned: u64,
-    /// Units that were taken back before they left.
+    /// The units that were returned or cancelled before they were shipped.
     pub cancelled: u64,
 }
 
-/// By how much the shelf of a location differs from its free, held and committed units.
+/// The units by which an item's physical shelf at one location differs from its free, held and committed units.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Balance {
     pub location: LocationCode,
-    /// Units that are sold and not there.
+    /// The units that are sold or held but missing from the shelf.
     pub owed: u64,
     /// Units that have not arrived yet.
     pub promised: u64,
-    /// While the item is untracked: what tracking it will add to its free units, besides deducting `undeducted`.
+    /// While the item is untracked: the correction that is added to its free units when tracking starts, apart from
+    /// subtracting `undeducted`.
     pub drift: i64,
 }
 
 record! {
-    /// What an order keeps of its channel's reports.
+    /// The data that a channel order keeps from its channel's reports.
     pub struct StoredReport: Row {
-        /// The newest.
+        /// The newest reported version of the order.
         order: ChannelOrder,
-        /// Those shipped units of its sources that are in no shipment of the store.
+        /// The order's units that the channel reported as shipped, and that are in no shipment made by the store.
         shipped_by_channel: Vec<Allocation>,
-        /// Whether the shop has had shipments at each version.
+        /// Whether the shop had shipments turned on at every version of the order, so that its unshipped units are
+        /// committed.
         commits: bool,
-        /// Whether a version has sold anything, which has fixed the currency.
+        /// Whether any version of the order has sold something. That fixes the order's currency.
         has_sales: bool,
     }
     optional {
-        /// Where the units of other sales went that it has taken back.
+        /// The units sold by other orders that this order has taken back, with the locations that received them.
         taken_back: Vec<Allocation> = (tag 1, level 10),
-        /// When the channel reported the order's first parcel; 0 if that is not known.
+        /// When the channel reported the order's first shipment, or 0 if that is unknown.
         first_shipped_ms: u64 = (tag 2, level 10),
-        /// Whether the order's `no_shipping` is filled in, which it is not before its first version at level 11.
+        /// Whether the order's `no_shipping` list is filled in. False until the order's first version at feature level
+        /// 11.
         has_shipping_settings: bool = (tag 3, level 11),
     }
 }
 
 impl StoredReport {
-    /// See `shipped_by_channel`.
+    /// The units of an item that only the channel has shipped from the location `code`.
     pub(crate) fn shipped_at(&self, item_number: ItemNumber, code: &LocationCode) -> u64 {
         let mut all = self.shipped_by_channel.iter();
         all.find(|units| units.item_number == item_number && units.location == *code).map_or(0, |units| units.quantity)
@@ -114,10 +122,10 @@ impl StoredReport {
 }
 
 record! {
-    /// A count that found more units than the store knew of, in [`Table::Surpluses`](super::Table::Surpluses).
+    /// A stock count that found more units than were on record, in [`Table::Surpluses`](super::Table::Surpluses).
     pub struct Surplus: Row {
         version: Version,
-        /// In milliseconds since the Unix epoch.
+        /// When the count was recorded, in milliseconds since the Unix epoch.
         time_ms: u64,
         location: LocationCode,
     }

@@ -1,4 +1,4 @@
-//! The stored subscriptions.
+//! The stored webhooks.
 
 use catalog_model::{
     record,
@@ -7,15 +7,16 @@ use catalog_model::{
 
 record! {
     pub struct StoredWebhook: Row {
-        /// What clients see of it.
+        /// The webhook's settings and progress that are visible to clients.
         webhook: Webhook,
-        /// The key that signs its deliveries.
+        /// The key that signs the webhook's deliveries.
         secret: Secret,
     }
     optional {
-        /// The key before the last rotation, and until when it signs too, in milliseconds since the Unix epoch.
+        /// The signing key from before the last rotation, and the time until which it also signs deliveries, in
+        /// milliseconds since the Unix epoch.
         previous: Option<(Secret, u64)> = (tag 1, level 7),
-        /// Sent with each delivery, and never shown.
+        /// Custom HTTP headers that are sent with each delivery, and never shown to clients.
         headers: SecretHeaders = (tag 2, level 8),
     }
 }

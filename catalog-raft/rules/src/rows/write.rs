@@ -1,4 +1,4 @@
-//! The rows that an entry puts or deletes, encoded, and their hashes.
+//! The encoded rows that a log entry writes or deletes, and their hashes.
 
 use std::{io, sync::Arc};
 
@@ -13,20 +13,20 @@ use super::{
     values::{DedupRecord, IdempotencyKeyRecords, OrderExtras, Row, read_idempotency_keys, read_orders, read_value},
 };
 
-/// The size of most item rows, in bytes.
+/// The typical size of an item row in bytes, for reserving capacity.
 const ITEM_BYTES: usize = 128;
 
-/// What stands between the format byte and the item in the value of a [`Row::Live`].
+/// The variant tag of [`Row::Live`], which follows the format byte in an encoded row.
 const LIVE: u8 = 0;
 
-/// A row of orders gets no further order once it has this many lines: a lookup of one order decodes the whole row.
+/// A row of orders is closed once it has this many order lines, because looking up one order decodes the whole row.
 const ROW_LINES: usize = 256;
 
 /// One row to put or to delete.
 #[derive(Clone, PartialEq, Eq)]
 pub struct RowWrite {
     table: Table,
-    // The table, the key and the value in one buffer, which is hashed as it is.
+    // The table tag, the key and the value in one buffer, which is also the input of the row's hash.
     bytes: Vec<u8>,
     delete: bool,
 }
@@ -50,13 +50,13 @@ impl RowWrite {
         self.bytes.len()
     }
 
-    /// The hash of a row that is put.
+    /// The row's contribution to the state hash. Must not be called for a deletion.
     pub(crate) fn hash(&self) -> u128 {
         debug_assert!(!self.delete, "a deleted row was hashed when it was put");
         xxh3_128(&self.bytes)
     }
 
-    /// `capacity` is the usual size of such a row in bytes.
+    /// Encodes a row to write. `capacity` is the buffer size to reserve, in bytes.
     pub(crate) fn put<T: Serialize>(table: Table, key: &[u8], value: &T, capacity: usize) -> Self {
         let mut row = Self { table, bytes: Vec::with_capacity(capacity), delete: false };
         row.put_instead(key, value);
@@ -68,12 +68,13 @@ impl RowWrite {
         Self { table: Table::Items, bytes: Vec::with_capacity(ITEM_BYTES), delete: false }
     }
 
-    /// The encoded item, if this is the row of a live one.
+    /// The encoded item, if this is the row of a live item.
     pub(crate) fn item(&self) -> Option<&[u8]> {
         self.value()?.strip_prefix(&[FORMAT, LIVE])
     }
 
-    /// Replaces key and value and keeps the buffer. Most item rows are only hashed, so one buffer serves them all.
+    /// Replaces the key and the value, reusing the buffer. Most item rows are only hashed and never written, so one
+    /// buffer serves them all.
     pub(crate) fn put_instead<T: Serialize>(&mut self, key: &[u8], value: &T) {
         debug_assert_eq!(key.len(), self.table.spec().key_length);
         self.bytes.clear();
@@ -96,11 +97,7 @@ impl std::fmt::Debug for RowWrite {
 
 /// The hash of a row as it is on disk.
 pub fn row_hash(table: Table, key: &[u8], value: &[u8]) -> u128 {
-    let mut bytes = Vec::with_capacity(1 + key.len() + value.len());
-    bytes.push(table as u8);
-    bytes.extend_from_slice(key);
-    bytes.extend_from_slice(value);
-    xxh3_128(&bytes)
+    xxh3_128(&[&[table as u8], key, value].concat())
 }
 
 /// The row of an item.
@@ -110,7 +107,7 @@ pub fn put_item(item_number: ItemNumber, row: &Row) -> RowWrite {
     write
 }
 
-/// The rows of the orders that one entry placed.
+/// Encodes the orders that one log entry placed, several to a row.
 pub(crate) fn put_orders(orders: &[Arc<Order>]) -> impl Iterator<Item = RowWrite> {
     let mut lines = 0;
     let fits = move |order: &Arc<Order>, _: &Arc<Order>| {
@@ -135,13 +132,8 @@ pub(crate) fn delete_dedup(revision: Revision) -> RowWrite {
     RowWrite::delete(Table::Dedup, &revision_key(revision))
 }
 
-pub(crate) fn put_idempotency_keys(revision: Revision, idempotency_keys: &IdempotencyKeyRecords) -> RowWrite {
-    RowWrite::put(
-        Table::IdempotencyKeys,
-        &revision_key(revision),
-        idempotency_keys,
-        idempotency_keys.records.len() * 128,
-    )
+pub(crate) fn put_idempotency_keys(revision: Revision, row: &IdempotencyKeyRecords) -> RowWrite {
+    RowWrite::put(Table::IdempotencyKeys, &revision_key(revision), row, row.records.len() * 128)
 }
 
 pub(crate) fn delete_idempotency_keys(revision: Revision) -> RowWrite {
@@ -161,17 +153,14 @@ pub(crate) fn put_unshipped(key: &[u8]) -> RowWrite {
     RowWrite::put(Table::Unshipped, key, &(), 16)
 }
 
-/// The index rows that follow from a row of a snapshot.
+/// The index rows that must be rebuilt from one row of a snapshot, since snapshots contain no indexes.
 pub fn derived_rows(table: Table, key: &[u8], value: &[u8]) -> io::Result<Vec<RowWrite>> {
     Ok(match table {
         Table::Orders => read_orders(value)?.iter().map(put_order_id).collect(),
         Table::IdempotencyKeys => {
             let revision = read_revision_key(key)?;
-            read_idempotency_keys(value)?
-                .records
-                .iter()
-                .map(|(_, record)| put_idempotency_key_id(record.id, revision))
-                .collect()
+            let records = read_idempotency_keys(value)?.records;
+            records.iter().map(|(_, record)| put_idempotency_key_id(record.id, revision)).collect()
         }
         Table::OrderExtras => {
             Vec::from_iter(read_value::<OrderExtras>(value)?.is_left_to_ship().then(|| put_unshipped(key)))

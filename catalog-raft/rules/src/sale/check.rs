@@ -1,4 +1,4 @@
-//! The third step of a sale: whether its prices are accepted, and its units can be had.
+//! The third step of a sale: checks that its prices are acceptable and its units are available.
 
 use catalog_model::{
     Item, Line, MAX_NUMBER, OrderLine,
@@ -13,7 +13,7 @@ use crate::{
 /// The maximum length of an order's reference, in characters.
 const MAX_REFERENCE: usize = 255;
 
-/// Refuses an item or a kit whose list price is more than one of its lines allows.
+/// Refuses the purchase if the list price of an item or kit exceeds the `max_unit_cost` of one of its lines.
 pub(super) fn price_guards(request: &Request<'_>) -> Result<(), Outcome> {
     for &(&Item { item_number, cost, .. }, _) in &request.items {
         let lines = request.lines.iter().filter(|line| line.item_number == item_number);
@@ -24,7 +24,8 @@ pub(super) fn price_guards(request: &Request<'_>) -> Result<(), Outcome> {
     Ok(())
 }
 
-/// Refuses units that cannot be had. Their items need not be on sale: a box may be sold only in kits.
+/// Refuses units that are not available. Does not check that their items are on sale, because a part may be sold only
+/// within kits.
 pub(super) fn stock(
     context: &Context<'_>,
     units: &Units,
@@ -39,7 +40,7 @@ pub(super) fn stock(
     stock_of_items(context, items, sourcing, supply)
 }
 
-/// As [`stock`], for items that are found and open, each with its units.
+/// Like [`stock`], for pairs of an item and a quantity where the item was already looked up and its sale is open.
 pub(super) fn stock_of_items<'a>(
     context: &Context<'_>,
     items: impl Iterator<Item = Result<(&'a Item, u64), Outcome>>,
@@ -57,22 +58,24 @@ pub(super) fn stock_of_items<'a>(
     if list_total > MAX_NUMBER { Err(Outcome::TooLarge) } else { Ok(()) }
 }
 
-/// Checks the reference, the channel and the prices that the shop has given.
+/// Validates the purchase's reference, channel and custom prices.
 pub(super) fn terms(request: &Request<'_>, rows: &[OrderLine]) -> Result<(), Outcome> {
     let Purchase { reference, unit_costs, channel, line_terms, .. } = request.purchase;
-    // Without `line_terms`, the fingerprint adds up lines that name their item alike, so a retry could swap their prices.
-    let mut conflicts = request.price_conflicts().filter(|_| line_terms.is_empty());
+    // Without `line_terms`, the fingerprint merges lines that identify their item in the same way. Refuse different
+    // prices on such lines, because a retry could swap them unnoticed.
+    let has_conflict = line_terms.is_empty()
+        && request.price_conflicts().any(|(one, other)| !request.needs_basket || one.is_by_sku == other.is_by_sku);
     if reference.as_ref().is_some_and(|text| !(1..=MAX_REFERENCE).contains(&text.chars().count()))
         || !channel.as_deref().is_none_or(is_channel_code)
         || ![0, request.lines.len()].contains(&unit_costs.len())
-        || conflicts.any(|(one, other)| !request.needs_basket || one.is_by_sku == other.is_by_sku)
+        || has_conflict
     {
         return Err(Outcome::Invalid);
     }
     checked_sum(rows.iter().map(|row| row.quantity.saturating_mul(row.unit_cost))).map(drop)
 }
 
-/// The refusal of a line whose candidates together lack its units.
+/// The out-of-stock refusal if the locations that may supply the item have fewer than `wanted` units in total.
 pub(crate) fn shortage(
     context: &Context<'_>,
     item: &Item,
@@ -83,7 +86,8 @@ pub(crate) fn shortage(
     let item_number = item.item_number;
     let selling = &*context.selling;
     if context.view.is_kit(item_number) {
-        // An ended hold can have loose units of an item that has become a kit since.
+        // A kit has no stock of its own. This happens when an ended hold has units of an item that has since become a
+        // kit.
         return Some(context.out_of_stock(item_number, wanted, 0));
     }
     if named(sourcing).is_some() {

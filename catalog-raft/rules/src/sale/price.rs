@@ -1,4 +1,4 @@
-//! The second step of a sale: what each line costs, and the rows that follow from that.
+//! The second step of a sale: prices each line, and builds the order's rows.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -21,7 +21,7 @@ use crate::{
     units::Units,
 };
 
-/// `asked` has the units of each item or kit.
+/// Prices a resolved purchase. `asked` holds the requested quantity of each item or kit.
 pub(super) fn price(context: &Context<'_>, request: &Request<'_>, asked: Units) -> Result<Sale, Outcome> {
     let purchase = request.purchase;
     let new_terms = || {
@@ -47,7 +47,7 @@ pub(super) fn price(context: &Context<'_>, request: &Request<'_>, asked: Units) 
     Ok(Sale { rows, terms, units: asked, from: Vec::new() })
 }
 
-/// Gives the rows the prices that the shop has sent, and notes their list prices in the terms.
+/// Replaces the rows' list prices with the custom prices in the request, and records the list prices in `terms`.
 fn set_own_costs(request: &Request<'_>, rows: &mut [OrderLine], mut terms: Terms) -> Terms {
     for row in rows {
         let line = request.lines.iter().find(|line| line.item_number == row.item_number);
@@ -98,7 +98,7 @@ fn basket_line(context: &Context<'_>, at: usize, asked: &AskedLine<'_>) -> Resul
     Ok(line)
 }
 
-/// The id of the line at this position, unless it has its own.
+/// The default id of the line at index `at`: its position counted from 1.
 pub(crate) fn default_id(at: usize) -> Arc<str> {
     (at + 1).to_string().into()
 }

@@ -1,4 +1,4 @@
-//! The first step of a sale: checks the form of a purchase, and finds its items.
+//! The first step of a sale: validates a purchase, and looks up its items.
 
 use std::sync::Arc;
 
@@ -13,11 +13,12 @@ use crate::{context::Context, level::Feature, orders::supply::Supply, units::Uni
 /// A purchase whose items exist and are on offer.
 pub(super) struct Request<'a> {
     pub purchase: &'a Purchase,
-    /// In the order in which the shop has sent them.
+    /// The purchase's lines, in the order in which the client sent them.
     pub lines: SmallVec<[AskedLine<'a>; 2]>,
-    /// Each item or kit once, with its units. Sorted by number.
+    /// Each requested item or kit once, with its total quantity. Sorted by item number.
     pub items: SmallVec<[(&'a Item, u64); 4]>,
-    /// Whether one row for each item could not say what was bought.
+    /// Whether the order needs a basket, because one row per item cannot express its kits, discount, line terms or
+    /// prices.
     pub needs_basket: bool,
 }
 
@@ -36,7 +37,7 @@ impl<'a> Request<'a> {
         Self { purchase, lines: SmallVec::new(), items: SmallVec::new(), needs_basket: false }
     }
 
-    /// The pairs of lines that have the same item and another `unit_cost`.
+    /// The pairs of lines that have the same item but a different `unit_cost`.
     pub fn price_conflicts(&self) -> impl Iterator<Item = (&AskedLine<'_>, &AskedLine<'_>)> {
         let priced = self.lines.iter().filter(|line| line.unit_cost.is_some());
         let pairs = priced.flat_map(|one| self.lines.iter().map(move |other| (one, other)));
@@ -44,7 +45,8 @@ impl<'a> Request<'a> {
     }
 }
 
-/// Fills an empty request, in place because it is large. Returns the units of each item or kit.
+/// Validates the purchase and fills in the empty `request`, in place because the struct is large. Returns the total
+/// quantity of each item or kit.
 pub(super) fn resolve<'a>(
     context: &'a Context<'_>,
     request: &mut Request<'a>,
@@ -88,7 +90,7 @@ fn asked_line<'a>(purchase: &'a Purchase, at: usize, line: &GuardedLine) -> Aske
     }
 }
 
-/// Returns the units of each item or kit.
+/// Validates the purchase's lines and buyer. Returns the total quantity of each item or kit.
 fn check_form(Request { purchase, lines, .. }: &Request<'_>) -> Result<Units, Outcome> {
     let fits_lines = |length| length == 0 || length == lines.len();
     if !(1..=MAX_LINES).contains(&lines.len())
@@ -108,11 +110,11 @@ fn check_form(Request { purchase, lines, .. }: &Request<'_>) -> Result<Units, Ou
     if customer.iter().chain(note).all(is_text) { Ok(units) } else { Err(Outcome::Invalid) }
 }
 
-/// The item or kit of a line, if customers can ask for it now.
+/// The item or kit of `line`, or a refusal if it does not exist or is not on sale now.
 pub(super) fn on_offer<'a>(context: &'a Context<'_>, line: &Line, supply: Supply<'_>) -> Result<&'a Item, Outcome> {
     let Line { item_number, quantity } = *line;
     let item = context.view.item(item_number).ok_or(Outcome::NoSuchItem { item_number })?;
-    // Only a profile can keep an item from being offered.
+    // An item without a profile is always on sale, because pauses and opening times are stored in the profile.
     let Some(profile) = context.view.profiles.get(item_number) else { return Ok(item) };
     if profile.off_sale && !matches!(supply, Supply::Ahead) {
         return Err(Outcome::NotOnSale { item_number, wanted: quantity });

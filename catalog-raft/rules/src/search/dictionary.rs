@@ -1,7 +1,8 @@
-//! Words, each with the set of its items, found whole or by a prefix.
+//! Maps each word to the set of its items, with lookup by whole word or by prefix.
 //!
-//! The words with a common prefix are neighbours in a sorted map, and a search reads the union of their sets. A prefix of more
-//! than [`MANY_WORDS`] words has a set of its own, so a search reads at most that many sets for a word, however short it is.
+//! The words with a common prefix are adjacent in a sorted map, and a search reads the union of their sets. A prefix
+//! shared by more than [`MANY_WORDS`] words has its own set, so a search reads at most that many sets per search word,
+//! however short the word is.
 
 use std::{
     collections::BTreeSet,
@@ -18,22 +19,24 @@ use super::{
 };
 use crate::dense_map::DenseMap;
 
-/// A prefix of more words than this has a set of its own. Tests have few words, and need such prefixes.
+/// A prefix that more than this many words share gets its own item set. The value is small in tests, so that few words
+/// create such sets.
 const MANY_WORDS: usize = if cfg!(test) { 3 } else { 512 };
 
 pub(super) type Sets = DenseMap<Word, Postings>;
 
-/// Every item is in the set of each of its words, and of each common prefix of these. No set is empty.
+/// Maps words and common prefixes to item sets. Every item is in the set of each of its words, and of each of their
+/// prefixes that has a set. No set is empty.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Dictionary {
     pub words: Sets,
-    /// The sets of prefixes that have, or once had, more than [`MANY_WORDS`] words. A set stays until it is empty. If a prefix is
-    /// here, all shorter ones are too.
+    /// The item sets of prefixes that are, or once were, shared by more than [`MANY_WORDS`] words. A set is kept until
+    /// it is empty. If a prefix has a set, so do all its shorter prefixes.
     pub prefixes: Sets,
 }
 
 impl Dictionary {
-    /// The sets whose union is the items that have a word with this prefix.
+    /// The item sets whose union is all items that have a word with this prefix.
     pub fn with_prefix(&self, prefix: &str) -> Vec<&Postings> {
         match self.prefixes.get(prefix.as_bytes()) {
             Some(set) => vec![set],
@@ -46,7 +49,7 @@ impl Dictionary {
         from.take_while(move |(word, _)| word.as_bytes().starts_with(prefix.as_bytes())).map(|(_, set)| set)
     }
 
-    /// The characters that follow `prefix` in some word.
+    /// The characters that follow `prefix` in at least one indexed word.
     pub fn continuations(&self, prefix: &str) -> impl Iterator<Item = char> {
         let first_from = move |least: char| {
             let bound = format!("{prefix}{least}");
@@ -61,8 +64,8 @@ impl Dictionary {
         self.add_to_prefixes(words, 0);
     }
 
-    /// Adds the items of `words` to the sets of their common prefixes longer than `length`. The words must be sorted and have
-    /// the same first `length` bytes.
+    /// Adds the items of `words` to the sets of their common prefixes that are longer than `length` bytes. The words
+    /// must be sorted and share their first `length` bytes.
     fn add_to_prefixes(&mut self, words: &[Entry], length: usize) {
         let mut rest = words;
         while let [Entry { text, .. }, others @ ..] = rest {
@@ -84,17 +87,18 @@ impl Dictionary {
         }
     }
 
-    /// Moves an item from its `old` words to its `new` ones.
+    /// Updates an item's index entries from its `old` words to its `new` words.
     pub fn change(&mut self, number: ItemNumber, old: &BTreeSet<String>, new: &BTreeSet<String>) {
         self.remove_words(number, old, new);
         let added = new.difference(old).map(|word| Entry { text: word.as_str().into(), pages: vec![page_of(number)] });
         self.add(&added.collect::<Vec<_>>());
     }
 
-    /// Removes an item from the words that are in `old` and not in `new`, and from the prefixes that only these words have.
+    /// Removes an item from the words that are in `old` but not in `new`, and from their prefixes that no word in `new`
+    /// has.
     fn remove_words(&mut self, number: ItemNumber, old: &BTreeSet<String>, new: &BTreeSet<String>) {
-        // Collect all prefixes before removing the item from the first: a set that becomes empty is deleted, and would end the
-        // search for longer prefixes.
+        // Collect all prefixes before removing the item from any. A set that becomes empty is deleted, which would stop
+        // the search for longer prefixes.
         let mut left = BTreeSet::new();
         for word in old.difference(new) {
             remove(&mut self.words, word, number);

@@ -1,7 +1,8 @@
-//! Finds the items that have one word of a query in some spelling.
+//! Finds the items that contain one word of a query, in any accepted spelling.
 //!
-//! The index has each word once. Plurals, joined and divided words and typos are tried at the time of the search, so they take no
-//! memory. The index knows no positions, so items that have all parts of a divided word are checked against their texts.
+//! The index has each word once. Plurals, joined and split words, and typos are tried at search time, so they take no
+//! memory. The index stores no word positions, so items that have all parts of a split word are verified against their
+//! texts.
 
 use super::{
     Index, Lookup,
@@ -13,7 +14,7 @@ use super::{
     terms::{Field, Script, pairs, pieces},
 };
 
-/// How much of an item's word must have been typed.
+/// Whether a search word must match a whole word of an item, or only its beginning.
 #[derive(Clone, Copy)]
 pub(super) enum Extent {
     Whole,
@@ -22,7 +23,7 @@ pub(super) enum Extent {
 
 pub(super) struct Finder<'a> {
     pub index: &'a Index,
-    /// It reads the fields up to this one.
+    /// The last field to search. All fields up to and including this one are searched.
     pub last: Field,
     pub items: &'a dyn Lookup,
 }
@@ -63,11 +64,11 @@ impl<'a> Finder<'a> {
     }
 
     pub fn barcodes(&self, texts: &[String]) -> Matches<'a> {
-        let texts = texts.iter().filter(|_| self.last == Field::Label);
-        Matches::listed(texts.flat_map(|text| self.items.with_barcode(text)))
+        let texts = if self.last == Field::Label { texts } else { &[] };
+        Matches::listed(texts.iter().flat_map(|text| self.items.with_barcode(text)))
     }
 
-    /// As several terms that follow each other: `tshirt` as `t` and `shirt`, `500ml` as `500` and `ml`.
+    /// Matches `word` as several consecutive terms: `tshirt` as `t` and `shirt`, or `500ml` as `500` and `ml`.
     fn divided(&self, word: &str, extent: Extent) -> Matches<'a> {
         let pieces: Vec<_> = pieces(word).collect();
         if let [(Script::Letters, _)] = pieces[..] {
@@ -75,7 +76,8 @@ impl<'a> Finder<'a> {
         }
         let matches_of = |(at, &(script, piece)): (usize, &(Script, &str))| match script {
             Script::Unspaced => {
-                // The last character is part of the pair before it, unless it is the only one.
+                // Skip the last character on its own, since the preceding pair covers it, unless it is the only
+                // character.
                 let count = piece.chars().count().max(2) - 1;
                 Matches::all(pairs(piece).take(count).map(|pair| self.term(pair, Extent::Beginning)))
             }
@@ -88,14 +90,14 @@ impl<'a> Finder<'a> {
         }
     }
 
-    /// The items that have all parts of some division of `word`, anywhere.
+    /// The items that contain all parts of some split of `word`, in any position.
     fn in_parts(&self, word: &str) -> Matches<'a> {
         let divisions = if word.chars().count() <= MAX_WORD { self.divisions(word, MAX_PARTS) } else { Vec::new() };
         let proper = divisions.iter().filter(|parts| parts.len() > 1);
         Matches::any(proper.map(|parts| self.with_all(parts)))
     }
 
-    /// All ways to write `word` as at most `most` words of the index.
+    /// All ways to split `word` into at most `most` words that are in the index.
     fn divisions<'w>(&self, word: &'w str, most: usize) -> Vec<Vec<&'w str>> {
         let is_known = |part: &str| self.sets(part).next().is_some();
         let mut all = Vec::from_iter(is_known(word).then(|| vec![word]));
@@ -107,13 +109,12 @@ impl<'a> Finder<'a> {
     }
 
     fn in_sequence(&self, candidates: Matches<'a>, joined: &str) -> Matches<'a> {
-        let items = self.items;
-        let last = self.last;
+        let Self { items, last, .. } = *self;
         let joined = joined.to_owned();
         candidates.filter(move |number| items.described(number).is_some_and(|item| item.contains(&joined, last)))
     }
 
-    /// The words that differ by one typo, in all their forms.
+    /// The candidate corrections of `word`: all spellings one typo away, each with its singular and plural.
     pub fn corrections(&self, word: &str) -> Vec<String> {
         let continuations =
             |head: &str| self.dictionaries().flat_map(|dictionary| dictionary.continuations(head)).collect();

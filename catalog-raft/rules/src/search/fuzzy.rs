@@ -1,4 +1,4 @@
-//! The fuzzy search: which words of a query an item needs, when they are corrected, and what makes a match a good one.
+//! The fuzzy search: which words of a query an item must contain, when typos are corrected, and how matches are ranked.
 
 use catalog_model::{ItemNumber, MAX_QUERY_WORDS};
 
@@ -12,14 +12,16 @@ use super::{
     terms::{Described, Field, LENGTHS},
 };
 
-/// The penalty for a filler word that the title lacks. It outweighs any length of the title.
+/// The ranking penalty for a filler word (such as "the") that the title lacks. It exceeds any penalty for the title's
+/// length.
 const FILLER: u32 = LENGTHS.len() as u32 + 1;
-/// The unit of the penalties for how a word matches. It outweighs all filler words.
+/// The unit of the ranking penalties for how well a word matches. It is at least the sum of all filler word penalties.
 const STEP: u32 = FILLER * MAX_QUERY_WORDS as u32;
-/// The penalty for a corrected word. It outweighs the steps of all other words.
+/// The ranking penalty for a word that matches only after a typo correction. It exceeds the match penalties of all
+/// other words together.
 const CORRECTED: u32 = 4 * STEP * MAX_QUERY_WORDS as u32;
 
-/// What a search needs to know of the items besides the index.
+/// The item lookups that a search needs in addition to the index.
 pub(crate) trait Lookup {
     fn described(&self, item_number: ItemNumber) -> Option<Described<'_>>;
     fn with_barcode(&self, barcode: &str) -> Vec<ItemNumber>;
@@ -27,18 +29,19 @@ pub(crate) trait Lookup {
 
 pub(crate) struct Fuzzy<'a> {
     pub(super) index: &'a Index,
-    /// The sets of the topic to which it is limited. Its result depends on no item outside, as the cache of a front end requires.
+    /// The item sets of the topic that the search is limited to. The result must not depend on items outside the topic,
+    /// because the front ends' caches rely on that.
     pub(super) topic: Option<Vec<&'a Postings>>,
     pub(super) items: &'a dyn Lookup,
 }
 
 impl<'a> Fuzzy<'a> {
-    /// The items that match. They include all that a plain search finds. `None` if the query has no word.
+    /// The items that match `query`, including all that a plain search finds. `None` if the query has no word.
     pub fn find(&self, query: &str) -> Option<Matches<'a>> {
         self.matches(query, &self.words(query))
     }
 
-    /// The same items, to be read with the best first.
+    /// The items that match `query`, ready to be read best first. `None` if the query has no word.
     pub fn rank(&self, query: &str) -> Option<Ranking<'a>> {
         let words = self.words(query);
         let matches = self.matches(query, &words)?;
@@ -51,7 +54,8 @@ impl<'a> Fuzzy<'a> {
         Some(Ranking { matches, criteria })
     }
 
-    /// SKUs and tags are full of abbreviations and typos that no buyer sees, so a match there does not prove a word right.
+    /// Parses `query`, and adds typo corrections to words that match nothing. Matches in SKUs and tags do not count for
+    /// this, because those are full of abbreviations and typos that no buyer sees.
     fn words(&self, query: &str) -> Vec<Word> {
         let mut words = parse(query);
         for word in words.iter_mut().filter(|word| word.is_correctable()) {
@@ -64,7 +68,8 @@ impl<'a> Fuzzy<'a> {
 
     fn matches(&self, query: &str, words: &[Word]) -> Option<Matches<'a>> {
         let needed = words.iter().filter(|word| !word.is_filler).map(|word| {
-            // Whoever types a SKU that exists does not mean the SKUs that are nearly the same.
+            // Match corrections in SKUs only if the typed word is in no SKU. Someone who types an existing SKU does not
+            // want similar SKUs.
             let is_unknown = !word.corrections.is_empty() && self.is_missing(word, Field::Label);
             let corrected = self.up_to(if is_unknown { Field::Label } else { Field::Detail }).whole(&word.corrections);
             Matches::any([self.up_to(Field::Label).find(word, Extent::Beginning), corrected])
@@ -93,8 +98,9 @@ impl<'a> Fuzzy<'a> {
         Criterion::new(tiers, CORRECTED + 2 * STEP)
     }
 
-    /// Leaves out the items that have a doubtful word in their SKU, where it may be the same typo: `earings` and `EARING-HORSE`.
-    /// An item stays if the query is its SKU, or several parts of it in a row.
+    /// Removes from `matches` the items whose SKU contains the possibly misspelt `word`, since the SKU may have the
+    /// same typo (`earings` and `EARING-HORSE`). An item is kept if the query is its whole SKU, or several consecutive
+    /// parts of it.
     fn without_sku_typos(&self, matches: Matches<'a>, word: &Word, all: &[Word]) -> Matches<'a> {
         let items = self.items;
         let forms = word.forms.concat();
@@ -106,7 +112,8 @@ impl<'a> Fuzzy<'a> {
         })
     }
 
-    /// A barcode may have letters and hyphens, and is printed with spaces.
+    /// The items whose barcode equals the query, as typed or with its words joined. A barcode may contain letters and
+    /// hyphens, and is often printed with spaces.
     fn barcodes(&self, query: &str, words: &[Word]) -> Matches<'a> {
         self.up_to(Field::Label).barcodes(&[query.trim().to_owned(), words.iter().map(|word| &*word.plain).collect()])
     }

@@ -1,6 +1,6 @@
-//! Reads several sets of item numbers together: the union of some, and the intersection of such unions.
+//! Unions of sets of item numbers, and intersections of those unions.
 //!
-//! Both are read page by page, and each set skips to where the others are.
+//! Both are read in pages of 64 numbers, and each set skips ahead to the position of the others.
 
 use std::{
     cmp::Reverse,
@@ -11,13 +11,13 @@ use catalog_model::ItemNumber;
 
 use super::postings::{Cursor, Page, Postings, WIDTH, numbers};
 
-/// A set that is read forwards.
+/// A set of item numbers that is read forwards, in pages of 64 numbers.
 pub(super) trait Pages {
-    /// The first page from `page` on that has a number. `page` must not decrease from one call to the next.
+    /// The first non-empty page at or after `page`. `page` must not decrease from one call to the next.
     fn seek(&mut self, page: u64) -> Option<Page>;
 }
 
-/// The union of some sets.
+/// A forward reader of the union of several sets of item numbers.
 pub(super) struct Union<'a> {
     cursors: Vec<Cursor<'a>>,
     /// The next unread page of each cursor, and the cursor's index. The smallest page is on top.
@@ -69,8 +69,8 @@ impl Pages for Union<'_> {
     }
 }
 
-/// The numbers above `after` that are in all of `unions`, in order. There must be at least one union. The first should be the
-/// smallest, because it determines how far the others skip.
+/// The ascending item numbers above `after` that are in all of `unions`. There must be at least one union. The first
+/// union should be the smallest, because it determines how far the others skip.
 pub(super) fn intersection(mut unions: Vec<impl Pages>, after: ItemNumber) -> impl Iterator<Item = ItemNumber> {
     let mut from = after / WIDTH;
     let pages = std::iter::from_fn(move || {
@@ -89,7 +89,7 @@ pub(super) fn next_page(unions: &mut [impl Pages], mut page: u64) -> Option<Page
         for union in &mut *unions {
             let (at, here) = union.seek(page)?;
             next = at;
-            bits = bits & here;
+            bits &= here;
             if at > page {
                 break;
             }

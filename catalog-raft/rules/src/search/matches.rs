@@ -1,7 +1,7 @@
-//! Sets of item numbers that are combined from others with "and", "or" and a check, and read forwards.
+//! Sets of item numbers that are built from other sets with "and", "or" and filters, and are read forwards.
 //!
-//! A check reads an item's texts, which costs far more than the index does. So a set first gives its candidates, as if all
-//! checks passed, and checks only those that it is asked about.
+//! A filter ("check") reads an item's texts, which costs far more than reading the index. So a set first yields its
+//! candidates, as if all checks passed, and runs the checks only for the numbers that the caller tests.
 
 use catalog_model::ItemNumber;
 
@@ -10,10 +10,11 @@ use super::{
     postings::{Page, Postings, WIDTH, merged, numbers, page_of},
 };
 
-/// A set that is computed while it is read.
+/// A lazily evaluated set of item numbers.
 pub(crate) struct Matches<'a> {
     source: Source<'a>,
-    /// The candidates that `source` gave last, or `None` at its end. It may have skipped far, and cannot go back.
+    /// The last page of candidates read from `source`, or `None` at the end. The source may have skipped far ahead, and
+    /// cannot go back.
     current: Option<Page>,
     has_checks: bool,
 }
@@ -41,7 +42,7 @@ impl<'a> Matches<'a> {
         Self::new(Source::Listed(merged(numbers.map(page_of).collect())), false)
     }
 
-    /// There must be at least one part.
+    /// The intersection of `parts`, which must not be empty.
     pub(super) fn all(parts: impl IntoIterator<Item = Self>) -> Self {
         Self::combined(parts.into_iter().collect(), Source::All)
     }
@@ -63,7 +64,7 @@ impl<'a> Matches<'a> {
         self.has_checks
     }
 
-    /// The set of all its candidates.
+    /// Disables the set's checks, so that all its candidates count as members.
     pub fn unchecked(self) -> Self {
         Self { has_checks: false, ..self }
     }
@@ -72,12 +73,12 @@ impl<'a> Matches<'a> {
         self.current.is_some()
     }
 
-    /// The bits of the candidates in `page`, which must not decrease from one call to the next.
+    /// The bit mask of the candidates in `page`. `page` must not decrease from one call to the next.
     pub(super) fn candidates_in(&mut self, page: u64) -> u64 {
         self.seek(page).filter(|(at, _)| *at == page).map_or(0, |(_, bits)| bits)
     }
 
-    /// `number` must not decrease from one call to the next.
+    /// Whether the item `number` is in the set. `number` must not decrease from one call to the next.
     pub fn contains(&mut self, number: ItemNumber) -> bool {
         let (page, bit) = page_of(number);
         self.candidates_in(page) & bit != 0
@@ -90,15 +91,14 @@ impl<'a> Matches<'a> {
             }
     }
 
-    /// The numbers above `after`, in order.
+    /// The item numbers in the set that are above `after`, in ascending order.
     pub fn above(mut self, after: ItemNumber) -> impl Iterator<Item = ItemNumber> {
         let mut from = after / WIDTH;
         let mut rest = numbers((0, 0));
         std::iter::from_fn(move || {
             loop {
-                if let Some(number) =
-                    rest.find(|number| *number > after && (!self.has_checks || self.contains(*number)))
-                {
+                let found = rest.find(|number| *number > after && (!self.has_checks || self.contains(*number)));
+                if let Some(number) = found {
                     return Some(number);
                 }
                 let page = self.seek(from)?;
@@ -122,7 +122,7 @@ impl<'a> Matches<'a> {
     }
 }
 
-/// The pages of the candidates.
+/// Yields the pages of candidates, without running the checks.
 impl Pages for Matches<'_> {
     fn seek(&mut self, page: u64) -> Option<Page> {
         if self.current?.0 < page {

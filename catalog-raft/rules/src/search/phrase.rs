@@ -1,4 +1,4 @@
-//! Splits a query into words, each with what its neighbours say about it.
+//! Splits a search query into words, each with the alternative spellings that its neighbouring words allow.
 
 use catalog_model::words;
 
@@ -7,17 +7,19 @@ use super::{
     terms::{Script, pieces, transliterated},
 };
 
-/// How many words can be written as one, as in `motherofpearl`.
+/// The maximum number of words that may be written as one, as in `motherofpearl`.
 pub(super) const MAX_PARTS: usize = 3;
-/// Longer words are neither divided nor corrected, in characters.
+/// The maximum length, in characters, of a search word that is split or corrected.
 pub(super) const MAX_WORD: usize = 32;
-/// In a shorter word, one typo could make it nearly any other.
+/// The minimum length of a search word that is corrected. In a shorter word, one typo could turn it into nearly any
+/// other word.
 const MIN_CORRECTED: usize = 4;
 
-/// They are compared as typed, between spaces: `thé` and `A-100` have none.
+/// The filler words that an item need not contain to match. They are compared with whole space-separated tokens as
+/// typed, so `thé` and `A-100` contain none.
 const FILLERS: [&str; 12] = ["a", "an", "and", "by", "for", "from", "in", "of", "on", "the", "to", "with"];
 
-/// The names of each unit.
+/// The synonyms for each unit of measure.
 const UNITS: [&[&str]; 11] = [
     &["in", "inch", "inches"],
     &["ft", "foot", "feet"],
@@ -34,20 +36,23 @@ const UNITS: [&[&str]; 11] = [
 
 pub(super) struct Word {
     pub typed: String,
-    /// Transliterated.
+    /// The word with accented Latin letters converted to ASCII.
     pub plain: String,
-    /// The [`forms`] of the word, and then of each way to join it with its neighbours.
+    /// The [`forms`] (singular and plural) of the word, followed by those of each way to join it with neighbouring
+    /// words.
     pub forms: Vec<Vec<String>>,
-    /// If it is a unit after a number: that number with each other name of the unit.
+    /// If the word is a unit of measure after a number: that number paired with each synonym of the unit.
     pub measures: Vec<[String; 2]>,
-    /// Whether an item can match without it. The last word is never one: think of `vitamin a`, or of `to` on the way to `top`.
+    /// Whether an item can match without this word. The query's last word is never a filler, as in `vitamin a`, or `to`
+    /// while typing `top`.
     pub is_filler: bool,
-    /// What may have been meant. The search fills this in.
+    /// The typo corrections of the word. Empty after parsing; the search fills them in.
     pub corrections: Vec<String>,
 }
 
 impl Word {
-    /// Numbers are never corrected: another size or model is not what was meant.
+    /// Whether typo correction applies to the word. Words with digits are never corrected, because that would find a
+    /// different size or model.
     pub fn is_correctable(&self) -> bool {
         !self.is_filler
             && pieces(&self.plain).all(|(script, _)| script == Script::Letters)
@@ -75,7 +80,7 @@ pub(super) fn parse(query: &str) -> Vec<Word> {
     (0..typed.len()).map(word).collect()
 }
 
-/// The other ways to write a text such as `6inch`.
+/// For a measure such as `6inch`, its number paired with each synonym of its unit.
 fn measures(text: &str) -> Option<Vec<[String; 2]>> {
     let (_, number) = pieces(text).next().filter(|(script, _)| *script == Script::Digits)?;
     let unit = &text[number.len()..];

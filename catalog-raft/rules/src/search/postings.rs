@@ -1,11 +1,11 @@
-//! A set of item numbers: the items that have a word or a topic in common. Clones take constant time.
+//! A set of item numbers, such as the items that have a word or a topic. It can be cloned in constant time.
 //!
-//! Most words are in few titles, and some are in most. So a small set is a list, and a large one is a persistent tree of pages
-//! with a bit for each of 64 numbers. A change of the tree copies only one path, even while a reader has a clone, so adding an
-//! item causes no pause.
+//! Most words are in few titles, and some are in most. So a small set is a list, and a large set is a persistent tree
+//! of pages with one bit for each of 64 numbers. A change to the tree copies only one path, even while a reader holds a
+//! clone, so adding an item causes no pause.
 //!
-//! A compressed bitmap, as in the crate `roaring`, is copied whole in that case. With ISBNs as item numbers, which are far
-//! apart, that takes 74 ms for a word in 800,000 titles, and 0.06 ms here.
+//! A compressed bitmap, as in the crate `roaring`, is copied whole while a reader holds a clone. With ISBNs as item
+//! numbers, which are far apart, that takes 74 ms for a word in 800,000 titles, against 0.06 ms here.
 
 use std::{slice, sync::Arc};
 
@@ -13,22 +13,22 @@ use catalog_model::ItemNumber;
 
 use crate::dense_map::{DenseMap, Iter};
 
-/// The numbers of a page.
+/// The number of item numbers that one page covers.
 pub(super) const WIDTH: u64 = 64;
 
-/// The most numbers in a list, which is copied at each change. A page takes at least as much memory as two numbers, and
-/// pays off with several numbers in it. Tests have few numbers, and need both forms.
+/// The maximum size of a set that is stored as a list, which is copied at each change. A page takes at least as much
+/// memory as two numbers, so pages only pay off for larger sets. The value is small in tests, so that both forms occur.
 const FEW: usize = if cfg!(test) { 8 } else { 256 };
 
-/// The number of a page, and which of its numbers are in the set: bit n for the n-th.
+/// A page number and a bit mask. Bit n is set if the page's n-th item number is in the set.
 pub(super) type Page = (u64, u64);
 
-/// The page with one number.
+/// The page that contains only `number`.
 pub(super) fn page_of(number: ItemNumber) -> Page {
     (number / WIDTH, 1 << (number % WIDTH))
 }
 
-/// The numbers of a page.
+/// The item numbers that are set in a page, in ascending order.
 pub(super) fn numbers((page, bits): Page) -> impl Iterator<Item = ItemNumber> {
     let mut rest = bits;
     (0..bits.count_ones()).map(move |_| {
@@ -41,10 +41,10 @@ pub(super) fn numbers((page, bits): Page) -> impl Iterator<Item = ItemNumber> {
 /// A set of item numbers.
 #[derive(Debug, Clone)]
 pub(super) enum Postings {
-    /// Most words are in one title only, such as numbers and misspellings. Without this form the index would take a tenth more
-    /// memory.
+    /// A set with a single item. Most words, such as numbers and misspellings, are in only one title. Without this form
+    /// the index would take a tenth more memory.
     One(ItemNumber),
-    /// At most [`FEW`] numbers, in order. Empty only until the index deletes the set.
+    /// A sorted list of at most [`FEW`] numbers. It is empty only briefly, until the index deletes the set.
     Few(Arc<[ItemNumber]>),
     Many(Arc<Many>),
 }
@@ -56,7 +56,7 @@ pub(super) struct Many {
 }
 
 impl Postings {
-    /// The numbers of distinct pages in ascending order.
+    /// Builds a set from `pages`, which must be distinct and in ascending order.
     pub fn of(pages: &[Page]) -> Self {
         match pages.iter().map(|(_, bits)| bits.count_ones() as usize).sum() {
             1 => Self::One(numbers(pages[0]).next().expect("a page has a number")),
@@ -77,7 +77,7 @@ impl Postings {
         self.len() == 0
     }
 
-    /// Adds the numbers of distinct pages in ascending order.
+    /// Adds the item numbers in `pages`, which must be distinct and in ascending order.
     pub fn add(&mut self, pages: &[Page]) {
         match self {
             Self::One(one) => *self = Self::extended(&[*one], pages),
@@ -97,8 +97,8 @@ impl Postings {
         }
     }
 
-    /// A list with the numbers of `pages` added. An import does this for each word of each title, so the old numbers are only
-    /// copied: any work on each of them makes imports slow down as the store grows.
+    /// Builds the set of `list` plus the numbers in `pages`. An import calls this for each word of each title, so the
+    /// old numbers are only copied in bulk: any work per number would make imports slow down as the store grows.
     fn extended(list: &[ItemNumber], pages: &[Page]) -> Self {
         let mut all = Vec::with_capacity(list.len() + pages.len());
         let mut rest = list;
@@ -132,7 +132,8 @@ impl Postings {
                     Some(bits) if *bits != bit => *bits &= !bit,
                     _ => drop(many.pages.remove(&page)),
                 }
-                // Well below FEW, so that a set near the limit does not change its form at every step.
+                // Convert back to a list only well below `FEW`, so that a set near the limit does not switch form at
+                // every change.
                 if many.len <= FEW / 2 {
                     *self = Self::of(&self.pages());
                 }
@@ -152,7 +153,7 @@ impl Postings {
         std::iter::from_fn(next).collect()
     }
 
-    /// A reader before the first page.
+    /// A cursor positioned before the set's first page.
     pub fn cursor(&self) -> Cursor<'_> {
         let rest = match self {
             Self::One(one) => Rest::Few(slice::from_ref(one)),
@@ -175,11 +176,12 @@ enum Rest<'a> {
     Many(&'a DenseMap<u64, u64>, Option<Iter<'a, u64, u64>>),
 }
 
-/// How many pages a cursor steps over before it searches the tree instead. A search costs about as much as these steps.
+/// The number of pages that a cursor steps through before it searches the tree instead. A search costs about as much as
+/// these steps.
 const STEPS: usize = 8;
 
 impl Cursor<'_> {
-    /// The first page from `page` on that has a number. `page` must not decrease from one call to the next.
+    /// The first non-empty page at or after `page`. `page` must not decrease from one call to the next.
     pub fn seek(&mut self, page: u64) -> Option<Page> {
         if self.page.is_none_or(|(at, _)| at < page) {
             self.page = self.rest.next(page);

@@ -1,7 +1,8 @@
-//! Picks the best matches of a search. An item's rank is a sum of penalties, so the lowest comes first.
+//! Selects the best matches of a search. An item's rank is a sum of penalties, so the lowest rank comes first.
 //!
-//! Penalties come from the sets of the index, for 64 items at a time. Only an item that could displace one of the best so far is
-//! read. A rank does not depend on how common a word is, so a cursor keeps its place while other items change.
+//! Penalties are computed from the index's sets, for 64 items at a time. An item is only read if it could displace one
+//! of the best so far. A rank does not depend on how common a word is, so a paging cursor stays valid while other items
+//! change.
 
 use std::collections::BinaryHeap;
 
@@ -13,17 +14,18 @@ use super::{
     postings::{Page, numbers},
 };
 
-/// A place in a ranked list: the rank of an item, and its number.
+/// A position in a ranked list: an item's rank and its number.
 pub(crate) type Ranked = (u32, ItemNumber);
 
-/// Gives an item the penalty of the first tier that has it.
+/// One ranking criterion. An item gets the penalty of the first tier whose set contains the item.
 pub(super) struct Criterion<'a> {
     tiers: Vec<(u32, Matches<'a>)>,
     otherwise: u32,
 }
 
 impl<'a> Criterion<'a> {
-    /// The penalties must ascend, and end with `otherwise`.
+    /// Creates a criterion. The tiers' penalties must ascend, and `otherwise`, the penalty for items in no tier, must
+    /// be the highest.
     pub fn new(tiers: impl IntoIterator<Item = (u32, Matches<'a>)>, otherwise: u32) -> Self {
         Self { tiers: tiers.into_iter().filter(|(_, set)| set.has_candidates()).collect(), otherwise }
     }
@@ -44,15 +46,16 @@ pub(crate) struct Ranking<'a> {
 }
 
 impl Ranking<'_> {
-    /// Leaves out all other items.
+    /// Restricts the ranking to the items in `numbers`.
     pub fn among(self, numbers: impl Iterator<Item = ItemNumber>) -> Self {
         Self { matches: Matches::all([Matches::listed(numbers), self.matches]), ..self }
     }
 
-    /// The first `count` matches behind `after` that pass, in order.
+    /// The best `count` matches that rank after the position `after` and for which `passes` is true, best first.
     pub fn first(mut self, passes: impl Fn(ItemNumber) -> bool, after: Option<Ranked>, count: usize) -> Vec<Ranked> {
         let least: u32 = self.criteria.iter().map(Criterion::least).sum();
-        // Numbers ascend, so an item gets into a full list only with a rank below that of its last.
+        // Items are visited in ascending order of number, so once `best` is full, only a strictly lower rank than its
+        // worst can enter.
         let mut best = BinaryHeap::new();
         let mut bound = u32::MAX;
         let mut from = 0;
@@ -67,7 +70,9 @@ impl Ranking<'_> {
                     if best.len() > count {
                         best.pop();
                     }
-                    bound = best.peek().filter(|_| best.len() == count).map_or(bound, |(rank, _)| *rank);
+                    if best.len() == count {
+                        bound = best.peek().map_or(bound, |(rank, _)| *rank);
+                    }
                 }
             }
         }
@@ -75,7 +80,7 @@ impl Ranking<'_> {
     }
 }
 
-/// The bits of the items whose penalties may exceed the least possible ones by less than `margin`.
+/// The bit mask of the page's items whose total penalty may be less than `margin` above the lowest possible total.
 fn promising(criteria: &mut [Criterion<'_>], (page, mut bits): Page, margin: u32) -> u64 {
     let [criterion, others @ ..] = criteria else { return bits };
     let least = criterion.least();

@@ -1,4 +1,4 @@
-//! Other ways to write a word: its singular and plural, a number's leading zeros, and typos.
+//! Alternative spellings of a word: its singular and plural, a number's leading zeros, and typo corrections.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,7 @@ use rust_stemmers::{Algorithm, Stemmer};
 
 /// The length of the longest barcode.
 const MAX_DIGITS: usize = 14;
-/// The endings of a singular and its plural, and whether the stemmer knows that pair.
+/// Pairs of singular and plural endings, each with whether the stemmer recognises the pair.
 const ENDINGS: [(&str, &str, bool); 6] = [
     ("", "s", true),
     ("", "es", true),
@@ -16,8 +16,9 @@ const ENDINGS: [(&str, &str, bool); 6] = [
     ("man", "men", false),
 ];
 
-/// A word, with its English singular or plural. The stemmer tells `rings` and `ring` from `news` and `new`. Stems alone would
-/// find too much: `plates` would find `plated`. A number comes with any number of leading zeros instead.
+/// Returns `word` and its English singular or plural. The stemmer confirms each pair, accepting `rings` and `ring` but
+/// not `news` and `new`. Matching on stems alone would find too much: `plates` would find `plated`. For a number,
+/// returns its spellings with any count of leading zeros instead.
 pub(super) fn forms(word: &str) -> Vec<String> {
     let mut forms = vec![word.to_owned()];
     if word.bytes().all(|byte| byte.is_ascii_digit()) {
@@ -39,8 +40,8 @@ pub(super) fn forms(word: &str) -> Vec<String> {
     forms
 }
 
-/// What `word` would be with one character added, removed or replaced, or with two neighbours swapped. `continuations` tells
-/// which characters can follow a beginning, so that no alphabet is needed.
+/// All spellings of `word` with one character added, removed or replaced, or with two adjacent characters swapped.
+/// `continuations` returns the characters that can follow a prefix, so that no alphabet is needed.
 pub(super) fn corrections(word: &str, continuations: impl Fn(&str) -> Vec<char>) -> BTreeSet<String> {
     let mut all = BTreeSet::new();
     for at in word.char_indices().map(|(at, _)| at).chain([word.len()]) {

@@ -1,4 +1,4 @@
-//! The texts of an item that a fuzzy search covers, and the terms under which it is indexed for that.
+//! The texts of an item that a fuzzy search covers, and the index terms derived from them.
 
 use std::{borrow::Cow, collections::BTreeSet};
 
@@ -6,13 +6,13 @@ use catalog_model::{Item, words};
 
 use crate::items::{packed_profile::PackedProfile, profiles::Profiles};
 
-/// The attributes that are searched.
+/// The item attributes that a fuzzy search covers, each with the field that it is indexed under.
 const ATTRIBUTES: [(&str, Field); 3] = [("vendor", Field::Detail), ("brand", Field::Detail), ("tags", Field::Label)];
 
-/// The terms of [`Field::Length`]. Longer titles have none.
+/// The index terms of [`Field::Length`], one for each title length in words. Longer titles get no term.
 pub(super) const LENGTHS: [&str; 12] = ["1", "2", "3", "4", "5", "6", "7", "8", "9", "10", "11", "12"];
 
-/// Where a term comes from. Each field has a dictionary of its own.
+/// The part of an item that an index term comes from. Each field has its own dictionary.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Field {
     Title,
@@ -20,7 +20,8 @@ pub(super) enum Field {
     Detail,
     /// The SKU and the tags.
     Label,
-    /// The number of words in the title. It is never searched, but lets a search rank items without reading them.
+    /// The number of words in the title. This field is never searched, but lets a search rank items without reading
+    /// them.
     Length,
 }
 
@@ -38,7 +39,8 @@ impl<'a> Described<'a> {
         Self { item, profile: profiles.get(item.item_number) }
     }
 
-    /// The title, and then the other texts. Barcodes have an index of their own.
+    /// The item's searchable texts with their fields, the title first. Barcodes are excluded, because they have their
+    /// own index.
     pub(super) fn texts(self) -> impl Iterator<Item = (Field, &'a str)> {
         let of_profile = self.profile.into_iter().flat_map(|profile| {
             let attributes = profile.attributes.iter().filter_map(|(name, value)| {
@@ -51,8 +53,8 @@ impl<'a> Described<'a> {
         of_item.into_iter().chain(of_profile)
     }
 
-    /// Calls `take` with the [`pieces`] of all words, and for unspaced text with their [`pairs`] instead. It leaves out the
-    /// plain words of the title, which are indexed anyway, and may repeat a term.
+    /// Calls `take` with each of the item's fuzzy search terms: the [`pieces`] of all words or, for scripts without
+    /// spaces, their [`pairs`]. Omits the title's plain words, which are indexed anyway. A term may be repeated.
     pub(super) fn each_term(self, mut take: impl FnMut(Field, &str)) {
         let mut length = 0;
         for (field, text) in self.texts() {
@@ -82,13 +84,14 @@ impl<'a> Described<'a> {
         terms
     }
 
-    /// The words of the SKU, without what stands between them.
+    /// The words of the item's SKU, joined without separators.
     pub(super) fn joined_sku(self) -> String {
         let sku = self.profile.and_then(|profile| profile.sku.as_deref()).unwrap_or_default();
         words(sku).map(|word| transliterated(&word).into_owned()).collect()
     }
 
-    /// Whether a text of the fields up to `last` has `joined`, if what stands between its words is left out.
+    /// Whether any of the item's texts in the fields up to `last` contains `joined`, ignoring the separators between
+    /// words.
     pub(super) fn contains(self, joined: &str, last: Field) -> bool {
         let mut all = String::new();
         self.texts().filter(|(field, _)| *field <= last).any(|(_, text)| {
@@ -99,7 +102,8 @@ impl<'a> Described<'a> {
     }
 }
 
-/// A word in which Latin letters such as ł, ø and æ are ASCII. Other alphabets stay, because their readers type them.
+/// Converts Latin letters such as ł, ø and æ to ASCII. Other alphabets are left unchanged, because their readers type
+/// them as they are.
 pub(super) fn transliterated(word: &str) -> Cow<'_, str> {
     let is_latin = |c: char| matches!(c, '\u{c0}'..='\u{2af}' | '\u{1e00}'..='\u{1eff}');
     if word.is_ascii() || !word.contains(is_latin) {
@@ -120,7 +124,7 @@ pub(super) fn transliterated(word: &str) -> Cow<'_, str> {
 pub(super) enum Script {
     Digits,
     Letters,
-    /// Written without spaces between words.
+    /// A script that is written without spaces between words, such as Chinese or Thai.
     Unspaced,
 }
 
@@ -140,7 +144,8 @@ fn script_of(c: char) -> Script {
     }
 }
 
-/// Splits a word where its kind of characters changes: `iphone15` is `iphone` and `15`.
+/// Splits a word wherever it changes between digits, letters and unspaced scripts: `iphone15` becomes `iphone` and
+/// `15`.
 pub(super) fn pieces(mut word: &str) -> impl Iterator<Item = (Script, &str)> {
     std::iter::from_fn(move || {
         let script = script_of(word.chars().next()?);
@@ -151,7 +156,8 @@ pub(super) fn pieces(mut word: &str) -> impl Iterator<Item = (Script, &str)> {
     })
 }
 
-/// Each character with the next, and the last one alone. So every character begins a pair.
+/// The overlapping two-character substrings of `text`, and its last character alone, so that every character starts a
+/// term.
 pub(super) fn pairs(text: &str) -> impl Iterator<Item = &str> {
     text.char_indices().map(|(at, _)| {
         let rest = &text[at..];

@@ -1,11 +1,13 @@
-//! The key of a set in the index. Most distinct words are short numbers and codes, which need no allocation of their own.
+//! The key type of the search index. Most distinct words are short numbers and codes, which are stored without an
+//! allocation.
 
 use std::{borrow::Borrow, cmp::Ordering, sync::Arc};
 
-/// With its length, a word of so many bytes fits beside the pointer of the other form.
+/// The maximum bytes of a word that is stored inline. Together with its length byte, such a word fits beside the
+/// pointer of the shared form.
 const MAX_INLINE: usize = 7;
 
-/// Compared as bytes, which sort as their text does.
+/// A word in the search index. Words are compared as bytes, which sort in the same order as their text.
 #[derive(Debug, Clone)]
 pub(super) enum Word {
     Inline { length: u8, bytes: [u8; MAX_INLINE] },
@@ -13,7 +15,7 @@ pub(super) enum Word {
 }
 
 impl Word {
-    /// The smaller form of a text.
+    /// Stores `text` inline if it is short enough, and as a shared string otherwise.
     pub fn compact(text: Arc<str>) -> Self {
         let mut bytes = [0; MAX_INLINE];
         let Some(used) = bytes.get_mut(..text.len()) else { return Self::Shared(text) };

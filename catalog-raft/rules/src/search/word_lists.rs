@@ -1,5 +1,5 @@
-//! The words and topics of several items, each with its items' numbers, collected before they go into the index: a word that
-//! many of the items have then changes its set once.
+//! Collects the words and topics of a batch of items before they go into the index. A word that many of the items share
+//! then updates its set only once.
 
 use std::{collections::HashMap, sync::Arc};
 
@@ -13,7 +13,8 @@ use super::{
 
 type Lists = HashMap<Arc<str>, Vec<Page>, RandomState>;
 
-/// The lists of the items added so far, which may come in any order.
+/// The words, topics and terms of the items added so far, each with its items' numbers. Items may be added in any
+/// order.
 #[derive(Debug, Default)]
 pub(super) struct WordLists {
     words: Lists,
@@ -21,7 +22,7 @@ pub(super) struct WordLists {
     terms: ByField<Lists>,
 }
 
-/// A word or a topic, and the distinct pages of its items in ascending order.
+/// A word or a topic, with its items' numbers as distinct pages in ascending order.
 #[derive(Debug)]
 pub(super) struct Entry {
     pub text: Arc<str>,
@@ -39,7 +40,7 @@ impl WordLists {
         described.each_term(|field, term| add(&mut self.terms[field as usize], term, || term.into(), page));
     }
 
-    /// The shared text of a topic, if an earlier item has it.
+    /// The shared string for `topic`, if an item added earlier has that topic.
     pub fn topic(&self, topic: &str) -> Option<&Arc<str>> {
         self.topics.get_key_value(topic).map(|(topic, _)| topic)
     }
@@ -68,8 +69,8 @@ fn add(lists: &mut Lists, text: &str, shared: impl FnOnce() -> Arc<str>, (page, 
     }
 }
 
-/// The first eight bytes of a text as a number, which sorts like the text. Most comparisons of a million words need no more,
-/// and so do not read the words themselves.
+/// The first eight bytes of `text` as a number that sorts like the text. This decides most comparisons when sorting a
+/// million words, without reading the words themselves.
 fn sort_key(text: &str) -> u64 {
     let mut bytes = [0; 8];
     let length = text.len().min(8);

@@ -1,23 +1,27 @@
-//! How a rule describes a movement: its accounts, and its cause.
+//! The types with which a rule describes a stock movement: its accounts and its cause.
 
 use std::ops::{Add, Sub};
 
 use catalog_model::OrderId;
 
-/// Where a movement takes units from, or puts them.
+/// The source or destination of a stock movement.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Account {
-    /// Customers, suppliers and other locations. A movement from here adds to the shelf, and one to here takes from it.
+    /// Customers, suppliers and other locations. A movement from `Outside` adds to the shelf, and a movement to
+    /// `Outside` takes from it.
     Outside,
-    /// A movement from here promises units. One to here ends a promise: the units have arrived, or will not come.
+    /// Expected deliveries. A movement from `Promised` promises units. A movement to `Promised` ends a promise, because
+    /// the units have arrived or will not come.
     Promised,
-    /// Units on the shelf or promised that are neither held nor committed. Taking more than there are leaves a debt.
+    /// Units on the shelf or promised that are neither held nor committed. Taking more than there are leaves units
+    /// owed.
     Free,
     Held,
     Committed,
 }
 
-/// The changes of the four accounts. A sum of movements is applied at once, so only its net result can be owed.
+/// The changes to an item's shelf, promised, committed and held units at one location. A sum of movements is applied at
+/// once, so only its net result can leave units owed.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Movement {
     pub(super) shelf: i64,
@@ -32,7 +36,7 @@ impl Movement {
         Self::signed(units.cast_signed(), from, to)
     }
 
-    /// A negative number of units goes the other way.
+    /// Like [`Movement::new`], but a negative `units` moves units from `to` to `from`.
     #[inline]
     pub fn signed(units: i64, from: Account, to: Account) -> Self {
         let arriving = |account| units * (i64::from(to == account) - i64::from(from == account));
@@ -71,24 +75,26 @@ impl Sub for Movement {
     }
 }
 
-/// Why units move. A rule must have checked that enough units are free, unless its cause is a fact that can leave a debt.
+/// Why units move. The rule must have checked that enough units are free, unless the cause reports something that has
+/// already happened and so may leave units owed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Cause {
-    /// A new order of the store.
+    /// A new order placed through the store.
     Sale,
     /// A later step of an order or a hold, such as a shipment or a return.
     Fulfilment,
-    /// An order gives up committed units as `missing` or as damaged, or does not say which.
+    /// An order writes off committed units. `missing` is true if they are missing, false if damaged, and `None` if
+    /// unspecified.
     Loss { order: OrderId, missing: Option<bool> },
     /// The shop adds, removes, promises or transfers units.
     Delivery,
-    /// A fact: a channel has reported a version of its order.
+    /// A channel has reported a version of its order. This may leave units owed.
     Channel,
-    /// A fact: a count of the free and held units. A surplus pays debts afterwards.
+    /// A count of the free and held units. This may leave units owed, and a surplus goes towards owed units afterwards.
     Count,
-    /// A fact: a count of the shelf, which also says what is owed.
+    /// A count of everything on the shelf, which also determines how many units are owed.
     ShelfCount,
-    /// A fact: promised units will not come, and only `unsold` of them were free.
+    /// Promised units will not arrive. Only `unsold` of them were free, so the rest become owed.
     BrokenPromise { unsold: u64 },
 }
 

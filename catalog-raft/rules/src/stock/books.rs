@@ -1,7 +1,8 @@
-//! Compares the accounts before and after a command. The differences go into the journal as the changes of the shelves,
-//! and must equal the command's movements and its other lines in the journal.
+//! Checks the stock accounts by comparing them before and after a command. The differences are journalled as shelf
+//! changes, and must equal the command's movements and its other journal lines.
 //!
-//! Only differences are checked, because earlier levels have left figures that no rule of today would produce.
+//! Only differences are checked, because earlier feature levels have left figures that the current rules would not
+//! produce.
 
 use std::collections::BTreeMap;
 
@@ -22,7 +23,7 @@ use crate::{
     warehouse::locations::{codes_of, main},
 };
 
-/// What the journal's lines of a command lack. Everything must be 0 in the end.
+/// The stock changes of a command that its journal lines do not account for. All values must end up 0.
 #[derive(Default)]
 struct Unexplained {
     on_hand: BTreeMap<(ItemNumber, LocationCode), i64>,
@@ -30,7 +31,8 @@ struct Unexplained {
 }
 
 impl Context<'_> {
-    /// Call this before the figures of an item change at a location.
+    /// Records an item's current figures at a location, for the check at the end of the command. Call this before they
+    /// change.
     pub(super) fn observe(&mut self, item_number: ItemNumber, code: &LocationCode) {
         if !self.has(Feature::ShelvesInJournal) {
             return;
@@ -44,7 +46,8 @@ impl Context<'_> {
     }
 
     pub(super) fn observe_everywhere(&mut self, item_number: ItemNumber) {
-        // A removed location can still have a drift.
+        // Include removed locations too, because they can still have a drift (a pending correction for an untracked
+        // item).
         let with_balance =
             Vec::from_iter(self.view.shelves.balances(item_number).iter().map(|one| one.location.clone()));
         for code in codes_of(&self.selling.shop).into_iter().chain(with_balance) {
@@ -65,7 +68,8 @@ impl Context<'_> {
         }
     }
 
-    /// How a new order has changed the shelves of untracked and withdrawn items. The order must store that.
+    /// Takes the changes that a new order has made to the shelves of untracked and withdrawn items. The caller must
+    /// store them in the order.
     pub fn take_unstocked_changes(&mut self) -> Vec<(ItemNumber, ShelfChange)> {
         let observed = &mut self.changes.unsettled.observed;
         if observed.is_empty() {
@@ -82,8 +86,11 @@ impl Context<'_> {
         changes
     }
 
+    /// Checks that the command's stock changes match its movements and journal lines, and adds the shelf changes to the
+    /// journal.
+    ///
     /// # Panics
-    /// If the books do not balance, which is a bug in a rule. Halting is better than a wrong stock on all replicas.
+    /// If they do not match, which is a bug in a rule. Halting is better than storing wrong stock on all replicas.
     pub(super) fn close_books(&mut self) {
         let is_idle = self.changes.unsettled.observed.is_empty() && self.changes.journal.is_empty();
         if is_idle || !self.has(Feature::ShelvesInJournal) {
@@ -91,9 +98,8 @@ impl Context<'_> {
         }
         let mut unexplained = Unexplained::default();
         let mut shelves = BTreeMap::<ItemNumber, Vec<ShelfChange>>::new();
-        for ((item_number, code), Observed { before, moved, sold }) in
-            std::mem::take(&mut self.changes.unsettled.observed)
-        {
+        let observed = std::mem::take(&mut self.changes.unsettled.observed);
+        for ((item_number, code), Observed { before, moved, sold }) in observed {
             let after = self.figures(item_number, &code);
             let change = after.accounts - before.accounts;
             if before.is_stocked && after.is_stocked {
@@ -138,7 +144,7 @@ impl Context<'_> {
         let mut figures = Figures::default();
         figures.accounts.committed = committed;
         if self.view.item(item_number).is_none() {
-            // The shelf of a withdrawn item has what is left for its orders.
+            // A withdrawn item's shelf only holds the units that remain for its unshipped orders.
             let remaining = self.view.shelves.remaining(item_number, code);
             figures.accounts.shelf = remaining.map_or(committed, |units| stock.committed.min(units).cast_signed());
         } else if self.view.is_stocked(item_number) {

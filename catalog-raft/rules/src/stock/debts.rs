@@ -1,7 +1,7 @@
-//! Owed units: those that are held or committed, and are neither on the shelf nor promised.
+//! Owed units (debts): units that are held or committed, but are neither on the shelf nor promised.
 //!
-//! A request can be refused, but a fact cannot, so the units that a fact lacks become a debt. Each change of a debt is an
-//! entry of its own in the journal, behind the entry that has caused it.
+//! A request can be refused, but a report of something that has already happened cannot, so the units that such a
+//! report lacks become a debt. Each change of a debt is a separate journal entry, after the entry that caused it.
 
 use catalog_model::{
     ItemNumber, Line, OrderId,
@@ -17,7 +17,8 @@ use super::{
 use crate::{context::Context, journal::add_change, level::Feature};
 
 impl Context<'_> {
-    /// Records the debts of the movements so far. The end of the command does that too, but without an order.
+    /// Stores and journals the debts from the movements so far, attributed to `order`. Debts not recorded this way are
+    /// recorded without an order when the command ends.
     pub fn record_debts(&mut self, order: Option<OrderId>) {
         for Debt { item_number, code, change } in std::mem::take(&mut self.changes.unsettled.debts) {
             if self.view.is_tracked(item_number) {
@@ -28,7 +29,8 @@ impl Context<'_> {
         }
     }
 
-    /// Gives the units that have become free to the debts of their locations. The end of the command does that too.
+    /// Uses the units that have become free to pay the debts (owed units) at their locations. This also runs at the end
+    /// of each command.
     pub fn pay_owed(&mut self) {
         while let Some((item_number, code)) = self.changes.unsettled.payable.pop() {
             let owed = self.view.shelves.owed_at(item_number, &code);
@@ -37,7 +39,8 @@ impl Context<'_> {
         }
     }
 
-    /// Missing units were never on the shelf, so they end a debt. Damaged ones leave the shelf.
+    /// Applies the command's write-offs. Missing units were never on the shelf, so they reduce the owed units. Damaged
+    /// units leave the shelf.
     pub(super) fn write_off_losses(&mut self) {
         for loss in std::mem::take(&mut self.changes.unsettled.losses) {
             let absent = self.absent_units_of(&loss);
@@ -52,9 +55,10 @@ impl Context<'_> {
         }
     }
 
-    /// How many of the lost units count as never having been on the shelf.
+    /// The number of units in a write-off that count as never having been on the shelf.
     fn absent_units_of(&mut self, &Loss { item_number, ref code, units, missing, .. }: &Loss) -> u64 {
-        // The lost units are no longer committed, but both figures must be those from before the loss.
+        // Add the lost units back: they are no longer committed, but `owed` and `on_shelf` must be the figures from
+        // before the loss.
         let (owed, on_shelf) = match self.view.shelves.remaining(item_number, code) {
             Some(remaining) => ((self.claimed_units(item_number, code) + units).saturating_sub(remaining), remaining),
             None => {

@@ -1,16 +1,16 @@
-//! Writes the stored figures: an item's quantity, and its row of shelves.
+//! Writes the stored stock figures: an item's quantity, and its row of shelves.
 //!
-//! An item's row keeps the pooled quantity: the sum of its free units at the locations that always sell. A second row,
-//! its shelves, has its free units at locations other than `main`, and its committed units. The free and held units at
-//! `main` are not stored: they are what the other locations leave of the totals. Only a `main` that has stopped selling
-//! has its free units on a shelf.
+//! An item's row holds the pooled quantity: the sum of its free units at the locations that always sell. A second row,
+//! its shelves, holds its free units at locations other than `main`, and its committed units. The free and held units
+//! at `main` are not stored: they are the totals minus the other locations. `main` has its free units on a shelf only
+//! if it has stopped selling.
 //!
-//! With a row for each item and location, every shop would pay for locations. This way a shop without them stores
-//! nothing more, and caches, watchers and waiting lists see only the quantity.
+//! With a row for each item and location, every shop would pay for locations. With this design, a shop without
+//! locations stores nothing extra, and caches, watchers and waiting lists see only the quantity.
 //!
 //! # Invariants
 //!
-//! - An item's quantity is at least the sum of its pooled shelves, so `main` never has a negative stock.
+//! - An item's quantity is at least the sum of its pooled shelves, so `main` never has negative stock.
 //! - An item that is only at `main`, with no committed, owed or promised units, needs no row of shelves.
 
 use catalog_model::{
@@ -29,18 +29,21 @@ use crate::{
 #[derive(Clone, Copy)]
 pub(super) enum RowUpdate {
     Now,
-    /// A start replays sales from the ledger, see [`crate::items::writeback`].
+    /// Defer the write. This is only for sales, which a restart replays from the ledger: see
+    /// [`crate::items::writeback`].
     Later,
 }
 
+/// Adds a signed `change` to `units`.
+///
 /// # Panics
-/// If the result is negative, which means that a rule has moved units without checking that they are there.
+/// If the result is negative, which means that a rule has moved units without checking that they exist.
 pub(super) fn changed(units: u64, change: i64) -> u64 {
     units.checked_add_signed(change).expect("a rule moves only units that an account has")
 }
 
 impl Context<'_> {
-    /// The item must be live.
+    /// Changes an item's free units at a location. The item must be live.
     pub(super) fn change_free(&mut self, item_number: ItemNumber, code: &LocationCode, change: i64, update: RowUpdate) {
         if change > 0 && self.view.shelves.owed_at(item_number, code) > 0 {
             self.changes.unsettled.payable.push((item_number, code.clone()));
@@ -49,7 +52,8 @@ impl Context<'_> {
         if is_in_quantity {
             self.change_quantity(item_number, change, update);
         } else {
-            // A start would replay this sale against the quantity unless the item's row is written now.
+            // Write the item's row now. Otherwise a restart would replay this sale against the quantity, which excludes
+            // this location.
             self.touch(item_number);
         }
         if !is_in_quantity || **code != *MAIN {
@@ -79,12 +83,13 @@ impl Context<'_> {
     pub(super) fn change_shelf(&mut self, item_number: ItemNumber, code: &LocationCode, free: i64, committed: i64) {
         let mut undeducted = self.view.shelves.undeducted(item_number, code);
         if self.has(Feature::Undeducted) && !self.view.is_tracked(item_number) {
-            // Units beyond the undeducted ones were sold while the item was tracked, so the free units lack them.
+            // Committed units in excess of the undeducted units were sold while the item was tracked, so the free units
+            // already exclude them.
             let deducted = (undeducted.cast_signed() + committed).min(0);
             undeducted = undeducted.saturating_add_signed(committed);
             self.add_drift(item_number, code, -deducted);
         }
-        // All rows share the memory of the shop's code.
+        // Use the shop's copy of the location code, so that all rows share one string.
         let location = self.selling.shop.location(code).map_or(code, |location| &location.code).clone();
         self.change_shelves(item_number, |row| {
             let mut shelves = std::mem::take(&mut row.shelves).into_vec();
@@ -118,7 +123,7 @@ impl Context<'_> {
         });
     }
 
-    /// Changes an item's row of shelves, and deletes it if nothing is left.
+    /// Applies `change` to an item's row of shelves, and deletes the row if it becomes empty.
     pub(super) fn change_shelves(&mut self, item_number: ItemNumber, change: impl FnOnce(&mut StoredShelves)) {
         let before = self.view.shelves.remove(item_number);
         let mut row = before.clone().unwrap_or_default();
@@ -131,7 +136,8 @@ impl Context<'_> {
     }
 }
 
-/// The location goes to the end of the list. That order is stored, so it must not change.
+/// Sets a location's units in `list`, or removes the location if `units` is 0. The location moves to the end of the
+/// list. That order is stored, so this behaviour must not change.
 pub(super) fn set_units(list: &mut Box<[(LocationCode, u64)]>, code: &LocationCode, units: u64) {
     let others = list.iter().filter(|(other, _)| other != code).cloned();
     *list = others.chain((units > 0).then(|| (code.clone(), units))).collect();

@@ -1,4 +1,4 @@
-//! Held units are the sum of the live holds, so storing a hold moves its units.
+//! Stores holds and moves their stock. The held units are the sum of the live holds, so storing a hold moves its units.
 
 use catalog_model::OrderId;
 
@@ -14,7 +14,7 @@ use crate::{
 };
 
 impl Context<'_> {
-    /// Adds, replaces or removes a hold. A hold that begins takes free units, and one that ends frees them.
+    /// Adds, replaces or removes a hold. A hold that starts takes free units, and a hold that ends frees them.
     pub fn put_hold(&mut self, id: OrderId, hold: Option<StoredHold>) {
         let before = self.selling.holds.get(id).filter(|hold| !hold.has_ended);
         match (before, hold.as_ref().filter(|hold| !hold.has_ended)) {

@@ -1,4 +1,4 @@
-//! Rebuilds the stock from stored rows, at a start and when a snapshot is installed.
+//! Rebuilds the stock from stored rows, at startup and when a snapshot is installed.
 
 use std::io;
 
@@ -19,7 +19,7 @@ impl Catalogue {
 
     pub(crate) fn load_shelves(&mut self, item_number: ItemNumber, mut row: StoredShelves) {
         for shelf in &mut row.shelves {
-            // All rows share the memory of the shop's code.
+            // Use the shop's copy of the location code, so that all rows share one string.
             if let Ok(location) = locations::find(&self.selling.shop, &shelf.location) {
                 shelf.location = location.code.clone();
             }
@@ -27,11 +27,12 @@ impl Catalogue {
         self.view.shelves.insert(item_number, row);
     }
 
-    /// Subtracts an order from the quantities of its items, where their rows on disk lack it.
+    /// Subtracts an order from the quantities of those items whose rows on disk predate the order.
     pub(crate) fn replay_order(&mut self, order: &Order) -> io::Result<()> {
         for line in Units::of_rows(&order.lines).iter() {
             let item_number = line.item_number;
-            // A switch of tracking rewrites the item's row, so the orders that the row lacks were placed under today's setting.
+            // Switching tracking rewrites the item's row, so every order that the row lacks was placed under the
+            // current tracking setting.
             if !self.view.is_tracked(item_number) {
                 continue;
             }

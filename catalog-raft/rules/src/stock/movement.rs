@@ -13,7 +13,8 @@ use super::{
 use crate::{context::Context, journal::add_change, level::Feature};
 
 impl Context<'_> {
-    /// Moves units of the line's item at a location, and adds the changes to the line. The caller puts it in the journal.
+    /// Moves units of the journal line's item at a location, and adds the changes to `line`. The caller must write the
+    /// line to the journal.
     pub fn move_units(&mut self, line: &mut JournalLine, code: &LocationCode, cause: Cause, movement: Movement) {
         if let Some(change) = self.apply(line.item_number, code, cause, movement) {
             add_change(line, code, change);
@@ -24,12 +25,13 @@ impl Context<'_> {
         }
     }
 
-    /// Moves the units of a new order. They need no line, because the order is its own entry in the journal.
+    /// Moves the units of a new order. No journal line is needed, because the order serves as its own journal entry.
     pub fn move_sold_units(&mut self, item_number: ItemNumber, code: &LocationCode, movement: Movement) {
         self.apply(item_number, code, Cause::Sale, movement);
     }
 
-    /// Returns the change of the free units, if the movement concerns them.
+    /// Applies a movement to an item's stock at a location. Returns the change in free units, or `None` if the movement
+    /// does not affect them.
     pub(super) fn apply(
         &mut self,
         item_number: ItemNumber,
@@ -40,7 +42,8 @@ impl Context<'_> {
         let is_sale = cause == Cause::Sale;
         let is_tracked = self.view.is_tracked(item_number);
         let is_live = self.view.item(item_number).is_some();
-        // Ordinary sales are most of the store's work, and have no line in the journal that could be wrong.
+        // Skip the bookkeeping check for ordinary sales. They are most of the store's work, and have no journal line
+        // that could be wrong.
         if !(is_sale && is_tracked && is_live) {
             self.observe(item_number, code);
         }
@@ -79,7 +82,7 @@ impl Context<'_> {
         Some(free)
     }
 
-    /// How much of a change of `net` goes to the free units. The rest changes the owed ones.
+    /// The part of the net change `net` that applies to the free units. The rest changes the owed units.
     fn share_of_free(&self, item_number: ItemNumber, code: &LocationCode, cause: Cause, net: i64) -> i64 {
         let all_free = || -self.view.available_at(item_number, code).cast_signed();
         match cause {

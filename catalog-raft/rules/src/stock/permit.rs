@@ -1,6 +1,6 @@
 //! Keeps other modules from changing stock.
 
-/// An argument of each method outside `stock` that can change a figure of stock. Only `stock` can create a permit.
+/// A token required by every method outside `stock` that can change a stock figure. Only `stock` can create a permit.
 pub(crate) struct Permit(pub(super) ());
 
 #[cfg(test)]

@@ -10,21 +10,22 @@ use imbl::{OrdMap, OrdSet};
 
 use crate::rows::{Balance, Shelf, StoredShelves};
 
-/// The rows of [`Table::Shelves`](crate::rows::Table::Shelves). That of a withdrawn item stays until its committed units are gone.
-/// A clone takes constant time.
+/// The rows of [`Table::Shelves`](crate::rows::Table::Shelves) in memory. A withdrawn item's row is kept until it has
+/// no committed units. Cloning takes constant time.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Shelves {
     rows: OrdMap<ItemNumber, StoredShelves>,
-    /// The sums of all rows. Most shops have neither, and then need no lookup.
+    /// The total owed units of all items. Most shops have no owed or promised units, and these totals let them skip the
+    /// lookups.
     owed: u128,
     promised: u128,
-    /// The withdrawn items with committed units, by the SKUs that they had.
+    /// The withdrawn items that still have committed units, keyed by their former SKUs.
     withdrawn: OrdSet<(Arc<str>, ItemNumber)>,
-    /// The shop's locations whose units are missing from the quantities of some or all items.
+    /// The locations whose free units are excluded from the quantities of some or all items.
     apart: Arc<[Location]>,
-    /// The shop's locations that sell always, in the order in which an order asks them.
+    /// The locations that always sell, in the order in which they supply an order.
     pooled: Arc<[LocationCode]>,
-    /// The items with committed units as well as absent ones.
+    /// The items that have both committed units and owed or promised units.
     maybe_short: OrdSet<ItemNumber>,
 }
 
@@ -37,7 +38,8 @@ impl Shelves {
         self.rows.get(&item_number)
     }
 
-    /// The units on a shelf of a withdrawn item, if it had too few for its orders and holds.
+    /// The units left on a withdrawn item's shelf. `None` unless the item was withdrawn with too few units for its
+    /// orders and holds.
     pub fn remaining(&self, item_number: ItemNumber, code: &LocationCode) -> Option<u64> {
         let shelves = self.row(item_number)?.remaining.as_ref()?;
         Some(shelves.iter().find(|(other, _)| other == code).map_or(0, |(_, units)| *units))
@@ -47,7 +49,7 @@ impl Shelves {
         &self.pooled
     }
 
-    /// Call this whenever the shop's settings change.
+    /// Refreshes the cached lists of locations. Call this whenever the shop's settings change.
     pub fn set_locations(&mut self, shop: &Shop) {
         self.apart =
             shop.locations.iter().filter(|one| one.sells != Sells::Always || one.updating.is_some()).cloned().collect();
@@ -55,7 +57,7 @@ impl Shelves {
         self.pooled = pooled.map(|one| one.code.clone()).collect();
     }
 
-    /// The item must have no row.
+    /// Adds an item's row of shelves. The item must not have a row yet.
     pub(super) fn insert(&mut self, item_number: ItemNumber, row: StoredShelves) {
         for balance in &row.balances {
             self.owed += u128::from(balance.owed);
@@ -86,12 +88,13 @@ impl Shelves {
         Some(row)
     }
 
-    /// Includes all shelves that have fewer units than are committed.
+    /// The item and location of every shelf that may have fewer units than are committed. It can include shelves that
+    /// are not short.
     pub fn maybe_short(&self) -> impl Iterator<Item = (ItemNumber, &LocationCode)> {
         self.maybe_short.iter().flat_map(|item| self.of(*item).iter().map(|one| (*item, &one.location)))
     }
 
-    /// The owed and the promised units of all items.
+    /// The total owed units and the total promised units of all items.
     pub fn totals(&self) -> (u128, u128) {
         (self.owed, self.promised)
     }
@@ -124,7 +127,7 @@ impl Shelves {
         if self.promised == 0 { 0 } else { self.balances(item_number).iter().map(|balance| balance.promised).sum() }
     }
 
-    /// What the locations that sell always owe of an item.
+    /// An item's owed units, summed over the locations that always sell.
     pub fn owed_in_pool(&self, item_number: ItemNumber) -> u64 {
         if self.owed == 0 {
             return 0;
@@ -145,18 +148,19 @@ impl Shelves {
         found.is_none_or(|location| (location.sells == Sells::Always) != lags(location, item_number))
     }
 
-    /// The locations whose last change has not reached an item's quantity.
+    /// The locations whose last change of `sells` has not been applied to the item's quantity yet.
     pub fn lagging(&self, item_number: ItemNumber) -> impl Iterator<Item = &Location> {
         self.apart.iter().filter(move |location| lags(location, item_number))
     }
 
-    /// The free units of an item that are not in its quantity.
+    /// An item's free units at locations that are excluded from its quantity.
     pub fn set_aside(&self, item_number: ItemNumber) -> u64 {
         let shelves = self.of(item_number).iter();
         shelves.filter(|shelf| !self.is_in_quantity(item_number, &shelf.location)).map(|shelf| shelf.available).sum()
     }
 
-    /// The first item with a free, committed, owed or promised unit at a location. Only rare edits need this scan.
+    /// The first item with a free, committed, owed or promised unit at the location `code`. Scans all rows, which only
+    /// rare edits need.
     pub fn first_at(&self, code: &str) -> Option<ItemNumber> {
         let found = self.rows.iter().find(|(_, row)| {
             row.shelves.iter().any(|shelf| *shelf.location == *code)
@@ -165,7 +169,8 @@ impl Shelves {
         found.map(|(item_number, _)| *item_number)
     }
 
-    /// The first untracked item whose returned units lie at a location, although it has no free ones there.
+    /// The first untracked item that has returned units at the location `code`, although its free units there do not
+    /// show them.
     pub fn first_regained_at(&self, code: &str) -> Option<ItemNumber> {
         let has_units = |row: &StoredShelves| row.balances.iter().any(|one| *one.location == *code && one.drift > 0);
         self.rows.iter().find(|(_, row)| has_units(row)).map(|(item_number, _)| *item_number)
@@ -180,7 +185,8 @@ impl Shelves {
         self.of(item_number).iter().map(|shelf| shelf.committed).sum()
     }
 
-    /// What tracking an untracked item would add to its free units at a location, before holds take theirs.
+    /// The amount that starting to track an untracked item would add to its free units at a location, before
+    /// subtracting held units.
     pub fn untracked_change(&self, item_number: ItemNumber, code: &LocationCode) -> i64 {
         self.drift_at(item_number, code) - self.undeducted(item_number, code).cast_signed()
     }
@@ -192,7 +198,7 @@ impl Shelves {
     }
 }
 
-/// Whether an item's quantity is still that from before the location's last change.
+/// Whether the item's quantity does not yet reflect the location's last change of `sells`.
 fn lags(location: &Location, item_number: ItemNumber) -> bool {
     location.updating.as_ref().is_some_and(|update| item_number > update.done_to)
 }

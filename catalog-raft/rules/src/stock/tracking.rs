@@ -1,5 +1,5 @@
-//! Starts and stops the tracking of an item. No unit moves: the four accounts stay, and only the free and the owed units
-//! begin or cease to follow them.
+//! Starts and stops tracking an item's stock. No unit moves: the shelf, promised, committed and held units stay the
+//! same, and only the free and owed units start or stop being derived from them.
 
 use catalog_model::{
     ItemNumber, Line, MAX_NUMBER,
@@ -16,7 +16,7 @@ use crate::{
 };
 
 impl Context<'_> {
-    /// Stores a profile that switches the tracking of a live item which is not a kit.
+    /// Stores a profile that turns tracking on or off, and adjusts the stock. The item must be live and not a kit.
     pub fn switch_tracking(&mut self, item_number: ItemNumber, profile: Profile) {
         self.touch(item_number);
         self.observe_everywhere(item_number);
@@ -34,7 +34,8 @@ impl Context<'_> {
         }
     }
 
-    /// An untracked item never runs out, so it owes nothing, and its held units count as free.
+    /// Clears the item's owed units and adds its held units to the free units, because an untracked item never runs
+    /// out.
     fn stop_tracking(&mut self, item_number: ItemNumber) {
         for Balance { location, owed, .. } in self.view.shelves.balances(item_number).to_vec() {
             self.change_owed(item_number, &location, -owed.cast_signed(), 0, None);
@@ -46,7 +47,8 @@ impl Context<'_> {
         }
     }
 
-    /// Computes `net` at each location, and splits it into free and owed units.
+    /// Computes the item's net stock at each location, and stores it as free units if positive, or as owed units if
+    /// negative.
     fn start_tracking(&mut self, item_number: ItemNumber) {
         let mut codes = codes_of(&self.selling.shop);
         codes.sort_unstable();
@@ -75,7 +77,8 @@ impl Context<'_> {
         self.record_debts(None);
     }
 
-    /// A removed location has no units, but what it lacks was taken from the figures of the others.
+    /// Moves the negative drift of removed locations to `main`. A removed location has no units, so its shortfall must
+    /// have come from the other locations.
     fn inherit_from_removed_locations(&mut self, item_number: ItemNumber, codes: &[LocationCode]) {
         for Balance { location, .. } in self.view.shelves.balances(item_number).to_vec() {
             if self.has(Feature::DriftOfAllShelves) && !codes.contains(&location) {
@@ -92,7 +95,8 @@ impl Context<'_> {
         MAX_NUMBER.cast_signed() - on_hand.cast_signed()
     }
 
-    /// Earlier levels drop the shortfall, or that part of it which no order or hold claims.
+    /// The maximum units that can become owed when tracking starts. Earlier feature levels ignore the shortfall, or the
+    /// part of it above the `claimed` units of orders and holds.
     fn most_owed(&self, claimed: u64) -> i64 {
         if self.has(Feature::DriftOfAllShelves) {
             MAX_NUMBER.cast_signed()
