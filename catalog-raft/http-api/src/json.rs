@@ -19,6 +19,7 @@ mod journal;
 mod kits;
 mod movements;
 mod order_batches;
+mod order_requests;
 mod orders;
 mod preview;
 mod problem;
@@ -39,15 +40,15 @@ mod webhooks;
 
 pub use self::{
     access::*, baskets::*, changes::*, channels::*, corrections::*, customers::*, holders::*, holds::*, imports::*,
-    items::*, journal::*, kits::*, movements::*, order_batches::*, orders::*, preview::*, problem::*, profile::Options,
-    retention::*, sales::*, shipments::*, shop::*, stock::*, summary::*, time::Time, waiting::*, warehouse::*,
-    warnings::*, watch::*, webhooks::*,
+    items::*, journal::*, kits::*, movements::*, order_batches::*, order_requests::*, orders::*, preview::*,
+    problem::*, profile::Options, retention::*, sales::*, shipments::*, shop::*, stock::*, summary::*, time::Time,
+    waiting::*, warehouse::*, warnings::*, watch::*, webhooks::*,
 };
 pub use crate::number::Integer;
 
-/// Serializes a document.
+/// Serializes a document as JSON.
 pub fn to_vec(document: &impl serde::Serialize) -> Vec<u8> {
-    // Enough for an item or an order of one line.
+    // 384 bytes are enough for an item, or for an order with one line.
     let mut bytes = Vec::with_capacity(384);
     serde_json::to_writer(&mut bytes, document).expect("structs of text and numbers are always JSON");
     bytes

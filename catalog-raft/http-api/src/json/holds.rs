@@ -3,75 +3,13 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{BasketLine, Integer, NewLine, OrderLine, schema};
-use crate::object::objects;
+use super::{BasketLine, Integer, OrderLine, schema};
 
-/// Units to hold.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct NewHold {
-    /// One item may stand on several lines. Its stock and its limit are checked on their sum.
-    #[serde(deserialize_with = "objects")]
-    #[schema(min_items = 1, max_items = 100)]
-    pub lines: Vec<NewLine>,
-    /// How long the hold lasts.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<u32>, minimum = 1, maximum = 86400, default = 600)]
-    pub seconds: Option<Integer>,
-    /// Your id for the customer. Limits count by it, and compare it exactly.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<schema::BuyerText>)]
-    pub customer: Option<String>,
-    /// Kept with the order.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<schema::BuyerText>)]
-    pub note: Option<String>,
-    /// The id or key of a hold to release in the same step. It stays if the new hold is refused.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<schema::Key>)]
-    pub replaces: Option<String>,
-    /// How long the hold can still be bought after it has ended. The default is three days.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<u32>, minimum = 0, maximum = 259200)]
-    pub grace_seconds: Option<Integer>,
-    /// Joins the waiting list if the units cannot be held now. Needs one line and a `customer`, and no `replaces`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub wait: Option<bool>,
-    /// With `wait`: how long a hold from the list lasts unless it is extended. The default is 60.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<u32>, minimum = 1, maximum = 86400)]
-    pub claim_seconds: Option<Integer>,
-    /// With `wait`: the place ends this long after joining. By default it has no time limit.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<u32>, minimum = 1, maximum = 2592000)]
-    pub wait_seconds: Option<Integer>,
-    /// The locations that may give the units, in order of preference. By default those that sell always, by priority.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<Vec<schema::LocationCode>>, min_items = 1, max_items = 100)]
-    pub locations: Option<Vec<String>>,
-    /// If false, all lines must come from one location.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(default = true)]
-    pub split: Option<bool>,
-    /// Your own number for the order. Orders can be found by it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<schema::Reference>)]
-    pub reference: Option<String>,
-    /// The sales channel that it comes from. Orders, the journal and sales can be filtered by it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<schema::Channel>)]
-    pub channel: Option<String>,
-    /// An amount off the whole order, which is spread over its lines in proportion. Needs the right `price`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<schema::Number>)]
-    pub discount: Option<Integer>,
-}
-
-/// An extension of a hold.
+/// A request to change when a hold ends.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct HoldChange {
-    /// The hold ends this long from now.
+    /// The hold ends this many seconds from now.
     #[schema(value_type = u32, minimum = 1, maximum = 86400)]
     pub seconds: Integer,
 }
@@ -80,93 +18,98 @@ pub struct HoldChange {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct HoldPurchase {
-    /// If true, the units leave at once, as at a till, and are not left to ship.
+    /// If true, the units count as shipped immediately, as in a sale at a till.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shipped: Option<bool>,
 }
 
-/// Units that are kept for a customer, or a place in the waiting list for them.
+/// A reservation of units for a customer, or the customer's entry in the waiting list for those units.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Hold {
-    /// Its id, and that of the order that it may become.
+    /// The hold's id. If the hold is bought, the order has the same id.
     #[schema(format = "uuid")]
     pub id: String,
-    /// The units, each at a whole price, sorted by item number. With a `basket`, an item can stand on several.
+    /// The held units, each row at a whole-number unit price, sorted by item number. If the hold has a `basket`, an
+    /// item can appear in several rows.
     #[schema(min_items = 1, max_items = 300)]
     pub lines: Vec<OrderLine>,
-    /// The price of all lines.
+    /// The total price of all lines.
     #[schema(value_type = schema::Number)]
     pub total: u64,
-    /// 0 when its time is over. It ends within about two seconds of that. Always 0 for a place.
+    /// The seconds until the hold expires. The hold ends within about two seconds after this reaches 0. Always 0 for a
+    /// waiting-list entry.
     #[schema(maximum = 86402)]
     pub seconds_left: u64,
-    /// The revision at which it was made. For a hold from a waiting list, that of its turn.
+    /// The revision at which the hold was made. For a hold from a waiting list, the revision at which it got its units.
     #[schema(value_type = schema::Revision)]
     pub revision: u64,
-    /// When it was made: UTC, to the millisecond.
+    /// When the hold was made, in UTC with millisecond precision.
     #[schema(format = DateTime)]
     pub time: String,
-    /// Your id for the customer. Limits count by it, and compare it exactly.
+    /// Your id for the customer. Limits per customer are counted by this id, which is compared exactly.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::BuyerText)]
     pub customer: Option<String>,
-    /// Kept with the order.
+    /// A free-text note that is stored with the order.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::BuyerText)]
     pub note: Option<String>,
-    /// What has become of it.
+    /// The current state of the hold or waiting-list entry.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = HoldState)]
     pub state: Option<HoldState>,
-    /// Of a waiting place: 1 is next. Absent until the place is drawn.
+    /// The position of an entry in its waiting list, where 1 is next. Absent until the entry has a `ticket`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1, nullable = false)]
     pub position: Option<u64>,
-    /// Its fixed number in the list, to compare with `called`. Absent until the place is drawn. It stays on the hold.
+    /// The entry's fixed number in the waiting list, to compare with the list's `called`. Entries that join before the
+    /// sale opens get their tickets in the draw. The ticket is kept when the entry becomes a hold.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1, nullable = false)]
     pub ticket: Option<u64>,
-    /// The currency in whose minor units its prices are. Absent until the shop has one.
+    /// The currency of the prices, which are in its minor units. Absent if the shop had not set a currency.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub currency: Option<String>,
-    /// Your own number for the order. Orders can be found by it.
+    /// Your own order number. You can search for orders by this reference.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Reference)]
     pub reference: Option<String>,
-    /// The sales channel that it comes from. Orders, the journal and sales can be filtered by it.
+    /// The sales channel that the order comes from. Orders, the journal and sales can be filtered by channel.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Channel)]
     pub channel: Option<String>,
-    /// The lines of the request, if that had an `id`, a `total`, a `discount`, an item at several prices, or a kit.
+    /// The lines as they were requested. Present if the request had a line `id`, a line `total`, a `discount`, one item
+    /// at several prices, or a kit.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(max_items = 100)]
     pub basket: Vec<BasketLine>,
-    /// The amount that was taken off, if it is above 0. `total` and all lines are without it already.
+    /// The discount, which has already been subtracted from `total` and from the lines. Absent if it is 0.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub discount: Option<u64>,
-    /// The name of the token that made it. Only the right `read` sees it.
+    /// The name of the token that made the hold. Shown only to clients with the right `read`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub by: Option<String>,
 }
 
-/// `held` and `ended` are holds. `waiting` is a place in a waiting list, and the others are places that got no units.
+/// The state of a hold (`held`, `ended`) or of a waiting-list entry. An entry is `waiting`, or has ended without units
+/// (`sold-out`, `timed-out`, `withdrawn`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum HoldState {
-    /// The units are kept.
+    /// The units are reserved.
     Held,
-    /// The hold's time is over, and its units are free.
+    /// The hold has expired, and its units are free again.
     Ended,
-    /// Its turn has not come.
+    /// The entry is in the waiting list, and has no units yet.
     Waiting,
-    /// It wanted more than was available and held.
+    /// The waiting-list entry ended because it wanted more units than were available and held in total.
     SoldOut,
-    /// Its `wait_seconds` are over.
+    /// The waiting-list entry ended because its `wait_seconds` ran out.
     TimedOut,
-    /// Its item was withdrawn.
+    /// The waiting-list entry ended because its item was withdrawn.
     Withdrawn,
 }
 
@@ -179,13 +122,13 @@ impl std::fmt::Display for HoldState {
 /// A page of holds.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HoldPage {
-    /// Sorted by id.
+    /// The holds, sorted by id.
     #[schema(max_items = 1000)]
     pub holds: Vec<Hold>,
-    /// The `after` of the next page; null on the last page.
+    /// The value to send as `after` to get the next page. Null on the last page.
     #[schema(required)]
     pub next: Option<String>,
-    /// The revision that was read.
+    /// The revision of the store at which the data was read.
     #[schema(value_type = schema::Revision)]
     pub revision: u64,
 }

@@ -6,55 +6,13 @@ use utoipa::ToSchema;
 use super::{
     BasketLine, Fulfilment, Integer, Options, ReportedOrder, Shipment, StockWarning, UnitsAt, UnitsToShip, schema,
 };
-use crate::object::{objects, optional_objects};
-
-/// An order to place.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct NewOrder {
-    /// One item may stand on several lines. Its stock and its limit are checked on their sum.
-    #[serde(deserialize_with = "objects")]
-    #[schema(min_items = 1, max_items = 100)]
-    pub lines: Vec<NewLine>,
-    /// Your id for the customer. Limits count by it, and compare it exactly.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<schema::BuyerText>)]
-    pub customer: Option<String>,
-    /// Kept with the order.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<schema::BuyerText>)]
-    pub note: Option<String>,
-    /// The locations that may give the units, in order of preference. By default those that sell always, by priority.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<Vec<schema::LocationCode>>, min_items = 1, max_items = 100)]
-    pub locations: Option<Vec<String>>,
-    /// If false, all lines must come from one location.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(default = true)]
-    pub split: Option<bool>,
-    /// If true, the units leave at once, as at a till, and are not left to ship.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(default = false)]
-    pub shipped: Option<bool>,
-    /// Your own number for the order. Orders can be found by it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<schema::Reference>)]
-    pub reference: Option<String>,
-    /// The sales channel that it comes from. Orders, the journal and sales can be filtered by it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<schema::Channel>)]
-    pub channel: Option<String>,
-    /// An amount off the whole order, which is spread over its lines in proportion. Needs the right `price`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<schema::Number>)]
-    pub discount: Option<Integer>,
-}
+use crate::object::optional_objects;
 
 /// A line of a new order or hold.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewLine {
-    /// The item's number. Give either this or `sku`.
+    /// The item's number. Give either `item_number` or `sku`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: Option<Integer>,
@@ -62,22 +20,23 @@ pub struct NewLine {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Identifier)]
     pub sku: Option<String>,
-    /// How many units.
+    /// The number of units.
     #[schema(value_type = schema::Quantity)]
     pub quantity: Integer,
-    /// If the item costs more, nothing is sold. If it costs less, it is sold for less.
+    /// The highest unit price that you accept. If the item costs more, nothing is sold. If the item costs less, the
+    /// lower price is charged.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub max_unit_cost: Option<Integer>,
-    /// The price to charge in place of the item's, as with a coupon. Needs the right `price`.
+    /// The unit price to charge instead of the item's price, for example with a coupon. Needs the right `price`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub unit_cost: Option<Integer>,
-    /// Your id for the line, unique in the order. The default is its position, from "1".
+    /// Your id for the line, unique within the order. The default is the line's position, starting at "1".
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Identifier>)]
     pub id: Option<String>,
-    /// The price of all its units, in place of `unit_cost`. Needs the right `price`.
+    /// The price of all units of the line, instead of `unit_cost`. Needs the right `price`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub total: Option<Integer>,
@@ -86,27 +45,27 @@ pub struct NewLine {
 /// An order.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Order {
-    /// Its id.
+    /// The order's id.
     #[schema(format = "uuid")]
     pub id: String,
-    /// The units that leave the stock, each at a whole price, sorted by item number. With a `basket`, or if it is
-    /// `reported`, an item can stand on several. Only an order that is `reported` can have none.
+    /// The units that leave the stock, each row at a whole-number unit price, sorted by item number. An item can appear
+    /// in several rows if the order has a `basket` or is `reported`. Only a `reported` order can have no rows.
     #[schema(max_items = 300)]
     pub lines: Vec<OrderLine>,
-    /// The price of all lines.
+    /// The total price of all lines.
     #[schema(value_type = schema::Number)]
     pub total: u64,
-    /// The revision at which it was made.
+    /// The revision at which the order was placed.
     #[schema(value_type = schema::Revision)]
     pub revision: u64,
-    /// When it was made: UTC, to the millisecond.
+    /// When the order was placed, in UTC with millisecond precision.
     #[schema(format = DateTime)]
     pub time: String,
-    /// Your id for the customer. Limits count by it, and compare it exactly.
+    /// Your id for the customer. Limits per customer are counted by this id, which is compared exactly.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::BuyerText)]
     pub customer: Option<String>,
-    /// Kept with the order.
+    /// A free-text note that is stored with the order.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::BuyerText)]
     pub note: Option<String>,
@@ -114,74 +73,76 @@ pub struct Order {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(min_items = 1, max_items = 300)]
     pub returned: Vec<UnitsOfItem>,
-    /// What has become of it.
+    /// Whether the order was returned or cancelled.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = OrderState, required = true)]
     pub state: Option<OrderState>,
-    /// True if its `customer`, its `note` and the titles of its reported lines were erased.
+    /// True if the order's `customer`, `note` and the titles of its reported lines were erased.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub erased: Option<bool>,
-    /// The currency in whose minor units its prices are. Absent until the shop has one.
+    /// The currency of the prices, which are in its minor units. Absent if the shop had not set a currency.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub currency: Option<String>,
-    /// How much was shipped, if the shop or the order has shipments.
+    /// How much of the order was shipped. Present if the shop has shipments turned on, or the order has shipments.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub fulfilment: Option<Fulfilment>,
-    /// With `fulfilment`: the units that were shipped, also if they came back.
+    /// Present with `fulfilment`: the units that were shipped, including units that were returned later.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub shipped: Option<Vec<UnitsOfItem>>,
-    /// With `fulfilment`: the units that are left to ship.
+    /// Present with `fulfilment`: the units that are left to ship.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub to_ship: Option<Vec<UnitsToShip>>,
-    /// The last 20 references of its shipments.
+    /// The last 20 references (such as tracking numbers) of the order's shipments.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub references: Vec<String>,
-    /// Your own number for the order. Orders can be found by it.
+    /// Your own order number. You can search for orders by this reference.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Reference)]
     pub reference: Option<String>,
-    /// Its last 100 shipments, oldest first.
+    /// The order's last 100 shipments, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub shipments: Vec<Shipment>,
-    /// The sales channel that it comes from. Orders, the journal and sales can be filtered by it.
+    /// The sales channel that the order comes from. Orders, the journal and sales can be filtered by channel.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Channel)]
     pub channel: Option<String>,
-    /// If its channel reports it: the newest version. `lines` then has those of its lines that have an item.
+    /// For an order that a sales channel reports: the latest reported version. The order's `lines` then contain only
+    /// the reported lines that match an item.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub reported: Option<Box<ReportedOrder>>,
-    /// What the store had to presume. Those with a `time` are stored with the order, oldest first. The others are only
-    /// in the response to the write that caused them.
+    /// Assumptions that the store had to make about the order. Warnings with a `time` are stored with the order, oldest
+    /// first. Warnings without a `time` appear only in the response to the write that caused them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<StockWarning>,
-    /// The lines of the request, if that had an `id`, a `total`, a `discount`, an item at several prices, or a kit.
-    /// A channel's order also has its `kept` lines here.
+    /// The lines as they were requested. Present if the request had a line `id`, a line `total`, a `discount`, one item
+    /// at several prices, or a kit. For a channel's order, the basket also includes the `kept` lines.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(max_items = 200)]
     pub basket: Vec<BasketLine>,
-    /// The amount that was taken off, if it is above 0. `total` and all lines are without it already.
+    /// The discount, which has already been subtracted from `total` and from the lines. Absent if it is 0.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub discount: Option<u64>,
-    /// What its returns and its cancellation were worth. Present if it has a basket, a return or a refund.
+    /// The value of all units that were returned or cancelled. Present if the order has a basket, a return or a refund.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub returned_total: Option<u64>,
-    /// With `returned_total`: the money that was paid back without goods.
+    /// Present with `returned_total`: the amount that was refunded without a return of goods.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub refunded: Option<u64>,
-    /// Those of `to_ship` that are not on their shelf, once older orders have theirs. Never in the response to a write.
+    /// The units in `to_ship` that are not on the shelf yet. Older orders get units first. Never present in the
+    /// response to a write.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub waiting_for: Vec<UnitsToShip>,
-    /// Those of `shipped` that needed no shipping, such as postage. They count towards `fulfilment` only if the order
-    /// has no other units. Absent in orders from below level 11.
+    /// The units in `shipped` that needed no shipping, such as postage. They count towards `fulfilment` only if the
+    /// order has no other units. Absent in orders placed below feature level 11.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub without_shipping: Vec<UnitsOfItem>,
 }
@@ -189,33 +150,33 @@ pub struct Order {
 /// A line of an order or hold.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct OrderLine {
-    /// The item.
+    /// The item's number.
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: u64,
-    /// Its title at the time.
+    /// The item's title when the order or hold was made.
     pub title: String,
-    /// How many units.
+    /// The number of units.
     #[schema(value_type = schema::Number)]
     pub quantity: u64,
-    /// The price of one unit at the time.
+    /// The price of one unit when the order or hold was made.
     #[schema(value_type = schema::Number)]
     pub unit_cost: u64,
-    /// Its SKU at the time, if it had one.
+    /// The item's SKU when the order or hold was made, if the item had one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Identifier)]
     pub sku: Option<String>,
-    /// Its options at the time, if it had any.
+    /// The item's options when the order or hold was made, if the item had any.
     #[serde(default, skip_serializing_if = "Options::is_empty")]
     #[schema(value_type = schema::Options)]
     pub options: Options,
-    /// Where its units come from. Absent if it is from before the shop had locations.
+    /// The locations that supply the line's units. Absent if the order or hold predates the shop's locations.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub from: Vec<UnitsAt>,
-    /// The price that the item had, if the line was given its own `unit_cost`.
+    /// The item's regular price, if the line was given its own `unit_cost`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub list_cost: Option<u64>,
-    /// The `id` of its line in `basket`, if there is one.
+    /// The `id` of the corresponding line in `basket`, if there is a basket.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Identifier)]
     pub line: Option<String>,
@@ -224,13 +185,13 @@ pub struct OrderLine {
 /// A page of orders.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct OrderPage {
-    /// In the requested order. With a filter there may be none although `next` is not null.
+    /// The orders, sorted as requested. With a filter, the list may be empty even though `next` is not null.
     #[schema(max_items = 1000)]
     pub orders: Vec<Order>,
-    /// The `after` of the next page; null on the last page.
+    /// The value to send as `after` to get the next page. Null on the last page.
     #[schema(required)]
     pub next: Option<String>,
-    /// The revision that was read.
+    /// The revision of the store at which the data was read.
     #[schema(value_type = schema::Revision)]
     pub revision: u64,
 }
@@ -239,44 +200,48 @@ pub struct OrderPage {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct UnitsOfItem {
-    /// The item.
+    /// The item's number.
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: u64,
-    /// How many units.
+    /// The number of units.
     #[schema(value_type = schema::Quantity)]
     pub quantity: u64,
 }
 
-/// Units to return.
+/// A request to return units of an order.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewReturn {
-    /// The default is all that is left of the order.
+    /// The units to return. The default is all units of the order that have not been returned yet.
     #[serde(default, deserialize_with = "optional_objects", skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 100)]
     pub lines: Option<Vec<ReturnLine>>,
-    /// Whether the units can be sold again.
+    /// Whether the returned units can be sold again.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(default = true)]
     pub restock: Option<bool>,
-    /// Why, for the journal.
+    /// The reason for the request, which is recorded in the journal.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Reason>)]
     pub reason: Option<String>,
-    /// Where shipped units go. By default where they came from. Unshipped ones stay where they are.
+    /// The location that receives returned units that had been shipped. The default is the location that shipped them.
+    /// Unshipped units stay at their location.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::LocationCode>)]
     pub location: Option<String>,
-    /// Takes only units that were not shipped. Otherwise shipped ones come first; send false to confirm that.
+    /// If true, only units that have not been shipped are returned. Otherwise shipped units are returned first; send
+    /// false to confirm that you intend this.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(default = false)]
     pub unshipped: Option<bool>,
-    /// Applies only if the quantities in the order's `returned` add up to this, so that a stale form returns nothing twice.
+    /// Applies the return only if the order's `returned` quantities add up to this number. This prevents an outdated
+    /// form from returning units twice.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub if_returned: Option<Integer>,
-    /// With `"restock": false`, for unshipped units at a location that owes units: true if they were not found, false if
-    /// they are damaged and leave the shelf. Without it they are presumed to be missing.
+    /// With `"restock": false`, for unshipped units at a location that owes units: true if the units were not found,
+    /// and false if they are damaged and must be removed from the shelf. If omitted, the units are assumed to be
+    /// missing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub missing: Option<bool>,
 }
@@ -285,36 +250,38 @@ pub struct NewReturn {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReturnLine {
-    /// The item's number. Give either this or `sku`.
+    /// The item's number. Give either `item_number` or `sku`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: Option<Integer>,
-    /// The SKU that the item has in the order, or else the one that it has now.
+    /// The item's SKU as recorded in the order or, failing that, the item's current SKU.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Identifier)]
     pub sku: Option<String>,
-    /// How many units.
+    /// The number of units.
     #[schema(value_type = schema::Quantity)]
     pub quantity: Integer,
-    /// Only in a return: the `id` of a line of the order's `basket`. Add an item only to name one part of a kit.
+    /// The `id` of a line in the order's `basket`. Allowed only in a return. Add `item_number` or `sku` only to return
+    /// a single part of a kit.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Identifier>)]
     pub line: Option<String>,
 }
 
-/// Options of a cancellation.
+/// Options for cancelling an order.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Cancellation {
-    /// Leaves an order that stands alone, and answers 409 `already-bought`.
+    /// If true, an order that has already been placed is not cancelled, and the request gets 409 `already-bought`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(default = false)]
     pub unless_bought: Option<bool>,
-    /// Why, for the journal.
+    /// The reason for the request, which is recorded in the journal.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Reason>)]
     pub reason: Option<String>,
-    /// Whether units that were shipped are back on the shelf. Without it they count as back, or with `strict_stock` it is refused.
+    /// Whether the order's shipped units are back on the shelf. If omitted, they are assumed to be back, or the request
+    /// is refused if the shop has `strict_stock`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub restock_shipped: Option<bool>,
 }
@@ -325,27 +292,27 @@ pub struct Cancelled {
     /// The id of the order.
     #[schema(format = "uuid")]
     pub id: String,
-    /// Always true.
+    /// Always true, because a failed cancellation returns an error instead.
     pub cancelled: bool,
-    /// The order as it is now; null if none was placed.
+    /// The order after the cancellation. Null if no order had been placed with this id.
     #[schema(required)]
     pub order: Option<Order>,
-    /// The warnings of the order, and then what this request left open.
+    /// The order's stored warnings, followed by the assumptions that the store made for this request.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<StockWarning>,
 }
 
-/// What has become of an order.
+/// Whether an order was returned, in part or in full, or cancelled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum OrderState {
-    /// Nothing was returned.
+    /// The order was placed, and no units were returned.
     Placed,
     /// Some units were returned.
     PartlyReturned,
     /// All units were returned.
     Returned,
-    /// It was cancelled.
+    /// The order was cancelled.
     Cancelled,
 }
 

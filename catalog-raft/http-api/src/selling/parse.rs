@@ -26,7 +26,7 @@ use crate::{
     problem::{Problem, bad_request},
 };
 
-/// The most orders in one batch.
+/// The maximum number of orders in one batch.
 pub const MAX_ORDERS: usize = 1_000;
 /// How long a hold lasts by default.
 const DEFAULT_SECONDS: u32 = 600;
@@ -35,8 +35,8 @@ pub fn parse_purchase(content_type: Option<&str>, body: &[u8]) -> Result<Action,
     purchase("an order", parse("an order", content_type, body)?).map(Action::Buy)
 }
 
-/// Parses a [`json::OrderBatch`]. Orders without a key get one that is derived from `batch_key`, or else a new one. An
-/// invalid order refuses the whole batch.
+/// Parses a [`json::OrderBatch`]. An order without an idempotency key gets a key derived from `batch_key`, or a new key
+/// if there is no `batch_key`. One invalid order fails the whole batch.
 pub fn parse_purchases(
     batch_key: Option<&Key>,
     content_type: Option<&str>,
@@ -47,58 +47,22 @@ pub fn parse_purchases(
     if !(1..=MAX_ORDERS).contains(&orders.len()) {
         return Err(invalid(format!("a request has 1 to {MAX_ORDERS} orders, not {}", orders.len())));
     }
-    let one = |index: usize,
-               json::OrderBatchEntry {
-                   lines,
-                   customer,
-                   note,
-                   idempotency_key,
-                   locations,
-                   split,
-                   shipped,
-                   reference,
-                   channel,
-                   discount,
-               }| {
-        let key = idempotency_key.or_else(|| batch_key.map(|key| format!("{}.{index}", key.id)));
+    let one = |index: usize, mut order: json::OrderBatchEntry| {
+        let key = order.idempotency_key.take().or_else(|| batch_key.map(|key| format!("{}.{index}", key.id)));
         let key = Key::of_header(key.as_deref().map(str::as_bytes)).map_err(|error| bad_request(error.to_string()))?;
-        Ok::<_, Problem>((
-            key,
-            Action::Buy(purchase(
-                "an order",
-                json::NewOrder { lines, customer, note, locations, split, shipped, reference, channel, discount },
-            )?),
-        ))
+        Ok::<_, Problem>((key, Action::Buy(purchase("an order", order.into())?)))
     };
     let orders = orders.into_iter().enumerate();
     orders.map(|(index, order)| one(index, order).map_err(|problem| problem.of_order(index))).collect()
 }
 
 pub fn parse_hold(content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {
-    let new = parse("a hold", content_type, body)?;
+    let mut new: json::NewHold = parse("a hold", content_type, body)?;
     let wait = wait_of(&new)?;
-    let json::NewHold {
-        lines,
-        seconds,
-        customer,
-        note,
-        replaces,
-        grace_seconds,
-        locations,
-        split,
-        reference,
-        channel,
-        discount,
-        ..
-    } = new;
-    let seconds = seconds.map_or(Ok(DEFAULT_SECONDS), |seconds| within("seconds", &seconds, 1..=MAX_HOLD_SECONDS))?;
-    let mut hold = NewHold::new(
-        purchase(
-            "a hold",
-            json::NewOrder { lines, customer, note, locations, split, shipped: None, reference, channel, discount },
-        )?,
-        seconds,
-    );
+    let seconds = new.seconds.as_ref().map_or(Ok(DEFAULT_SECONDS), |it| within("seconds", it, 1..=MAX_HOLD_SECONDS))?;
+    let replaces = new.replaces.take();
+    let grace_seconds = new.grace_seconds.take();
+    let mut hold = NewHold::new(purchase("a hold", new.into())?, seconds);
     hold.replaces = replaces.as_deref().map(OrderId::from_key).transpose().map_err(|_| {
         bad_request("replaces must be the id of a hold or its Idempotency-Key: 1 to 255 visible ASCII characters")
     })?;
@@ -108,7 +72,8 @@ pub fn parse_hold(content_type: Option<&str>, body: &[u8]) -> Result<Action, Pro
     Ok(Action::Hold(hold))
 }
 
-/// Without `wait` its times are checked and ignored, so a client can send one body and switch only that.
+/// Validates the waiting-list fields of a hold request. Without `wait`, `claim_seconds` and `wait_seconds` are
+/// validated but ignored, so that a client can send the same body and change only `wait`.
 fn wait_of(hold: &json::NewHold) -> Result<Option<Wait>, Problem> {
     let seconds =
         |name, given: &Option<Integer>, max| given.as_ref().map(|given| within(name, given, 1..=max)).transpose();
@@ -143,7 +108,8 @@ pub fn parse_return(order: OrderId, content_type: Option<&str>, body: &[u8]) -> 
     parse_return_and_choice(order, content_type, body).map(|(action, _)| action)
 }
 
-/// Also returns whether the request says which units it means.
+/// Parses a [`json::NewReturn`]. The flag is true if the request has `unshipped`, which states whether it returns
+/// shipped or unshipped units.
 pub(crate) fn parse_return_and_choice(
     order: OrderId,
     content_type: Option<&str>,
@@ -164,7 +130,7 @@ pub(crate) fn parse_return_and_choice(
     Ok((Action::Return(units), unshipped.is_some()))
 }
 
-/// Refuses `missing` for units that go back on sale, because the sender cannot have meant both.
+/// Rejects `missing` if `restock` is true, because units cannot both be missing and go back on sale.
 pub(crate) fn check_missing(missing: Option<bool>, restock: bool) -> Result<Option<bool>, Problem> {
     if missing.is_some() && restock {
         return Err(invalid("missing is for units that are not restocked: set restock to false, or leave missing out"));
@@ -182,7 +148,7 @@ pub fn parse_refund(order: OrderId, content_type: Option<&str>, body: &[u8]) -> 
     Ok(Action::Refund(refund))
 }
 
-/// Parses an optional [`json::Cancellation`]. This route has never required a content type.
+/// Parses an optional [`json::Cancellation`]. For compatibility, the content type is not checked.
 pub fn parse_cancellation(order: OrderId, body: &[u8]) -> Result<Action, Problem> {
     let mut cancellation = Cancellation::new(order);
     if !body.trim_ascii().is_empty() {
