@@ -15,7 +15,8 @@ import { lineTitle } from "./variants.js";
 /**
  * @typedef {{state: string, opens_at?: string, waiting: number, called: number, max_quantity: number}} List
  * @typedef {{title: string, sku?: string, quantity: number, unit_cost: number}} HeldLine
- * @typedef {{id: string, state: string, lines: HeldLine[], currency?: string, isOver: boolean, ticket?: number, position: number}} Held
+ * @typedef {{id: string, state: string, lines: HeldLine[], currency?: string, isOver: boolean, ticket?: number,
+ *   position: number}} Held
  */
 
 /** A waiting-list place is saved in `localStorage` under this prefix followed by the item's number. */

@@ -38,7 +38,11 @@ export function fetchWith(token, own) {
 }
 
 export class Transport {
-  /** @param {import("./retries.js").FrontEnds} frontEnds @param {Fetch} fetch @param {import("./retries.js").Limits} limits */
+  /**
+   * @param {import("./retries.js").FrontEnds} frontEnds
+   * @param {Fetch} fetch
+   * @param {import("./retries.js").Limits} limits
+   */
   constructor(frontEnds, fetch, limits) {
     if (!(limits.timeout > 0 && limits.attemptTimeout > 0)) throw new TypeError("timeout and attemptTimeout must be positive numbers of seconds");
     this.frontEnds = frontEnds;

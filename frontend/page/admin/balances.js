@@ -6,7 +6,10 @@ import { getItems } from "./item-search.js";
 import { Problem, get } from "./requests.js";
 
 /** @typedef {import("./types.js").JournalEntry & {revision: number}} Entry */
-/** @typedef {{cursor: string, units: number}} End The cursor at one end of the calculated range, and the balance there. */
+/**
+ * The cursor at one end of the calculated range, and the balance there.
+ * @typedef {{cursor: string, units: number}} End
+ */
 
 const FIRST_PAGE = 100;
 const PAGE = 1000;
@@ -66,7 +69,9 @@ export class Balances {
     return lines.reduce((sum, line) => sum + (line.item_number === this.number ? line.on_hand_change : 0), 0);
   }
 
-  /** @type {(query: import("./page-types.js").Query, signal: AbortSignal) => Promise<{entries: Entry[], next: string}>} */
+  /**
+   * @type {(query: import("./page-types.js").Query, signal: AbortSignal) => Promise<{entries: Entry[], next: string}>}
+   */
   #read(query, signal) {
     return get("/v1/journal", { item: this.number, limit: PAGE, read: "linearizable", ...query }, signal);
   }

@@ -16,7 +16,10 @@ import { RETRY_WITHIN_MS, attempt, isUncertain } from "./writes.js";
  */
 /** @typedef {{name: string, field: Field, rows: Row[]}} Plan */
 /** @typedef {"apply" | "undo"} Direction */
-/** @typedef {{next: number, sentAt?: number, refused: Record<number, string>}} Progress `sentAt` is when the row at index `next` was first sent, if its response is outstanding. */
+/**
+ * How far a job has got. `sentAt` is when the row at index `next` was first sent, if its response is outstanding.
+ * @typedef {{next: number, sentAt?: number, refused: Record<number, string>}} Progress
+ */
 /** @typedef {{revision: number, cursor?: string}} Position The store's revision and feed cursor. */
 
 export const STORAGE_KEY = "admin-bulk";

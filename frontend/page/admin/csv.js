@@ -1,14 +1,13 @@
 //! Downloads all orders of a search as CSV, one row for each item and price of an order.
 
-import { h, many, setText } from "../dom.js";
+import { many, setText } from "../dom.js";
 import { currency } from "../settings.js";
-import { closeDialog, openDialog } from "./dialogs.js";
+import { runDownload } from "./dialogs.js";
 import { saveCsv } from "./files.js";
 import { daysAgo, decimal, localTime } from "./format.js";
 import { pricedLinesOf, returnedTotal, unitsIn } from "./purchases.js";
 import { amountOf, takenBackLines } from "./reported.js";
-import { Problem, get, retrying } from "./requests.js";
-import { actions, button, toast } from "./widgets.js";
+import { get, retrying } from "./requests.js";
 
 /** The CSV header. It starts with a byte order mark, without which Excel does not read the file as UTF-8. */
 const HEADER = "\uFEFForder,time,state,customer,note,item_number,sku,title,quantity,returned,unit_price,amount,currency,options,day,to_ship,reference,list_price,channel"
@@ -65,33 +64,17 @@ function rowsOf(order) {
  * @param {(signal: AbortSignal) => Promise<import("./page-types.js").Query>} selection returns the filters that select
  *   the orders
  */
-export async function downloadOrders(selection) {
-  const status = h("p", { role: "status" }, "Reading orders…");
-  const progress = h("progress", { "aria-label": "Reading orders" });
-  const dialog = openDialog("Download CSV", status, progress, h("div", { class: "dialog-foot" }, actions(button("Cancel", closeDialog))));
-  const download = new AbortController();
-  const { signal } = download;
-  dialog.addEventListener("close", () => download.abort());
+export const downloadOrders = (selection) => runDownload("Download CSV", "Reading orders", async (signal, status) => {
   const parts = [new Blob([HEADER])];
   let total = 0;
-  try {
-    const query = { ...(await selection(signal)), limit: PAGE_SIZE, after: null };
-    do {
-      const { orders, next } = await retrying(RETRIES, () => get("/v1/orders", query, signal));
-      parts.push(new Blob([orders.flatMap(rowsOf).join("")]));
-      total += orders.length;
-      setText(status, `${many(total, "order")} read so far…`);
-      query.after = next;
-    } while (query.after);
-  } catch (error) {
-    if (signal.aborted) return;
-    if (!(error instanceof Problem)) throw error;
-    setText(status, `${error.message} No file was saved, because it would be incomplete.`);
-    progress.remove();
-    dialog.querySelector(".actions")?.append(button("Try again", () => downloadOrders(selection), "primary"));
-    return;
-  }
+  const query = { ...(await selection(signal)), limit: PAGE_SIZE, after: null };
+  do {
+    const { orders, next } = await retrying(RETRIES, () => get("/v1/orders", query, signal));
+    parts.push(new Blob([orders.flatMap(rowsOf).join("")]));
+    total += orders.length;
+    setText(status, `${many(total, "order")} read so far…`);
+    query.after = next;
+  } while (query.after);
   saveCsv(`orders-${daysAgo(0)}.csv`, parts);
-  dialog.close();
-  toast(`Downloaded ${many(total, "order")}.`);
-}
+  return `Downloaded ${many(total, "order")}.`;
+});

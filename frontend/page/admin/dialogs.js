@@ -112,3 +112,30 @@ export function openForm({ title, intro, preview, fields = [], submit, dismiss =
   else inputs.querySelector("[inputmode=numeric]:focus")?.select();
   return dialog;
 }
+
+/**
+ * Runs a download in a dialog that shows the progress, and lets the user cancel it or retry after a failure.
+ * @param {string} title
+ * @param {string} activity what is being read, such as "Reading orders"
+ * @param {(signal: AbortSignal, status: HTMLElement) => Promise<string>} save saves the file, and returns the success
+ *   message
+ */
+export async function runDownload(title, activity, save) {
+  const status = h("p", { role: "status" }, `${activity}…`);
+  const progress = h("progress", { "aria-label": activity });
+  const buttons = actions(button("Cancel", closeDialog));
+  const dialog = openDialog(title, status, progress, h("div", { class: "dialog-foot" }, buttons));
+  const download = new AbortController();
+  dialog.addEventListener("close", () => download.abort());
+  try {
+    const done = await save(download.signal, status);
+    dialog.close();
+    toast(done);
+  } catch (error) {
+    if (download.signal.aborted) return;
+    if (!(error instanceof Problem)) throw error;
+    setText(status, `${error.message} No file was saved, because it would be incomplete.`);
+    progress.remove();
+    buttons.append(button("Try again", () => runDownload(title, activity, save), "primary"));
+  }
+}

@@ -115,7 +115,10 @@ export function shortageField() {
   };
 }
 
-/** @type {(name: string, label: string, options: {value?: number, min?: number, max?: number, required?: boolean, hint?: string, id?: string}) => Field} */
+/**
+ * @type {(name: string, label: string, options: {value?: number, min?: number, max?: number, required?: boolean, hint?:
+ *   string, id?: string}) => Field}
+ */
 export const unitsField = (name, label, { min = 0, max = Infinity, ...attributes }) =>
   field(name, label, { inputmode: "numeric", ...attributes }, (text) => {
     if (!text && !attributes.required) return null;

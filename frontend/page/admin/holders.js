@@ -6,7 +6,7 @@ import { may } from "./access.js";
 import { openForm } from "./dialogs.js";
 import { RETRIES, showProgress } from "./job.js";
 import { Panel } from "./live.js";
-import { Problem, get, retrying } from "./requests.js";
+import { get, ignoring, retrying } from "./requests.js";
 import { button, card, link, muted, table } from "./widgets.js";
 import { attempt } from "./writes.js";
 
@@ -60,13 +60,9 @@ function askToRelease(holder) {
 
 /** @type {(signal: AbortSignal) => Promise<Holder[]>} */
 async function readHolders(signal) {
-  try {
-    return (await get("/v1/holds:summary", {}, signal)).holders;
-  } catch (error) {
-    // Holds record their token only once the store's upgrade is finished, so an older store has no summary.
-    if (error instanceof Problem && ["upgrade-required", "not-found"].includes(error.code)) return [];
-    throw error;
-  }
+  // Holds record their token only once the store's upgrade is finished, so an older store has no summary.
+  const none = ignoring(({ code }) => ["upgrade-required", "not-found"].includes(code), { holders: [] });
+  return (await get("/v1/holds:summary", {}, signal).catch(none)).holders;
 }
 
 /** @param {import("./page-types.js").Page} page */

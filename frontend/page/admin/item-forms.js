@@ -19,7 +19,10 @@ const DEFAULTS = Object.fromEntries(ITEM_FIELDS.filter(({ isSwitch }) => isSwitc
 const MAX_COMPARED = 10_000;
 export const NO_PRICE = "Not saved yet: this item has no price, so anybody could buy it for nothing. Give it a price, or save again if it is free.";
 
-/** @type {(number: number | string, signal?: AbortSignal) => Promise<Item>} The latest state of an item, with its stock. */
+/**
+ * The latest state of an item, with its stock.
+ * @type {(number: number | string, signal?: AbortSignal) => Promise<Item>}
+ */
 export async function getItem(number, signal = undefined) {
   const path = `/v1/items/${number}`;
   const [item, stock] = await Promise.all([get(path, { read: "linearizable" }, signal), getLatestStock(number, signal)]);

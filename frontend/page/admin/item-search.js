@@ -2,7 +2,7 @@
 
 import { may } from "./access.js";
 import { PAGE_SIZE } from "./lists.js";
-import { Problem, get, getRows } from "./requests.js";
+import { Problem, get, getRows, ignoring, isTooOld } from "./requests.js";
 import { address } from "./widgets.js";
 
 /** @typedef {import("./types.js").Item} Item */
@@ -41,10 +41,7 @@ export async function byCode(code, filter = {}, signal = undefined) {
  * search fuzzily or omit attributes.
  * @type {(error: unknown) => null}
  */
-function unlessTooOld(error) {
-  if (error instanceof Problem && error.code === "upgrade-required") return null;
-  throw error;
-}
+const unlessTooOld = ignoring(isTooOld, null);
 
 /**
  * Searches for items, with exact matches of `q` first. `earlier` is a previous page with the same filters, whose count

@@ -1,7 +1,7 @@
 //! Finds orders by human-readable numbers: the shop's reference, a channel's order number, or a shortened id.
 
 import { orderName, shortId } from "./purchases.js";
-import { Problem, getRows } from "./requests.js";
+import { getRows, ignoring, isTooOld } from "./requests.js";
 
 /** @typedef {import("./page-types.js").Query} Query */
 /** @typedef {import("./types.js").Order} Order */
@@ -31,10 +31,7 @@ function readingsOf(text) {
  * A `catch` handler that returns no orders if the store is too old for a filter, because no order can match it then.
  * @type {(error: unknown) => {rows: Order[]}}
  */
-export function noneIfTooOld(error) {
-  if (error instanceof Problem && error.code === "upgrade-required") return { rows: [] };
-  throw error;
-}
+export const noneIfTooOld = ignoring(isTooOld, { rows: [] });
 
 /**
  * The orders with a number such as "SO-7", "#1042" or "etsy 1042", and the filter that lists them.

@@ -7,7 +7,7 @@ import { dateTime } from "./format.js";
 import { getItems } from "./item-search.js";
 import { Panel } from "./live.js";
 import { customerOf, orderLink, unitsIn } from "./purchases.js";
-import { Problem, getRows } from "./requests.js";
+import { getRows, ignoring } from "./requests.js";
 import { unlessReadyIsUnknown } from "./waiting-orders.js";
 import { badge, card, link, muted, table, variantLink } from "./widgets.js";
 
@@ -20,10 +20,7 @@ const INTERVAL_MS = 5000;
  * A `catch` handler that ignores failed requests, because other panels on the page already report the failure.
  * @type {(error: unknown) => null}
  */
-function unlessRefused(error) {
-  if (error instanceof Problem) return null;
-  throw error;
-}
+const unlessRefused = ignoring(() => true, null);
 
 /**
  * Links to an item's unshipped orders, or to all its orders if the shop does not record shipments.

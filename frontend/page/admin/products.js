@@ -2,7 +2,7 @@
 
 import { findItems, getItems } from "./item-search.js";
 import { PAGE_SIZE } from "./lists.js";
-import { Problem, withQuery } from "./requests.js";
+import { ignoring, withQuery } from "./requests.js";
 
 /** @typedef {import("./types.js").Item} Item */
 /** @typedef {import("./item-search.js").Items} Items */
@@ -63,10 +63,7 @@ function batches(handles) {
  * A `catch` handler that returns `null` if the server is too old: release 1.2.0 accepts only one product per query.
  * @type {(error: unknown) => null}
  */
-function unlessTooOld(error) {
-  if (error instanceof Problem && ["upgrade-required", "bad-request"].includes(error.code)) return null;
-  throw error;
-}
+const unlessTooOld = ignoring(({ code }) => ["upgrade-required", "bad-request"].includes(code), null);
 
 /**
  * Reads the variants that match `query` for each of the products `handles`. The result is keyed by handle.

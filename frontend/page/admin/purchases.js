@@ -72,7 +72,9 @@ export const shortId = (id) => `…${id.slice(-8)}`;
  */
 export const orderName = ({ id, channel, reference, reported }) => (reference?.trim() ? `${reported ? `${channel} ` : ""}${isolated(reference)}` : shortId(id));
 
-/** @type {(order: import("./types.js").Order, query?: import("./page-types.js").Query, section?: string) => HTMLElement} */
+/**
+ * @type {(order: import("./types.js").Order, query?: import("./page-types.js").Query, section?: string) => HTMLElement}
+ */
 export const orderLink = (order, query, section = "orders") => link(order.reference ? orderName(order) : h("code", {}, orderName(order)), `${section}/${order.id}`, query);
 
 /** @type {(purchase: Purchase) => string | HTMLElement} */

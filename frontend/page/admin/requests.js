@@ -89,11 +89,23 @@ export function getLatestStock(number, signal = undefined) {
   });
 }
 
-/** @type {(error: unknown) => null} For `catch`: turns a 404 into `null`. */
-export function unlessMissing(error) {
-  if (error instanceof Problem && error.status === 404) return null;
+/**
+ * Returns a `catch` handler that turns an expected `Problem` into `fallback`, and rethrows every other error.
+ * @type {<T>(isExpected: (problem: Problem) => boolean, fallback: T) => (error: unknown) => T}
+ */
+export const ignoring = (isExpected, fallback) => (error) => {
+  if (error instanceof Problem && isExpected(error)) return fallback;
   throw error;
-}
+};
+
+/**
+ * Whether the store refused a request because it needs a newer release, or a finished upgrade.
+ * @param {Problem} problem
+ */
+export const isTooOld = ({ code }) => code === "upgrade-required";
+
+/** A `catch` handler that turns a 404 into `null`. */
+export const unlessMissing = ignoring(({ status }) => status === 404, null);
 
 /**
  * Reads up to `limit` rows, following the cursor as needed. The store limits how much it scans per request, so a

@@ -3,7 +3,7 @@
 import { count, many } from "../dom.js";
 import { lineTitle } from "../variants.js";
 import { openForm } from "./dialogs.js";
-import { choiceField, invalid, reasonField, selectField, textField, unitsField, valuesOf } from "./fields.js";
+import { choiceField, inputOf, invalid, reasonField, selectField, textField, unitsField, valuesOf } from "./fields.js";
 import { locationChoices, locationName, origins } from "./locations.js";
 import { packingState } from "./packing/parcels.js";
 import { guardQuantity, typeToTracking } from "./packing/tracking.js";
@@ -25,7 +25,10 @@ const selectAtEnter = ({ key, target }) => key === "Enter" && target.select();
 export const referenceField = (value) =>
   textField("reference", "Reference", value, { maxlength: 255, "data-scanned": true, onkeydown: selectAtEnter, hint: "Optional, such as a tracking number. It stays for good, so leave out customers’ names." });
 
-/** @type {(order: Order, locations: Location[], verb: string) => {fields: Field[], read: () => import("./types.js").UnitsOfItem[], limitTo: (code?: string) => void}} */
+/**
+ * @type {(order: Order, locations: Location[], verb: string) => {fields: Field[], read: () =>
+ *   import("./types.js").UnitsOfItem[], limitTo: (code?: string) => void}}
+ */
 function quantities(order, locations, verb) {
   const toShip = order.to_ship ?? [];
   const open = linesOf(order).filter((line) => unitsIn(toShip, line.item_number) > 0);
@@ -71,9 +74,6 @@ export function shipmentWrite(order, body, from) {
 }
 
 const CHANGED = "Not saved: some of these units were shipped or taken back in the meantime. Close this form and check the order.";
-
-/** @type {(field: Field) => HTMLInputElement} */
-const inputOf = ({ element }) => /** @type {HTMLInputElement} */ (element.querySelector("input"));
 
 /** @type {(order: Order, locations: Location[], packersLocation?: string) => void} */
 export function shipOrder(order, locations, packersLocation) {

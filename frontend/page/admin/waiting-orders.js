@@ -5,7 +5,7 @@ import { fullTitle } from "../variants.js";
 import { locationName } from "./locations.js";
 import { lineOf } from "./packing/parcels.js";
 import { waitingAt } from "./purchases.js";
-import { Problem } from "./requests.js";
+import { ignoring, isTooOld } from "./requests.js";
 
 /** @typedef {import("./types.js").Order} Order */
 /** @typedef {import("./types.js").Location} Location */
@@ -18,10 +18,7 @@ export const readyFilter = (filters) =>
  * A `catch` handler that returns `null` if the filter `ready` is rejected, as it is by servers of release 1.3.0.
  * @type {(error: unknown) => null}
  */
-export function unlessReadyIsUnknown(error) {
-  if (error instanceof Problem && (error.code === "upgrade-required" || error.status === 400)) return null;
-  throw error;
-}
+export const unlessReadyIsUnknown = ignoring((problem) => isTooOld(problem) || problem.status === 400, null);
 
 /**
  * Describes the units that an order is waiting for, like "2 × Mug at North", or returns "".

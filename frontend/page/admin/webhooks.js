@@ -6,7 +6,7 @@ import { closeDialog, openDialog, openForm } from "./dialogs.js";
 import { invalid, selectField, textField, unitsField } from "./fields.js";
 import { dateTime, duration } from "./format.js";
 import { Panel } from "./live.js";
-import { Problem, get } from "./requests.js";
+import { get, ignoring, isTooOld } from "./requests.js";
 import { actions, badge, blank, button, facts, muted, titleBar, toast } from "./widgets.js";
 import { send } from "./writes.js";
 
@@ -129,11 +129,8 @@ function describe(webhook) {
 
 /** @type {(signal: AbortSignal) => Promise<number>} */
 export async function countStoppedWebhooks(signal) {
-  const { webhooks } = await get("/v1/webhooks", {}, signal).catch((error) => {
-    // A store whose upgrade is not finished has none.
-    if (error instanceof Problem && error.code === "upgrade-required") return { webhooks: [] };
-    throw error;
-  });
+  // A store that is too old for webhooks has no failing webhooks.
+  const { webhooks } = await get("/v1/webhooks", {}, signal).catch(ignoring(isTooOld, { webhooks: [] }));
   return webhooks.filter(needsAttention).length;
 }
 

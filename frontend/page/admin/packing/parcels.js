@@ -83,7 +83,10 @@ export class Shelves {
     this.items = new Map(items.map((item) => [item.item_number, item]));
   }
 
-  /** @type {(number: number, location: string) => {on_shelf?: number, committed?: number, owed?: number, promised?: number}} */
+  /**
+   * @type {(number: number, location: string) => {on_shelf?: number, committed?: number, owed?: number, promised?:
+   *   number}}
+   */
   stockAt(number, location) {
     const item = this.items.get(number);
     return (item?.locations ? item.locations.find((one) => one.location === location) : item) ?? {};

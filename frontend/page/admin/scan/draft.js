@@ -69,7 +69,10 @@ import { newKey } from "../../api.js";
  * A write that was sent, or is about to be sent, and has no final response yet.
  * @typedef {{key: string, body: object, lines: string[], time: number, revision: number, input: Input}} Sent
  */
-/** @typedef {{queue: Input[], entries: Entry[], seen: Record<string, Seen>, reasons: Record<string, string>, sent: Sent | null}} Draft */
+/**
+ * @typedef {{queue: Input[], entries: Entry[], seen: Record<string, Seen>, reasons: Record<string, string>, sent: Sent
+ *   | null}} Draft
+ */
 
 const DRAFT_KEY = "admin-scan.draft";
 const TAB_KEY = "admin-scan.tab";

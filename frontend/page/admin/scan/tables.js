@@ -78,7 +78,10 @@ export function parkedTable(mode) {
 
 export const nothingScanned = () => blank("Scan an item, or type its units in the list of items.");
 
-/** @type {(page: import("../page-types.js").Page, place: () => Place, field: TotalField) => {list: import("../live.js").Panel, forget: () => void}} */
+/**
+ * @type {(page: import("../page-types.js").Page, place: () => Place, field: TotalField) => {list:
+ *   import("../live.js").Panel, forget: () => void}}
+ */
 export function itemList(page, place, field) {
   /**
    * The stock of each listed item. During a count, a row keeps the stock that it first showed, so that a sale during
