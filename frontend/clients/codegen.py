@@ -14,7 +14,7 @@ import re
 import sys
 import textwrap
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 from urllib.request import urlopen
@@ -112,6 +112,7 @@ PYTHON_PARAMETER = Language(PYTHON_SCALARS, "Literal[{}]", "Sequence[{}]", "Mapp
 TYPESCRIPT_SCALARS = {"string": "string", "integer": "number", "number": "number", "boolean": "boolean"}
 TYPESCRIPT_SCALARS |= {"date": "Date", "uuid": "string"}
 TYPESCRIPT = Language({**TYPESCRIPT_SCALARS, "null": "null", "": "unknown"}, "{}", "Array<{}>", "Record<string, {}>")
+JSDOC = replace(TYPESCRIPT, scalars={**TYPESCRIPT.scalars, "": "any"})
 
 
 class Types:
@@ -155,7 +156,7 @@ class Types:
         known = schema.get("enum") or schema.get("x-extensible-enum") or []
         values = [json.dumps(value) for value in known if value is not None]
         if values and kind != "null" and (len(values) == 1 or "enum" in schema or not self.is_result):
-            return self.language.literal.format((" | " if self.language is TYPESCRIPT else ", ").join(values))
+            return self.language.literal.format((" | " if self.language.literal == "{}" else ", ").join(values))
         if kind == "array":
             return self.language.array.format(self.spell(schema["items"]))
         if kind == "object":
@@ -243,31 +244,23 @@ def javascript_refusals(refusals: dict[str, str], declared: bool) -> Iterator[st
         yield from (f'export const {name} = refusalClass("{name}", "{code}");' for name, code in refusals.items())
 
 
-def python_selectors(selectors: dict[str, list[str]]) -> Iterator[str]:
-    yield f'"""The arguments that select data, and so must not be None. {NOTE}"""\n'
-    for name, members in selectors.items():
-        yield f"{name} = {{\n{wrapped(json.dumps(members)[1:-1], '    ')},\n}}"
-
-
-def javascript_selectors(selectors: dict[str, list[str]]) -> Iterator[str]:
-    yield f"// The arguments that select data, and so must not be null. {NOTE}\n"
-    for name, members in selectors.items():
-        yield f"export const {name} = [\n{wrapped(json.dumps(members)[1:-1], '  ')},\n];"
+def selector_lists(schemas: Json, heading: str, declaration: str) -> Iterator[str]:
+    """The names of the arguments that must not be null. `declaration` is a format string for a name and its list."""
+    yield heading.format(f"The arguments that select data, and so must have a value. {NOTE}") + "\n"
+    filters = {member for name in FILTERS for member in schemas[name]["properties"]} - set(NULLABLE)
+    for name, members in [("BODY_SELECTORS", BODY_SELECTORS), ("FILTERS", sorted(filters))]:
+        yield textwrap.fill(declaration.format(name, json.dumps(members)[1:-1]), 120, subsequent_indent="    ")
 
 
 def page_types(schemas: Json) -> Iterator[str]:
     yield f"//! The JSON documents of the HTTP API that the page reads. {NOTE}"
-    for name, members in sorted(Types(schemas, PAGE, TYPESCRIPT, True).objects.items()):
+    for name, members in sorted(Types(schemas, PAGE, JSDOC, True).objects.items()):
         yield f"\n/**\n * @typedef {{object}} {name}"
         for member, kind, is_required in members:
             label = member if is_required or member in PAGE_REQUIRED.get(name, []) else f"[{member}]"
-            yield wrapped(f"@property {{{kind.replace('unknown', 'any')}}} {label}", " * ")
+            yield textwrap.fill(f" * @property {{{kind}}} {label}", 120, subsequent_indent=" * ")
         yield " */"
     yield "\nexport {};"
-
-
-def wrapped(text: str, prefix: str) -> str:
-    return textwrap.fill(text, 120, initial_indent=prefix, subsequent_indent=prefix, break_on_hyphens=False)
 
 
 def blocking(source: Path) -> Iterator[str]:
@@ -281,14 +274,12 @@ def blocking(source: Path) -> Iterator[str]:
 def files_of(api: Json) -> dict[Path, str]:
     schemas, refusals, parameters = schemas_of(api), refusals_of(api), [*BODIES, *OPTIONS, *FILTERS]
     results = Types(schemas, RESULTS, PYTHON_RESULT, True)
-    filters = {member for name in FILTERS for member in schemas[name]["properties"]} - set(NULLABLE)
-    selectors = {"BODY_SELECTORS": BODY_SELECTORS, "FILTERS": sorted(filters)}
     files = {
         PYTHON / "types.py": python_results(results),
         PYTHON / "params.py": python_parameters(Types(schemas, parameters, PYTHON_PARAMETER, False)),
         PYTHON / "_refusals.py": python_refusals(refusals, results),
-        PYTHON / "_selectors.py": python_selectors(selectors),
-        JAVASCRIPT / "selectors.js": javascript_selectors(selectors),
+        PYTHON / "_selectors.py": selector_lists(schemas, '"""{}"""', "{} = {{{}}}"),
+        JAVASCRIPT / "selectors.js": selector_lists(schemas, "// {}", "export const {} = [{}];"),
         JAVASCRIPT / "types.d.ts": typescript(Types(schemas, RESULTS, TYPESCRIPT, True)),
         JAVASCRIPT / "params.d.ts": typescript(Types(schemas, parameters, TYPESCRIPT, False)),
         JAVASCRIPT / "refusals.js": javascript_refusals(refusals, declared=False),

@@ -3,7 +3,7 @@
 import logging
 from contextlib import suppress
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from django.db import transaction
 from django.utils import timezone
@@ -15,14 +15,9 @@ from oscar.core.loading import get_class, get_model
 from catalog_store import CustomerNeeded, LimitReached, NoSuchHold, NotPermitted, Refused, StoreError, TokenNeeded
 
 from . import amounts, sales
-from .conf import setting, store
+from .conf import Base, setting, store
 from .models import Attempt
 from .strategy import SESSION_KEY
-
-if TYPE_CHECKING:
-    from typing import Any as Base
-else:
-    Base = object
 
 log = logging.getLogger(__name__)
 

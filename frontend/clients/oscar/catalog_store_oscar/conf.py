@@ -8,6 +8,9 @@ from django.core.exceptions import ImproperlyConfigured
 
 from catalog_store import Store
 
+# The base class of this app's mixins. It is typed as `Any`, because the Oscar classes that they extend have no types.
+Base: Any = object
+
 DEFAULTS: dict[str, Any] = {
     "URLS": None,
     "TOKEN": None,

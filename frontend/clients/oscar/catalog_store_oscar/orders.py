@@ -1,6 +1,6 @@
 """Sends shipments, returns, refunds and cancellations to the store, and takes units again for a reopened order."""
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from django.db import transaction
 from oscar.apps.payment.exceptions import PaymentError
@@ -8,13 +8,8 @@ from oscar.apps.payment.exceptions import PaymentError
 from catalog_store import StoreError
 
 from . import sales
-from .conf import setting
+from .conf import Base, setting
 from .models import Attempt
-
-if TYPE_CHECKING:
-    from typing import Any as Base
-else:
-    Base = object
 
 SHIPPED = "some of this order was shipped: place a new order for the rest"
 

@@ -5,15 +5,12 @@ This works because a template loads a whole list of products before it renders t
 
 import threading
 from collections import deque
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from django.db.models import Q
 from oscar.core.loading import get_model
 
-if TYPE_CHECKING:
-    from typing import Any as Base
-else:
-    Base = object
+from .conf import Base
 
 # The maximum number of SKUs that one request to the store can look up.
 MAX_SKUS = 200

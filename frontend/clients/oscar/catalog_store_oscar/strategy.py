@@ -7,20 +7,15 @@ import logging
 from collections import Counter
 from collections.abc import Iterable
 from functools import cached_property
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from oscar.core.loading import get_class
 
 from catalog_store import NoSuchHold, StoreError, types
 
 from . import page_products
-from .conf import store
+from .conf import Base, store
 from .loading import mixed
-
-if TYPE_CHECKING:
-    from typing import Any as Base
-else:
-    Base = object
 
 log = logging.getLogger(__name__)
 
