@@ -1,4 +1,4 @@
-//! Encodes and decodes payloads.
+//! Encodes and decodes the bincode payloads of frames.
 
 use std::io;
 
@@ -7,14 +7,14 @@ use serde::{Serialize, de::DeserializeOwned};
 
 use crate::frame::{MAX_PAYLOAD, invalid};
 
-/// The smallest limit on the decoded size of a value, in bytes.
+/// The lower bound of the limit on a value's decoded size, in bytes. It applies however short the encoded input is.
 const MAX_CLAIM: usize = 1 << 20;
-/// How many decoded bytes one encoded byte can stand for: a small `u128` takes one byte.
+/// The maximum ratio of decoded to encoded size: a small `u128` has 16 bytes, but is encoded in one.
 const BYTES_PER_BYTE: usize = 16;
 /// The limit on the decoded size of a value that fills a frame, in bytes.
 const LARGEST_LIMIT: usize = MAX_PAYLOAD * BYTES_PER_BYTE;
 
-/// The initial capacity for an encoded value, in bytes. Growing copies what is there.
+/// The initial capacity of an encoding buffer, in bytes. It avoids reallocations for typical values.
 const ENCODED: usize = 1024;
 
 /// Encodes a value as bincode.
@@ -29,14 +29,14 @@ pub fn encode_with_room<T: Serialize>(value: &T, room: usize) -> Vec<u8> {
     bytes
 }
 
-/// Appends a value, encoded as bincode.
+/// Appends the bincode encoding of `value` to `bytes`.
 pub fn encode_onto<T: Serialize>(bytes: &mut Vec<u8>, value: &T) {
     bincode::serde::encode_into_std_write(value, bytes, bincode::config::standard())
         .expect("message types can always be encoded, and writing to a Vec does not fail");
 }
 
-/// Decodes one value from all of `bytes`. Refuses strings and byte strings that claim to be longer than the value can
-/// be, before it allocates memory for them.
+/// Decodes exactly one value from `bytes`. A string or byte string with an impossibly large length prefix is rejected
+/// before any memory is allocated for it.
 ///
 /// # Errors
 /// `InvalidData` if `bytes` is not exactly one value.
@@ -47,11 +47,11 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> io::Result<T> {
     }
 }
 
-/// Decodes the first value of `bytes` and returns the rest: another value, or fields that a later version has added. Is as
-/// careful as [`decode`].
+/// Decodes the first value in `bytes`, and returns it with the remaining bytes: another value, or fields that a later
+/// release has added. Limits allocations as [`decode`] does.
 ///
 /// # Errors
-/// `InvalidData` if `bytes` does not begin with one.
+/// `InvalidData` if `bytes` does not begin with a valid value.
 pub fn decode_first<T: DeserializeOwned>(bytes: &[u8]) -> io::Result<(T, &[u8])> {
     let limit = bytes.len().saturating_mul(BYTES_PER_BYTE).clamp(MAX_CLAIM, LARGEST_LIMIT);
     let config = bincode::config::standard().with_limit::<LARGEST_LIMIT>();
@@ -61,13 +61,14 @@ pub fn decode_first<T: DeserializeOwned>(bytes: &[u8]) -> io::Result<(T, &[u8])>
     }
 }
 
-/// The part of [`LARGEST_LIMIT`] that a value must not use, in bytes.
+/// The number of bytes to deduct from [`LARGEST_LIMIT`] before decoding, which lowers the size limit for one value.
 struct Surplus(usize);
 
-/// A value that is decoded after the [`Surplus`] has been claimed.
+/// Decodes a `T` under a size limit that is chosen at run time, by first deducting the [`Surplus`] from bincode's
+/// limit.
 ///
-/// bincode allocates what a string claims as its length, up to a limit on decoded bytes. That limit is a constant of
-/// the decoder's type, so each further limit would compile every decoder once more.
+/// bincode allocates whatever length a string declares, up to its limit on decoded bytes. That limit is a constant in
+/// the decoder's type, so each additional limit would compile every decoder once more.
 struct Limited<T>(T);
 
 impl<'de, T: DeserializeOwned> BorrowDecode<'de, Surplus> for Limited<T> {

@@ -1,4 +1,4 @@
-//! Frames, as connections and snapshot files have them: length, checksum, kind and payload.
+//! The frame format of connections and snapshot files: length, checksum, kind and payload.
 
 use std::io;
 
@@ -6,15 +6,15 @@ use bytes::{Buf, BufMut, Bytes, BytesMut};
 
 /// The maximum payload of a frame, in bytes.
 pub const MAX_PAYLOAD: usize = 32 << 20;
-/// Length, checksum and kind.
+/// The size of a frame's header in bytes: length (4), checksum (4) and kind (1).
 pub const HEADER: usize = 9;
 
-/// A frame.
+/// One message on a connection, or one block of a snapshot file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Frame {
     /// The type of the payload.
     pub kind: u8,
-    /// The payload.
+    /// The frame's content, without the header.
     pub payload: Bytes,
 }
 
@@ -35,10 +35,11 @@ pub fn take_frame(buffer: &mut BytesMut) -> io::Result<Option<Frame>> {
     take_bounded(buffer, MAX_PAYLOAD)
 }
 
-/// As [`take_frame`], for a payload of at most `max` bytes.
+/// Removes a complete frame from the start of `buffer`, allowing a payload of at most `max` bytes. Returns `None` if
+/// more bytes are needed.
 ///
 /// # Errors
-/// As [`take_frame`].
+/// `InvalidData` if the payload is longer than `max` or its checksum is wrong.
 pub fn take_bounded(buffer: &mut BytesMut, max: usize) -> io::Result<Option<Frame>> {
     if buffer.len() < HEADER {
         return Ok(None);
@@ -55,7 +56,7 @@ pub fn take_bounded(buffer: &mut BytesMut, max: usize) -> io::Result<Option<Fram
     let expected = frame.get_u32_le();
     let kind = frame.get_u8();
     if checksum(kind, &frame) != expected {
-        return Err(invalid("the frame has a wrong checksum".to_owned()));
+        return Err(invalid("the frame has a wrong checksum"));
     }
     Ok(Some(Frame { kind, payload: frame }))
 }
@@ -67,8 +68,9 @@ fn checksum(kind: u8, payload: &[u8]) -> u32 {
     hasher.finalize()
 }
 
-pub(crate) fn invalid(message: String) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, message)
+/// Creates an `InvalidData` error for bytes that are not a valid frame or message.
+pub fn invalid(message: impl Into<String>) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, message.into())
 }
 
 #[cfg(test)]

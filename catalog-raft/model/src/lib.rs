@@ -1,6 +1,7 @@
-//! What the servers of the store say to each other: commands, outcomes, reads and changes, and their encoding. It does no I/O.
+//! The messages that the store's servers exchange: commands, outcomes, reads and changes, and their encoding. This
+//! crate does no I/O.
 //!
-//! This crate is internal. Programs use catalog-client, which re-exports the released part of it.
+//! This crate is internal. Programs use catalog-client, which re-exports its released part.
 
 #![warn(missing_docs)]
 

@@ -1,37 +1,39 @@
-//! The table of outcomes: for each its code, its HTTP status, whether it had an effect, and which items it reveals.
+//! Maps each outcome of a command to its code, its HTTP status, whether it had an effect, and the items whose state it
+//! reveals.
 
 use crate::{
     ItemNumber, OrderLine,
     v2::{Absence, BasketFault, Outcome, RowFault, WarehouseFault, WebhookFault},
 };
 
-/// One row of the table.
+/// The properties of one outcome: its code, its HTTP status, and the items whose state it reveals.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Facts<'a> {
-    /// Its name in problem documents and in metrics.
+    /// The outcome's name in HTTP error responses and in metrics.
     pub code: &'static str,
     /// The HTTP status of a refusal; `None` if the command took effect.
     pub refusal: Option<u16>,
-    /// The items whose cached answers must not be older than the outcome.
+    /// The items whose cached responses must be at least as recent as the outcome.
     pub reveals: Reveals<'a>,
 }
 
-/// The items about which an outcome says something. A refusal counts too: it shows that an item is sold out or has changed.
+/// The items whose current state an outcome reveals to the client. A refusal can reveal state too, for example that an
+/// item is sold out or has changed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Reveals<'a> {
-    /// No item.
+    /// The outcome reveals the state of no item.
     Nothing,
-    /// The items in the command.
+    /// The outcome reveals the state of the items that the command names.
     Named,
-    /// Those, and this one.
+    /// The outcome reveals the state of this item, and of the items that the command names.
     Item(ItemNumber),
-    /// The items of an order or a hold.
+    /// The outcome reveals the state of the items in these lines of an order or a hold.
     Lines(&'a [OrderLine]),
-    /// The items in the command, and others that the outcome does not name.
+    /// The outcome reveals the state of the items that the command names, and of other items that it does not list.
     Unnamed,
 }
 
-/// Looks an outcome up.
+/// Returns an outcome's code, its HTTP status, and the items whose state it reveals.
 pub fn facts(outcome: &Outcome) -> Facts<'_> {
     use Reveals::{Item, Lines, Named, Nothing, Unnamed};
     let done = |code, reveals| Facts { code, refusal: None, reveals };
@@ -48,7 +50,7 @@ pub fn facts(outcome: &Outcome) -> Facts<'_> {
         Outcome::WarehouseCounted(ref count) => done("counted", ending(count.ended_holds)),
         Outcome::Transferred(_) => done("transferred", Named),
         Outcome::Shipped(ref details) => done("shipped", Lines(&details.order.lines)),
-        // An earlier version may have had other items.
+        // An earlier version of the reported order may have had other items, whose stock has changed too.
         Outcome::Reported(_) => done("reported", Unnamed),
         Outcome::Opened(_) => done("opened", Named),
         Outcome::ShopChanged(_) => done("shop-changed", Nothing),

@@ -1,7 +1,7 @@
-//! Messages on connections for clients and watchers.
+//! The messages between a replica and its clients and watchers.
 //!
-//! A client sends frames of kind [`REQUEST`], each with an [`Envelope`] of a [`Request`]. The replica answers in any
-//! order with frames of kind [`RESPONSE`], whose envelopes repeat the `id`. Enums are append-only.
+//! A client sends frames of kind [`REQUEST`], each with an [`Envelope`] of a [`Request`]. The replica responds in any
+//! order with frames of kind [`RESPONSE`], whose envelopes repeat the request's `id`. New enum variants go at the end.
 
 use serde::{Deserialize, Serialize};
 
@@ -33,49 +33,49 @@ pub const MAX_SUBMIT: usize = 4096;
 /// The maximum number of items or orders in one [`Response::Read`]. Longer lists are sent in parts.
 pub const CHUNK: usize = 1000;
 
-/// Links a response to its request.
+/// Wraps a request or a response with the id that matches the two to each other.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Envelope<T> {
-    /// Chosen by the client, unique among the connection's open requests.
+    /// The request's id. The client chooses it, and it is unique among the connection's open requests.
     pub id: u64,
     /// The request or response.
     pub body: T,
 }
 
-/// A request to a replica. Append-only.
+/// A request to a replica. The encoding depends on the order of the variants, so add variants only at the end.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Request {
-    /// Proposes commands, in order. Leader only.
+    /// Appends commands to the Raft log, in order. Only the leader accepts this request.
     Submit {
         /// 1 to [`MAX_SUBMIT`] commands.
         commands: Vec<Command>,
-        /// How long the client will still wait, in milliseconds.
+        /// The time until the client's deadline, in milliseconds.
         wait_ms: u32,
     },
-    /// Reads data.
+    /// Reads items, orders, holds or other data without changing anything.
     Read {
         /// What to read.
         view: ReadScope,
         /// How recent the data must be.
         at: ReadAt,
-        /// How long to wait until the replica is recent enough, in milliseconds.
+        /// How long the replica may wait to catch up to the required revision, in milliseconds.
         wait_ms: u32,
     },
-    /// Asks for a revision that includes every write acknowledged before now (ReadIndex, Raft dissertation 6.4). Leader
-    /// only: it first checks with a majority that it still leads.
+    /// Requests a revision that includes every write acknowledged so far (ReadIndex, Raft dissertation 6.4). Only the
+    /// leader responds, after it has confirmed with a majority that it is still the leader.
     ReadIndex {
         /// How long the client will wait, in milliseconds.
         wait_ms: u32,
     },
-    /// Asks for the replica's state.
+    /// Requests the replica's role, log positions and counters.
     Status,
-    /// Asks for the members of the group: [`Response::Members`].
+    /// Requests the members of the Raft group. The response is [`Response::Members`].
     Members {
-        /// Whether only the leader may answer. Only the leader knows the progress of the others.
+        /// Whether only the leader may respond. Only the leader's response has the replication progress of the members.
         of_leader: bool,
     },
-    /// Changes the members of the group. Leader only. The answer is [`Response::Members`] with the new members, or
-    /// [`Response::NotChanged`].
+    /// Changes the members of the Raft group. Only the leader accepts this request. The response is
+    /// [`Response::Members`] with the new members, or [`Response::NotChanged`].
     ChangeMembers {
         /// The [`Members::index`] that the change is based on. If the members have changed since, the change is
         /// refused.
@@ -83,7 +83,8 @@ pub enum Request {
         /// The change to make.
         change: MemberChange,
     },
-    /// Starts a snapshot on this replica. The answer, [`Response::SnapshotAsked`], comes at once.
+    /// Starts a snapshot on the receiving replica, which responds with [`Response::SnapshotAsked`] without waiting for
+    /// it.
     Snapshot,
     /// Hands leadership to another voter. Leader only. The answer is [`Response::Transferred`] or
     /// [`Response::NotTransferred`].
@@ -91,65 +92,65 @@ pub enum Request {
         /// The new leader; `None` for the voter with the most complete log.
         to: Option<NodeId>,
     },
-    /// Asks how far an upgrade of the group is, or goes on with it. Leader only. The answer is [`Response::Upgrade`] or
-    /// [`Response::NotUpgraded`].
+    /// Queries, finishes or postpones an upgrade of the group. Only the leader accepts this request. The response is
+    /// [`Response::Upgrade`] or [`Response::NotUpgraded`].
     Upgrade(UpgradeStep),
 }
 
-/// What can be read.
+/// Selects the data that a read request returns.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum ReadScope {
-    /// One item.
+    /// Reads one item by its number.
     Item(ItemNumber),
     /// Items, sorted by number.
     Items {
-        /// Only items of this topic.
+        /// Lists only items of this topic (category).
         topic: Option<String>,
         /// Only items whose title matches a search: for each [word](crate::words()) of the search, the title has a word
         /// that starts with it. [`check_query`](crate::check_query) limits its length.
         words: Option<String>,
-        /// Only numbers above this one.
+        /// For paging: lists only items with a greater item number.
         after: Option<ItemNumber>,
         /// The maximum number of items; `None` for all.
         limit: Option<u32>,
     },
-    /// One order.
+    /// Reads one order by its id.
     Order(OrderId),
     /// Orders, oldest first.
     Orders {
-        /// Only orders placed after this one.
+        /// For paging: lists only orders placed after the order with this version.
         after: Option<Version>,
         /// The maximum number of orders.
         limit: u32,
     },
     /// Orders, newest first.
     NewestOrders {
-        /// Only orders placed before this one.
+        /// For paging: lists only orders placed before the order with this version.
         before: Option<Version>,
         /// The maximum number of orders.
         limit: u32,
     },
-    /// One order with all that is known of it.
+    /// Reads one order together with its buyer and its returns.
     FullOrder(OrderId),
-    /// The same of orders, oldest first.
+    /// Lists orders together with their buyers and returns, oldest first.
     FullOrders {
-        /// Only orders placed after this one.
+        /// For paging: lists only orders placed after the order with this version.
         after: Option<Version>,
         /// The maximum number of orders.
         limit: u32,
     },
-    /// The same of orders, newest first.
+    /// Lists orders together with their buyers and returns, newest first.
     NewestFullOrders {
-        /// Only orders placed before this one.
+        /// For paging: lists only orders placed before the order with this version.
         before: Option<Version>,
         /// The maximum number of orders.
         limit: u32,
     },
-    /// One hold.
+    /// Reads one hold (reservation) by its id.
     Hold(OrderId),
     /// Holds that have not ended, sorted by id.
     Holds {
-        /// Only holds with ids above this one.
+        /// For paging: lists only holds with a greater id.
         after: Option<OrderId>,
         /// The maximum number of holds.
         limit: u32,
@@ -161,32 +162,33 @@ pub enum ReadScope {
 /// How recent the data of a read must be.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ReadAt {
-    /// Whatever the replica has applied.
+    /// Reads the replica's current state without waiting. The data may be stale.
     Local,
-    /// At least this revision.
+    /// Waits until the replica has applied at least this revision (log index).
     AtLeast(Revision),
-    /// Includes every write acknowledged before the request. Any replica can serve it: followers ask the leader for the
-    /// revision.
+    /// The read includes every write acknowledged before the request. Any replica can serve the read: a follower first
+    /// gets the required revision from the leader.
     Linearizable,
 }
 
-/// The answer of a replica. Append-only.
+/// A replica's response to a [`Request`]. The encoding depends on the order of the variants, so add variants only at
+/// the end.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Response {
     /// Answers a [`Request::Submit`].
     Submitted {
-        /// The leader that committed them.
+        /// The leader that committed the commands.
         leader: NodeId,
-        /// One answer for each command, in order.
+        /// The result of each submitted command, in the order of the commands.
         answers: Vec<Answer>,
     },
     /// Answers a [`Request::Read`], completely or in part.
     Read {
-        /// The revision of the data, equal in all parts.
+        /// The revision (log index) at which the data was read. All parts of one response have the same revision.
         revision: Revision,
-        /// The data, or the next part of a list.
+        /// The result of the read, or the next part of a list that is sent in several frames.
         data: Data,
-        /// Whether this is the last part.
+        /// Whether this frame is the last part of the response.
         last: bool,
     },
     /// Answers a [`Request::ReadIndex`].
@@ -197,31 +199,31 @@ pub enum Response {
     Refused(Refusal),
     /// Answers a [`Request::Members`] or a successful [`Request::ChangeMembers`].
     Members(Box<Members>),
-    /// Why a [`Request::ChangeMembers`] was refused, and what to do first.
+    /// A [`Request::ChangeMembers`] was refused. The text gives the reason and the next step.
     NotChanged(String),
     /// Answers a [`Request::Snapshot`].
     SnapshotAsked(SnapshotAsked),
     /// The leader after a [`Request::TransferLeader`].
     Transferred(NodeId),
-    /// Why a [`Request::TransferLeader`] was refused, and what to do.
+    /// A [`Request::TransferLeader`] was refused. The text gives the reason and the next step.
     NotTransferred(String),
     /// Answers a [`Request::Upgrade`].
     Upgrade(Box<Upgrade>),
-    /// Why a [`Request::Upgrade`] was refused, and what to do.
+    /// A [`Request::Upgrade`] was refused. The text gives the reason and the next step.
     NotUpgraded(String),
 }
 
-/// A replica's state when it is asked for a snapshot.
+/// A replica's state at the time when it received a request for a snapshot.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SnapshotAsked {
-    /// The revision of its last snapshot; 0 without one.
+    /// The revision of the replica's last snapshot; 0 if it has none.
     pub snapshot: Revision,
-    /// Its revision. The new snapshot is complete once [`Status::snapshot`] reaches it.
+    /// The replica's current revision. The new snapshot is complete once [`Status::snapshot`] reaches this value.
     pub applied: Revision,
 }
 
 impl SnapshotAsked {
-    /// Whether the last snapshot is current, so that no new one is built.
+    /// Whether the last snapshot already includes every applied entry, so that no new snapshot is built.
     pub fn is_there(&self) -> bool {
         self.snapshot >= self.applied
     }
@@ -230,50 +232,50 @@ impl SnapshotAsked {
 /// The data of a read.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Data {
-    /// For [`ReadScope::Item`].
+    /// The result of [`ReadScope::Item`]; `None` if the item does not exist.
     Item(Option<Item>),
-    /// For [`ReadScope::Items`].
+    /// The result of [`ReadScope::Items`].
     Items {
-        /// At most [`CHUNK`] in one frame.
+        /// The list entries in this frame: at most [`CHUNK`].
         items: Vec<Item>,
-        /// In the last part: whether the limit left out items.
+        /// Whether more items exist beyond the query's limit. Only meaningful in the last part of a response.
         more: bool,
     },
-    /// For [`ReadScope::Order`].
+    /// The result of [`ReadScope::Order`]; `None` if the order does not exist.
     Order(Option<Order>),
-    /// For [`ReadScope::Orders`] and [`ReadScope::NewestOrders`].
+    /// The result of [`ReadScope::Orders`] or [`ReadScope::NewestOrders`].
     Orders {
-        /// At most [`CHUNK`] in one frame.
+        /// The list entries in this frame: at most [`CHUNK`].
         orders: Vec<Order>,
-        /// In the last part: whether the limit left out orders.
+        /// Whether more orders exist beyond the query's limit. Only meaningful in the last part of a response.
         more: bool,
     },
-    /// For [`ReadScope::FullOrder`].
+    /// The result of [`ReadScope::FullOrder`]; `None` if the order does not exist.
     FullOrder(Option<Box<FullOrder>>),
-    /// For [`ReadScope::FullOrders`] and [`ReadScope::NewestFullOrders`].
+    /// The result of [`ReadScope::FullOrders`] or [`ReadScope::NewestFullOrders`].
     FullOrders {
-        /// At most [`CHUNK`] in one frame.
+        /// The list entries in this frame: at most [`CHUNK`].
         orders: Vec<FullOrder>,
-        /// In the last part: whether the limit left out orders.
+        /// Whether more orders exist beyond the query's limit. Only meaningful in the last part of a response.
         more: bool,
     },
-    /// For [`ReadScope::Hold`].
+    /// The result of [`ReadScope::Hold`]; `None` if the hold does not exist.
     Hold(Option<Box<Hold>>),
-    /// For [`ReadScope::Holds`].
+    /// The result of [`ReadScope::Holds`].
     Holds {
-        /// At most [`CHUNK`] in one frame.
+        /// The list entries in this frame: at most [`CHUNK`].
         holds: Vec<Hold>,
-        /// In the last part: whether the limit left out holds.
+        /// Whether more holds exist beyond the query's limit. Only meaningful in the last part of a response.
         more: bool,
     },
-    /// For [`ReadScope::Stock`]; `None` if there is no such item.
+    /// The result of [`ReadScope::Stock`]; `None` if the item does not exist.
     Stock(Option<Stock>),
 }
 
 /// Why a request was refused. Except after [`Refusal::Unknown`], the request has no effect, now or later.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum Refusal {
-    /// Only the leader does this.
+    /// The request needs the leader, and the receiving replica is not the leader.
     #[error("not the leader")]
     NotLeader {
         /// The leader, if this replica knows it.
@@ -285,7 +287,7 @@ pub enum Refusal {
     /// The leader has no majority, or the replica did not reach the required revision in time.
     #[error("unavailable: {0}")]
     Unavailable(String),
-    /// The commands were proposed, but their outcome is not known.
+    /// The commands were proposed to the Raft group, and may or may not take effect.
     #[error("outcome unknown")]
     Unknown,
     /// The request is malformed.
@@ -295,43 +297,45 @@ pub enum Refusal {
 
 /// The role of the leader in [`Status::role`].
 pub const LEADER: &str = "leader";
-/// The role of a replica whose state differs from the others'. It no longer serves requests.
+/// The value of [`Status::role`] for a replica whose data has diverged from the other replicas' data. That replica no
+/// longer serves requests.
 pub const DIFFERS: &str = "differs";
 
 /// The state of a replica. `GET /v1/status` has the same fields in the same order.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Status {
-    /// `catalog-1`.
+    /// The replica's name, such as `catalog-1`.
     pub node: String,
-    /// Its id.
+    /// The replica's id.
     pub id: NodeId,
-    /// `leader`, `follower`, `candidate`, `learner` or `shutdown`; [`DIFFERS`].
+    /// The replica's Raft role: `leader`, `follower`, `candidate`, `learner` or `shutdown`. It is [`DIFFERS`] if the
+    /// replica's data has diverged.
     pub role: String,
     /// The leader, if the replica knows it.
     pub leader: Option<NodeId>,
-    /// The term.
+    /// The replica's current Raft term.
     pub term: u64,
     /// Index of the last log entry.
     pub last_log: u64,
     /// Index of the last entry known to be committed.
     pub committed: u64,
-    /// Index of the last entry applied: its revision.
+    /// The index of the last applied log entry, which is the replica's revision.
     pub applied: Revision,
-    /// Index of the last entry in its newest snapshot; 0 without one.
+    /// The index of the last log entry in the replica's newest snapshot; 0 if it has no snapshot.
     pub snapshot: u64,
     /// Index of the last entry removed from the log; 0 if the log is complete.
     pub purged: u64,
     /// Hash of items, orders and remembered command ids at revision `applied`.
     pub state_hash: String,
-    /// Items in the catalogue.
+    /// The number of items in the catalogue.
     pub items: u64,
-    /// Orders in the ledger.
+    /// The number of stored orders.
     pub orders: u64,
     /// Ids of the voters.
     pub voters: Vec<NodeId>,
     /// Ids of the learners.
     pub learners: Vec<NodeId>,
-    /// Always `fsync`.
+    /// How the replica makes writes durable. The value is always `fsync`.
     pub durability: String,
     /// The version of the program.
     pub version: String,
@@ -340,25 +344,25 @@ pub struct Status {
 /// Starts a watch stream. A watcher sends this frame and no other.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WatchFrom {
-    /// The last revision that the watcher knows; `None` starts at the replica's current revision.
+    /// The last revision that the watcher has already seen; `None` starts at the replica's current revision.
     pub after: Option<Revision>,
 }
 
 /// A message on a watch stream.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum WatchFrame {
-    /// All changes in the revisions `(prev, upto]`. Without events it is a bookmark, sent at least every
-    /// [`WATCH_IDLE_MS`].
+    /// All changes in the revisions `(prev, upto]`. A frame without events is a bookmark, which only reports progress.
+    /// A frame is sent at least every [`WATCH_IDLE_MS`] milliseconds.
     Events {
         /// The `upto` of the previous frame. In the first frame, the revision that the watcher asked for.
         prev: Revision,
-        /// The watcher now knows everything up to this revision.
+        /// With this frame, the watcher has received all changes up to this revision.
         upto: Revision,
-        /// Sorted by revision, one event for each.
+        /// One event for each revision that changed items, sorted by revision.
         events: Vec<Event>,
     },
-    /// The replica cannot continue from the requested revision: its changes were dropped, or this log never reached it.
-    /// Reload the data, then watch from its revision. The replica closes the stream.
+    /// The replica cannot continue from the requested revision: it has discarded those changes, or its log never
+    /// reached that revision. It closes the stream. Reload the data, then watch from the revision of the reloaded data.
     Compacted {
         /// The oldest revision from which a watch can resume.
         oldest: Revision,

@@ -1,8 +1,8 @@
-//! Records that can gain a field.
+//! Records: structs whose encoding can gain fields without breaking compatibility.
 //!
-//! A record is bincode: its required fields, then a count, then each optional field that differs from its default, as a tag and
-//! its length-prefixed bytes. So adding an optional field changes the bytes of no existing value, on which row hashes and
-//! idempotency fingerprints depend. [`record!`](crate::record!) declares one.
+//! A record is encoded with bincode: its required fields, then a count, then each optional field that differs from its
+//! default, as a tag and its length-prefixed bytes. So adding an optional field changes the bytes of no existing value.
+//! Row hashes and idempotency fingerprints depend on those bytes. [`record!`](crate::record!) declares a record.
 
 use serde::{
     Deserialize, Deserializer, Serialize,
@@ -15,12 +15,13 @@ use crate::encoding::{decode, encode_with_room};
 /// Where a record is used, which decides what happens to a field that the reader does not know.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
-    /// Part of a command or a query. An unknown field is an error: ignoring it would do something else than was asked.
+    /// A record in a command or a query. An unknown field is an error, because ignoring it would change the meaning of
+    /// the request.
     Request,
-    /// Part of a response. An unknown field is skipped.
+    /// A record in a response. The reader skips unknown fields.
     Response,
-    /// The end of a stored value. An unknown field is an error. Without optional fields the count is left out too, so a plain
-    /// struct of an earlier release is a valid record.
+    /// A record at the end of a stored value. An unknown field is an error. If no optional field is set, the field
+    /// count is omitted too, so a plain struct that an earlier release stored is a valid record.
     Row,
 }
 
@@ -29,13 +30,13 @@ pub enum Kind {
 #[derive(Debug, Default)]
 pub struct Fields(Vec<(u8, bytes::Bytes)>);
 
-// These have names so that a fuzzer's generator of values can recognize them.
+// The field counts are newtypes so that the fuzzer's value generator can recognize them by name.
 #[derive(Deserialize)]
 struct FieldCount(u8);
 #[derive(Deserialize)]
 struct RowFieldCount(u8);
 
-/// Tells a generator of values the name of the next field.
+/// Passes the name of a record's next field to the fuzzer's value generator.
 struct FieldName(&'static str);
 
 impl<'de> DeserializeSeed<'de> for FieldName {
@@ -47,7 +48,8 @@ impl<'de> DeserializeSeed<'de> for FieldName {
 }
 
 impl Fields {
-    /// An upper bound on the elements of a record. bincode writes no length for a tuple.
+    /// The tuple length to declare to serde when a record is encoded. It is only an upper bound, because bincode writes
+    /// no length for a tuple.
     pub const MAX_ELEMENTS: usize = 512;
 
     pub fn put<T: Serialize + Default + PartialEq>(&mut self, tag: u8, value: &T) {
@@ -70,7 +72,8 @@ impl Fields {
             Kind::Row => match Self::required(input) {
                 Ok(RowFieldCount(0)) => return Err(Error::custom("a row ends in an empty list of fields")),
                 Ok(RowFieldCount(count)) => count,
-                // Reading one byte fails only at the end of the value.
+                // Reading the one-byte count fails only at the end of the value, which means that the row has no
+                // optional fields.
                 Err(_) => 0,
             },
         };
@@ -96,7 +99,8 @@ impl Fields {
         input.next_value()
     }
 
-    /// Most records have none of their optional fields, and should not pay a call for each.
+    /// Removes and decodes the optional field `tag`, or returns its default. The check for no fields is inlined,
+    /// because most records have no optional field set.
     #[inline]
     pub fn take<T: DeserializeOwned + Default, E: Error>(&mut self, tag: u8) -> Result<T, E> {
         if self.0.is_empty() { Ok(T::default()) } else { self.find(tag) }
@@ -128,10 +132,11 @@ impl Fields {
     }
 }
 
-/// Declares a [record](mod@crate::record) of a [`Kind`], with `new`, `min_level` and its encoding.
+/// Declares a [record](mod@crate::record): a struct that can gain optional fields. Generates `new`, `min_level` and the
+/// encoding for the given [`Kind`].
 ///
-/// The required fields never change once released. A new field goes at the end of `optional`, with the next tag and the level that
-/// introduces it.
+/// The required fields never change once released. A new field goes at the end of `optional`, with the next tag and the
+/// feature level that introduces it.
 #[macro_export]
 macro_rules! record {
     (
@@ -151,13 +156,13 @@ macro_rules! record {
             assert!(Fields::ascend(&[$($tag),*]), "tags must ascend");
 
             impl $name {
-                /// Creates one whose optional fields have their defaults.
+                /// Creates the record from its required fields. The optional fields get their defaults.
                 #[allow(clippy::too_many_arguments, reason = "one for each required field")]
                 pub fn new($($field: $type),*) -> Self {
                     Self { $($field,)* $($optional: Default::default(),)* }
                 }
 
-                /// The lowest level that knows all optional fields in use; 0 if there are none.
+                /// The lowest feature level that supports all optional fields that are set; 0 if none is set.
                 pub fn min_level(&self) -> u8 {
                     let levels = [0, $(if self.$optional == <$optional_type>::default() { 0 } else { $level }),*];
                     levels.into_iter().fold(0, u8::max)
@@ -197,7 +202,8 @@ macro_rules! record {
                     Ok($name { $($field,)* $($optional,)* })
                 }
 
-                // No decoder calls this. It lists the fields for `tests/fuzzing`, so that tests cover a new field by themselves.
+                // No real decoder calls `visit_map`. It lists the fields for `tests/fuzzing`, so that the fuzz tests
+                // cover a new field automatically.
                 #[allow(unused_mut, unused_variables, reason = "a record may have no fields yet")]
                 fn visit_map<A: serde::de::MapAccess<'de>>(self, mut input: A) -> Result<$name, A::Error> {
                     Ok($name {

@@ -2,14 +2,14 @@
 
 use crate::v2::Action;
 
-/// A kind of sender. Replicas and operators may submit everything.
+/// The kind of server that may submit an action. Replicas and operators may submit every action.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Sender {
-    /// An order server.
+    /// Order servers may submit the action.
     OrderServer,
-    /// A front end.
+    /// Front ends may submit the action.
     FrontEnd,
-    /// Nobody but replicas and operators.
+    /// Only replicas and operators may submit the action.
     Operator,
 }
 
@@ -49,7 +49,8 @@ pub fn permitted_sender(action: &Action) -> Sender {
 }
 
 impl Action {
-    /// Whether it goes through the order servers, as all that customers do.
+    /// Whether the action is routed through the order servers. That is true of all customer actions: orders, holds and
+    /// returns.
     pub fn is_order(&self) -> bool {
         permitted_sender(self) == Sender::OrderServer
     }

@@ -1,7 +1,8 @@
-//! The changes of stock that no [`Event`](crate::Event) shows, such as a shipment. Only caches need them.
+//! Stock events: changes of stock that no [`Event`](crate::Event) shows, such as a shipment. Only caches need them.
 //!
-//! They follow a [`WatchFrame::Events`] in its payload, and cover the same revisions. A replica adds them only for a watcher
-//! that has announced [`STOCK_LEVEL`], since others refuse further bytes. Without them, any stock may have changed.
+//! They are appended to the payload of a [`WatchFrame::Events`], and cover the same revisions. A replica adds them only
+//! for a watcher that has announced [`STOCK_LEVEL`], because older watchers reject trailing bytes. If a frame has no
+//! list of stock events, the stock of any item may have changed.
 
 use std::io;
 
@@ -14,26 +15,28 @@ use crate::{
     protocol::WatchFrame,
 };
 
-/// The first level with stock events.
+/// The first feature level whose watchers can receive stock events.
 pub const STOCK_LEVEL: u8 = 10;
 
-/// The items whose stock an entry may have changed, besides those in its event. The stock of a kit also changes with its parts.
+/// The items whose stock a log entry may have changed, in addition to the items in its [`Event`](crate::Event). The
+/// stock of a kit also changes with the stock of its parts.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StockEvent {
-    /// The index of the entry.
+    /// The index of the log entry that changed the stock.
     pub revision: Revision,
-    /// `None` stands for all items.
+    /// The items whose stock may have changed; `None` means all items.
     pub items: Option<Vec<ItemNumber>>,
 }
 
 impl StockEvent {
-    /// An event for all items. It can stand in for any events up to its revision.
+    /// Creates an event that marks the stock of all items as changed. It can replace any stock events up to `revision`.
     pub fn of_all(revision: Revision) -> Self {
         Self { revision, items: None }
     }
 }
 
-/// Adds `events` to an encoded frame that ends at `upto`.
+/// Appends stock events to an encoded watch frame whose last revision is `upto`. If they do not fit into the frame,
+/// appends a single event for all items instead.
 pub fn append(frame: &mut Vec<u8>, events: &[StockEvent], upto: Revision) {
     let length = frame.len();
     encode_onto(frame, &events);
@@ -43,10 +46,10 @@ pub fn append(frame: &mut Vec<u8>, events: &[StockEvent], upto: Revision) {
     }
 }
 
-/// Decodes a frame, and its stock events if it has that list.
+/// Decodes a watch frame, and the list of stock events that may follow it.
 ///
 /// # Errors
-/// `InvalidData` if the payload is anything else.
+/// `InvalidData` if the payload is malformed.
 pub fn decode_frame(payload: &[u8]) -> io::Result<(WatchFrame, Option<Vec<StockEvent>>)> {
     let (frame, rest) = decode_first(payload)?;
     Ok((frame, if rest.is_empty() { None } else { Some(decode(rest)?) }))

@@ -1,6 +1,6 @@
-//! Commands, outcomes, items, orders and changes, as all servers of the store use them.
+//! The first version of the types for commands, outcomes, items, orders and changes.
 //!
-//! These types are released and frozen: they gain no variant and no field. [`v2`](crate::v2) has the forms that grow.
+//! These types are released and frozen: they gain no variant and no field. [`v2`](crate::v2) has the extensible types.
 
 mod command;
 mod command_id;

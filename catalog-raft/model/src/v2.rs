@@ -1,10 +1,10 @@
-//! Commands, outcomes and reads in forms that can grow: one type for each concept.
+//! The extensible types for commands, outcomes and reads, with one type for each concept.
 //!
-//! The types of the same names in the crate's root and in [`protocol`](crate::protocol) are frozen, because programs build them by
-//! literal and match them in full. [`legacy`] converts between the two.
+//! The types of the same names in the crate's root and in [`protocol`](crate::protocol) are frozen, because programs
+//! build them with struct literals and match them exhaustively. [`legacy`] converts between the two sets.
 //!
-//! Structs here are [records](mod@crate::record): build one with `new`, then set optional fields. Enums are append-only. In this
-//! workspace, a `match` that must cover every variant denies `clippy::wildcard_enum_match_arm`.
+//! Structs here are [records](mod@crate::record): call `new`, then set optional fields. New enum variants go at the
+//! end. In this workspace, a `match` that must cover every variant denies `clippy::wildcard_enum_match_arm`.
 
 mod action;
 mod baskets;
@@ -90,13 +90,14 @@ pub use self::{
     },
 };
 
-/// The first level whose replicas know these types.
+/// The first feature level whose replicas support the `v2` types.
 pub const FIRST_LEVEL: u8 = 6;
-/// How long a hold is remembered after it has ended, unless it asks for less, in seconds: three days.
+/// The maximum and default grace period of a hold, in seconds: three days. An expired hold can still be read and bought
+/// during its grace period.
 pub const MAX_GRACE_SECONDS: u32 = 3 * 86_400;
 /// The maximum number of rows in a [`StockCount`].
 pub const MAX_COUNT_ROWS: usize = 1_000;
-/// The maximum length of a reason, in characters.
+/// The maximum length of a command's reason, of a reference and of a channel's order number, in characters.
 pub const MAX_REASON: usize = 255;
 /// The maximum number of ids in an [`Erasure`].
 pub const MAX_ERASED_IDS: usize = 1_000;

@@ -1,7 +1,7 @@
-//! Encodes responses for the level that their reader has announced, and decodes them.
+//! Encodes responses for the feature level that their reader has announced, and decodes responses.
 //!
-//! A reader gets the nearest variant that it knows. From level 7 on, each outcome and each journal entry also carries its length,
-//! so one that the reader cannot decode costs it none of the others.
+//! A reader gets the closest variant that it supports. From level 7 on, each outcome and each journal entry is also
+//! length-prefixed, so that the reader can skip a value that it cannot decode and still read the others.
 
 #[cfg(test)]
 mod tests;
@@ -22,22 +22,24 @@ use crate::{
     },
 };
 
-/// The level that this program announces: it knows all variants up to that.
+/// The feature level that this program announces. The program can decode all variants up to this level.
 pub const NEWEST_LEVEL: u8 = 11;
-/// The first level whose readers get lengths.
+/// The first feature level whose readers receive length-prefixed outcomes and journal entries.
 pub const SIZED_LEVEL: u8 = 7;
-/// The kind of a frame with answers or journal entries that carry their lengths.
+/// The kind of a response frame whose answers or journal entries are length-prefixed.
 pub const SIZED_RESPONSE: u8 = 42;
-/// Bytes that most outcomes and journal entries need.
+/// The initial buffer capacity for one outcome or journal entry, in bytes. Most of them fit into it.
 const ROOM: usize = 128;
 
-/// The nearest outcome that a reader of `level` knows; `None` if each would be untrue.
+/// Converts `outcome` to the closest outcome that a reader of feature level `level` supports. Returns `None` if every
+/// supported outcome would be misleading.
 pub fn outcome_for_level(mut outcome: Outcome, level: u8) -> Option<Outcome> {
     fit_order_in(&mut outcome, level);
     match outcome {
         Outcome::Annotated(annotated) if level < 7 => outcome_for_level(annotated.outcome, level),
         Outcome::Unrecognized(outcome) if level < 7 => (!outcome.took_effect).then_some(Outcome::Invalid),
-        // Earlier programs can buy an ended hold that must not be split.
+        // Clients below level 7 can get `CannotFill` too, when they buy an expired hold that must come from one
+        // location.
         Outcome::WarehouseRefused(WarehouseRefusal {
             fault: WarehouseFault::CannotFill,
             item_number: Some(item_number),
@@ -45,7 +47,7 @@ pub fn outcome_for_level(mut outcome: Outcome, level: u8) -> Option<Outcome> {
             ..
         }) if level < 7 => Some(Outcome::OutOfStock { item_number, wanted: units, left: 0, held: 0, waiting: 0 }),
         Outcome::WarehouseRefused(_) | Outcome::WebhookRefused(_) if level < 7 => Some(Outcome::Invalid),
-        // Earlier programs send no command that has one of these.
+        // Clients below level 7 send no command that can produce these outcomes.
         Outcome::Shipped(_) | Outcome::Transferred(_) | Outcome::WarehouseCounted(_) | Outcome::WebhookChanged(_)
             if level < 7 =>
         {
@@ -56,7 +58,8 @@ pub fn outcome_for_level(mut outcome: Outcome, level: u8) -> Option<Outcome> {
         Outcome::Refunded(order) if level < 10 => Some(Outcome::Returned(order)),
         Outcome::HoldsReleased(_) if level < 10 => Some(Outcome::Released),
         Outcome::BasketRefused(_) | Outcome::Blocked(_) if level < 7 => Some(Outcome::Invalid),
-        // 1.4.0 announces level 10 and lacks `Blocked`. It skips the outcome by its length, with the same result.
+        // Release 1.4.0 announces level 10 but lacks `Blocked`. It skips that outcome by its length prefix, and so also
+        // sees `Unrecognized`.
         Outcome::BasketRefused(_) | Outcome::Blocked(_) if level < 10 => {
             Some(Outcome::Unrecognized(UnrecognizedOutcome::new(false)))
         }
@@ -94,7 +97,8 @@ fn fit_order_in(outcome: &mut Outcome, level: u8) {
     }
 }
 
-/// One warning of an unknown kind would cost its reader the whole order. No earlier kind says the same, so it is left out.
+/// Removes the parts of an order that a reader of feature level `level` cannot decode. A single warning of an unknown
+/// kind would make the whole order undecodable, and no older kind means the same, so the warning is dropped.
 fn fit_order(order: &mut OrderDetails, level: u8) {
     fit_reported_lines(order, level);
     if order.warnings.iter().any(|warning| !knows_warning(warning.kind, level)) {
@@ -102,7 +106,8 @@ fn fit_order(order: &mut OrderDetails, level: u8) {
     }
 }
 
-/// Readers below level 10 skip the fields that hold warnings.
+/// Whether a warning of this kind can be sent to a reader of feature level `level`. Readers below level 10 skip the
+/// fields that hold warnings.
 fn knows_warning(kind: WarningKind, level: u8) -> bool {
     kind < WarningKind::PartsChanged || level >= 11
 }
@@ -114,10 +119,13 @@ fn fit_entry(entry: &mut JournalEntry, level: u8) {
     }
 }
 
-/// A channel's order repeats the lines of its request, and a reader refuses a request with fields that it lacks.
+/// Clears the level 10 fields in the reported lines of a sales channel's order, for readers below that level. Those
+/// lines are request records, in which an unknown field is a decoding error.
 fn fit_reported_lines(order: &mut OrderDetails, level: u8) {
-    let Some(reported) = order.reported.as_mut().filter(|_| level < 10) else { return };
-    for line in reported.lines.iter_mut().map(|line| &mut line.reported) {
+    if level >= 10 {
+        return;
+    }
+    for line in order.reported.iter_mut().flat_map(|reported| &mut reported.lines).map(|line| &mut line.reported) {
         line.id = None;
         line.total = None;
         line.location = None;
@@ -126,7 +134,8 @@ fn fit_reported_lines(order: &mut OrderDetails, level: u8) {
     }
 }
 
-/// The nearest kind that a reader of `level` knows. An adjustment keeps its sums of the stock right.
+/// The closest kind of journal entry that a reader of feature level `level` supports. Readers below level 7 get an
+/// adjustment, which keeps their stock totals correct.
 fn kind_for_level(kind: EntryKind, level: u8) -> EntryKind {
     match kind {
         known if known.level() <= level.max(FIRST_LEVEL) => known,
@@ -157,7 +166,7 @@ fn response_for_level(mut response: Response, level: u8) -> Response {
     response
 }
 
-/// An answer whose outcome carries its length.
+/// A command's answer with a length-prefixed outcome, so that a reader can skip an outcome that it cannot decode.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct SizedAnswer {
     version: Version,
@@ -178,14 +187,16 @@ impl From<SizedAnswer> for Answer {
     }
 }
 
-/// The body of a [`SIZED_RESPONSE`]. A page travels without its entries, which follow it.
+/// The body of a [`SIZED_RESPONSE`] frame. The entries of a journal page are moved out of the page and encoded one by
+/// one.
 #[derive(Serialize, Deserialize)]
 enum SizedResponse {
     Submitted { leader: NodeId, answers: Vec<SizedAnswer> },
     Journal { revision: Revision, last: bool, page: JournalPage, entries: Vec<Bytes> },
 }
 
-/// Keeps the required fields of an entry that cannot be decoded: to skip it would lose a change of the stock.
+/// Decodes a journal entry. If that fails, decodes only the required fields and marks the kind as unrecognized, because
+/// skipping the entry would lose a change of stock.
 fn decode_entry(bytes: &[u8]) -> io::Result<JournalEntry> {
     decode(bytes).or_else(|_| {
         let ((cursor, time_ms, _kind, lines), _) = decode_first::<(_, _, u32, _)>(bytes)?;
@@ -193,17 +204,17 @@ fn decode_entry(bytes: &[u8]) -> io::Result<JournalEntry> {
     })
 }
 
-/// How the sender of a request reads the response.
+/// The encoding in which the sender of a request expects the response.
 #[derive(Debug, Clone)]
 pub enum ResponseEncoding {
-    /// The request came in the frozen types.
+    /// The request used the frozen v1 types, so the response must use them too.
     Frozen(ResponseForm),
-    /// It came in those of [`v2`], from a client that has announced this level.
+    /// The request used the [`v2`] types, and its client has announced this feature level.
     Level(u8),
 }
 
 impl ResponseEncoding {
-    /// The kind and the payload of the frame that responds to request `id`.
+    /// Encodes the response to request `id`. Returns the frame's kind and payload.
     pub fn encode(&self, id: u64, response: Response) -> (u8, Vec<u8>) {
         let level = match self {
             Self::Level(level) => *level,
@@ -226,8 +237,8 @@ impl ResponseEncoding {
     }
 }
 
-/// Decodes a response frame of any encoding. A body that cannot be decoded becomes [`Refusal::Unknown`]: it says nothing about other
-/// requests on the connection.
+/// Decodes a response frame of any encoding. An undecodable body becomes [`Refusal::Unknown`] instead of an error,
+/// because the other requests on the connection are not affected.
 ///
 /// # Errors
 /// `InvalidData` if the frame is not a response.
@@ -237,7 +248,7 @@ pub fn decode_response(kind: u8, payload: &[u8]) -> io::Result<Envelope<Response
         SIZED_RESPONSE => decode(body).and_then(without_lengths),
         v2::RESPONSE => decode(body),
         protocol::RESPONSE => decode::<protocol::Response>(body).map(Response::from),
-        _ => return Err(invalid("expected a response frame".to_owned())),
+        _ => return Err(invalid("expected a response frame")),
     };
     Ok(Envelope { id, body: body.unwrap_or(Response::Refused(Refusal::Unknown)) })
 }

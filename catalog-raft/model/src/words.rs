@@ -14,7 +14,7 @@ pub const MAX_QUERY_WORDS: usize = 32;
 
 /// Splits a text into words: runs of letters, digits and their combining marks, without accents and in lower case.
 /// `cafe`, `café` and `CAFÉ` all find `Café`, however its é is encoded, and `strasse` finds `Straße`. Letters that
-/// Unicode does not decompose, such as ø, stay as they are.
+/// Unicode does not decompose, such as ø, are unchanged.
 pub fn words(text: &str) -> impl Iterator<Item = Cow<'_, str>> {
     // Most titles are ASCII. Their words need no copy unless they have capitals.
     let (ascii, other) = if text.is_ascii() { (text, String::new()) } else { ("", folded(text)) };
@@ -33,15 +33,16 @@ fn lower(word: &str) -> Cow<'_, str> {
     Cow::Owned(word.to_ascii_lowercase())
 }
 
-/// Removes accents and differences of case. It folds each character on its own, so that a prefix of a word stays a
-/// prefix.
+/// Removes accents and folds case. Each character is folded independently, so that a prefix of a word is still a prefix
+/// after folding.
 fn folded(text: &str) -> String {
     const APART: DecomposingNormalizerBorrowed<'_> = DecomposingNormalizerBorrowed::new_nfkd();
     const TOGETHER: ComposingNormalizerBorrowed<'_> = ComposingNormalizerBorrowed::new_nfc();
     let plain = APART.normalize_iter(text.chars()).filter(|c| !is_accent(*c));
     // Converting to upper case first turns ß into ss, and the final sigma of Greek words into the normal one.
     let folded = plain.flat_map(char::to_uppercase).flat_map(char::to_lowercase);
-    // Other marks form letters of their own, as in Japanese and Hindi, so they are composed again.
+    // Marks that are not accents form distinct letters, as in Japanese and Hindi, so compose them with their base
+    // characters again.
     TOGETHER.normalize_iter(folded).collect()
 }
 
@@ -56,7 +57,7 @@ fn is_of_word(c: char) -> bool {
     c.is_alphanumeric() || is_mark()
 }
 
-/// Checks the length of a search.
+/// Checks that the search text `q` is within the limits on bytes and words. The error is a message for the client.
 pub fn check_query(q: &str) -> Result<(), String> {
     if q.len() > MAX_QUERY {
         return Err(format!("q is longer than {MAX_QUERY} bytes: search for fewer words"));

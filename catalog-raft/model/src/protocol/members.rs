@@ -4,7 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::NodeId;
 
-/// A change of the members. Each must be committed before the next can start. Append-only.
+/// A change of the Raft group's membership. Each change must be committed before the next can start. Add variants only
+/// at the end.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum MemberChange {
     /// Adds an empty, running replica as a learner. It receives the log but has no vote.
@@ -19,13 +20,13 @@ pub enum MemberChange {
 /// A member of the group.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Member {
-    /// Its id. It is never reused for another disk.
+    /// The replica's id. An id is never reused for another disk.
     pub id: NodeId,
-    /// `catalog-4`.
+    /// The replica's name, such as `catalog-4`.
     pub name: String,
-    /// `host:port` of its peer port.
+    /// The `host:port` at which other servers and tools connect to the replica.
     pub address: String,
-    /// The incarnation of its disk.
+    /// The unique id of the replica's disk. A replica that starts with an empty disk gets a new incarnation.
     pub incarnation: u128,
 }
 
@@ -34,7 +35,7 @@ pub struct Member {
 pub struct Progress {
     /// Index of the last entry known to match the leader's log.
     pub matched: u64,
-    /// Milliseconds since the leader last heard from it; `None` if it never did.
+    /// Milliseconds since the leader last received a response from the member; `None` if it never has.
     pub heard_ms: Option<u64>,
 }
 
@@ -43,17 +44,17 @@ pub struct Progress {
 pub struct Members {
     /// Log index of the last change of members; 0 before the group is founded.
     pub index: u64,
-    /// The voters. During a change, both the old and the new ones.
+    /// The ids of the voters. During a membership change, the list has both the old and the new voters.
     pub voters: Vec<NodeId>,
-    /// Voters and learners.
+    /// All members of the group: voters and learners.
     pub all: Vec<Member>,
-    /// Whether a change is in progress.
+    /// Whether a membership change is in progress.
     pub changing: bool,
-    /// Index of the last entry in the log of the replica that answers.
+    /// The index of the last entry in the responding replica's log.
     pub last_log: u64,
-    /// The progress of each member. Only the leader fills this in.
+    /// The replication progress of each member. Empty unless the leader sent the response.
     pub progress: Vec<(NodeId, Progress)>,
-    /// `host:port` where the replica that answers serves clients.
+    /// The `host:port` at which the responding replica serves HTTP clients.
     pub client: String,
 }
 
@@ -73,7 +74,7 @@ impl Members {
         self.all.iter().map(|member| member.id).filter(|id| !self.votes(*id))
     }
 
-    /// The progress of `id`. Only the leader's answer has it.
+    /// The replication progress of the member `id`. Only a response from the leader contains progress.
     pub fn progress(&self, id: NodeId) -> Option<Progress> {
         self.progress.iter().find(|(of, _)| *of == id).map(|(_, progress)| *progress)
     }

@@ -4,53 +4,55 @@ use serde::{Deserialize, Serialize};
 
 use crate::NodeId;
 
-/// What to do about an upgrade. Append-only.
+/// The operation that an upgrade request performs. Add variants only at the end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum UpgradeStep {
-    /// Nothing: just say how far it is.
+    /// Only reports the state of the upgrade, and changes nothing.
     Look,
-    /// Raise the group to the newest level that all replicas know. After that, no earlier release can run here.
+    /// Raises the group to the newest feature level that all replicas support. After that, a rollback to an earlier
+    /// release is impossible.
     Finish,
-    /// Do not raise it until somebody says [`UpgradeStep::Finish`].
+    /// Keeps the group at its current feature level until an operator sends [`UpgradeStep::Finish`].
     Hold,
 }
 
-/// How far an upgrade is.
+/// The state of a rolling upgrade of the Raft group.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Upgrade {
-    /// The level by whose rules the group applies its log.
+    /// The group's current feature level: the version of the rules by which it applies log entries.
     pub level: u8,
-    /// All members.
+    /// The release that each member runs.
     pub releases: Vec<Release>,
-    /// What happens next.
+    /// Whether and when the group moves to a newer feature level.
     pub rise: Rise,
 }
 
 /// Which release a member runs.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Release {
-    /// Its id.
+    /// The replica's id.
     pub id: NodeId,
-    /// `catalog-2`.
+    /// The replica's name, such as `catalog-2`.
     pub node: String,
-    /// The version of its program, and the newest level that this knows. `None` if it does not answer.
+    /// The replica's program version, and the newest feature level that it supports. `None` if the replica does not
+    /// respond.
     pub program: Option<(String, u8)>,
 }
 
-/// When the group rises to a newer level. Append-only.
+/// Whether and when the Raft group moves to a newer feature level. Add variants only at the end.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Rise {
-    /// All members have the group's level, so there is nothing to do.
+    /// The group is already at the newest feature level that its members support.
     Done,
-    /// Not before these members answer, or know a newer level.
+    /// The feature level cannot rise until the named members respond, or run a release that supports a newer level.
     Waits(Vec<String>),
-    /// To this level, when somebody finishes the upgrade.
+    /// The group moves to this feature level when an operator finishes the upgrade.
     Held(u8),
-    /// To a level by itself.
+    /// The group moves to a newer feature level automatically, after a delay.
     In {
-        /// The level.
+        /// The feature level that the group moves to.
         level: u8,
-        /// In so many milliseconds.
+        /// The time until the feature level rises, in milliseconds.
         ms: u64,
     },
 }

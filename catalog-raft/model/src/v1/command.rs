@@ -12,140 +12,143 @@ use super::{
     text,
 };
 
-/// A change of the catalog. The server that receives the request creates it; all retries send it unchanged.
+/// A write to the catalog. The server that receives the client's request creates the command, and every retry sends it
+/// unchanged.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Command {
-    /// Identifies the command: one with the id of an earlier command gets that one's outcome.
+    /// The command's idempotency id. A command that repeats an earlier command's id gets the earlier outcome.
     pub id: CommandId,
-    /// Who chose the id.
+    /// Whether the client or a server chose the command's id.
     pub origin: KeyOrigin,
-    /// The revision at which the id was made. If that is older than the deduplication window, the outcome is
-    /// [`Outcome::Expired`](crate::Outcome::Expired), unless the ledger has an order with this id.
+    /// The store's revision when the command's id was created. If that revision is older than the deduplication window,
+    /// the outcome is [`Outcome::Expired`](crate::Outcome::Expired), unless a stored order has this id.
     pub born: Revision,
-    /// What to do.
+    /// The change that the command requests.
     pub action: Action,
 }
 
 /// What a command does.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Action {
-    /// Adds an item under the given number or the next free one.
+    /// Adds an item, with the given item number or the next free number.
     AddItem {
-        /// `None` takes the number after the highest ever used, or a free lower one if that would exceed
-        /// [`MAX_NUMBER`].
+        /// The new item's number. `None` takes the number after the highest ever used, or a free lower number if that
+        /// would exceed [`MAX_NUMBER`].
         item_number: Option<ItemNumber>,
-        /// The title.
+        /// The item's title.
         title: Arc<str>,
-        /// The topic.
+        /// The item's topic (category).
         topic: Arc<str>,
         /// The price of one unit.
         cost: u64,
         /// Units in stock.
         quantity: u64,
     },
-    /// Changes all given fields of an item, or none of them.
+    /// Changes the given fields of an item atomically.
     ChangeItem {
         /// The item to change.
         item_number: ItemNumber,
-        /// New title.
+        /// The item's new title; `None` keeps the current title.
         title: Option<Arc<str>>,
-        /// New topic.
+        /// The item's new topic (category); `None` keeps the current topic.
         topic: Option<Arc<str>>,
-        /// New cost.
+        /// The item's new unit price; `None` keeps the current price.
         cost: Option<u64>,
-        /// How much to add to the stock; negative to take away.
+        /// The number of units to add to the stock. A negative number removes units.
         add_quantity: Option<i64>,
-        /// Applies only if this is the item's last change.
+        /// A precondition: the command applies only if this is the item's current version.
         if_match: Option<Version>,
     },
     /// Withdraws an item. Its number is never reused.
     WithdrawItem {
         /// The item to withdraw.
         item_number: ItemNumber,
-        /// Applies only if this is the item's last change.
+        /// A precondition: the command applies only if this is the item's current version.
         if_match: Option<Version>,
     },
-    /// Places an order: all lines or none. Several lines for one item are added up.
+    /// Places an order atomically: it gets all its lines or none. Several lines for the same item are added up.
     PlaceOrder {
         /// 1 to [`MAX_LINES`] lines.
         lines: Vec<Line>,
     },
-    /// Loads the first items of a new store, in one or more parts. Does nothing unless all numbers are above every
-    /// number ever used.
+    /// Loads the initial items of a new store, in one or more commands. Does nothing unless all their item numbers are
+    /// above every number ever used.
     LoadItems {
-        /// The rows, with distinct numbers.
+        /// The items to load. Their numbers must be distinct.
         items: Vec<NewItem>,
     },
-    /// Adds or updates many items: all rows or none.
+    /// Adds or updates many items atomically.
     ImportItems {
         /// 1 to [`MAX_IMPORT`] rows, with distinct numbers.
         items: Vec<NewItem>,
-        /// What to do with rows whose number already has an item.
+        /// How the import treats a row whose item number already exists.
         existing: Existing,
     },
-    /// Places an order as [`Action::PlaceOrder`] does, with what only some orders have.
+    /// Places an order as [`Action::PlaceOrder`] does, with an optional customer, note and price limits.
     Buy(Purchase),
-    /// Takes units out of stock for a while, without an order: all lines or none. The hold has the id of the command, and so
-    /// has the order that it may become.
+    /// Reserves units for a limited time without placing an order: all lines or none. The hold gets the command's id,
+    /// and so does the order that it may become.
     Hold {
-        /// What to hold, and for whom.
+        /// The lines to reserve, and the customer to reserve them for.
         purchase: Purchase,
-        /// For how long: 1 to [`MAX_HOLD_SECONDS`].
+        /// The duration of the hold: 1 to [`MAX_HOLD_SECONDS`] seconds.
         seconds: u32,
     },
-    /// Makes an order of a hold, at the prices of the hold. If the hold has ended, the units are taken from stock again.
+    /// Turns a hold (reservation) into an order, at the hold's prices. If the hold has expired, the units are taken
+    /// from stock again.
     BuyHold {
-        /// The hold.
+        /// The id of the hold.
         hold: OrderId,
     },
-    /// Ends a hold that long after now.
+    /// Sets a hold (reservation) to expire `seconds` from now.
     ExtendHold {
-        /// The hold.
+        /// The id of the hold.
         hold: OrderId,
-        /// 1 to [`MAX_HOLD_SECONDS`].
+        /// The time from now until the hold expires: 1 to [`MAX_HOLD_SECONDS`] seconds.
         seconds: u32,
     },
-    /// Ends a hold now. Its units can be bought again.
+    /// Ends a hold (reservation) immediately, so that its units are available again.
     ReleaseHold {
-        /// The hold.
+        /// The id of the hold.
         hold: OrderId,
     },
-    /// Takes back units of an order.
+    /// Records the return of some or all units of an order.
     Return {
-        /// The order.
+        /// The id of the order.
         order: OrderId,
-        /// The units; without lines, all that are left.
+        /// The items and quantities to return. An empty list returns every unit that has not been returned yet.
         lines: Vec<Line>,
-        /// Whether they can be sold again.
+        /// Whether the returned units go back into stock, so that they can be sold again.
         restock: bool,
     },
-    /// Takes back all of an order. If there is none with this id, there never will be.
+    /// Cancels a whole order. If no order has this id yet, the id is blocked, so that the order can never be placed.
     Cancel {
-        /// The order, or the id of a command that was to place it.
+        /// The id of the order, which is also the id of the command that places it. That command may not have arrived
+        /// yet.
         order: OrderId,
     },
-    /// As [`Action::ChangeItem`], and sets how many units one customer can have.
+    /// Changes an item as [`Action::ChangeItem`] does, and also sets its per-customer purchase limit.
     ChangeLimit {
         /// The item to change.
         item_number: ItemNumber,
-        /// New title.
+        /// The item's new title; `None` keeps the current title.
         title: Option<Arc<str>>,
-        /// New topic.
+        /// The item's new topic (category); `None` keeps the current topic.
         topic: Option<Arc<str>>,
-        /// New cost.
+        /// The item's new unit price; `None` keeps the current price.
         cost: Option<u64>,
-        /// How much to add to the stock; negative to take away.
+        /// The number of units to add to the stock. A negative number removes units.
         add_quantity: Option<i64>,
-        /// Applies only if this is the item's last change.
+        /// A precondition: the command applies only if this is the item's current version.
         if_match: Option<Version>,
-        /// The most units for one customer; `None` ends the limit.
+        /// The maximum number of units per customer; `None` removes the limit.
         per_customer: Option<u64>,
     },
 }
 
 impl Action {
-    /// How much the command counts towards the size of a batch. Loads and imports count once for each item, so that
-    /// this bounds the bytes of a batch too.
+    /// How much the action counts towards the size limit of a batch. Loads and imports count once for each item, so
+    /// that the limit also bounds a batch's bytes.
     pub fn weight(&self) -> usize {
         match self {
             Self::LoadItems { items } | Self::ImportItems { items, .. } => items.len().max(1),
@@ -164,7 +167,8 @@ impl Action {
         }
     }
 
-    /// Whether it goes through the order servers, as all that customers do.
+    /// Whether the action is routed through the order servers. That is true of all customer actions: orders, holds and
+    /// returns.
     pub fn is_order(&self) -> bool {
         match self {
             Self::PlaceOrder { .. }
@@ -184,7 +188,7 @@ impl Action {
         }
     }
 
-    /// The number of lines that it names.
+    /// The number of order lines in the action; 0 for actions without lines.
     pub fn line_count(&self) -> usize {
         match self {
             Self::PlaceOrder { lines } | Self::Return { lines, .. } => lines.len(),
@@ -194,17 +198,18 @@ impl Action {
     }
 }
 
-/// What an import does with a row whose number already has an item. The number of a withdrawn item is always refused.
-/// Append-only.
+/// How an import treats a row whose item number already exists. The number of a withdrawn item is always refused. Add
+/// variants only at the end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Existing {
-    /// Refuses the whole import.
+    /// Refuses the whole import if any of its item numbers already exists.
     #[default]
     Refuse,
-    /// Keeps the item as it is.
+    /// Skips the row, and leaves the existing item unchanged.
     Keep,
-    /// Replaces title, topic and cost. The stock stays: orders change it, and a repeated import must not restore it.
+    /// Replaces the existing item's title, topic and cost. Its stock is kept, because orders change the stock and a
+    /// repeated import must not reset it.
     Update,
 }
 
@@ -218,32 +223,32 @@ pub struct Line {
     pub quantity: u64,
 }
 
-/// What a customer buys or holds, with what only some shops send.
+/// The content of an order or a hold: its lines with optional price limits, and an optional customer and note.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Purchase {
-    /// 1 to [`MAX_LINES`] lines. Several for one item are added up.
+    /// 1 to [`MAX_LINES`] lines. Several lines for the same item are added up.
     pub lines: Vec<GuardedLine>,
-    /// Who buys, and a note.
+    /// The customer's id and the order's note.
     pub buyer: Buyer,
 }
 
-/// Who buys, and what the shop notes. Each text has 1 to [`MAX_BUYER_TEXT`] characters.
+/// The customer id and the note of an order or a hold. Each text has 1 to [`MAX_BUYER_TEXT`] characters.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Buyer {
-    /// The shop's name for the customer, by which limits count.
+    /// The shop's id for the customer. Per-customer purchase limits are counted by this id.
     pub customer: Option<Arc<str>>,
-    /// Any text.
+    /// Free text that the shop attaches to the order or hold.
     pub note: Option<Arc<str>>,
 }
 
-/// A [`Line`] with a guard against higher prices.
+/// An order [`Line`] with an optional limit on the unit price.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GuardedLine {
     /// The item to buy.
     pub item_number: ItemNumber,
     /// Number of units, at least 1.
     pub quantity: u64,
-    /// The most that a unit may cost.
+    /// The highest unit price that the buyer accepts. A higher price refuses the order.
     pub max_unit_cost: Option<u64>,
 }
 
@@ -253,15 +258,15 @@ impl From<Line> for GuardedLine {
     }
 }
 
-/// A row of the first load or of an import.
+/// An item to create in the initial load or in an import.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewItem {
-    /// Its number.
+    /// The item's number.
     pub item_number: ItemNumber,
-    /// Its title.
+    /// The item's title.
     #[serde(deserialize_with = "text::shared")]
     pub title: Arc<str>,
-    /// Its topic.
+    /// The item's topic (category).
     #[serde(deserialize_with = "text::shared")]
     pub topic: Arc<str>,
     /// The price of one unit.

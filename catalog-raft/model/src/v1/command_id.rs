@@ -1,4 +1,4 @@
-//! The ids of commands, which make retries safe, and how client keys become ids.
+//! Command ids, which make retries safe, and the conversion of clients' idempotency keys into ids.
 
 use std::{borrow::Cow, fmt};
 
@@ -9,7 +9,7 @@ use uuid::Uuid;
 #[derive(Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct CommandId(pub u128);
 
-/// The `Idempotency-Key` cannot be used as an id.
+/// The error for an `Idempotency-Key` that is empty, too long, or not visible ASCII.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("Idempotency-Key must be 1 to 255 visible ASCII characters")]
 pub struct InvalidKey;
@@ -20,8 +20,8 @@ impl CommandId {
         Self(Uuid::now_v7().as_u128())
     }
 
-    /// The id for a key that the client chose. A UUID is used as it is; any other text becomes a UUIDv5. Quotes around
-    /// the key are removed (RFC 9651 section 3.3.3).
+    /// Converts a client's idempotency key into a command id. A UUID is used unchanged; any other text is hashed into a
+    /// UUIDv5. Quotes around the key are removed (RFC 9651 section 3.3.3).
     pub fn from_key(key: &str) -> Result<Self, InvalidKey> {
         let key = &*without_quotes(key);
         if key.is_empty() || key.len() > 255 || !key.bytes().all(|b| b.is_ascii_graphic()) {
@@ -37,7 +37,7 @@ impl CommandId {
     }
 }
 
-/// Removes quotes and escapes of a structured field string. Any other text is returned unchanged.
+/// Removes the quotes and escapes of an HTTP structured field string (RFC 9651). Any other text is returned unchanged.
 fn without_quotes(text: &str) -> Cow<'_, str> {
     let Some(inner) = text.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')) else { return text.into() };
     let mut plain = String::with_capacity(inner.len());
@@ -76,9 +76,10 @@ impl fmt::Debug for CommandId {
 /// Who chose the id of a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum KeyOrigin {
-    /// A server. The id is new, so no command from before its revision can have it.
+    /// A server generated the id. The id is new, so no command from before the revision of its creation can have it.
     Made,
-    /// The client. The order may be older than the deduplication window, so the ledger is checked too.
+    /// The client chose the id. An order with that id may be older than the deduplication window, so the stored orders
+    /// are checked for it too.
     Client,
 }
 

@@ -14,37 +14,37 @@ use super::{
 /// An item of the catalogue. Cheap to clone.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Item {
-    /// Its number.
+    /// The item's number.
     pub item_number: ItemNumber,
-    /// Its title.
+    /// The item's title.
     #[serde(deserialize_with = "text::shared")]
     pub title: Arc<str>,
-    /// Its topic.
+    /// The item's topic (category).
     #[serde(deserialize_with = "text::shared")]
     pub topic: Arc<str>,
     /// The price of one unit.
     pub cost: u64,
     /// Units in stock, never negative.
     pub quantity: u64,
-    /// Its last change.
+    /// The version of the item's last change.
     pub version: Version,
 }
 
-/// An order in the ledger.
+/// An order that has been placed and stored.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Order {
-    /// The id of the command that placed it.
+    /// The order's id, which is the id of the command that placed it.
     pub id: OrderId,
-    /// The change that placed it.
+    /// The position in the log of the command that placed the order.
     pub version: Version,
-    /// When it was proposed: milliseconds since the Unix epoch on the leader's clock.
+    /// When the leader proposed the order, in milliseconds since the Unix epoch on the leader's clock.
     pub time_ms: u64,
-    /// Its lines, sorted by item number.
+    /// The order's lines, sorted by item number.
     pub lines: Vec<OrderLine>,
 }
 
 impl Order {
-    /// The price of all lines. `apply` keeps it within [`MAX_NUMBER`].
+    /// The total price of all lines. The store refuses an order whose total would exceed [`MAX_NUMBER`].
     pub fn total(&self) -> u64 {
         self.lines.iter().map(|line| line.quantity * line.unit_cost).sum()
     }
@@ -53,9 +53,9 @@ impl Order {
 /// A line of a placed order, with title and price at the time of the order.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OrderLine {
-    /// The item.
+    /// The number of the item.
     pub item_number: ItemNumber,
-    /// Its title.
+    /// The item's title at the time of the order.
     #[serde(deserialize_with = "text::shared")]
     pub title: Arc<str>,
     /// Units bought.
@@ -71,16 +71,16 @@ pub enum Change {
     Put {
         /// The item after the change.
         item: Item,
-        /// Its topic before, if the topic changed.
+        /// The item's previous topic, if this change replaced the topic.
         old_topic: Option<Arc<str>>,
     },
     /// The item was withdrawn.
     Withdrawn {
-        /// Its number.
+        /// The item's number.
         item_number: ItemNumber,
-        /// Its topic.
+        /// The item's topic (category).
         topic: Arc<str>,
-        /// The change that withdrew it.
+        /// The position in the log of the command that withdrew the item.
         version: Version,
     },
 }
@@ -98,7 +98,7 @@ impl Change {
 /// All changes of one revision: the final state of each changed item, sorted by item number.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Event {
-    /// The revision.
+    /// The revision (log index) at which the changes were made.
     pub revision: Revision,
     /// One change for each changed item.
     pub changes: Vec<Change>,

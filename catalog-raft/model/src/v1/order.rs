@@ -1,4 +1,4 @@
-//! Holds, and what the ledger knows of orders besides their lines.
+//! Holds (reservations), an item's stock, and orders with their buyers and returns.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,14 +8,14 @@ use super::{
     scalars::{OrderId, Version},
 };
 
-/// An order with all that is known of it.
+/// An order together with its buyer, its returns and any other details.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FullOrder {
-    /// The order.
+    /// The order as it was placed.
     pub order: Order,
-    /// Who bought, and a note.
+    /// The customer's id and the order's note.
     pub buyer: Buyer,
-    /// The units that were taken back, one line for each item, sorted by item.
+    /// The units that were returned or cancelled: one line for each item, sorted by item number.
     pub returned: Vec<Line>,
 }
 
@@ -25,20 +25,21 @@ impl From<Order> for FullOrder {
     }
 }
 
-/// Units that are kept for a customer.
+/// A reservation: units that are kept for a customer for a limited time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hold {
-    /// The id of the command that made it, and of the order that it may become.
+    /// The hold's id. It is also the id of the command that created the hold, and of the order that the hold may
+    /// become.
     pub id: OrderId,
-    /// The change that made it.
+    /// The position in the log of the command that created the hold.
     pub version: Version,
-    /// When it was proposed: milliseconds since the Unix epoch on the leader's clock.
+    /// When the leader proposed the hold, in milliseconds since the Unix epoch on the leader's clock.
     pub time_ms: u64,
-    /// Its lines with the prices at which they can be bought, sorted by item number.
+    /// The reserved lines with their guaranteed prices, sorted by item number.
     pub lines: Vec<OrderLine>,
-    /// For whom, and a note.
+    /// The customer's id and the hold's note.
     pub buyer: Buyer,
-    /// How long it lasts from the revision of the answer on, in milliseconds; 0 if it has ended.
+    /// The time until the hold expires, in milliseconds, as of the response's revision; 0 if it has expired.
     pub left_ms: u64,
 }
 
@@ -54,8 +55,8 @@ impl Hold {
 pub struct Stock {
     /// Units that can be bought now.
     pub available: u64,
-    /// Units in holds.
+    /// Units that are reserved in holds.
     pub held: u64,
-    /// The most units for one customer, if there is a limit.
+    /// The maximum number of units per customer, if the item has a purchase limit.
     pub per_customer: Option<u64>,
 }

@@ -1,4 +1,4 @@
-//! Outcomes: what became of commands.
+//! Outcomes: the results of commands.
 
 use std::sync::Arc;
 
@@ -15,119 +15,120 @@ use super::{
 /// The result of a command. If [`Outcome::took_effect`] is false, the command changed nothing and never will.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Outcome {
-    /// The added item.
+    /// The item was added. Contains the new item.
     Added(Item),
-    /// The changed item.
+    /// The item was changed. Contains the item after the change.
     Changed(Item),
     /// The item was withdrawn.
     Withdrawn,
-    /// The order in the ledger.
+    /// The order was placed. Contains the stored order.
     Placed(Arc<Order>),
-    /// How many items were loaded; 0 if the store already had items with such numbers.
+    /// The number of items that the initial load added; 0 if it was skipped because the store has already used those
+    /// item numbers or higher ones.
     Loaded(u64),
-    /// The number has, or had, another item.
+    /// The item number belongs to an existing or a withdrawn item.
     NumberTaken {
-        /// The number.
+        /// The number of the item concerned.
         item_number: ItemNumber,
     },
     /// The item does not exist.
     NoSuchItem {
-        /// The number.
+        /// The number of the item concerned.
         item_number: ItemNumber,
     },
     /// The change would make the stock negative.
     BelowZero {
-        /// The number.
+        /// The number of the item concerned.
         item_number: ItemNumber,
         /// Units in stock.
         left: u64,
     },
     /// An order line asks for more units than are in stock.
     OutOfStock {
-        /// The number.
+        /// The number of the item concerned.
         item_number: ItemNumber,
-        /// Units ordered.
+        /// The number of units that the order requested.
         wanted: u64,
         /// Units in stock.
         left: u64,
     },
-    /// `if_match` is not the item's last change.
+    /// The item has changed: its current version differs from the command's `if_match`.
     ChangedSince {
-        /// The item's last change.
+        /// The item's current version.
         version: Version,
     },
     /// A number would exceed [`MAX_NUMBER`].
     TooLarge,
     /// The command is malformed. Servers check requests before they send commands, so this is a bug.
     Invalid,
-    /// Another command used this id before.
+    /// The command's id (its idempotency key) was already used for a different command.
     KeyReused,
-    /// The id is older than the remembered outcomes, and the ledger has no order with it.
+    /// The command is too old for duplicate detection, and no stored order has its id.
     Expired,
     /// The import was applied.
     Imported {
-        /// Items that are new.
+        /// The number of items that the import added.
         added: u64,
-        /// Items that changed.
+        /// The number of existing items that the import changed.
         updated: u64,
-        /// Items that stayed as they were.
+        /// The number of existing items that the import left unchanged.
         kept: u64,
     },
-    /// The import was refused because numbers of its rows have, or had, other items.
+    /// The import was refused because some of its item numbers belong to existing or withdrawn items.
     RowsTaken {
-        /// How many rows are affected.
+        /// The number of import rows whose item number is taken.
         count: u64,
-        /// The first [`MAX_NAMED_ROWS`] of them, in the order of the import.
+        /// The first [`MAX_NAMED_ROWS`] rows whose item number is taken, in the order of the import.
         rows: Vec<TakenRow>,
     },
-    /// The order in the ledger, with what only some orders have.
+    /// The order was placed. Contains the stored order together with its buyer and its returns.
     Bought(Arc<FullOrder>),
-    /// The hold as it is now.
+    /// The hold was created or extended. Contains the hold's current state.
     Held(Arc<Hold>),
-    /// The hold has ended. Its units can be bought.
+    /// The hold was released, so its units are available to other buyers again.
     Released,
-    /// There is no such hold, or it has been forgotten since it ended.
+    /// No hold has the given id, or the hold ended so long ago that it has been deleted.
     NoSuchHold,
     /// The hold has become an order, which has the hold's id.
     AlreadyBought,
-    /// There are as many holds as there can be.
+    /// The store has reached its maximum number of holds (reservations).
     TooManyHolds,
     /// An item costs more than the client agreed to.
     PriceChanged {
-        /// The number.
+        /// The number of the item concerned.
         item_number: ItemNumber,
-        /// What a unit costs.
+        /// The item's current unit price.
         cost: u64,
-        /// What the client agreed to.
+        /// The highest unit price that the client accepted.
         max_unit_cost: u64,
     },
-    /// The order after units of it were taken back.
+    /// A return or a cancellation was recorded. Contains the updated order.
     Returned(Arc<FullOrder>),
-    /// There is no such order.
+    /// No order has the given id.
     NoSuchOrder,
-    /// More units were to be taken back than were bought and are left.
+    /// The return asks for more units of an item than the order has left to return.
     NotBought {
-        /// The number.
+        /// The number of the item concerned.
         item_number: ItemNumber,
-        /// Units that are left of the order.
+        /// The order's units of this item that can still be returned.
         left: u64,
     },
-    /// There is no order with this id, and there never will be.
+    /// The cancellation found no order with this id and has blocked the id, so that the order can never be placed.
     Voided,
-    /// The order was cancelled before it was placed.
+    /// The order was refused because a cancellation for its id had arrived first.
     Cancelled,
-    /// The item has a limit for each customer, and the order names no customer.
+    /// The item has a per-customer purchase limit, but the order has no customer id.
     CustomerNeeded {
-        /// The number.
+        /// The number of the item concerned.
         item_number: ItemNumber,
     },
-    /// The customer would have more units than one customer can have.
+    /// The order or hold would exceed the item's per-customer purchase limit.
     LimitReached {
-        /// The number.
+        /// The number of the item concerned.
         item_number: ItemNumber,
-        /// The limit.
+        /// The maximum number of units of the item per customer.
         limit: u64,
-        /// What the customer holds and has bought.
+        /// The units of the item that the customer has already reserved or bought.
         has: u64,
     },
 }
@@ -170,21 +171,22 @@ impl Outcome {
     }
 }
 
-/// A row of an import whose number is taken.
+/// A row of an import whose item number belongs to an existing or a withdrawn item.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TakenRow {
     /// The position of the row in the import, from 0.
     pub index: u32,
-    /// Whether the item with this number was withdrawn. If not, it still exists.
+    /// True if the item with this number was withdrawn, false if that item still exists.
     pub withdrawn: bool,
-    /// Its number.
+    /// The item's number.
     pub item_number: ItemNumber,
 }
 
-/// An outcome and the change that decided it. A repeated command gets both from its first time.
+/// A command's outcome, with the log position at which it was decided. A retry of the command gets the same answer as
+/// the first execution.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Answer {
-    /// The change.
+    /// The position in the log of the command that produced the outcome.
     pub version: Version,
     /// The result of the command.
     pub outcome: Outcome,

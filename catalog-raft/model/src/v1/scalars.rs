@@ -12,16 +12,16 @@ pub type Revision = u64;
 pub type ItemNumber = u64;
 /// The id of a replica in its Raft group. It is never reused after the replica is removed.
 pub type NodeId = u64;
-/// An order has the id of the command that placed it.
+/// The id of an order, which is the id of the command that placed the order.
 pub type OrderId = CommandId;
 
-/// The largest item number, cost and stock. Every JSON reader represents integers up to here exactly.
+/// The maximum item number, price and stock. Every JSON parser represents integers up to this value exactly.
 pub const MAX_NUMBER: u64 = 1 << 53;
 /// The maximum number of lines in an order.
 pub const MAX_LINES: usize = 100;
-/// The longest hold, in seconds: a day.
+/// The maximum duration of a hold (reservation), in seconds: one day.
 pub const MAX_HOLD_SECONDS: u32 = 86_400;
-/// The most holds at a time.
+/// The maximum number of holds (reservations) in a store at one time.
 pub const MAX_HOLDS: u64 = 500_000;
 /// The maximum length of a customer's name or a note, in characters.
 pub const MAX_BUYER_TEXT: usize = 255;
@@ -34,13 +34,14 @@ pub const MAX_TOPIC: usize = 256;
 /// The maximum length of a title, in bytes.
 pub const MAX_TITLE: usize = 1024;
 
-/// Identifies a change: its revision and the command's number within the log entry, written `<revision>.<n>`. It is
-/// unique across stores, although their revisions may be equal.
+/// The position of a command in the log: its revision and its number within that log entry, written `<revision>.<n>`.
+/// Versions are unique across stores, even where their revisions are equal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Version {
-    /// Log index.
+    /// The index of the log entry that contains the command.
     pub revision: Revision,
-    /// The number of the command within its entry. Entries start counting at different numbers, derived from their time.
+    /// The command's number within its log entry. Each entry starts counting at a different number, derived from the
+    /// entry's time.
     pub n: u32,
 }
 

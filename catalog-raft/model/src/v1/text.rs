@@ -1,11 +1,11 @@
-//! Deserializes `Arc<str>` with one copy of the text. Serde's own implementation allocates a `String` first, for title
-//! and topic of every item in every change.
+//! Deserializes an `Arc<str>` with a single copy of the text. Serde's own implementation allocates a `String` first,
+//! which would happen for the title and topic of every item in every change.
 
 use std::{fmt, sync::Arc};
 
 use serde::{Deserializer, de};
 
-/// For `#[serde(deserialize_with = …)]`.
+/// Deserializes an `Arc<str>` without an intermediate `String`. Use it with `#[serde(deserialize_with = …)]`.
 pub(super) fn shared<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Arc<str>, D::Error> {
     struct Shared;
     impl de::Visitor<'_> for Shared {

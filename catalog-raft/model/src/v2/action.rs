@@ -24,26 +24,26 @@ use super::{
 use crate::{CommandId, Existing, KeyOrigin, MAX_LINES, OrderId, Revision, record};
 
 record! {
-    /// A change of the catalog. All retries send it unchanged.
+    /// A write to the catalog. Every retry sends the command unchanged.
     #[non_exhaustive]
     pub struct Command: Request {
-        /// Identifies the command: one with the id of an earlier command gets that one's outcome.
+        /// The command's idempotency id. A command that repeats an earlier command's id gets the earlier outcome.
         id: CommandId,
-        /// Who chose the id.
+        /// Whether the client or a server chose the command's id.
         origin: KeyOrigin,
-        /// The revision at which the id was made, see [`crate::Command::born`].
+        /// The store's revision when the command's id was created. See [`crate::Command::born`].
         issued_at: Revision,
-        /// What to do.
+        /// The change that the command requests.
         action: Action,
     }
     optional {
-        /// The name of the client's token, for the journal. It decides nothing: a retry may have another, and below level 6 it is
-        /// dropped.
+        /// The name of the client's API token, which is recorded in the journal. It does not affect the outcome: a
+        /// retry may use another token, and below feature level 6 the name is dropped.
         by: Option<Arc<str>> = (tag 1, level 1),
     }
 }
 
-/// What a command does. Each takes effect completely or not at all.
+/// The change that a command requests. Each action takes effect completely or not at all.
 // A new variant carries exactly one record, so that it can gain fields.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
@@ -54,87 +54,92 @@ pub enum Action {
     ChangeItem(ItemPatch),
     /// Withdraws an item. Its number is never reused.
     WithdrawItem(Withdrawal),
-    /// Loads the first items of a new store. Does nothing unless all numbers are above every number ever used.
+    /// Loads the initial items of a new store. Does nothing unless all their item numbers are above every number ever
+    /// used.
     LoadItems {
-        /// The rows, with distinct numbers.
+        /// The items to load. Their numbers must be distinct.
         items: Vec<NewItem>,
     },
     /// Adds or updates many items.
     ImportItems {
         /// 1 to [`MAX_IMPORT`](crate::MAX_IMPORT) rows, with distinct numbers.
         items: Vec<NewItem>,
-        /// What to do with rows whose number already has an item.
+        /// How the import treats a row whose item number already exists.
         existing: Existing,
     },
     /// Places an order, which has the id of the command.
     Buy(Purchase),
-    /// Takes units out of stock for a while. The hold has the id of the command, and so has the order that it may become.
+    /// Reserves units for a limited time. The hold gets the command's id, and so does the order that it may become.
     Hold(NewHold),
-    /// Makes an order of a hold, at the hold's prices. If the hold has ended, the units are taken from stock again.
+    /// Turns a hold (reservation) into an order, at the hold's prices. If the hold has expired, the units are taken
+    /// from stock again.
     BuyHold {
-        /// The hold.
+        /// The id of the hold.
         hold: OrderId,
     },
-    /// Moves the end of a hold.
+    /// Changes the time at which a hold (reservation) expires.
     ExtendHold {
-        /// The hold.
+        /// The id of the hold.
         hold: OrderId,
-        /// How long from now: 1 to [`MAX_HOLD_SECONDS`](crate::MAX_HOLD_SECONDS).
+        /// The time from now until the hold expires: 1 to [`MAX_HOLD_SECONDS`](crate::MAX_HOLD_SECONDS) seconds.
         seconds: u32,
     },
-    /// Ends a hold for good.
+    /// Ends a hold (reservation) permanently: its units are available again, and the hold can no longer be bought.
     ReleaseHold {
-        /// The hold.
+        /// The id of the hold.
         hold: OrderId,
     },
-    /// Takes back units of an order.
+    /// Records the return of some or all units of an order.
     Return(Return),
-    /// Takes back all of an order. If there is none with this id, there never will be.
+    /// Cancels a whole order. If no order has this id yet, the id is blocked, so that the order can never be placed.
     Cancel(Cancellation),
-    /// Sets the units on hand.
+    /// Sets the stock of items to the quantities that a physical count found.
     CountStock(StockCount),
     /// Changes the settings of the shop.
     ChangeShop(ShopPatch),
-    /// Removes customer and note from orders, holds and places.
+    /// Erases personal data (customer id and note) from orders, holds and waiting-list entries.
     Erase(Erasure),
-    /// Opens the sale of an item, and draws the order of its early places.
+    /// Opens an item's scheduled sale, and puts the customers who joined its waiting list early into a random order.
     Open(Opening),
-    /// As [`Action::BuyHold`], with the rights of [`Purchase::ahead`]. A place that has no units yet can be bought too.
+    /// Buys a hold as [`Action::BuyHold`] does, but bypasses waiting lists as [`Purchase::ahead`] does. It can also buy
+    /// a waiting-list entry that has no units yet.
     BuyHoldAhead(HoldPurchase),
     /// Ships units of an order.
     Ship(Shipment),
-    /// Moves free units between locations.
+    /// Moves units that are neither held nor sold from one stock location to another.
     Transfer(Transfer),
-    /// Adds, changes or removes a location.
+    /// Adds, changes or removes a stock location, such as a warehouse.
     ChangeLocation(LocationChange),
-    /// Adds, changes or removes a subscription.
+    /// Adds, changes or removes a webhook subscription.
     #[doc(hidden)]
     ChangeWebhook(Box<WebhookChange>),
-    /// Stores how far the leader has come with a subscription.
+    /// Stores the leader's progress in delivering a webhook's events.
     #[doc(hidden)]
     ReportWebhook(Box<WebhookProgress>),
-    /// As [`Action::BuyHold`], with options.
+    /// Buys a hold as [`Action::BuyHold`] does, with the options in [`HoldPurchase`].
     BuyHoldWith(HoldPurchase),
     /// Corrects or cancels a shipment.
     ChangeShipment(ShipmentChange),
-    /// Has another location ship units of an order.
+    /// Assigns unshipped units of an order to another stock location, which will ship them.
     Reallocate(Reallocation),
-    /// Records an order of another channel. It is never refused for a lack of stock.
+    /// Records an order that an external sales channel, such as a marketplace, has already taken. It is never refused
+    /// for lack of stock.
     ReportOrder(Box<ChannelReport>),
-    /// Records money that was paid back without goods.
+    /// Records a refund for an order without a return of goods.
     Refund(Refund),
-    /// Releases holds and places of one token.
+    /// Releases the holds and waiting-list entries that one API token has created.
     ReleaseHolds(HoldRelease),
-    /// Advances erasure by age.
+    /// Performs the next step of the automatic erasure of personal data from old orders.
     #[doc(hidden)]
     EraseAged(Box<ErasureStep>),
-    /// Records that tokens are removed for good.
+    /// Records that API tokens are permanently revoked.
     #[doc(hidden)]
     RemoveTokens(TokenRemoval),
 }
 
 impl Action {
-    /// The lowest level at which a group may log this action. Replicas of earlier levels could not decode it.
+    /// The lowest feature level at which this action may be written to the Raft log. Replicas that support only lower
+    /// levels could not decode it.
     pub fn min_level(&self) -> u8 {
         let of_profile = |patch: &Option<Box<ProfilePatch>>| patch.as_ref().map_or(1, |patch| patch.min_level());
         let of_item = |item: &NewItem| item.min_level().max(of_profile(&item.profile));
@@ -177,7 +182,8 @@ impl Action {
         }
     }
 
-    /// How much it counts towards the size of a batch: once for each row, so that this bounds the batch's bytes too.
+    /// How much the action counts towards the size limit of a batch. Each row counts, so that the limit also bounds a
+    /// batch's bytes.
     pub fn weight(&self) -> usize {
         match self.shape() {
             Shape::Edit { rows } => rows.max(1),
@@ -185,7 +191,7 @@ impl Action {
         }
     }
 
-    /// The lines that can have an id, which doubles their bytes.
+    /// The number of the action's lines that can carry a line id. An id can double the encoded size of a line.
     fn lines_with_ids(&self) -> usize {
         match self {
             Self::Buy(purchase) | Self::Hold(NewHold { purchase, .. }) => purchase.line_terms.len(),
@@ -194,8 +200,9 @@ impl Action {
         }
     }
 
-    /// Drops [`Purchase::positions`] and [`ChannelLine::none_shipped`](super::ChannelLine::none_shipped) if a reader of
-    /// `level` could not decode them. Its rules do the same without them.
+    /// Clears [`Purchase::positions`] and [`ChannelLine::none_shipped`](super::ChannelLine::none_shipped) if a replica
+    /// of feature level `level` could not decode them. The rules of that level give the same result without those
+    /// fields.
     #[doc(hidden)]
     pub fn drop_hints_above(&mut self, level: u8) {
         if level >= 10 {
@@ -208,12 +215,12 @@ impl Action {
         }
     }
 
-    /// Whether it takes units under the id of its command.
+    /// Whether the action creates an order or a hold, which takes units from stock under the command's id.
     pub fn takes_units(&self) -> bool {
         matches!(self.shape(), Shape::Purchase { .. })
     }
 
-    /// Whether it goes ahead of waiting lists, which needs more than the right to buy.
+    /// Whether the action bypasses waiting lists. That needs a permission in addition to the `buy` right.
     #[deny(clippy::wildcard_enum_match_arm)]
     pub fn goes_ahead(&self) -> bool {
         match self {
@@ -250,7 +257,8 @@ impl Action {
         }
     }
 
-    /// Whether it names an amount of money, which needs more than the right to buy.
+    /// Whether the action sets a price, a discount or a refund amount. That needs a permission in addition to the `buy`
+    /// right.
     #[deny(clippy::wildcard_enum_match_arm)]
     pub fn sets_prices(&self) -> bool {
         match self {
@@ -290,7 +298,7 @@ impl Action {
         }
     }
 
-    /// The SKU that names the one item of a change, a withdrawal or an opening.
+    /// The SKU by which an item change, a withdrawal or a sale opening identifies its item, if it uses a SKU.
     pub fn item_sku(&self) -> Option<&Arc<str>> {
         match self {
             Self::ChangeItem(ItemPatch { sku, .. })
@@ -300,7 +308,7 @@ impl Action {
         }
     }
 
-    /// The number of order lines that it names.
+    /// The number of order lines in the action; 0 for actions without order lines.
     pub fn line_count(&self) -> usize {
         match self.shape() {
             Shape::Purchase { lines } | Shape::FollowUp { lines, .. } => lines,
@@ -308,8 +316,8 @@ impl Action {
         }
     }
 
-    /// The lines to expect in its outcome, at least 1. That is an upper bound unless the order has a basket, whose
-    /// rows only the store can tell.
+    /// The expected number of lines in the action's outcome, at least 1. This is an upper bound, except for an order
+    /// with a basket (discounts or kits), where only the store can compute the number of rows.
     pub fn answered_lines(&self) -> usize {
         match self.shape() {
             Shape::Purchase { lines } => lines.max(1) + self.lines_with_ids(),
@@ -332,9 +340,9 @@ impl Action {
             Self::WithdrawItem(_) | Self::ChangeShop(_) | Self::Open(_) | Self::ChangeLocation(_) => {
                 Shape::Edit { rows: 1 }
             }
-            // Its outcome has the whole order.
+            // These actions weigh as much as the largest order, because their outcome contains the whole order.
             Self::Ship(_) | Self::ChangeShipment(_) | Self::Reallocate(_) => Shape::Edit { rows: MAX_LINES },
-            // Its outcome has each line twice.
+            // A reported order weighs more than the largest order, because its outcome contains each line twice.
             Self::ReportOrder(_) => Shape::Edit { rows: 3 * MAX_LINES },
             Self::Transfer(transfer) => Shape::Edit { rows: transfer.lines.len() + transfer.sku_lines.len() },
             Self::EraseAged(step) => Shape::Edit { rows: step.orders.len() },
@@ -363,7 +371,7 @@ impl Action {
     }
 }
 
-/// A row counts once for about each kibibyte that it can have.
+/// The batch weight of one item row with the given profile changes: about 1 for each KiB that the row can occupy.
 fn row_weight(profile: Option<&ProfilePatch>) -> usize {
     let Some(profile) = profile else { return 1 };
     let bytes = profile.attributes.iter().map(|(name, value)| name.len() + value.as_deref().map_or(0, str::len));
@@ -371,18 +379,19 @@ fn row_weight(profile: Option<&ProfilePatch>) -> usize {
     2 + bytes.chain(parts).sum::<usize>() / 1024
 }
 
-/// What routing and batching need to know of an action.
+/// The category and size of an action, for routing and batching.
 enum Shape {
-    /// Changes items.
+    /// An administrative change, such as an item edit or a shipment. `rows` is its weight in a batch.
     Edit { rows: usize },
-    /// Makes an order or a hold.
+    /// The action creates an order or a hold with this many lines.
     Purchase { lines: usize },
-    /// Refers to an existing order or hold.
+    /// The action refers to an existing order or hold. `returns_lines` is true if its outcome contains that order's or
+    /// hold's lines.
     FollowUp { lines: usize, returns_lines: bool },
 }
 
 impl Purchase {
-    /// Whether it has nothing but items and quantities.
+    /// Whether the purchase has no customer, no note and no price limits.
     pub(super) fn is_plain(&self) -> bool {
         self.buyer == crate::Buyer::default() && self.lines.iter().all(|line| line.max_unit_cost.is_none())
     }

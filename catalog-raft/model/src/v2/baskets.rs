@@ -10,48 +10,51 @@ use serde::{Deserialize, Serialize};
 use super::profile::NamedTexts;
 use crate::{ItemNumber, OrderId, OrderLine, record};
 
-/// The most rows of an order or a hold. A line makes one or two, and a kit makes some for each of its parts.
+/// The maximum number of rows (an item's units at one price) in an order or a hold. A requested line produces one or
+/// two rows, and a kit produces rows for each of its parts.
 pub const MAX_ROWS: usize = 300;
 /// The maximum length of a line's id, in bytes.
 pub const MAX_LINE_ID: usize = 255;
 
 record! {
-    /// What a shop says about a line of a purchase besides its item, its quantity and the price of a unit.
+    /// The optional id and total price of one line of a purchase.
     #[derive(Default)]
     #[non_exhaustive]
     pub struct LineTerms: Request {}
     optional {
-        /// 1 to [`MAX_LINE_ID`] bytes, unique in the order. The default is the line's position, from "1".
+        /// The line's id: 1 to [`MAX_LINE_ID`] bytes, unique in the order. The default is the line's position, starting
+        /// at "1".
         id: Option<Arc<str>> = (tag 1, level 10),
-        /// The price of all its units, in place of the price of one.
+        /// The total price of all the line's units. It is used instead of a unit price.
         total: Option<u64> = (tag 2, level 10),
     }
 }
 
 record! {
-    /// What was asked for and what it cost. Only a channel's next version changes it after the sale.
+    /// The lines of an order or a hold as the customer requested them, with what each line cost. After the sale, a
+    /// basket changes only if a sales channel reports a new version of the order.
     #[non_exhaustive]
     pub struct Basket: Response {
-        /// In the order of the request.
+        /// The basket's lines, in the order of the request.
         lines: Vec<BasketLine>,
-        /// For each row of the order or hold, the position of its line in `lines`.
+        /// For each row of the order or hold, the index in `lines` of the basket line that the row belongs to.
         line_of_row: Vec<u8>,
     }
     optional {}
 }
 
 impl Basket {
-    /// The line that the row at this position belongs to.
+    /// The basket line that the order's row with index `row` belongs to.
     pub fn line_of(&self, row: usize) -> Option<&BasketLine> {
         self.lines.get(usize::from(*self.line_of_row.get(row)?))
     }
 
-    /// The amount that was taken off the whole order.
+    /// The discount on the whole order: the sum of the lines' shares.
     pub fn discount(&self) -> u64 {
         self.lines.iter().map(|line| line.discount).sum()
     }
 
-    /// The lines whose items were kits.
+    /// The basket lines whose items were kits (bundles of other items) when they were sold.
     pub fn kits(&self) -> impl Iterator<Item = &BasketLine> {
         self.lines.iter().filter(|line| line.is_kit())
     }
@@ -61,38 +64,39 @@ record! {
     /// A line of a [`Basket`].
     #[non_exhaustive]
     pub struct BasketLine: Response {
-        /// See [`LineTerms::id`].
+        /// The line's id, unique in the order. See [`LineTerms::id`].
         id: Arc<str>,
         /// The item, which may be a kit.
         item_number: ItemNumber,
-        /// The title that it had.
+        /// The item's title at the time of the sale.
         title: Arc<str>,
-        /// Number of units, or of kits.
+        /// The number of units bought. For a kit, the number of whole kits.
         quantity: u64,
-        /// What the customer paid for them, after the discount.
+        /// The amount that the customer paid for the whole line, after the discount.
         total: u64,
     }
     optional {
-        /// The SKU that the item had.
+        /// The item's SKU at the time of the sale.
         sku: Option<Arc<str>> = (tag 1, level 10),
-        /// The options that it had.
+        /// The item's variant options (such as size) at the time of the sale.
         options: NamedTexts = (tag 2, level 10),
         /// This line's share of the order's discount.
         discount: u64 = (tag 3, level 10),
-        /// The price that the item had, if the line cost something else.
+        /// The item's catalogue price at the time of the sale, if the line was sold at a different price.
         list_cost: Option<u64> = (tag 4, level 10),
-        /// For a kit: what one of them consisted of, with the list prices by which its amount is split.
+        /// If the item is a kit: the parts of one kit at the time of the sale. The line's total is split among the
+        /// parts by their list prices.
         parts: Vec<OrderLine> = (tag 5, level 10),
     }
 }
 
 impl BasketLine {
-    /// Whether its item was a kit.
+    /// Whether the line's item was a kit (a bundle of other items) when it was sold.
     pub fn is_kit(&self) -> bool {
         !self.parts.is_empty()
     }
 
-    /// The units, or the complete kits, that were taken back.
+    /// The number of this line's units that were returned according to `credit`. For a kit, only complete kits count.
     pub fn returned(&self, credit: &LineCredit) -> u64 {
         if !self.is_kit() {
             return credit.returned.first().copied().unwrap_or(0);
@@ -103,26 +107,26 @@ impl BasketLine {
 }
 
 record! {
-    /// What a customer has got back for an order.
+    /// The returns and refunds that a customer has received for an order.
     #[derive(Default)]
     #[non_exhaustive]
     pub struct Credits: Response {
-        /// One for each line of the order's basket, or, without a basket, for each row.
+        /// The returns and refunds for each line of the order's basket, or for each row if the order has no basket.
         lines: Vec<LineCredit>,
-        /// The sum of all refunds, with or without a line.
+        /// The sum of all refunds for the order, whether or not they name a line.
         refunded: u64,
     }
     optional {}
 }
 
 record! {
-    /// What a customer has got back for one line.
+    /// The returns and refunds that a customer has received for one line of an order.
     #[derive(Default)]
     #[non_exhaustive]
     pub struct LineCredit: Response {
-        /// The units that were taken back: one number for each part of a kit, or else a single one.
+        /// The returned units of the line: one number for each part if the item is a kit, otherwise a single number.
         returned: Vec<u64>,
-        /// What those returns were worth.
+        /// The total value of the line's returned units.
         returned_total: u64,
         /// The sum of the refunds that named this line.
         refunded: u64,
@@ -131,66 +135,73 @@ record! {
 }
 
 record! {
-    /// Units to take back from one line of a basket.
+    /// The units to return from one line of an order's basket.
     #[non_exhaustive]
     pub struct LineReturn: Request {
         /// The line's id.
         line: Arc<str>,
-        /// Number of units, of kits, or of the named part; at least 1.
+        /// The number of units to return, at least 1. For a kit it counts whole kits, or units of a part if the return
+        /// names a part.
         quantity: u64,
     }
     optional {
-        /// A part of the line's kit, or the line's own item.
+        /// The item to return: a part of the line's kit, or the line's own item.
         item_number: Option<ItemNumber> = (tag 1, level 10),
-        /// The same by the SKU that the order has, or else by today's.
+        /// Identifies the item to return by SKU instead of by number. The SKU is looked up in the order first, and then
+        /// in the current catalogue.
         sku: Option<Arc<str>> = (tag 2, level 10),
     }
 }
 
 record! {
-    /// Money that was paid back without goods.
+    /// A refund for an order without a return of goods.
     #[non_exhaustive]
     pub struct Refund: Request {
-        /// The order.
+        /// The id of the order.
         order: OrderId,
-        /// In minor units of the order's currency, at least 1.
+        /// The refunded amount in minor units of the order's currency, at least 1.
         amount: u64,
     }
     optional {
-        /// The id of the line that it is for.
+        /// The id of the order line that the refund applies to, if it applies to a single line.
         line: Option<Arc<str>> = (tag 1, level 10),
-        /// Why, for the journal: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
+        /// A reason to record in the journal: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
         reason: Option<Arc<str>> = (tag 2, level 10),
     }
 }
 
-/// Why a command does not fit a basket or a kit. It is stored, so it is append-only.
+/// Why a command that involves a basket or a kit was refused. The value is stored, so add variants only at the end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum BasketFault {
-    /// The lines cost only `left` together.
+    /// The discount exceeds the total of the order's lines. [`BasketRefusal::left`] is that total.
     DiscountTooLarge,
     /// The order would have more than [`MAX_ROWS`] rows.
     TooManyRows,
     /// The order's basket has no line with this id.
     NoSuchLine,
-    /// The order has several items and no basket, so its lines have no ids.
+    /// The command names a line, but the order's lines have no ids, because the order has several items and no basket.
     NoBasket,
-    /// Only `left` units of the item, or complete kits, are left of the line.
+    /// The return asks for more than the line has left. [`BasketRefusal::left`] is the number of units, or complete
+    /// kits, that can still be returned.
     NotLeftOfLine,
-    /// With [`Shop::strict_stock`](super::Shop::strict_stock): a return names no line, and its item had several prices.
+    /// A return names no line, although its item was sold at several prices. Only refused with
+    /// [`Shop::strict_stock`](super::Shop::strict_stock).
     ReturnUnclear,
-    /// Only the amount `left` of the order, or of the line, has not been paid back yet.
+    /// The refund exceeds what can still be paid back for the order or the line. [`BasketRefusal::left`] is that
+    /// amount.
     RefundTooLarge,
-    /// The item is a kit, so it cannot be counted, delivered, transferred or waited for, nor its tracking switched.
+    /// The item is a kit and has no stock of its own, so counts, deliveries, transfers, waiting lists and changes of
+    /// stock tracking are refused for it.
     KitHasNoStock,
-    /// The item cannot become a kit: it has free, held, unshipped, owed or promised units, or somebody waits for it.
+    /// The item cannot become a kit, because it has available, held, unshipped, owed or promised units, or customers in
+    /// its waiting list.
     ItemHasStock,
-    /// The item cannot become a kit, because it is a part of `kit`.
+    /// The item cannot become a kit, because it is a part of the kit in [`BasketRefusal::kit`].
     ItemIsPart,
-    /// The item cannot be a part, because it is a kit.
+    /// The item cannot be a part of a kit, because it is a kit itself.
     PartIsKit,
-    /// No live item has the part's number or SKU.
+    /// No existing item has the number or SKU that was given for a part of the kit.
     NoSuchPart,
     /// The item is a part of [`MAX_KITS_OF_PART`](super::MAX_KITS_OF_PART) kits already.
     TooManyKits,
@@ -200,21 +211,23 @@ record! {
     /// A refusal because of a basket or a kit.
     #[non_exhaustive]
     pub struct BasketRefusal: Response {
-        /// Why.
+        /// The reason for the refusal.
         fault: BasketFault,
     }
     optional {
-        /// The item concerned.
+        /// The item that caused the refusal.
         item_number: Option<ItemNumber> = (tag 1, level 10),
-        /// The SKU that no item has.
+        /// The SKU in the command that matched no item.
         sku: Option<Arc<str>> = (tag 2, level 10),
-        /// The id of the line concerned.
+        /// The id of the order line that caused the refusal.
         line: Option<Arc<str>> = (tag 3, level 10),
-        /// See the fault.
+        /// The remaining amount or number of units that the command exceeded. Each [`BasketFault`] documents which it
+        /// is.
         left: u64 = (tag 4, level 10),
-        /// See the fault.
+        /// For [`BasketFault::ItemIsPart`]: the kit that the item is a part of.
         kit: Option<ItemNumber> = (tag 5, level 10),
-        /// The position, from 0, of the row of an import or a count. A command about one item has 0 or none.
+        /// The index of the refused row in an import or a stock count. It is 0 or `None` for a command about a single
+        /// item.
         index: Option<u32> = (tag 6, level 10),
     }
 }

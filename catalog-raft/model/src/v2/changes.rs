@@ -6,14 +6,15 @@ use serde::{Deserialize, Serialize};
 
 use crate::{ItemNumber, Revision};
 
-/// A position in the feed. Its text is `c<history>-<revision>-<item>`.
+/// A position in the feed of changed items. Its text form is `c<history>-<revision>-<item>`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct ChangeCursor {
-    /// Tells this store from any other, and from itself after a restore.
+    /// Identifies the store that issued the cursor. It differs between stores, and changes when a store is restored.
     pub history: u32,
-    /// The revision of the last change of an item.
+    /// The revision at which the item at this position of the feed last changed.
     pub revision: Revision,
-    /// That item, or [`ItemNumber::MAX`] for all of the revision.
+    /// The number of the item at this position of the feed, or [`ItemNumber::MAX`] for the position after all items of
+    /// the revision.
     pub item_number: ItemNumber,
 }
 
@@ -24,7 +25,7 @@ impl fmt::Display for ChangeCursor {
     }
 }
 
-/// A text that is not a [`ChangeCursor`].
+/// The error for a text that cannot be parsed as a [`ChangeCursor`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("not a cursor of changed items: use the `next` of a page")]
 pub struct InvalidChangeCursor;
@@ -49,13 +50,13 @@ crate::record! {
     #[derive(Hash)]
     #[non_exhaustive]
     pub struct ChangeQuery: Request {
-        /// Continues behind this position. `None` lists all items.
+        /// Lists only items that changed after this position of the feed. `None` lists all items.
         after: Option<ChangeCursor>,
-        /// The maximum number of items. With 0 the page only tells where the feed ends.
+        /// The maximum number of items. With 0, the page contains only the cursor of the feed's end.
         limit: u32,
     }
     optional {
-        /// Leaves the attributes of the items out.
+        /// Omits the items' attributes from the response.
         without_attributes: bool = (tag 1, level 7),
     }
 }

@@ -1,4 +1,4 @@
-//! Orders that another sales channel has taken, and reports afterwards.
+//! Orders that an external sales channel, such as a marketplace, has taken and reports to the store afterwards.
 
 use std::sync::Arc;
 
@@ -7,154 +7,167 @@ use uuid::Uuid;
 use super::locations::LocationCode;
 use crate::{ItemNumber, OrderId, OrderLine, record};
 
-/// The most currencies besides its own in which a shop can have orders.
+/// The maximum number of currencies, other than the shop's own, in which a shop can have orders.
 pub const MAX_FOREIGN_CURRENCIES: usize = 256;
 
-/// The bits that all ids of channels' orders share, and their values. They make it a UUID of version 8.
+/// Selects the bits that are equal in the ids of all orders reported by sales channels. `ID_MARK` has the values of
+/// those bits, which make the id a version 8 UUID.
 const ID_MASK: u128 = 0xffff_ffff_0000_f000_0000_0000_0000_0000;
 const ID_MARK: u128 = 0xc4a2_2e10_0000_8000_0000_0000_0000_0000;
 
-/// The id of the order that has this number in a channel.
+/// Derives the store's order id from a sales channel's code and that channel's own order number.
 pub fn channel_order_id(channel: &str, number: &str) -> OrderId {
     let hash = Uuid::new_v5(&Uuid::NAMESPACE_URL, format!("{channel}/{number}").as_bytes());
     crate::CommandId(hash.as_u128() & !ID_MASK | ID_MARK)
 }
 
-/// Whether an id is reserved for a channel's order. From level 9 on, no other order or hold can take it.
+/// Whether `id` is in the range reserved for orders reported by sales channels. From feature level 9 on, no other order
+/// or hold can use such an id.
 pub fn is_channel_order_id(id: OrderId) -> bool {
     id.0 & ID_MASK == ID_MARK
 }
 
 record! {
-    /// How an order looks now in its channel. The store makes up the difference to the last version that it has.
+    /// The current state of an order in an external sales channel. The store applies the difference from the last
+    /// version that it has recorded.
     #[non_exhaustive]
     pub struct ChannelReport: Request {
-        /// The channel's code, in the form of a [location's](super::is_location_code).
+        /// The sales channel's code. It has the same syntax as a [location code](super::is_location_code).
         channel: Arc<str>,
-        /// The order's number there: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
+        /// The channel's own number for the order: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
         number: Arc<str>,
-        /// A lower one than the store has changes nothing.
+        /// The version of the order in the channel. A report with a lower version than the stored version changes
+        /// nothing.
         version: u64,
-        /// Up to [`MAX_LINES`](crate::MAX_LINES). Several can be for one item.
+        /// The order's lines, at most [`MAX_LINES`](crate::MAX_LINES). Several lines can have the same item.
         lines: Vec<ChannelLine>,
     }
     optional {
-        /// Whether the units that have not left are free again.
+        /// Whether the order is cancelled, which makes its unshipped units available again.
         cancelled: bool = (tag 1, level 9),
-        /// See [`Buyer::customer`](crate::Buyer::customer). `None` keeps that of an earlier version.
+        /// The customer's id, as in [`Buyer::customer`](crate::Buyer::customer). `None` keeps the customer of the
+        /// order's earlier version.
         customer: Option<Arc<str>> = (tag 2, level 9),
-        /// Where its units come from, in order of preference. Without any, the locations that sell always.
+        /// The locations that supply the order, in order of preference. An empty list means the locations that sell to
+        /// all orders.
         locations: Vec<LocationCode> = (tag 3, level 9),
-        /// When the channel sold it, in milliseconds since the Unix epoch. Only a warning depends on it.
+        /// When the channel sold the order, in milliseconds since the Unix epoch. The time is only used to decide on a
+        /// warning.
         sold_at_ms: Option<u64> = (tag 4, level 9),
-        /// The currency of its costs, if it may differ from the shop's.
+        /// The currency of the order's prices, which may differ from the shop's currency.
         currency: Option<Arc<str>> = (tag 5, level 9),
-        /// An amount off the whole order, which is spread over the lines that sell.
+        /// A discount on the whole order. It is distributed over the lines that sell units.
         discount: Option<u64> = (tag 6, level 10),
     }
 }
 
 record! {
-    /// A line of a [`ChannelReport`]. Its item is the first that has its `source_id`, its `sku` or its `item_number`.
+    /// A line of a [`ChannelReport`]. Its item is looked up by `source_id`, `sku` and `item_number`, and the first
+    /// match is used.
     #[non_exhaustive]
     pub struct ChannelLine: Request {
-        /// The units that were ordered, including those that have left.
+        /// The number of units ordered, including units that are already shipped.
         quantity: u64,
     }
     optional {
         /// The item's number.
         item_number: Option<ItemNumber> = (tag 1, level 9),
-        /// Its SKU.
+        /// The item's SKU.
         sku: Option<Arc<str>> = (tag 2, level 9),
-        /// Its source id.
+        /// The item's id in the system that it was imported from.
         source_id: Option<Arc<str>> = (tag 3, level 9),
-        /// What the channel calls it, for people who look at a line without an item.
+        /// The channel's name for the item. It helps staff to identify a line that matched no item.
         title: Option<Arc<str>> = (tag 4, level 9),
-        /// The price of one unit. The default is the item's.
+        /// The price of one unit. The default is the item's catalogue price.
         unit_cost: Option<u64> = (tag 5, level 9),
-        /// All units that have left.
+        /// The total number of this line's units that have been shipped so far.
         shipped: u64 = (tag 6, level 9),
-        /// All units that are back on the shelf.
+        /// The total number of this line's units that have been returned to the shelf so far.
         returned: u64 = (tag 7, level 9),
-        /// See [`LineTerms::id`](super::LineTerms::id). A line with an id keeps its item when it loses its SKU.
+        /// The line's id, as in [`LineTerms::id`](super::LineTerms::id). A line with an id stays matched to its item
+        /// even if a later version has no SKU for the line.
         id: Option<Arc<str>> = (tag 8, level 10),
-        /// The price of all its units, in place of `unit_cost`.
+        /// The total price of all the line's units. It is used instead of `unit_cost`.
         total: Option<u64> = (tag 9, level 10),
-        /// Where its units come from or go to, in place of the order's locations.
+        /// The location that supplies this line's units or receives its returns. It overrides the order's locations.
         location: Option<LocationCode> = (tag 10, level 10),
-        /// Units of another sale that are back on the shelf, and were paid back. The line has no other units then.
+        /// Units from a different sale that were returned to the shelf and refunded, as in an exchange. A line with
+        /// these units has no other units.
         taken_back: u64 = (tag 11, level 10),
-        /// Tells a `shipped` of 0 from none: only with it does 0 revoke an earlier figure. A sender can drop it for a
-        /// store below level 10.
+        /// True if the channel explicitly reported `shipped` as 0. Only then does 0 revoke an earlier figure. A sender
+        /// may clear this flag for a store below feature level 10.
         none_shipped: bool = (tag 12, level 10),
     }
 }
 
 record! {
-    /// The newest version of a channel's order.
+    /// The latest stored version of an order that a sales channel has reported.
     #[non_exhaustive]
     pub struct ChannelOrder: Response {
-        /// See [`ChannelReport::version`].
+        /// The order's version in the channel. See [`ChannelReport::version`].
         version: u64,
-        /// In the order of the report.
+        /// The reported lines with their matched items, in the order of the report.
         lines: Vec<MatchedLine>,
     }
     optional {
-        /// See [`ChannelReport::locations`].
+        /// The locations that supply the order. See [`ChannelReport::locations`].
         locations: Vec<LocationCode> = (tag 1, level 9),
-        /// See [`ChannelReport::sold_at_ms`].
+        /// When the channel sold the order. See [`ChannelReport::sold_at_ms`].
         sold_at_ms: Option<u64> = (tag 2, level 9),
-        /// See [`ChannelReport::discount`].
+        /// The discount on the whole order. See [`ChannelReport::discount`].
         discount: Option<u64> = (tag 3, level 10),
-        /// Up to [`MAX_LINES`](crate::MAX_LINES) lines for units of earlier versions that `lines` do not account for.
-        /// They count like those, and each has an item and a `total`.
+        /// Lines for units that earlier versions of the order sold and the latest version no longer mentions; at most
+        /// [`MAX_LINES`](crate::MAX_LINES). They count as sold like `lines`, and each has an item and a `total`.
         kept: Vec<MatchedLine> = (tag 4, level 10),
     }
 }
 
 record! {
-    /// A line of a [`ChannelOrder`].
+    /// A reported line of a [`ChannelOrder`], with the catalogue item that it matched.
     #[non_exhaustive]
     pub struct MatchedLine: Response {
-        /// What the channel has said.
+        /// The line as the sales channel reported it.
         reported: ChannelLine,
-        /// Its item and its price; `None` if no item has matched.
+        /// The catalogue item that the line matched, with its price; `None` if no item matched.
         item: Option<OrderLine>,
     }
     optional {
-        /// If the item was a kit when it first matched: see [`BasketLine::parts`](super::BasketLine::parts).
+        /// The kit's parts, if the item was a kit when the line first matched it. See
+        /// [`BasketLine::parts`](super::BasketLine::parts).
         parts: Vec<OrderLine> = (tag 1, level 10),
-        /// Whether it has no item, and may be one of the [kept](ChannelOrder::kept) lines under another name.
+        /// Whether the line matched no item, and may be one of the [kept](ChannelOrder::kept) lines under a different
+        /// identifier.
         may_be_renamed: bool = (tag 2, level 10),
     }
 }
 
 impl ChannelLine {
-    /// Whether it names an item in any way.
+    /// Whether the line has an item number, a SKU or a source id.
     pub fn has_identifier(&self) -> bool {
         self.item_number.is_some() || self.sku.is_some() || self.source_id.is_some()
     }
 
-    /// The units that have left. A unit cannot be back without that.
+    /// The number of the line's units that have been shipped. Returned units count too, because they must have been
+    /// shipped first.
     pub fn have_left(&self) -> u64 {
         self.shipped.max(self.returned)
     }
 }
 
 impl MatchedLine {
-    /// Whether it has units and no item.
+    /// Whether the line has units but matched no catalogue item.
     pub fn is_unmatched(&self) -> bool {
         self.item.is_none() && (self.reported.quantity > 0 || self.reported.taken_back > 0)
     }
 }
 
 impl ChannelOrder {
-    /// Whether a line has units and no item.
+    /// Whether any line of the order has units but matched no catalogue item.
     pub fn is_unmatched(&self) -> bool {
         self.lines.iter().any(MatchedLine::is_unmatched)
     }
 
-    /// Whether a line without an item could get one, and would then change its stock.
+    /// Whether the order has an unmatched line that could still match an item, and would then change that item's stock.
     pub fn awaits_item(&self, is_cancelled: bool) -> bool {
         let moves_stock = |line: &ChannelLine| {
             line.shipped > line.returned || (!is_cancelled && (line.quantity > line.returned || line.taken_back > 0))
@@ -163,13 +176,14 @@ impl ChannelOrder {
         unmatched.any(|line| line.has_identifier() && moves_stock(line))
     }
 
-    /// Removes the channel's titles of the lines. They can have a name in them, as that of an engraved gift does.
+    /// Removes the titles that the channel reported for the lines. A title can contain personal data, such as the name
+    /// on an engraved gift.
     #[doc(hidden)]
     pub fn erase_titles(&mut self) {
         self.lines.iter_mut().chain(&mut self.kept).for_each(|line| line.reported.title = None);
     }
 
-    /// The reported lines, and then the kept ones.
+    /// Iterates over the lines of the latest report, and then over the lines kept from earlier versions.
     pub fn all_lines(&self) -> impl Iterator<Item = &MatchedLine> + Clone {
         self.lines.iter().chain(&self.kept)
     }

@@ -1,4 +1,4 @@
-//! The commands that correct a shipment, or the location that is to ship.
+//! The commands that correct a shipment, or change the location that will ship an order.
 
 use std::sync::Arc;
 
@@ -6,45 +6,48 @@ use super::{locations::LocationCode, records::SkuLine};
 use crate::{Line, OrderId, record};
 
 record! {
-    /// Corrects the reference of a shipment, or cancels it.
+    /// Corrects a shipment's reference (tracking number), or cancels the shipment.
     #[non_exhaustive]
     pub struct ShipmentChange: Request {
-        /// The order.
+        /// The id of the order.
         order: OrderId,
-        /// See [`ShipmentRecord::id`](super::ShipmentRecord::id).
+        /// The shipment's number within its order. See [`ShipmentRecord::id`](super::ShipmentRecord::id).
         shipment: u64,
     }
     optional {
-        /// The new reference; `Some(None)` removes it.
+        /// The shipment's new reference (tracking number). `Some(None)` removes the reference.
         reference: Option<Option<Arc<str>>> = (tag 1, level 8),
-        /// Cancels it instead: its units are on the shelf, and left to ship.
+        /// Cancels the shipment instead of correcting it. Its units count as on the shelf and unshipped again.
         cancel: bool = (tag 2, level 8),
-        /// Why, for the journal: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
+        /// A reason to record in the journal: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
         reason: Option<Arc<str>> = (tag 3, level 8),
     }
 }
 
 record! {
-    /// Has another location ship units of an order. It commits free units of its own for them.
+    /// Assigns unshipped units of an order to another location, which commits its own available units to the order.
     #[non_exhaustive]
     pub struct Reallocation: Request {
-        /// The order.
+        /// The id of the order.
         order: OrderId,
-        /// The location that is to ship them.
+        /// The location that will ship the units.
         to: LocationCode,
-        /// The units; without lines, all that are left to ship elsewhere.
+        /// The items and quantities to reassign. An empty list means all unshipped units at other locations.
         lines: Vec<Line>,
-        /// Whether the units that were committed until now can be sold again. If not, they are written off.
+        /// Whether the units that the old location had committed to the order can be sold again. If not, they are
+        /// written off.
         restock: bool,
     }
     optional {
-        /// More lines, by the SKUs that the order has, or else by those of today.
+        /// Additional lines that identify their items by SKU. A SKU is looked up in the order first, and then in the
+        /// current catalogue.
         sku_lines: Vec<SkuLine> = (tag 1, level 8),
-        /// Only units that are committed here.
+        /// Reassigns only units that are currently committed at this location.
         from: Option<LocationCode> = (tag 2, level 8),
-        /// Why, for the journal: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
+        /// A reason to record in the journal: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
         reason: Option<Arc<str>> = (tag 3, level 8),
-        /// See [`Return::missing`](super::Return::missing).
+        /// Whether units that are written off are the location's missing units, and not units on its shelf. See
+        /// [`Return::missing`](super::Return::missing).
         missing: Option<bool> = (tag 4, level 11),
     }
 }

@@ -1,47 +1,48 @@
-//! Counting and releasing holds and places by the token that made them.
+//! Counts and releases the holds and waiting-list entries that an API token has created.
 
 use std::sync::Arc;
 
 use crate::{OrderId, record};
 
 record! {
-    /// One bounded step of releasing the live holds and the waiting places that a token has made.
+    /// Releases one batch of the active holds and waiting-list entries that an API token has created.
     #[non_exhaustive]
     pub struct HoldRelease: Request {
-        /// The token's name. The token may have been removed.
+        /// The name of the API token whose holds are released. The token may already be revoked.
         by: Arc<str>,
     }
     optional {
-        /// The [`HoldsReleased::next`] of the previous step.
+        /// Where to continue: the [`HoldsReleased::next`] of the previous batch. `None` starts at the beginning.
         after: Option<OrderId> = (tag 1, level 10),
     }
 }
 
 record! {
-    /// What one [`HoldRelease`] did.
+    /// The result of one [`HoldRelease`] command.
     #[non_exhaustive]
     pub struct HoldsReleased: Response {
-        /// The holds that it released.
+        /// The number of holds that were released.
         holds: u64,
-        /// The places that it removed from waiting lists.
+        /// The number of waiting-list entries that were removed.
         places: u64,
-        /// Where to continue, even if both counts are 0. `None` after the last step.
+        /// The cursor for the next [`HoldRelease`]. Continue even if this batch released nothing. `None` after the last
+        /// batch.
         next: Option<OrderId>,
     }
     optional {}
 }
 
 record! {
-    /// What one token holds and waits for.
+    /// The totals of the holds and waiting-list entries that one API token has created.
     #[non_exhaustive]
     pub struct Holder: Response {
-        /// The token's name. `None` stands for all that was made without a token, or below level 10.
+        /// The API token's name. `None` groups everything that was created without a token, or below feature level 10.
         by: Option<Arc<str>>,
-        /// Its holds that have not ended.
+        /// The number of the token's active holds.
         holds: u64,
-        /// Its places that wait.
+        /// The number of the token's waiting-list entries that are still waiting.
         places: u64,
-        /// The units in its holds.
+        /// The total number of units in the token's holds.
         units: u64,
     }
     optional {}

@@ -7,12 +7,12 @@ use serde::{Deserialize, Serialize};
 use super::{locations::LocationCode, warnings::WarningKind};
 use crate::{ItemNumber, OrderId, Version, record};
 
-/// The position of an entry. Its text is `revision-n-step`.
+/// The position of an entry in the journal. Its text form is `revision-n-step`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Cursor {
-    /// The change that made the entry.
+    /// The position in the log of the command that created the journal entry.
     pub version: Version,
-    /// The position among the entries of that change, from 0.
+    /// The entry's index among the journal entries that the same command created.
     pub step: u32,
 }
 
@@ -27,7 +27,7 @@ impl fmt::Display for Cursor {
     }
 }
 
-/// A text that is not a [`Cursor`].
+/// The error for a text that cannot be parsed as a [`Cursor`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("not a cursor of the journal: use the `cursor` of an entry, or the `next` of a page")]
 pub struct InvalidCursor;
@@ -45,63 +45,68 @@ impl FromStr for Cursor {
     }
 }
 
-/// What an entry records. It is stored, so it is append-only.
+/// The kind of change that a journal entry records. The value is stored, so add variants only at the end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum EntryKind {
-    /// The units on hand of an item that is older than the journal.
+    /// The opening balance: the units on hand of an item that existed before the journal began.
     Opening,
-    /// A new item, with its first stock.
+    /// An item was added, with its initial stock.
     Added,
-    /// An order.
+    /// An order was placed.
     Order,
-    /// Units of an order were taken back.
+    /// Units of an order were returned.
     Return,
-    /// An order was cancelled. The lines are what was left of it.
+    /// An order was cancelled. The entry's lines have the units that had not been returned before.
     Cancel,
     /// The shop added or removed units.
     Adjustment,
-    /// The shop counted, or switched tracking on.
+    /// The shop counted an item's stock, or turned stock tracking on for the item.
     Count,
-    /// A new price.
+    /// An item's price changed.
     Price,
     /// The item was withdrawn, and has nothing on hand from then on.
     Withdrawn,
-    /// In place of a kind of a later version. The entry's lines are complete. It is never stored.
+    /// A placeholder for a kind of entry from a later release. The entry's lines are still complete. This value is
+    /// never stored.
     Unrecognized,
-    /// Units of an order left the shop. They were not on hand any more.
+    /// Units of an order were shipped. The units on hand do not change, because sold units are already excluded from
+    /// them.
     Shipment,
     /// Units moved between locations.
     Transfer,
-    /// A shipment got another reference.
+    /// A shipment's reference (tracking number) was changed.
     ShipmentChange,
     /// A shipment was cancelled, so its units are left to ship again.
     ShipmentCancel,
-    /// Another location is to ship units of an order.
+    /// Unshipped units of an order were assigned to another location.
     Reallocation,
-    /// The location of these units no longer sells always.
+    /// Units were taken off general sale, because their location no longer sells to all orders.
     SetAside,
-    /// The location of these units sells always now.
+    /// Units were put on general sale, because their location started to sell to all orders.
     PutOnSale,
-    /// An item requires shipping now, or no longer does.
+    /// An item's setting for whether it requires shipping was changed.
     ItemShipping,
-    /// More or fewer units are owed. Those that pay a debt are no longer on hand.
+    /// The number of owed units (sold, but missing) changed. Units that cover such a shortage are no longer on hand.
     Owed,
-    /// Units were promised, have arrived, or were taken back.
+    /// Promised units (announced for preorders) were added, have arrived, or were removed.
     Promised,
-    /// A channel has reported a version of its order. It follows the entries of what that version has sold or taken back.
+    /// A sales channel reported a version of an order. This entry follows the entries for the sales and returns in that
+    /// version.
     ChannelOrder,
-    /// Money was paid back without goods. The lines have no units, and share the amount.
+    /// An order was refunded without a return of goods. The entry's lines have no units, and each has a share of the
+    /// amount.
     Refund,
-    /// A channel has changed what units of its order cost, or a refund's share has moved to other items of its order.
-    /// The lines have no units.
+    /// A sales channel changed the prices in its order, or a share of a refund moved to other items of the order. The
+    /// entry's lines have no units.
     Correction,
-    /// The store had to assume something about units of an order. The lines change no stock.
+    /// The store had to make an assumption about units of an order, which staff should check. The entry's lines change
+    /// no stock.
     Warning,
 }
 
 impl EntryKind {
-    /// All kinds that this version stores.
+    /// All kinds of journal entries that this release stores.
     pub const ALL: &[Self] = &[
         Self::Opening,
         Self::Added,
@@ -128,7 +133,7 @@ impl EntryKind {
         Self::Warning,
     ];
 
-    /// The first level that knows it.
+    /// The first feature level that supports this kind of journal entry.
     pub(crate) fn level(self) -> u8 {
         match self {
             _ if self <= Self::Withdrawn => 6,
@@ -139,7 +144,7 @@ impl EntryKind {
         }
     }
 
-    /// Its name in JSON.
+    /// The name of this variant in the JSON API.
     pub fn name(self) -> &'static str {
         match self {
             Self::Opening => "opening",
@@ -174,85 +179,93 @@ record! {
     /// One entry of the journal.
     #[non_exhaustive]
     pub struct JournalEntry: Response {
-        /// Its position.
+        /// The entry's position in the journal.
         cursor: Cursor,
-        /// When it was proposed, in milliseconds since the Unix epoch. Times can go backwards.
+        /// When the leader proposed the change, in milliseconds since the Unix epoch. A later entry can have an earlier
+        /// time.
         time_ms: u64,
-        /// What it records.
+        /// The kind of change that the entry records.
         kind: EntryKind,
-        /// Sorted by item. An entry without an order has one, unless it is a transfer.
+        /// The entry's lines, sorted by item. An entry that is neither about an order nor a transfer has exactly one
+        /// line.
         lines: Vec<JournalLine>,
     }
     optional {
         /// The order that was placed, returned or cancelled.
         order: Option<OrderId> = (tag 1, level 6),
-        /// See [`Command::by`](super::Command::by).
+        /// The name of the API token that made the change. See [`Command::by`](super::Command::by).
         by: Option<Arc<str>> = (tag 2, level 6),
-        /// The reason that its command gave.
+        /// The reason that the client gave for the change.
         reason: Option<Arc<str>> = (tag 3, level 6),
-        /// The currency of its costs, unless the shop has not had one since.
+        /// The currency of the prices. `None` if the shop had no currency at the time and has not set one since.
         currency: Option<Arc<str>> = (tag 4, level 7),
-        /// The reference of a shipment, or else that of the order.
+        /// The shipment's reference (tracking number), or otherwise the shop's reference for the order.
         reference: Option<Arc<str>> = (tag 5, level 7),
         /// The id of the shipment that was made, changed or cancelled.
         shipment: Option<u64> = (tag 6, level 8),
-        /// The reference of the order, in an entry whose `reference` is a shipment's.
+        /// The shop's reference for the order. Set only if `reference` holds a shipment's reference instead.
         order_reference: Option<Arc<str>> = (tag 7, level 8),
-        /// The channel of the order.
+        /// The sales channel that the entry's order came from.
         channel: Option<Arc<str>> = (tag 8, level 9),
     }
 }
 
 record! {
-    /// What an entry says of one item.
+    /// The part of a journal entry that concerns one item.
     #[non_exhaustive]
     pub struct JournalLine: Response {
-        /// The item.
+        /// The number of the item.
         item_number: ItemNumber,
-        /// The units that were sold, returned, shipped, moved, adjusted or withdrawn. For other kinds, the units on hand afterwards.
+        /// The units that were sold, returned, shipped, moved, adjusted or withdrawn. For other kinds of entries, the
+        /// units on hand after the change.
         quantity: u64,
-        /// The change of the units on hand: free and held ones, at all locations.
+        /// The change in the units on hand, which are the available and the held units at all locations.
         on_hand_change: i64,
-        /// The price in the order, or else the item's.
+        /// The unit price in the order, or the item's catalogue price if the entry is not about an order.
         unit_cost: u64,
     }
     optional {
-        /// The SKU in the order, or else the item's.
+        /// The SKU as recorded in the order, or otherwise the item's SKU.
         sku: Option<Arc<str>> = (tag 1, level 6),
-        /// For [`EntryKind::Price`].
+        /// The item's price before the change, in an [`EntryKind::Price`] entry.
         previous_unit_cost: Option<u64> = (tag 2, level 6),
-        /// The locations concerned, each with its part of `on_hand_change`. Empty before the shop used locations, which means main.
+        /// The affected locations, each with its share of `on_hand_change`. Empty in entries from before the shop used
+        /// locations, which all concern the location `main`.
         locations: Vec<(LocationCode, i64)> = (tag 3, level 7),
-        /// For a line of an order with a price of its own: the price that the item had.
+        /// The item's catalogue price at the time, if the order line was sold at a custom price.
         list_cost: Option<u64> = (tag 4, level 7),
-        /// The parts of `quantity` that each location ships, for a shipment, its corrections and a reallocation.
+        /// How many of the line's units each location ships. Set for a shipment, a correction of a shipment and a
+        /// reallocation.
         quantities: Vec<(LocationCode, u64)> = (tag 5, level 8),
-        /// For [`EntryKind::ItemShipping`].
+        /// Whether the item requires shipping after the change, in an [`EntryKind::ItemShipping`] entry.
         requires_shipping: Option<bool> = (tag 6, level 8),
         /// The change of the units that are sold and not shipped.
         committed_change: i64 = (tag 7, level 9),
-        /// For [`EntryKind::Owed`].
+        /// The change in owed units (sold, but missing), in an [`EntryKind::Owed`] entry.
         owed_change: i64 = (tag 8, level 9),
-        /// For [`EntryKind::Promised`].
+        /// The change in promised units (not arrived yet), in an [`EntryKind::Promised`] entry.
         promised_change: i64 = (tag 9, level 9),
-        /// The id of its line in the order's basket, for an order, a return, a cancellation and a refund.
+        /// The id of the corresponding line in the order's basket. Set for an order, a return, a cancellation and a
+        /// refund.
         line: Option<Arc<str>> = (tag 10, level 10),
-        /// The kit that its units were sold in.
+        /// The kit (bundle) that these units were sold as a part of.
         kit: Option<ItemNumber> = (tag 11, level 10),
-        /// The complete kits that were sold or taken back. Of the lines for one basket line, only one has them.
+        /// The number of complete kits that were sold or returned. If one basket line has several journal lines, only
+        /// one of them has this number.
         kit_quantity: u64 = (tag 12, level 10),
-        /// For [`EntryKind::Refund`]: this item's share of the amount.
+        /// This item's share of the refunded amount, in an [`EntryKind::Refund`] entry.
         refunded: u64 = (tag 13, level 10),
         /// For [`EntryKind::Correction`]: the change of the amount that this item was sold for.
         corrected: i64 = (tag 14, level 10),
-        /// For [`EntryKind::Warning`]. `quantity`, `line` and `locations` are the warning's.
+        /// The kind of warning, in an [`EntryKind::Warning`] entry. The line's `quantity`, `line` and `locations` then
+        /// describe that warning.
         warning: Option<WarningKind> = (tag 15, level 10),
-        /// For a count of the shelf: the units that it found at its location.
+        /// The units that a shelf count found at the counted location. Set only for a shelf count.
         on_shelf: Option<u64> = (tag 16, level 10),
-        /// With `on_shelf`: the units that the store had on that shelf before.
+        /// The units that the store had recorded on the shelf before a shelf count. Set together with `on_shelf`.
         previous_on_shelf: Option<u64> = (tag 17, level 10),
-        /// How the whole command has changed this item's shelves and committed units. If the command has several lines
-        /// for the item, the first has these changes.
+        /// How the whole command changed this item's shelf stock and committed units, by location. If the command has
+        /// several journal lines for the item, only the first line has these changes.
         shelves: Vec<ShelfChange> = (tag 18, level 11),
     }
 }
@@ -261,10 +274,10 @@ record! {
     /// How the units of an item have changed at one location.
     #[non_exhaustive]
     pub struct ShelfChange: Response {
-        /// The location.
+        /// The code of the location.
         location: LocationCode,
-        /// The change of the units that are physically there. Their sum is negative while more units have left than
-        /// the store knew of.
+        /// The change in the units that are physically at the location. The running total of these changes is negative
+        /// while more units have been shipped than the store had recorded.
         shelf_change: i64,
         /// The change of the units that are sold and not shipped.
         committed_change: i64,
@@ -273,25 +286,25 @@ record! {
 }
 
 record! {
-    /// Which entries to list.
+    /// The filters and the paging for a read of the journal.
     #[derive(Hash)]
     #[non_exhaustive]
     pub struct JournalQuery: Request {
-        /// Continues behind this entry, in the direction of the list.
+        /// For paging: lists only entries that come after this cursor in the chosen sort order.
         after: Option<Cursor>,
         /// The maximum number of entries.
         limit: u32,
-        /// Whether to begin with the newest.
+        /// Whether the list is sorted newest first instead of oldest first.
         newest_first: bool,
     }
     optional {
         /// Only entries with a line for this item.
         item: Option<ItemNumber> = (tag 1, level 6),
-        /// Only these kinds, unless it is empty.
+        /// Lists only entries of these kinds. An empty list means all kinds.
         kinds: Vec<EntryKind> = (tag 2, level 6),
         /// Only entries from this time on, in milliseconds since the Unix epoch.
         from_ms: Option<u64> = (tag 3, level 7),
-        /// Only entries before this time.
+        /// Only entries before this time, in milliseconds since the Unix epoch.
         to_ms: Option<u64> = (tag 4, level 7),
         /// Only entries with a line for this location.
         location: Option<LocationCode> = (tag 5, level 7),
@@ -304,11 +317,12 @@ record! {
     /// A page of the journal.
     #[non_exhaustive]
     pub struct JournalPage: Response {
-        /// At most [`CHUNK`](crate::protocol::CHUNK). A scan is bounded, so there may be none although `more` is true.
+        /// The page's entries, at most [`CHUNK`](crate::protocol::CHUNK). A read scans only a limited number of
+        /// entries, so the list may be empty although `more` is true.
         entries: Vec<JournalEntry>,
-        /// Where to continue: an existing entry, or [`Cursor::START`].
+        /// The cursor from which to read the next page: the position of an existing entry, or [`Cursor::START`].
         next: Cursor,
-        /// Whether there is more to read now.
+        /// Whether another page can be read immediately.
         more: bool,
     }
     optional {}

@@ -4,39 +4,41 @@ use std::sync::Arc;
 
 use crate::{ItemNumber, record};
 
-/// The most parts of one kit.
+/// The maximum number of parts in one kit (bundle).
 pub const MAX_PARTS: usize = 30;
-/// The most kits that one item can be part of. A sale of the item may rewrite each of them.
+/// The maximum number of kits that one item can be a part of. The limit bounds the work of a sale, which may have to
+/// update each of those kits.
 pub const MAX_KITS_OF_PART: usize = 100;
 
 record! {
-    /// A part to give to a kit. Several for one item are added up.
+    /// A part in the definition of a kit (bundle). Several parts with the same item are added up.
     #[non_exhaustive]
     pub struct NewPart: Request {
-        /// The item, which must not be a kit.
+        /// The part's item, which must not be a kit itself.
         item_number: ItemNumber,
-        /// Its units in one kit, at least 1.
+        /// The number of units of the part in one kit, at least 1.
         quantity: u64,
     }
     optional {
-        /// Names the item in place of `item_number`, which is 0 then. It may be the SKU of another row of the same import.
+        /// Identifies the part by SKU instead of by number. If this is set, `item_number` is 0. The SKU may belong to
+        /// another row of the same import.
         sku: Option<Arc<str>> = (tag 1, level 10),
     }
 }
 
 record! {
-    /// A part of a kit, with its present names.
+    /// A part of a kit (bundle), with the part's current title and SKU.
     #[non_exhaustive]
     pub struct KitPart: Response {
-        /// The item.
+        /// The number of the item.
         item_number: ItemNumber,
-        /// Its units in one kit.
+        /// The number of units of the part in one kit.
         quantity: u64,
     }
     optional {
-        /// Its title; `None` if it was withdrawn.
+        /// The part's title; `None` if its item was withdrawn.
         title: Option<Arc<str>> = (tag 1, level 10),
-        /// Its SKU.
+        /// The item's SKU.
         sku: Option<Arc<str>> = (tag 2, level 10),
     }
 }

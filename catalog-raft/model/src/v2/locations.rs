@@ -1,4 +1,4 @@
-//! The places where stock is kept.
+//! Stock locations, such as warehouses and shops.
 
 use std::sync::Arc;
 
@@ -6,11 +6,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::{ItemNumber, record};
 
-/// The location that every store has.
+/// The code of the default stock location, which every store has.
 pub const MAIN: &str = "main";
-/// The maximum number of locations, with [`MAIN`].
+/// The maximum number of stock locations, including [`MAIN`].
 pub const MAX_LOCATIONS: usize = 100;
-/// The maximum number of codes that a shop can ever use.
+/// The maximum number of location codes that a shop can ever use, including the codes of removed locations.
 pub const MAX_LOCATION_CODES: usize = 1_000;
 /// The maximum length of a location's code, in bytes.
 pub const MAX_LOCATION_CODE: usize = 64;
@@ -18,30 +18,31 @@ pub const MAX_LOCATION_CODE: usize = 64;
 /// The code of a location. See [`is_location_code`].
 pub type LocationCode = Arc<str>;
 
-/// Whether a text has only small ASCII letters, digits, `-` and `_`, and begins with a letter or a digit.
+/// Whether `text` is a valid code for a location or a sales channel: at most [`MAX_LOCATION_CODE`] lower-case ASCII
+/// letters, digits, `-` and `_`, beginning with a letter or a digit.
 pub fn is_location_code(text: &str) -> bool {
     text.len() <= MAX_LOCATION_CODE
         && text.starts_with(|c: char| c.is_ascii_alphanumeric())
         && text.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_'))
 }
 
-/// To which orders a location sells.
+/// Which orders a stock location supplies.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub enum Sells {
-    /// To all. Only these units count in an item's quantity.
+    /// The location supplies any order. Only units at such locations count in an item's `quantity`.
     #[default]
     Always,
-    /// To those that name it.
+    /// The location supplies only orders that name it explicitly.
     WhenNamed,
-    /// To none.
+    /// The location supplies no orders.
     Never,
 }
 
 impl Sells {
-    /// All values.
+    /// All variants of [`Sells`].
     pub const ALL: [Self; 3] = [Self::Always, Self::WhenNamed, Self::Never];
 
-    /// Its name in JSON.
+    /// The name of this variant in the JSON API.
     pub fn name(self) -> &'static str {
         match self {
             Self::Always => "always",
@@ -55,28 +56,30 @@ record! {
     /// A place where stock is kept.
     #[non_exhaustive]
     pub struct Location: Response {
-        /// Never changed or reused.
+        /// The location's unique code. A code is never changed or reused.
         code: LocationCode,
-        /// For people.
+        /// The location's display name.
         name: Arc<str>,
-        /// The lowest is asked first.
+        /// The rank of the location when units are allocated to an order. The location with the lowest value is tried
+        /// first.
         priority: u32,
-        /// To which orders it sells.
+        /// Which orders the location supplies.
         sells: Sells,
     }
     optional {
-        /// While the quantities of some items do not reflect a change to or from [`Sells::Always`] yet.
+        /// The progress of updating the items' quantities after the location changed to or from [`Sells::Always`].
+        /// `None` if no update is running.
         updating: Option<QuantityUpdate> = (tag 1, level 8),
     }
 }
 
 record! {
-    /// How far the quantities of items have followed a change of [`Location::sells`].
+    /// The progress of updating the items' quantities after a change of [`Location::sells`].
     #[non_exhaustive]
     pub struct QuantityUpdate: Response {
-        /// The last item that has.
+        /// The number of the last item whose quantity has been updated.
         done_to: ItemNumber,
-        /// Who made the change, for the journal.
+        /// The name of the API token that changed the location, to record in the journal.
         by: Option<Arc<str>>,
     }
     optional {}
@@ -94,17 +97,17 @@ record! {
     /// Adds, changes or removes a location.
     #[non_exhaustive]
     pub struct LocationChange: Request {
-        /// The location.
+        /// The code of the location.
         code: LocationCode,
     }
     optional {
-        /// See [`Location::name`].
+        /// The location's new display name.
         name: Option<Arc<str>> = (tag 1, level 7),
-        /// See [`Location::priority`].
+        /// The location's new [priority](Location::priority) for supplying orders.
         priority: Option<u32> = (tag 2, level 7),
-        /// See [`Location::sells`].
+        /// The new setting for which orders the location supplies.
         sells: Option<Sells> = (tag 3, level 7),
-        /// Removes it instead.
+        /// Removes the location instead of adding or changing it.
         remove: bool = (tag 4, level 7),
     }
 }
@@ -115,7 +118,8 @@ record! {
     #[non_exhaustive]
     pub struct Sourcing: Request {}
     optional {
-        /// Distinct locations in order of preference. Without any, those that sell always, by priority.
+        /// The distinct locations that may supply the units, in order of preference. An empty list means all
+        /// [`Sells::Always`] locations, by priority.
         locations: Vec<LocationCode> = (tag 1, level 7),
         /// All lines must come from one location.
         no_split: bool = (tag 2, level 7),

@@ -1,5 +1,5 @@
-//! Requests and responses. A client sends them only to a replica that has named its level in the
-//! handshake, and the replica responds in the encoding of each request.
+//! Requests and responses in the `v2` types. A client sends these requests only to a replica that has announced its
+//! feature level in the handshake. The replica responds in the encoding that each request used.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,66 +14,67 @@ pub const REQUEST: u8 = 40;
 /// The kind of a frame that holds an [`Envelope`](protocol::Envelope) of a [`Response`].
 pub const RESPONSE: u8 = 41;
 
-/// A request to a replica. It grows through the types in it; a new control request needs a new kind of frame.
+/// A request to a replica. Extend it through the types that it contains; a new control request needs a new kind of
+/// frame.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[expect(clippy::large_enum_variant, reason = "a request lives briefly, and a box would cost each read an allocation")]
 pub enum Request {
-    /// Proposes commands, in order. Leader only.
+    /// Appends commands to the Raft log, in order. Only the leader accepts this request.
     Submit {
         /// 1 to [`MAX_SUBMIT`](protocol::MAX_SUBMIT) commands.
         commands: Vec<Command>,
-        /// How long the client will still wait, in milliseconds.
+        /// The time until the client's deadline, in milliseconds.
         wait_ms: u32,
     },
-    /// Reads data.
+    /// Reads items, orders, holds or other data without changing anything.
     Read {
         /// What to read.
         scope: ReadScope,
         /// How recent the data must be.
         at: ReadAt,
-        /// How long to wait until the replica is recent enough, in milliseconds.
+        /// How long the replica may wait to catch up to the required revision, in milliseconds.
         wait_ms: u32,
     },
-    /// Any request but those two.
+    /// A request that neither submits commands nor reads data, such as a status request.
     Control(protocol::Request),
 }
 
 /// The response of a replica.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Response {
-    /// For [`Request::Submit`].
+    /// The response to a [`Request::Submit`].
     Submitted(Submitted),
-    /// For [`Request::Read`], completely or in part.
+    /// The response to a [`Request::Read`], or one part of that response.
     Read {
-        /// The revision of the data, equal in all parts.
+        /// The revision (log index) at which the data was read. All parts of one response have the same revision.
         revision: Revision,
-        /// The data, or the next part of a list.
+        /// The result of the read, or the next part of a list that is sent in several frames.
         data: Data,
-        /// Whether this is the last part.
+        /// Whether this frame is the last part of the response.
         last: bool,
     },
     /// The request was refused.
     Refused(Refusal),
-    /// For [`Request::Control`].
+    /// The response to a [`Request::Control`].
     Control(protocol::Response),
 }
 
 /// The result of `CatalogClient::submit_v2`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Submitted {
-    /// The leader that decided the commands.
+    /// The leader that committed the commands.
     pub leader: NodeId,
-    /// One answer for each command, in order.
+    /// The result of each submitted command, in the order of the commands.
     pub answers: Vec<Answer>,
 }
 
 /// The result of `CatalogClient::read_v2`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReadAnswer {
-    /// The revision of the data.
+    /// The revision (log index) at which the data was read.
     pub revision: Revision,
-    /// The replica that served it.
+    /// The replica that served the read.
     pub replica: NodeId,
-    /// The data.
+    /// The data that was read.
     pub data: Data,
 }

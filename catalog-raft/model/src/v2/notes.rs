@@ -1,4 +1,5 @@
-//! What a replica can tell about an outcome besides the outcome itself, whose released variants cannot gain fields.
+//! Extra details that a replica attaches to an outcome. They are separate because the released variants of an outcome
+//! cannot gain fields.
 
 use std::sync::Arc;
 
@@ -8,58 +9,63 @@ use super::warehouse::{Allocation, WarehouseStock};
 use crate::{ItemNumber, Line, record};
 
 record! {
-    /// Facts about an outcome. They decide nothing, and a replica of an earlier release has none.
+    /// Extra details about a command's outcome, for error messages and warnings. They never affect the outcome, and
+    /// replicas of earlier releases send none.
     #[derive(Default)]
     #[non_exhaustive]
     pub struct Notes: Response {}
     optional {
-        /// Whether the command had been executed before.
+        /// Whether the command was a duplicate, so that the outcome is that of its earlier execution.
         replayed: bool = (tag 1, level 7),
         /// The SKU of the item that a refusal names.
         sku: Option<Arc<str>> = (tag 2, level 7),
-        /// All lines that lack stock, if there are several.
+        /// All lines of the purchase that lack stock. Set only if several lines do.
         short: Vec<ShortLine> = (tag 3, level 7),
-        /// All SKUs of the command that no item has, if there are several.
+        /// All SKUs in the command that match no item. Set only if there are several.
         unknown_skus: Vec<Arc<str>> = (tag 4, level 7),
-        /// The committed units that a count may have included, or that a withdrawn item has left to ship.
+        /// Sold but unshipped units that a stock count may have included by mistake, or that a withdrawn item still has
+        /// to ship.
         committed: Vec<Line> = (tag 5, level 8),
-        /// Promised units that a delivery was presumed to be.
+        /// Promised (preorder) units that the store assumed to have arrived with this delivery.
         presumed_arrived: Vec<Line> = (tag 6, level 9),
-        /// Shipped units that a return took although it may have meant unshipped ones.
+        /// Units that a return counted as shipped units, although the client may have meant unshipped units.
         presumed_shipped: Vec<Line> = (tag 7, level 9),
-        /// The committed units of withdrawn items whose SKU an added or counted item has.
+        /// Sold but unshipped units of withdrawn items that had the same SKU as the item that was added or counted.
         withdrawn_committed: Vec<Line> = (tag 8, level 9),
-        /// After the count of one item: the rest of its stock.
+        /// The item's stock by location and its committed units. Set after a stock count of a single item.
         warehouse: Option<Box<WarehouseStock>> = (tag 9, level 9),
-        /// With `warehouse`: see [`ItemDetails::sellable`](super::ItemDetails::sellable).
+        /// The units that a new customer could buy now, as in [`ItemDetails::sellable`](super::ItemDetails::sellable).
+        /// Set together with `warehouse`.
         sellable: Option<Option<u64>> = (tag 10, level 9),
-        /// Units of a return that named no line, although their item was sold at several prices.
+        /// Returned units whose price the store had to assume: the return named no line, and their item was sold at
+        /// several prices.
         presumed_price: Vec<Line> = (tag 11, level 10),
-        /// The kit in a purchase that needs the item which its refusal names.
+        /// The kit in the purchase that contains the refused item as a part.
         kit: Option<ItemNumber> = (tag 12, level 10),
-        /// Units of a shipment whose shelf has too few for the orders that are left to ship.
+        /// Units of a shipment that came from a shelf with too few units for the orders that are still to be shipped.
         short_shelves: Vec<Allocation> = (tag 13, level 10),
-        /// Units that were written off as missing, although they may have been broken ones on the shelf.
+        /// Units that were written off as missing, although they may have been damaged units on the shelf.
         presumed_missing: Vec<Line> = (tag 14, level 11),
-        /// Items that are tracked again, each with its free units, although the store may not have followed all units
-        /// that came and went while it was untracked.
+        /// Items whose stock tracking was turned on again, each with its available units. That figure may be wrong,
+        /// because the store may have missed movements while the item was untracked.
         unfollowed: Vec<Line> = (tag 15, level 11),
-        /// The kits that a withdrawn item is part of. They cannot be sold until they get other parts.
+        /// The kits that contain the withdrawn item as a part. Those kits cannot be sold until their parts are changed.
         broken_kits: Vec<ItemNumber> = (tag 16, level 11),
-        /// The sold or held units of a withdrawn item that are on no shelf. Their orders keep waiting.
+        /// The sold or held units of a withdrawn item that are not physically at any location. Their orders keep
+        /// waiting for the units.
         absent: Vec<Line> = (tag 17, level 11),
     }
 }
 
-/// A line of a purchase that asks for more than can be had.
+/// A line of a purchase that requests more units than are available.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ShortLine {
-    /// The item.
+    /// The number of the item.
     pub item_number: ItemNumber,
-    /// Its SKU.
+    /// The item's SKU.
     pub sku: Option<Arc<str>>,
-    /// Units ordered.
+    /// The number of units that the order requested.
     pub wanted: u64,
-    /// Units that can be had.
+    /// The number of units that are available.
     pub left: u64,
 }

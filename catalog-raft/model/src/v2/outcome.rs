@@ -1,4 +1,4 @@
-//! Outcomes: what became of commands.
+//! Outcomes: the results of commands.
 
 use std::sync::Arc;
 
@@ -21,255 +21,263 @@ use crate::{ItemNumber, OrderId, Stock, TakenRow, Version, record};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Outcome {
-    /// The added item.
+    /// The item was added. Contains the new item.
     Added(ItemDetails),
-    /// The changed item.
+    /// The item was changed. Contains the item after the change.
     Changed(ItemDetails),
     /// The item was withdrawn.
     Withdrawn {
-        /// Holds with the item that can still be bought. Always 0 below level 6.
+        /// The number of holds that contain the withdrawn item and can still be bought. Always 0 below feature level 6.
         live_holds: u64,
-        /// Holds that the withdrawal released.
+        /// The number of holds that the withdrawal released.
         ended_holds: u64,
     },
-    /// The order as it is now.
+    /// The order was placed. Contains the order's current state.
     Placed(OrderDetails),
-    /// How many items were loaded; 0 if the store already had items with such numbers.
+    /// The number of items that the initial load added; 0 if it was skipped because the store has already used those
+    /// item numbers or higher ones.
     Loaded(u64),
-    /// The number has, or had, another item.
+    /// The item number belongs to an existing or a withdrawn item.
     NumberTaken {
-        /// The number.
+        /// The number of the item concerned.
         item_number: ItemNumber,
     },
     /// The item does not exist.
     NoSuchItem {
-        /// The number.
+        /// The number of the item concerned.
         item_number: ItemNumber,
     },
     /// The change would make the stock negative.
     BelowZero {
-        /// The number.
+        /// The number of the item concerned.
         item_number: ItemNumber,
         /// Units in stock.
         left: u64,
     },
     /// An order line asks for more units than are in stock.
     OutOfStock {
-        /// The number.
+        /// The number of the item concerned.
         item_number: ItemNumber,
-        /// Units ordered.
+        /// The number of units that the order requested.
         wanted: u64,
-        /// Units that can be had: none while anybody waits.
+        /// The units that are available to this order. 0 while customers are in the item's waiting list.
         left: u64,
-        /// Units in holds, which may come back. Always 0 below level 6.
+        /// The units that are reserved in holds, and may become available again. Always 0 below feature level 6.
         held: u64,
-        /// Places in the item's waiting list.
+        /// The number of entries in the item's waiting list.
         waiting: u64,
     },
-    /// `if_match` is not the item's last change.
+    /// The item has changed: its current version differs from the command's `if_match`.
     ChangedSince {
-        /// The item's last change.
+        /// The item's current version.
         version: Version,
     },
     /// A number would exceed [`MAX_NUMBER`](crate::MAX_NUMBER).
     TooLarge,
     /// The command is malformed. Servers check requests before they send commands, so this is a bug.
     Invalid,
-    /// Another command used this id before.
+    /// The command's id (its idempotency key) was already used for a different command.
     KeyReused,
-    /// The id is older than the remembered outcomes, and the ledger has no order with it.
+    /// The command is too old for duplicate detection, and no stored order has its id.
     Expired,
     /// The import was applied.
     Imported {
-        /// Items that are new.
+        /// The number of items that the import added.
         added: u64,
-        /// Items that changed.
+        /// The number of existing items that the import changed.
         updated: u64,
-        /// Items that stayed as they were.
+        /// The number of existing items that the import left unchanged.
         kept: u64,
     },
-    /// The import was refused because numbers of its rows have, or had, other items.
+    /// The import was refused because some of its item numbers belong to existing or withdrawn items.
     RowsTaken {
-        /// How many rows are affected.
+        /// The number of import rows whose item number is taken.
         count: u64,
-        /// The first [`MAX_NAMED_ROWS`](crate::MAX_NAMED_ROWS) of them, in the order of the import.
+        /// The first [`MAX_NAMED_ROWS`](crate::MAX_NAMED_ROWS) rows whose item number is taken, in the order of the
+        /// import.
         rows: Vec<TakenRow>,
     },
-    /// The hold, or the place in a waiting list, as it is now.
+    /// A hold or a waiting-list entry was created or extended. Contains its current state.
     Held(Arc<HoldDetails>),
-    /// The hold has ended. Its units can be bought.
+    /// The hold was released, so its units are available to other buyers again.
     Released,
-    /// There is no hold to act on, and why.
+    /// The command refers to a hold that does not exist or cannot be used. The value gives the reason.
     NoSuchHold(Absence),
     /// The hold has become an order, which has the hold's id.
     AlreadyBought,
-    /// There are as many holds as there can be.
+    /// The store has reached its maximum number of holds (reservations).
     TooManyHolds,
     /// An item costs more than the client agreed to.
     PriceChanged {
-        /// The number.
+        /// The number of the item concerned.
         item_number: ItemNumber,
-        /// What a unit costs.
+        /// The item's current unit price.
         cost: u64,
-        /// What the client agreed to.
+        /// The highest unit price that the client accepted.
         max_unit_cost: u64,
     },
-    /// The order after units of it were taken back.
+    /// A return or a cancellation was recorded. Contains the updated order.
     Returned(OrderDetails),
-    /// There is no such order.
+    /// No order has the given id.
     NoSuchOrder,
-    /// More units were to be taken back than were bought and are left.
+    /// The return asks for more units of an item than the order has left to return.
     NotBought {
-        /// The number.
+        /// The number of the item concerned.
         item_number: ItemNumber,
-        /// Units that are left of the order.
+        /// The order's units of this item that can still be returned.
         left: u64,
     },
-    /// There is no order with this id, and there never will be.
+    /// The cancellation found no order with this id and has blocked the id, so that the order can never be placed.
     Voided,
-    /// The order was cancelled before it was placed.
+    /// The order was refused because a cancellation for its id had arrived first.
     Cancelled,
-    /// The item has a limit for each customer, and the order names no customer.
+    /// The item has a per-customer purchase limit, but the order has no customer id.
     CustomerNeeded {
-        /// The number.
+        /// The number of the item concerned.
         item_number: ItemNumber,
     },
-    /// The customer would have more units than one customer can have.
+    /// The order or hold would exceed the item's per-customer purchase limit.
     LimitReached {
-        /// The number.
+        /// The number of the item concerned.
         item_number: ItemNumber,
-        /// The limit.
+        /// The maximum number of units of the item per customer.
         limit: u64,
-        /// What the customer holds and has bought.
+        /// The units of the item that the customer has already reserved or bought.
         has: u64,
     },
-    /// The command needs a level that the group has not reached. It was not logged, so its id stays unused.
+    /// The command needs a feature level that the group has not reached. The command was not logged, so its id remains
+    /// unused.
     UpgradeRequired {
-        /// The level that it needs.
+        /// The feature level that the command needs.
         level: u8,
     },
-    /// The stock was counted.
+    /// The stock count was applied.
     Counted {
-        /// Items that were counted.
+        /// The number of items that were counted.
         counted: u64,
-        /// Those whose units on hand changed.
+        /// The number of counted items whose units on hand changed.
         changed: u64,
-        /// Holds that the count released.
+        /// The number of holds that the stock count released.
         ended_holds: u64,
-        /// The stock of the first row's item afterwards.
+        /// The stock, after the count, of the item in the count's first row.
         stock: Stock,
     },
-    /// More units are held than were counted, or than an item has that is to be tracked again.
+    /// The item would have fewer units on hand than are reserved in holds, after a stock count or after turning its
+    /// stock tracking back on.
     BelowHeld {
-        /// The number.
+        /// The number of the item concerned.
         item_number: ItemNumber,
-        /// Units that were counted.
+        /// The units on hand that the count found.
         on_hand: u64,
-        /// Units in holds.
+        /// The item's units that are reserved in holds.
         held: u64,
     },
-    /// `if_on_hand` is not what the store has.
+    /// The stock count's precondition failed: the item's units on hand differ from `if_on_hand`.
     StockChanged {
-        /// The number.
+        /// The number of the item concerned.
         item_number: ItemNumber,
-        /// Units on hand.
+        /// The item's current units on hand.
         on_hand: u64,
     },
-    /// The hold to replace, or what was to be cancelled unless bought, is an order. It stays as it is.
+    /// The hold that the command was to replace, or to cancel with `unless_bought`, has already become an order. That
+    /// order is unchanged.
     OrderStands {
-        /// The order.
+        /// The id of the order.
         order: OrderId,
     },
-    /// No live item has this SKU.
+    /// The command names a SKU that no existing item has.
     NoSuchSku {
-        /// The SKU.
+        /// The SKU that matched no item.
         sku: Arc<str>,
     },
     /// The item exists, but is not on sale.
     NotOnSale {
-        /// The number.
+        /// The number of the item concerned.
         item_number: ItemNumber,
-        /// Units ordered.
+        /// The number of units that the order requested.
         wanted: u64,
     },
-    /// A row of an import or a count, or the one item of an addition or a change, does not fit the catalogue.
+    /// A row of an import or a stock count, or the single item of an addition or a change, conflicts with the
+    /// catalogue.
     RowRefused {
-        /// The position of the first such row, from 0.
+        /// The index of the first refused row, from 0.
         index: u32,
-        /// What is wrong with it.
+        /// Why the row was refused.
         fault: RowFault,
     },
     /// The settings of the shop after the change.
     ShopChanged(Shop),
-    /// The item no longer has the values of `if_unchanged`.
+    /// The edit's precondition failed: the item's current values differ from those in `if_unchanged`.
     EditConflict {
-        /// The number.
+        /// The number of the item concerned.
         item_number: ItemNumber,
     },
-    /// Customers and notes were removed.
+    /// The erasure removed customer ids and notes.
     Erased {
-        /// From how many orders.
+        /// The number of orders whose personal data was erased.
         orders: u64,
-        /// From how many holds and places.
+        /// The number of holds and waiting-list entries whose personal data was erased.
         holds: u64,
     },
-    /// The item's list after an opening.
+    /// The command to open an item's sale was applied. Contains the state of the item's waiting list.
     Opened(Box<WaitingList>),
-    /// The item's sale has not opened.
+    /// The item's scheduled sale has not opened yet.
     NotOpen {
-        /// The number.
+        /// The number of the item concerned.
         item_number: ItemNumber,
-        /// Units ordered.
+        /// The number of units that the order requested.
         wanted: u64,
-        /// When it opens, in milliseconds since the Unix epoch.
+        /// When the item's sale opens, in milliseconds since the Unix epoch.
         opens_at_ms: u64,
     },
-    /// The customer has another place in the item's list.
+    /// The customer already has an entry in the item's waiting list.
     AlreadyWaiting {
-        /// The number.
+        /// The number of the item concerned.
         item_number: ItemNumber,
     },
-    /// [`MAX_PLACES`](super::MAX_PLACES) places wait.
+    /// The waiting lists have reached their combined maximum of [`MAX_PLACES`](super::MAX_PLACES) entries.
     TooManyPlaces,
-    /// An item cannot get an opening time while places of an open sale wait.
+    /// The item cannot get an opening time, because its sale is open and customers are in its waiting list.
     SaleRunning {
-        /// The number.
+        /// The number of the item concerned.
         item_number: ItemNumber,
     },
-    /// In place of an outcome of a later version, which this program cannot decode.
+    /// A placeholder for an outcome from a later release, which this program cannot decode.
     Unrecognized(UnrecognizedOutcome),
-    /// The order after units of it were shipped or reallocated, or a shipment was corrected.
+    /// Units of an order were shipped or reallocated, or a shipment was corrected. Contains the updated order.
     Shipped(OrderDetails),
-    /// The units were moved.
+    /// Units were moved from one stock location to another.
     Transferred(Transferred),
-    /// A location or the shelf was counted.
+    /// A stock count of one location, or of the physical shelf, was applied.
     WarehouseCounted(Box<WarehouseCount>),
-    /// The command does not fit the locations or the shipments.
+    /// The command was refused for a reason that concerns stock locations or shipments.
     WarehouseRefused(WarehouseRefusal),
-    /// Another outcome with notes. It travels between servers: the released methods of the clients return the one inside.
+    /// Wraps another outcome together with extra notes. Only servers see this variant: the clients' released methods
+    /// return the inner outcome.
     #[doc(hidden)]
     Annotated(Box<Annotated>),
-    /// A subscription was added, changed or removed.
+    /// A webhook subscription was added, changed or removed.
     #[doc(hidden)]
     WebhookChanged(WebhookChanged),
-    /// The command does not fit the subscriptions.
+    /// A command about a webhook subscription was refused.
     #[doc(hidden)]
     WebhookRefused(WebhookRefusal),
-    /// A channel's order as it is now.
+    /// A sales channel's report of an order was accepted. Contains the order's current state.
     Reported(OrderDetails),
-    /// The order after a refund.
+    /// A refund was recorded. Contains the updated order.
     Refunded(OrderDetails),
-    /// The command does not fit a basket or a kit.
+    /// The command was refused for a reason that concerns an order's basket or a kit.
     BasketRefused(Box<BasketRefusal>),
-    /// Holds and places of one token were released.
+    /// Holds and waiting-list entries that one API token had created were released.
     HoldsReleased(HoldsReleased),
-    /// The operator has blocked the command, because it triggers a bug in the rules. It was not logged, so this says
-    /// nothing about an earlier attempt.
+    /// The operator has blocked the command, because it triggers a bug in the rules. This attempt was not logged, but
+    /// an earlier attempt may have taken effect.
     Blocked(Blocked),
 }
 
 record! {
-    /// See [`Outcome::Blocked`].
+    /// The details of [`Outcome::Blocked`], the refusal of a command that the operator has blocked. It has no fields
+    /// yet.
     #[derive(Default)]
     #[non_exhaustive]
     pub struct Blocked: Response {}
@@ -277,19 +285,19 @@ record! {
 }
 
 record! {
-    /// See [`Outcome::Annotated`].
+    /// An outcome together with extra notes about it. See [`Outcome::Annotated`].
     #[non_exhaustive]
     pub struct Annotated: Response {
-        /// The outcome, which has no notes itself.
+        /// The wrapped outcome, which is never [`Outcome::Annotated`] itself.
         outcome: Outcome,
-        /// The notes.
+        /// The extra details about the outcome.
         notes: Notes,
     }
     optional {}
 }
 
 impl Outcome {
-    /// Attaches notes, if there are any.
+    /// Wraps the outcome in [`Outcome::Annotated`] with `notes`, unless the notes are empty.
     #[doc(hidden)]
     pub fn annotate(&mut self, notes: Notes) {
         if notes != Notes::default() {
@@ -297,7 +305,7 @@ impl Outcome {
         }
     }
 
-    /// Detaches its notes.
+    /// Removes and returns the outcome's notes, leaving the plain outcome. Returns empty notes if it has none.
     #[doc(hidden)]
     pub fn take_notes(&mut self) -> Notes {
         let Self::Annotated(annotated) = self else { return Notes::default() };
@@ -314,7 +322,7 @@ impl Outcome {
 }
 
 record! {
-    /// What every version knows about every outcome.
+    /// The only fact that this program can decode from an outcome of a later release: whether the command took effect.
     #[non_exhaustive]
     pub struct UnrecognizedOutcome: Response {
         /// Whether the command took effect.
@@ -323,26 +331,26 @@ record! {
     optional {}
 }
 
-/// Why a row does not fit the catalogue.
+/// Why a row of an import, a stock count or an item change conflicts with the catalogue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum RowFault {
-    /// This item has the row's SKU.
+    /// The row's SKU already belongs to the item with this number.
     SkuTaken(ItemNumber),
-    /// This item has the row's source id.
+    /// The row's source id already belongs to the item with this number.
     SourceIdTaken(ItemNumber),
-    /// The row at this position is for the same item, or has the same SKU or source id.
+    /// The row duplicates the row with this index: both have the same item, SKU or source id.
     Repeats(u32),
-    /// No item has the row's key, and it has no title to add one with.
+    /// The row matches no existing item, and cannot create an item because it has no title.
     UnknownKey,
-    /// The item's attributes would be beyond their limits.
+    /// The item's attributes would exceed their limits on number or size.
     AttributesTooLong,
 }
 
-/// An outcome and the change that decided it.
+/// A command's outcome, with the log position at which it was decided.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Answer {
-    /// The change.
+    /// The position in the log of the command that produced the outcome.
     pub version: Version,
     /// The result of the command.
     pub outcome: Outcome,

@@ -1,4 +1,4 @@
-//! What a shop says of an item besides its title, price and stock, and of itself.
+//! Item profiles (identifiers, options, attributes and flags), and the settings of the shop.
 
 use std::sync::Arc;
 
@@ -12,87 +12,95 @@ use crate::{Line, Version, record};
 pub const MAX_IDENTIFIER: usize = 255;
 /// The maximum size of an item's attributes, names and values together, in bytes.
 pub const MAX_ATTRIBUTE_BYTES: usize = 4096;
-/// The same for its options.
+/// The maximum size of an item's variant options, names and values together, in bytes.
 pub const MAX_OPTION_BYTES: usize = 512;
-/// The maximum number of attributes of an item, and of options.
+/// The maximum number of attributes of an item. The same limit applies separately to its options.
 pub const MAX_NAMED_TEXTS: usize = 100;
-/// How often a shop can leave a currency.
+/// The maximum number of times that a shop can change or remove its currency.
 pub const MAX_FORMER_CURRENCIES: usize = 1_000;
-/// The start of the year 9999, so that every opening time can be written in RFC 3339.
+/// The upper bound for a sale's opening time: the start of the year 9999, so that every opening time can be written in
+/// RFC 3339.
 const LATEST_OPENING_MS: u64 = 253_370_764_800_000;
 
-/// Texts by distinct, non-empty names.
+/// A list of name-value pairs. The names are distinct and not empty.
 pub type NamedTexts = Vec<(Arc<str>, Arc<str>)>;
 
 record! {
-    /// The identifiers, texts and switches of an item. An item for which all have their defaults stores none.
+    /// An item's optional identifiers, texts and flags. No profile is stored for an item whose profile has only default
+    /// values.
     #[derive(Default)]
     #[non_exhaustive]
     pub struct Profile: Response {}
     optional {
-        /// Compared exactly, and unique among live items.
+        /// The item's SKU. It is compared exactly, and is unique among items that are not withdrawn.
         sku: Option<Arc<str>> = (tag 1, level 6),
-        /// May repeat.
+        /// The item's barcode. Several items may have the same barcode.
         barcode: Option<Arc<str>> = (tag 2, level 6),
-        /// The handle that the variants of a product share.
+        /// The product's identifier (handle), which all variants of the product share.
         product: Option<Arc<str>> = (tag 3, level 6),
-        /// What tells this variant from the others, in the shop's order.
+        /// The options, such as size and colour, that distinguish this variant from the product's other variants, in
+        /// the order that the shop gave.
         options: NamedTexts = (tag 4, level 6),
-        /// The row's identity in the system that it came from. Unique among live items.
+        /// The item's id in the system that it was imported from. It is unique among items that are not withdrawn.
         source_id: Option<Arc<str>> = (tag 5, level 6),
-        /// The shop's own texts, sorted by name.
+        /// The shop's custom name-value pairs for the item, sorted by name.
         attributes: NamedTexts = (tag 6, level 6),
-        /// Sales, holds and returns leave the quantity alone, and it never runs out.
+        /// Whether the item's stock is not tracked: sales, holds and returns do not change its quantity, and it never
+        /// runs out.
         untracked: bool = (tag 7, level 6),
-        /// Orders and new holds are refused, and lists leave it out.
+        /// Whether the item is off sale: orders and new holds for it are refused, and item lists omit it by default.
         off_sale: bool = (tag 8, level 6),
-        /// When its sale opens, in milliseconds since the Unix epoch. Nothing is sold until the opening removes this.
+        /// When the item's scheduled sale opens, in milliseconds since the Unix epoch. The item cannot be sold until
+        /// the opening clears this field.
         opens_at_ms: Option<u64> = (tag 9, level 6),
-        /// Its units count as shipped when they are sold, as those of a gift card do.
+        /// Whether the item needs no shipping, like a gift card. Its units count as shipped as soon as they are sold.
         no_shipping: bool = (tag 10, level 8),
-        /// For a kit: the distinct items that one of them consists of. Its quantity and `untracked` follow from them.
+        /// If the item is a kit: the distinct items and quantities in one kit. The kit's quantity and `untracked` are
+        /// derived from these parts.
         parts: Box<[Line]> = (tag 11, level 10),
     }
 }
 
 record! {
-    /// Changes to a [`Profile`]. `None` leaves a field alone, and `Some(None)` removes it.
+    /// Changes to a [`Profile`]. `None` leaves a field unchanged, and `Some(None)` clears the field.
     #[derive(Default)]
     #[non_exhaustive]
     pub struct ProfilePatch: Request {}
     optional {
-        /// See [`Profile::sku`].
+        /// The item's new [SKU](Profile::sku). `Some(None)` removes the SKU.
         sku: Option<Option<Arc<str>>> = (tag 1, level 6),
-        /// See [`Profile::barcode`].
+        /// The item's new [barcode](Profile::barcode). `Some(None)` removes the barcode.
         barcode: Option<Option<Arc<str>>> = (tag 2, level 6),
-        /// See [`Profile::product`].
+        /// The item's new [product handle](Profile::product). `Some(None)` removes the handle.
         product: Option<Option<Arc<str>>> = (tag 3, level 6),
-        /// Replaces all options.
+        /// Replaces all of the item's variant options, such as size and colour.
         options: Option<NamedTexts> = (tag 4, level 6),
-        /// See [`Profile::source_id`].
+        /// The item's new [id in an external system](Profile::source_id). `Some(None)` removes the id.
         source_id: Option<Option<Arc<str>>> = (tag 5, level 6),
-        /// Sets or removes the named attributes, and leaves the others alone.
+        /// The attributes to set, or to remove if the value is `None`. Attributes that are not listed are unchanged.
         attributes: Vec<(Arc<str>, Option<Arc<str>>)> = (tag 6, level 6),
-        /// Whether the stock is tracked.
+        /// Turns the tracking of the item's stock on or off.
         tracked: Option<bool> = (tag 7, level 6),
-        /// Whether it is on sale.
+        /// Puts the item on sale, or takes it off sale.
         on_sale: Option<bool> = (tag 8, level 6),
-        /// Removes all attributes before `attributes` applies.
+        /// Removes all of the item's existing attributes before the patch's `attributes` are applied.
         clear_attributes: bool = (tag 9, level 6),
-        /// See [`Profile::opens_at_ms`].
+        /// The new [opening time](Profile::opens_at_ms) of the item's sale. `Some(None)` removes the opening time.
         opens_at_ms: Option<Option<u64>> = (tag 10, level 6),
-        /// The opposite of [`Profile::no_shipping`].
+        /// Sets whether the item must be shipped. This is the inverse of [`Profile::no_shipping`].
         requires_shipping: Option<bool> = (tag 11, level 8),
-        /// Replaces all parts, with up to [`MAX_PARTS`](super::MAX_PARTS). Without any, a kit becomes an ordinary item.
+        /// Replaces all parts of a kit with at most [`MAX_PARTS`](super::MAX_PARTS) new parts. An empty list turns a
+        /// kit into an ordinary item.
         parts: Option<Vec<NewPart>> = (tag 12, level 10),
     }
 }
 
 impl Profile {
-    /// The profile after `patch`. It may be beyond the limits, and a part that is named by SKU has the number 0.
+    /// Returns the profile with `patch` applied. The result is not validated and may exceed the limits. A kit part that
+    /// is identified by SKU has the item number 0.
     pub fn patched(&self, patch: &ProfilePatch) -> Self {
-        let kept = self.attributes.iter().filter(|_| !patch.clear_attributes);
-        let mut attributes: std::collections::BTreeMap<_, _> = kept.cloned().collect();
+        let kept = if patch.clear_attributes { &[] } else { self.attributes.as_slice() };
+        let mut attributes: std::collections::BTreeMap<_, _> = kept.iter().cloned().collect();
         for (name, value) in &patch.attributes {
             match value {
                 Some(value) => attributes.insert(name.clone(), value.clone()),
@@ -142,60 +150,67 @@ record! {
     #[non_exhaustive]
     pub struct Shop: Response {}
     optional {
-        /// Its name.
+        /// The shop's display name.
         name: Option<Arc<str>> = (tag 1, level 6),
-        /// The ISO 4217 code of the currency in whose minor units all costs are.
+        /// The ISO 4217 code of the shop's currency. All prices are in minor units of this currency.
         currency: Option<Arc<str>> = (tag 2, level 6),
-        /// Each earlier currency with the change that ended it, oldest first. What was priced before that keeps it.
+        /// The shop's earlier currencies, oldest first, each with the version at which it was replaced. Anything priced
+        /// before that version keeps that currency.
         former_currencies: Vec<(Version, Arc<str>)> = (tag 3, level 7),
-        /// Whether the units of new orders stay committed until they are shipped.
+        /// Whether the shop tracks shipments. If so, the units of new orders count as committed until they are shipped.
         shipments: bool = (tag 4, level 7),
-        /// By priority, then by code. Empty until the shop changes a location.
+        /// The shop's stock locations, sorted by priority and then by code. Empty until the shop first adds or changes
+        /// a location.
         locations: Vec<Location> = (tag 5, level 7),
-        /// That first change.
+        /// The version at which the shop first added or changed a stock location.
         locations_since: Option<Version> = (tag 6, level 7),
         /// The codes of locations that were removed.
         former_locations: Vec<LocationCode> = (tag 7, level 7),
-        /// The available units at which pages call an item low. No rule depends on it.
+        /// The number of available units at which the web page marks an item as low in stock. No rule depends on this
+        /// threshold.
         low_stock: Option<u64> = (tag 8, level 7),
-        /// Refuses requests that leave open where sold units are, or which price a returned unit had.
+        /// Whether the store refuses ambiguous requests instead of making an assumption: requests that do not specify
+        /// where sold units are, or at which price a returned unit was sold.
         strict_stock: bool = (tag 9, level 8),
-        /// The other currencies in which channels have reported orders, by their first use.
+        /// The other currencies in which sales channels have reported orders, in the order of their first use.
         foreign_currencies: Vec<Arc<str>> = (tag 10, level 9),
-        /// The age at which the store erases orders: 1 to [`MAX_ERASE_AFTER_DAYS`](super::MAX_ERASE_AFTER_DAYS).
+        /// The age in days at which the store erases an order's personal data: 1 to
+        /// [`MAX_ERASE_AFTER_DAYS`](super::MAX_ERASE_AFTER_DAYS).
         erase_after_days: Option<u32> = (tag 11, level 10),
     }
 }
 
 impl Shop {
-    /// The location with this code, in a shop that has had one besides the default.
+    /// Looks up a location by its code. Always returns `None` until the shop first adds or changes a location.
     pub fn location(&self, code: &str) -> Option<&Location> {
         self.locations.iter().find(|location| *location.code == *code)
     }
 
-    /// Whether the shop used locations at a change.
+    /// Whether the shop already used stock locations when the command at `version` was applied.
     pub fn had_locations_at(&self, version: Version) -> bool {
         self.locations_since.is_some_and(|since| since < version)
     }
 }
 
 record! {
-    /// Changes to the [`Shop`]. `None` leaves a field alone, and `Some(None)` removes it.
+    /// Changes to the [`Shop`] settings. `None` leaves a field unchanged, and `Some(None)` clears the field.
     #[derive(Default)]
     #[non_exhaustive]
     pub struct ShopPatch: Request {}
     optional {
-        /// See [`Shop::name`].
+        /// The shop's new display name. `Some(None)` removes the name.
         name: Option<Option<Arc<str>>> = (tag 1, level 6),
-        /// Three capital letters. The sender checks that they name a currency: that list changes, and the rules must not.
+        /// The shop's new currency code: three capital letters. The sender checks that the currency exists, because the
+        /// list of currencies changes over time and the replicated rules must not.
         currency: Option<Option<Arc<str>>> = (tag 2, level 6),
-        /// See [`Shop::shipments`].
+        /// Turns the tracking of shipments on or off. See [`Shop::shipments`].
         shipments: Option<bool> = (tag 3, level 7),
-        /// See [`Shop::low_stock`].
+        /// The new threshold for showing an item as low in stock. See [`Shop::low_stock`].
         low_stock: Option<Option<u64>> = (tag 4, level 7),
-        /// See [`Shop::strict_stock`].
+        /// Turns the refusal of ambiguous stock requests on or off. See [`Shop::strict_stock`].
         strict_stock: Option<bool> = (tag 5, level 8),
-        /// See [`Shop::erase_after_days`]. Any number starts a run, and confirms that the store's clock is right.
+        /// The new age at which orders' personal data is erased: see [`Shop::erase_after_days`]. Setting any number
+        /// starts an erasure run, and confirms that the store's clock is correct.
         erase_after_days: Option<Option<u32>> = (tag 6, level 10),
     }
 }

@@ -16,21 +16,21 @@ use super::{
 };
 use crate::{Item, ItemNumber, OrderId, Version, record};
 
-/// What can be read.
+/// Selects the data that a read request returns.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum ReadScope {
-    /// One item.
+    /// Reads one item by its number.
     Item(ItemNumber),
-    /// Items, sorted by number unless the query says otherwise.
+    /// Lists items, sorted by item number unless the query sets another order.
     Items(ItemQuery),
-    /// One order.
+    /// Reads one order by its id.
     Order(OrderId),
-    /// Orders, in the order of the ledger or its reverse.
+    /// Lists orders, oldest first or newest first.
     Orders(OrderQuery),
-    /// One hold.
+    /// Reads one hold (reservation) by its id.
     Hold(OrderId),
-    /// Holds or places, sorted by id.
+    /// Lists holds (reservations) or waiting-list entries, sorted by id.
     Holds(HoldQuery),
     /// The stock of an item.
     Stock(ItemNumber),
@@ -38,30 +38,31 @@ pub enum ReadScope {
     Shop,
     /// Entries of the journal.
     Journal(JournalQuery),
-    /// Sums of orders and returns.
+    /// A sales report: the totals of orders and returns by period and by item.
     Sales(SalesQuery),
-    /// How far the waiting list of an item has come.
+    /// Reads the state of an item's waiting list.
     WaitingList(ItemNumber),
     /// Items in the order of their last change.
     Changes(ChangeQuery),
-    /// All subscriptions.
+    /// All webhook subscriptions.
     #[doc(hidden)]
     Webhooks,
-    /// How many items pass the filters of a query, in all and by topic. Its paging is ignored.
+    /// Counts the items that match the query's filters, in total and by topic. The query's paging fields are ignored.
     ItemSummary(ItemQuery),
-    /// How many orders an erasure by age would erase.
+    /// Counts the orders whose personal data would be erased under a given age limit.
     ErasurePreview(ErasurePreviewQuery),
-    /// How far erasure by age has come.
+    /// The progress of the automatic erasure of personal data from old orders.
     Retention,
-    /// What each token holds and waits for.
+    /// Reads the totals of holds and waiting-list entries for each API token.
     Holders,
-    /// The hashes of the removed tokens.
+    /// The hashes of the API tokens that have been revoked.
     #[doc(hidden)]
     RemovedTokens(RemovedTokenQuery),
 }
 
 impl ReadScope {
-    /// The lowest level whose replicas know all its optional fields; 0 if it has none.
+    /// The lowest feature level whose replicas can decode this read; 0 if the read uses no optional field or later
+    /// feature.
     pub fn min_level(&self) -> u8 {
         match self {
             Self::Items(query) => query.min_level(),
@@ -88,17 +89,19 @@ record! {
     #[derive(Hash, Default)]
     #[non_exhaustive]
     pub struct ItemQuery: Request {
-        /// Only items of this topic.
+        /// Lists only items of this topic (category).
         topic: Option<String>,
-        /// Only items whose title has, for each [word](crate::words()) of this search, a word that starts with it.
+        /// A search text. An item matches if each [word](crate::words()) of the search is a prefix of a word in the
+        /// item's title.
         words: Option<String>,
-        /// Only numbers above this one.
+        /// For paging: lists only items with a greater item number.
         after: Option<ItemNumber>,
         /// The maximum number of items; `None` for all.
         limit: Option<u32>,
     }
     optional {
-        /// Fills in [`ItemDetails::stock`](super::ItemDetails::stock), unless the replica is too old for that. Such a list has one part at most.
+        /// Fills in [`ItemDetails::stock`](super::ItemDetails::stock), unless the replica's release is too old to
+        /// support that. A list with stock is limited to one response part.
         with_stock: bool = (tag 1, level 6),
         /// Only the item with this SKU.
         sku: Option<String> = (tag 2, level 6),
@@ -106,45 +109,51 @@ record! {
         barcode: Option<String> = (tag 3, level 6),
         /// Only the variants of this product.
         product: Option<String> = (tag 4, level 6),
-        /// Only items with these numbers, of which there are at most [`CHUNK`](crate::protocol::CHUNK).
+        /// Lists only items with these numbers. At most [`CHUNK`](crate::protocol::CHUNK) numbers may be given.
         numbers: Option<Vec<ItemNumber>> = (tag 5, level 6),
-        /// Whether to list the items that are on sale, the others, or both.
+        /// Whether to list items that are on sale, items that are off sale, or both.
         on_sale: SaleFilter = (tag 6, level 6),
-        /// Leaves [`ItemDetails::profile`](super::ItemDetails::profile) out, which can be many times as large as the rest.
+        /// Omits [`ItemDetails::profile`](super::ItemDetails::profile), which can be many times as large as the rest of
+        /// an item.
         without_profiles: bool = (tag 7, level 6),
         /// Only tracked items with at most this many units available.
         max_quantity: Option<u64> = (tag 8, level 6),
-        /// Only items with one of these SKUs, of which there are at most [`CHUNK`](crate::protocol::CHUNK).
+        /// Lists only items with one of these SKUs. At most [`CHUNK`](crate::protocol::CHUNK) SKUs may be given.
         skus: Option<Vec<Arc<str>>> = (tag 9, level 7),
-        /// Leaves the attributes of the profiles out.
+        /// Omits the attributes from the items' profiles.
         without_attributes: bool = (tag 10, level 7),
-        /// Finds `words` in other spellings too, and in the topic, SKU, barcode, vendor, tags and options.
+        /// Makes the search for `words` tolerate other spellings, and also search the topic, SKU, barcode, vendor, tags
+        /// and options.
         fuzzy: bool = (tag 11, level 7),
-        /// The order of the list. With it, `after` is the last item of the previous page.
+        /// The sort order of the list; `None` sorts by item number. If this is set, `after` is the last item of the
+        /// previous page.
         sort: Option<Sort> = (tag 12, level 7),
-        /// With `sort` and `after`: the [key](super::SortField::key) that this item had.
+        /// For paging a sorted list: the [sort key](super::SortField::key) that the last item of the previous page had.
         after_key: Vec<u8> = (tag 13, level 7),
-        /// Only items that are not tracked, or have units available that are not kept for a debt.
+        /// Lists only items that are in stock: untracked items, and items with available units that are not needed to
+        /// cover owed units.
         in_stock: bool = (tag 14, level 7),
-        /// Makes `max_quantity` and `in_stock` about the free units at this location.
+        /// Applies the filters `max_quantity` and `in_stock` to the available units at this location only.
         location: Option<LocationCode> = (tag 15, level 8),
-        /// Lists the best matches first. It needs `words` and `fuzzy`, and no `sort`.
+        /// Lists the best search matches first. Requires `words` and `fuzzy`, and cannot be combined with `sort`.
         by_relevance: bool = (tag 16, level 8),
-        /// With `by_relevance` and `after`: the [rank](super::ItemDetails::rank) that this item had.
+        /// For paging a list by relevance: the [rank](super::ItemDetails::rank) that the last item of the previous page
+        /// had.
         after_rank: Option<u32> = (tag 17, level 8),
-        /// Only items that owe units.
+        /// Lists only items with owed units, which are sold but missing.
         owed: bool = (tag 18, level 9),
-        /// Only items with promised units.
+        /// Lists only items with promised units, which can be preordered but have not arrived yet.
         promised: bool = (tag 19, level 9),
         /// Only the variants of these products.
         products: Option<Vec<Arc<str>>> = (tag 20, level 9),
-        /// Only kits.
+        /// Lists only kits (bundles of other items).
         kits: bool = (tag 21, level 10),
     }
 }
 
 impl ItemQuery {
-    /// Makes this the query of the page that follows `last`. With `by_relevance`, set `after_rank` too.
+    /// Advances the query to the page that follows the item `last`. With `by_relevance`, the caller must also set
+    /// `after_rank`.
     pub fn continue_after(&mut self, last: &Item) {
         self.after = Some(last.item_number);
         self.after_key = self.sort.map(|sort| sort.field.key(last)).unwrap_or_default();
@@ -156,11 +165,11 @@ record! {
     #[derive(Hash)]
     #[non_exhaustive]
     pub struct OrderQuery: Request {
-        /// The last order of the previous page.
+        /// For paging: the version of the last order on the previous page.
         after: Option<Version>,
         /// The maximum number of orders.
         limit: u32,
-        /// Whether to begin with the newest.
+        /// Whether the list is sorted newest first instead of oldest first.
         newest_first: bool,
     }
     optional {
@@ -172,24 +181,26 @@ record! {
         state: Option<OrderState> = (tag 3, level 6),
         /// Only orders from this time on, in milliseconds since the Unix epoch.
         from_ms: Option<u64> = (tag 4, level 6),
-        /// Only orders before this time.
+        /// Only orders before this time, in milliseconds since the Unix epoch.
         to_ms: Option<u64> = (tag 5, level 6),
-        /// Only orders that were shipped so far.
+        /// Lists only orders with this shipping status.
         fulfilment: Option<Fulfilment> = (tag 6, level 7),
-        /// Only orders with units from this location. With a filter for what is left to ship, those units must be left, and of `item`.
+        /// Lists only orders with units from this location. If the query also filters for unshipped orders, the
+        /// location must have unshipped units of the order, and of `item` if that is set.
         location: Option<LocationCode> = (tag 7, level 7),
-        /// Only orders with this reference.
+        /// Lists only orders with this reference, which is the shop's own order number.
         reference: Option<String> = (tag 8, level 7),
-        /// Only orders whose id ends in these 32 bits. There is no index for that.
+        /// Lists only orders whose id ends in these 32 bits. This filter has no index, so it scans the orders.
         id_suffix: Option<u32> = (tag 9, level 7),
         /// Only orders with a shipment that has this reference and is not cancelled.
         shipment_reference: Option<String> = (tag 10, level 8),
-        /// Only orders of this channel.
+        /// Lists only orders from this sales channel.
         channel: Option<Arc<str>> = (tag 11, level 9),
-        /// Only channels' orders that [await an item](super::ChannelOrder::awaits_item).
+        /// Lists only orders from sales channels with a line that [still has to be
+        /// matched](super::ChannelOrder::awaits_item) to an item.
         unmatched: bool = (tag 12, level 9),
-        /// Only orders with units left to ship that do not [wait](super::Shipping::waiting_for), or only those that do.
-        /// With `location`, only the units there count.
+        /// Filters orders with unshipped units: `true` lists the orders that are ready to ship, and `false` the orders
+        /// that [wait for stock](super::Shipping::waiting_for). With `location`, only the units at that location count.
         ready: Option<bool> = (tag 13, level 10),
     }
 }
@@ -199,58 +210,58 @@ record! {
     #[derive(Hash)]
     #[non_exhaustive]
     pub struct HoldQuery: Request {
-        /// Only holds with ids above this one.
+        /// For paging: lists only holds with a greater id.
         after: Option<OrderId>,
         /// The maximum number of holds.
         limit: u32,
     }
     optional {
-        /// Only those of this customer.
+        /// Lists only holds of this customer.
         customer: Option<String> = (tag 1, level 6),
-        /// Only those with this item.
+        /// Lists only holds that contain this item.
         item: Option<ItemNumber> = (tag 2, level 6),
-        /// Whether to list holds, places or both.
+        /// Whether to list holds, waiting-list entries or both.
         state: HoldFilter = (tag 3, level 6),
-        /// Only those with this reference.
+        /// Lists only holds with this reference, which is the shop's own order number.
         reference: Option<String> = (tag 4, level 7),
-        /// Only those that the token with this name has made.
+        /// Lists only holds that the API token with this name has created.
         by: Option<Arc<str>> = (tag 5, level 10),
     }
 }
 
-/// Which holds a list has.
+/// Selects whether a list contains holds (reservations), waiting-list entries or both.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub enum HoldFilter {
     /// Holds that have not ended.
     #[default]
     Held,
-    /// Places that wait.
+    /// Waiting-list entries that are still waiting.
     Waiting,
-    /// Both, and those that have ended and are still remembered.
+    /// All holds and waiting-list entries, including those that have ended but are not deleted yet.
     Any,
 }
 
-/// Which items a list has.
+/// Filters a list of items by whether they are on sale.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub enum SaleFilter {
-    /// Those that are on sale.
+    /// Only items that are on sale.
     #[default]
     OnSale,
-    /// Those that are not.
+    /// Only items that are off sale.
     OffSale,
-    /// Both.
+    /// All items, whether on sale or not.
     Any,
 }
 
-/// What has become of an order.
+/// Whether an order has been returned or cancelled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum OrderState {
-    /// Nothing was taken back.
+    /// The order is placed, and none of its units were returned.
     Placed,
-    /// Some units were taken back.
+    /// Some of the order's units were returned.
     PartlyReturned,
-    /// All units were taken back.
+    /// All of the order's units were returned.
     Returned,
-    /// It was cancelled.
+    /// The order was cancelled.
     Cancelled,
 }

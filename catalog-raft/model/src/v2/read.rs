@@ -22,91 +22,96 @@ use super::{
 };
 use crate::{Buyer, Hold, Item, ItemNumber, Line, Order, OrderId, Stock, Version, record};
 
-/// The result of a read, in the variant of its [`ReadScope`](super::ReadScope).
+/// The result of a read. The variant corresponds to the read's [`ReadScope`](super::ReadScope).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Data {
     /// The item, if it exists.
     Item(Option<ItemDetails>),
-    /// A list of items, or a part of it.
+    /// A list of items, or one part of a list that is sent in several frames.
     Items {
-        /// At most [`CHUNK`](crate::protocol::CHUNK) in one frame.
+        /// The items in this frame: at most [`CHUNK`](crate::protocol::CHUNK).
         items: Vec<ItemDetails>,
-        /// In the last part: whether the limit left out items.
+        /// Whether more items exist beyond the query's limit. Only meaningful in the last part of a response.
         more: bool,
     },
-    /// The order, or why there is none.
+    /// The requested order, or the reason why it was not found.
     Order(Result<OrderDetails, Absence>),
     /// A page of orders.
     Orders {
-        /// At most [`CHUNK`](crate::protocol::CHUNK).
+        /// The page's orders: at most [`CHUNK`](crate::protocol::CHUNK).
         orders: Vec<OrderDetails>,
         /// Whether there is another page.
         more: bool,
-        /// If the bounded scan of a filter ended the page: the `after` of the next, in place of this one's last order.
+        /// Set if a filtered read reached its scan limit before the page was full. Use it as the next query's `after`,
+        /// instead of the page's last order.
         resume: Option<Version>,
     },
-    /// The hold, or why there is none.
+    /// The requested hold, or the reason why it was not found.
     Hold(Result<Box<HoldDetails>, Absence>),
     /// A page of holds.
     Holds {
-        /// At most [`CHUNK`](crate::protocol::CHUNK).
+        /// The page's holds: at most [`CHUNK`](crate::protocol::CHUNK).
         holds: Vec<HoldDetails>,
         /// Whether there is another page.
         more: bool,
-        /// If the bounded scan of a filter ended the page: the `after` of the next, in place of this one's last hold.
+        /// Set if a filtered read reached its scan limit before the page was full. Use it as the next query's `after`,
+        /// instead of the page's last hold.
         resume: Option<OrderId>,
     },
-    /// The stock, if the item exists.
+    /// An item's stock; `None` if the item does not exist.
     Stock(Option<Stock>),
     /// The settings of the shop.
     Shop(Shop),
     /// A page of the journal.
     Journal(JournalPage),
-    /// Sums of orders and returns.
+    /// A sales report: the totals of orders and returns by period and by item.
     Sales(Sales),
-    /// The list, if the item exists.
+    /// The state of an item's waiting list; `None` if the item does not exist.
     WaitingList(Option<Box<WaitingList>>),
-    /// In place of a page of the journal: its cursor names no entry, as after a restore.
+    /// Returned instead of a journal page if the query's cursor matches no entry, for example after a restore.
     CursorGone {
-        /// The last entry that the cursor's history shares with this one. [`Cursor::START`] if none is known.
+        /// The last journal entry that this store has in common with the history that the cursor came from.
+        /// [`Cursor::START`] if none is known.
         resume_after: Cursor,
     },
-    /// In place of a result that needs an index which is still being built.
+    /// Returned instead of a result if the read needs an index that is still being built.
     IndexNotReady {
-        /// How far it is.
+        /// How much of the index has been built, in percent.
         percent: u8,
     },
-    /// In place of a result that needs a higher level.
+    /// Returned instead of a result if the read needs a higher feature level than the store has.
     UpgradeRequired,
     /// A page of changed items, or `None` if its cursor is from another store or from before a restore.
     Changes(Option<ChangePage>),
-    /// All subscriptions.
+    /// All webhook subscriptions.
     #[doc(hidden)]
     Webhooks(Vec<Webhook>),
-    /// The numbers of items that pass some filters.
+    /// The counts of the items that match a query's filters.
     ItemSummary(ItemSummary),
-    /// The count of old orders after one more page of the ledger.
+    /// The running count of the orders that an age limit would erase, after one more page of orders was scanned.
     ErasurePreview(Box<ErasureSurvey>),
-    /// How far erasure by age has come.
+    /// The progress of the automatic erasure of personal data from old orders.
     Retention(Box<RetentionStatus>),
-    /// At most [`CHUNK`](crate::protocol::CHUNK) tokens, the one that holds most units first.
+    /// The totals of holds for at most [`CHUNK`](crate::protocol::CHUNK) API tokens, sorted by held units in descending
+    /// order.
     Holders(Vec<Holder>),
-    /// The hashes of the removed tokens.
+    /// The hashes of the API tokens that have been revoked.
     #[doc(hidden)]
     RemovedTokens(Vec<TokenHash>),
 }
 
-/// The most topics in an [`ItemSummary`].
+/// The maximum number of topics in an [`ItemSummary`].
 pub const MAX_SUMMARY_TOPICS: usize = 1_000;
 
 record! {
-    /// The numbers of items that pass some filters.
+    /// The counts of the items that match a query's filters, in total and by topic.
     #[non_exhaustive]
     pub struct ItemSummary: Response {
-        /// How many there are.
+        /// The total number of matching items.
         total: u64,
-        /// The [largest](MAX_SUMMARY_TOPICS) of their topics, each with its number of them. Sorted by name.
+        /// The number of matching items in each topic, sorted by topic name. Only the [`MAX_SUMMARY_TOPICS`] largest
+        /// topics are listed.
         topics: Vec<(Arc<str>, u64)>,
     }
     optional {}
@@ -116,172 +121,187 @@ record! {
     /// A page of the feed of changed items.
     #[non_exhaustive]
     pub struct ChangePage: Response {
-        /// At most [`CHUNK`](crate::protocol::CHUNK), by the revision of their last change and then by number.
+        /// The changed items, at most [`CHUNK`](crate::protocol::CHUNK), sorted by the revision of their last change
+        /// and then by item number.
         items: Vec<ChangedItem>,
-        /// Where to continue.
+        /// The cursor from which to read the next page.
         next: ChangeCursor,
-        /// Whether there is more to read now.
+        /// Whether another page can be read immediately.
         more: bool,
     }
     optional {}
 }
 
-/// An item in the feed.
+/// An entry in the feed of changed items.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChangedItem {
-    /// The position behind it, which has its number.
+    /// The position in the feed just after this item. The cursor also contains the item's number.
     pub cursor: ChangeCursor,
-    /// `None` if it was withdrawn.
+    /// The item's current state; `None` if the item was withdrawn.
     pub details: Option<ItemDetails>,
 }
 
 record! {
-    /// What the shop's own system has added to an order or a hold.
+    /// Optional data that the shop has attached to an order or a hold: its reference, sales channel, custom prices and
+    /// basket.
     #[derive(Default)]
     #[non_exhaustive]
     pub struct Terms: Response {}
     optional {
         /// The shop's own number for the order.
         reference: Option<Arc<str>> = (tag 1, level 7),
-        /// The prices that the items had, for the lines with a price of their own. Sorted by item.
+        /// The catalogue prices, at the time of the sale, of the items that were sold at a custom price. Sorted by
+        /// item.
         list_costs: Vec<(ItemNumber, u64)> = (tag 2, level 7),
-        /// The channel that the order comes from.
+        /// The sales channel that the order came from.
         channel: Option<Arc<str>> = (tag 3, level 9),
-        /// If it has line ids, totals, a discount, an item at several prices, or a kit.
+        /// The lines as the customer requested them. Set if the order has line ids, line totals, a discount, an item at
+        /// several prices, or a kit.
         basket: Option<Box<Basket>> = (tag 4, level 10),
     }
 }
 
 impl Terms {
-    /// The price that an item had, if its line has another.
+    /// The item's catalogue price at the time of the sale, if the item was sold at a custom price.
     pub fn list_cost(&self, item_number: ItemNumber) -> Option<u64> {
         self.list_costs.iter().find(|(number, _)| *number == item_number).map(|(_, cost)| *cost)
     }
 }
 
-/// Why there is no hold or order to return or to act on.
+/// Why a read or a command found no usable hold or order with the given id.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Absence {
-    /// It never existed, has been forgotten, or a server below level 6 cannot tell.
+    /// The id never existed, its hold has been deleted, or the server is below feature level 6 and cannot give a
+    /// reason.
     Unknown,
-    /// The hold was released or replaced, or a count or a withdrawal ended it.
+    /// The hold was released or replaced, or it was ended by a stock count or by the withdrawal of its item.
     Released,
     /// The id was cancelled before it became an order.
     Cancelled,
-    /// The hold has become the order with the same id. Only for reads.
+    /// The hold has become the order with the same id. Only reads return this reason.
     Bought,
-    /// The hold's time is over, so it cannot be extended. It can still be read and bought.
+    /// The hold has expired, so it cannot be extended. It can still be read and bought.
     Ended,
-    /// It is a place that waits, so it cannot be bought or extended yet.
+    /// The id belongs to a waiting-list entry that is still waiting, so it cannot be bought or extended yet.
     Waiting,
-    /// It is a place that ended without units.
+    /// The id belongs to a waiting-list entry that ended without receiving any units.
     NotServed,
 }
 
 record! {
-    /// An item with what is kept apart from its row, so that a sale need not copy, hash or send that.
+    /// An item together with its optional details. The details are stored separately, so that a sale does not have to
+    /// copy, hash or send them.
     #[non_exhaustive]
     pub struct ItemDetails: Response {
-        /// The item.
+        /// The item's number, title, topic, price and quantity.
         item: Item,
     }
     optional {
-        /// Its stock at the same revision, if [`ItemQuery::with_stock`](super::ItemQuery::with_stock) asked for it.
+        /// The item's stock at the same revision. Set if the query has
+        /// [`ItemQuery::with_stock`](super::ItemQuery::with_stock).
         stock: Option<Stock> = (tag 1, level 6),
-        /// Its profile, unless that is the default.
+        /// The item's identifiers, options, attributes and flags; `None` if they all have their defaults.
         profile: Option<Arc<Profile>> = (tag 2, level 6),
-        /// With `stock`, in a shop that uses shipments or locations.
+        /// The item's stock by location and its committed units. Set together with `stock`, if the shop uses shipments
+        /// or locations.
         warehouse: Option<Box<WarehouseStock>> = (tag 3, level 7),
-        /// In a list [by relevance](super::ItemQuery::by_relevance): lower for a better match. Its scale may change between releases.
+        /// The item's rank in a search [by relevance](super::ItemQuery::by_relevance): lower is a better match. The
+        /// scale may change between releases.
         rank: Option<u32> = (tag 4, level 8),
-        /// With `stock`, and in the feed: what a stranger could buy now. `Some(None)` if that has no limit.
+        /// The units that a new customer could buy now; `Some(None)` if there is no limit. Set together with `stock`,
+        /// and in the feed of changed items.
         sellable: Option<Option<u64>> = (tag 5, level 9),
-        /// With the `profile` of a kit: its parts, with their names.
+        /// The kit's parts with their titles and SKUs, if the item is a kit and its `profile` is included.
         parts: Box<[KitPart]> = (tag 6, level 10),
     }
 }
 
 record! {
-    /// An order with all that is known of it.
+    /// An order together with its buyer, its returns and any other details.
     #[non_exhaustive]
     pub struct OrderDetails: Response {
         /// The order as it was placed.
         order: Arc<Order>,
-        /// Who bought, and a note.
+        /// The customer's id and the order's note.
         buyer: Buyer,
-        /// The units that were taken back, one line for each item, sorted by item.
+        /// The units that were returned or cancelled: one line for each item, sorted by item number.
         returned: Vec<Line>,
     }
     optional {
-        /// Whether it was cancelled. A cancellation below level 6 left only its returns.
+        /// Whether the order was cancelled. A cancellation below feature level 6 was recorded only as a return.
         cancelled: bool = (tag 1, level 6),
-        /// The SKUs that its items had.
+        /// The SKUs of the lines' items, as they were when the lines were created.
         skus: LineSkus = (tag 2, level 6),
-        /// Whether its customer and note were erased.
+        /// Whether the order's customer id and note were erased.
         erased: bool = (tag 3, level 6),
-        /// The options that its items had.
+        /// The variant options (such as size) of the lines' items, as they were when the lines were created.
         options: LineOptions = (tag 4, level 7),
-        /// The currency of its costs, unless the shop has not had one since.
+        /// The currency of the prices. `None` if the shop had no currency at the time and has not set one since.
         currency: Option<Arc<str>> = (tag 5, level 7),
-        /// Where its units come from, sorted by item. Empty if it is from before the shop used locations.
+        /// The locations that supply the order's units, sorted by item. Empty if the order was placed before the shop
+        /// used locations.
         from: Vec<Allocation> = (tag 6, level 7),
-        /// If the shop has shipments, or the order has.
+        /// The order's shipping status. Set if the shop tracks shipments, or if this order has shipping records.
         shipping: Option<Box<Shipping>> = (tag 7, level 7),
-        /// Its reference and list prices, if it has any.
+        /// The order's reference, sales channel, list prices and basket, if it has any of them.
         terms: Option<Arc<Terms>> = (tag 8, level 7),
-        /// If a channel reports it. `order` then has the lines of its newest version: maybe none, or several for one item.
+        /// The latest report, if the order comes from an external sales channel. `order` then has the lines of that
+        /// report, so it may have no lines, or several for one item.
         reported: Option<Box<ChannelOrder>> = (tag 9, level 9),
-        /// Once it has a refund, or has a basket and a return.
+        /// The value of the order's returns and refunds. Set once the order has a refund, or has both a basket and a
+        /// return.
         credits: Option<Box<Credits>> = (tag 10, level 10),
-        /// What the store had to assume about its units, oldest first.
+        /// Warnings about assumptions that the store had to make about the order's units, oldest first.
         warnings: Box<[super::OrderWarning]> = (tag 11, level 10),
     }
 }
 
-/// The SKUs of those lines that have one, sorted by item.
+/// The SKU of each item in an order or a hold, sorted by item. Items without a SKU are omitted.
 pub type LineSkus = Vec<(ItemNumber, Arc<str>)>;
-/// The options of those lines that have any, sorted by item.
+/// The variant options of each item in an order or a hold, sorted by item. Items without options are omitted.
 pub type LineOptions = Vec<(ItemNumber, NamedTexts)>;
 
 record! {
-    /// A hold with all that is known of it.
+    /// A hold (reservation) or a waiting-list entry, together with its optional details.
     #[non_exhaustive]
     pub struct HoldDetails: Response {
-        /// The hold.
+        /// The hold's id, lines, buyer and remaining time.
         hold: Hold,
     }
     optional {
-        /// The SKUs that its items had.
+        /// The SKUs of the lines' items, as they were when the lines were created.
         skus: LineSkus = (tag 1, level 6),
-        /// If it is a place in a waiting list, which has no units: its state.
+        /// The state of the waiting-list entry, if this is such an entry and not a hold. An entry has no reserved
+        /// units.
         place: Option<HoldState> = (tag 2, level 6),
-        /// Its number in the list, once it is drawn. The hold that a place becomes keeps it.
+        /// The entry's ticket number in the waiting list, once it has been assigned. The hold that the entry becomes
+        /// keeps the number.
         ticket: Option<u64> = (tag 3, level 6),
-        /// For a waiting place with a ticket: 1 plus the places before it.
+        /// The entry's position in the waiting list, from 1. Set only while the entry is waiting and has a ticket.
         position: Option<u64> = (tag 4, level 6),
-        /// The options that its items had.
+        /// The variant options (such as size) of the lines' items, as they were when the lines were created.
         options: LineOptions = (tag 5, level 7),
-        /// The currency of its costs, unless the shop has not had one since.
+        /// The currency of the prices. `None` if the shop had no currency at the time and has not set one since.
         currency: Option<Arc<str>> = (tag 6, level 7),
-        /// As [`OrderDetails::from`].
+        /// The locations at which the units are reserved, in the same form as [`OrderDetails::from`].
         from: Vec<Allocation> = (tag 7, level 7),
-        /// As [`OrderDetails::terms`].
+        /// The hold's reference, sales channel, list prices and basket, if it has any of them.
         terms: Option<Arc<Terms>> = (tag 8, level 7),
-        /// The name of the token that made it.
+        /// The name of the API token that created the hold.
         by: Option<Arc<str>> = (tag 9, level 10),
-        /// Whether it still has its units although no time is left, as it does for about two seconds.
+        /// Whether the hold's time is up but its units are not released yet. That state lasts about two seconds.
         is_overdue: bool = (tag 10, level 10),
     }
 }
 
 impl HoldDetails {
-    /// See [`OrderDetails::basket`].
+    /// The hold's lines as the customer requested them, if it has a basket. See [`OrderDetails::basket`].
     pub fn basket(&self) -> Option<&Basket> {
         self.terms.as_ref()?.basket.as_deref()
     }
 
-    /// What has become of it.
+    /// Whether the hold is active or expired, or the state of the waiting-list entry if it is such an entry.
     pub fn state(&self) -> HoldState {
         let has_units = self.left_ms > 0 || self.is_overdue;
         self.place.unwrap_or(if has_units { HoldState::Held } else { HoldState::Ended })
@@ -297,12 +317,13 @@ impl std::ops::Deref for HoldDetails {
 }
 
 impl OrderDetails {
-    /// What was asked for and what it cost, unless the order's rows say all of that.
+    /// The lines as the customer requested them, with what each cost. `None` if the order's own rows already show all
+    /// of that.
     pub fn basket(&self) -> Option<&Basket> {
         self.terms.as_ref()?.basket.as_deref()
     }
 
-    /// What all its returns and its cancellation were worth.
+    /// The total value of the order's returned and cancelled units.
     pub fn returned_total(&self) -> u64 {
         if let Some(credits) = &self.credits {
             return credits.lines.iter().map(|line| line.returned_total).sum();
@@ -321,12 +342,12 @@ impl OrderDetails {
         self.returned.iter().filter_map(worth).sum()
     }
 
-    /// The money that was paid back without goods.
+    /// The total amount that was refunded without a return of goods.
     pub fn refunded(&self) -> u64 {
         self.credits.as_ref().map_or(0, |credits| credits.refunded)
     }
 
-    /// What has become of it.
+    /// Whether the order is placed, partly returned, fully returned or cancelled.
     pub fn state(&self) -> OrderState {
         let bought: u64 = self.order.lines.iter().map(|line| line.quantity).sum();
         if self.cancelled {

@@ -14,12 +14,12 @@ record! {
     /// An item to add, or a row of an import.
     #[non_exhaustive]
     pub struct NewItem: Request {
-        /// Its number. `None` takes the next free one. A row of a load must have a number; one of an import is matched by its
-        /// source id then, or, without that, by its SKU.
+        /// The item's number. `None` takes the next free number. In the initial load, every row must have a number. In
+        /// an import, a row without a number is matched by its source id, or by its SKU if it has no source id.
         item_number: Option<ItemNumber>,
-        /// Its title.
+        /// The item's title.
         title: Arc<str>,
-        /// Its topic.
+        /// The item's topic (category).
         topic: Arc<str>,
         /// The price of one unit.
         cost: u64,
@@ -27,19 +27,22 @@ record! {
         quantity: u64,
     }
     optional {
-        /// The most units for one customer. In an update, `None` leaves the limit alone and `Some(None)` removes it.
+        /// The maximum number of units per customer. In an update, `None` keeps the current limit and `Some(None)`
+        /// removes the limit.
         per_customer: Option<Option<u64>> = (tag 1, level 6),
-        /// Its profile, or the changes to that of the existing item.
+        /// The profile (SKU, options, attributes and flags) of a new item, or the changes to an existing item's
+        /// profile.
         profile: Option<Box<ProfilePatch>> = (tag 2, level 6),
-        /// An update leaves the title alone. It may be empty then, and such a row cannot add an item.
+        /// Keeps the title of an existing item. The row's `title` may then be empty, but a row with an empty title
+        /// cannot add an item.
         keep_title: bool = (tag 3, level 6),
-        /// An update leaves the topic alone.
+        /// Keeps the topic of an existing item, instead of replacing it with the row's `topic`.
         keep_topic: bool = (tag 4, level 6),
-        /// The row has no price: an update leaves the cost alone, and a new item is not on sale.
+        /// Marks a row without a price: an existing item keeps its cost, and a new item is created off sale.
         keep_cost: bool = (tag 5, level 6),
-        /// The units of a new item at distinct locations besides main, which gets `quantity`.
+        /// The new item's initial stock at distinct locations other than `main`. The location `main` gets `quantity`.
         elsewhere: Vec<(LocationCode, u64)> = (tag 6, level 7),
-        /// The import applies only if this row's item exists, and still has these values.
+        /// A precondition: the import applies only if this row's item exists and still has these values.
         if_unchanged: Option<Box<ItemValues>> = (tag 7, level 10),
     }
 }
@@ -52,69 +55,74 @@ record! {
         item_number: ItemNumber,
     }
     optional {
-        /// New title.
+        /// The item's new title; `None` keeps the current title.
         title: Option<Arc<str>> = (tag 1, level 1),
-        /// New topic.
+        /// The item's new topic (category); `None` keeps the current topic.
         topic: Option<Arc<str>> = (tag 2, level 1),
-        /// New cost.
+        /// The item's new unit price; `None` keeps the current price.
         cost: Option<u64> = (tag 3, level 1),
-        /// How much to add to the stock; negative to take away.
+        /// The number of units to add to the stock. A negative number removes units.
         add_quantity: Option<i64> = (tag 4, level 1),
-        /// Applies only if this is the item's last change.
+        /// A precondition: the command applies only if this is the item's current version.
         if_match: Option<Version> = (tag 5, level 1),
-        /// The most units for one customer; `Some(None)` removes the limit.
+        /// The maximum number of units per customer; `Some(None)` removes the limit.
         per_customer: Option<Option<u64>> = (tag 6, level 4),
-        /// Changes to its profile.
+        /// Changes to the item's profile: its SKU, options, attributes and flags.
         profile: Option<Box<ProfilePatch>> = (tag 7, level 6),
-        /// Why, for the journal: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
+        /// A reason to record in the journal: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
         reason: Option<Arc<str>> = (tag 8, level 6),
-        /// Applies only if the item still has these values. Unlike `if_match`, it ignores sales.
+        /// A precondition: the change applies only if the item still has these values. Unlike `if_match`, this check is
+        /// not affected by sales.
         if_unchanged: Option<Box<ItemValues>> = (tag 9, level 6),
-        /// Where `add_quantity` applies. Without it, units come to main, and go as they would for an order.
+        /// The location whose stock `add_quantity` changes. By default, units are added at `main`, and removed from the
+        /// locations that would supply an order.
         location: Option<LocationCode> = (tag 10, level 7),
-        /// Names the item in place of `item_number`, which is 0 then.
+        /// Identifies the item by SKU instead of by number. If this is set, `item_number` is 0.
         sku: Option<Arc<str>> = (tag 11, level 7),
-        /// The units of `add_quantity` will arrive later, and can be sold now. A negative number takes such units back.
+        /// Marks `add_quantity` as promised units, which arrive later but can be sold now as preorders. A negative
+        /// `add_quantity` removes promised units.
         promised: bool = (tag 12, level 9),
-        /// Whether a delivery consists of promised units. `None` presumes so, unless the shop is strict.
+        /// Whether the added units are the delivery of units that were promised (announced for preorders). `None`
+        /// assumes that they are, unless the shop has `strict_stock` on.
         arrived: Option<bool> = (tag 13, level 9),
-        /// Takes a promise back although its units are sold. They are owed then.
+        /// Allows removing promised (preorder) units that are already sold. Those units are then recorded as owed.
         accept_shortage: bool = (tag 14, level 9),
     }
 }
 
 record! {
-    /// What an editor has seen of an item. A field that is `None` may have any value.
+    /// The values of an item that an editor last saw, as a precondition for an edit. A field that is `None` is not
+    /// checked.
     #[derive(Default)]
     #[non_exhaustive]
     pub struct ItemValues: Request {}
     optional {
-        /// Its title.
+        /// The title that the item must still have.
         title: Option<Arc<str>> = (tag 1, level 6),
-        /// Its topic.
+        /// The topic that the item must still have.
         topic: Option<Arc<str>> = (tag 2, level 6),
-        /// Its cost.
+        /// The price that the item must still have.
         cost: Option<u64> = (tag 3, level 6),
-        /// Its limit for each customer.
+        /// The per-customer limit that the item must still have; `Some(None)` expects no limit.
         per_customer: Option<Option<u64>> = (tag 4, level 6),
-        /// A patch that would leave its profile as it is.
+        /// The profile values that the item must still have, written as a patch that would change nothing.
         profile: Option<Box<ProfilePatch>> = (tag 5, level 6),
     }
 }
 
 record! {
-    /// The withdrawal of an item.
+    /// The command that permanently removes an item from the catalogue.
     #[non_exhaustive]
     pub struct Withdrawal: Request {
         /// The item to withdraw.
         item_number: ItemNumber,
-        /// Applies only if this is the item's last change.
+        /// A precondition: the command applies only if this is the item's current version.
         if_match: Option<Version>,
     }
     optional {
-        /// Releases the holds that have the item. Otherwise they can still be bought.
+        /// Releases the holds that contain the withdrawn item. Otherwise those holds can still be bought.
         end_holds: bool = (tag 1, level 6),
-        /// Names the item in place of `item_number`, which is 0 then.
+        /// Identifies the item by SKU instead of by number. If this is set, `item_number` is 0.
         sku: Option<Arc<str>> = (tag 2, level 7),
     }
 }
@@ -123,95 +131,107 @@ record! {
     /// What a customer buys or holds.
     #[non_exhaustive]
     pub struct Purchase: Request {
-        /// 1 to [`MAX_LINES`](crate::MAX_LINES) lines. Several for one item are added up.
+        /// 1 to [`MAX_LINES`](crate::MAX_LINES) lines. Several lines for the same item are added up.
         lines: Vec<GuardedLine>,
-        /// Who buys, and a note.
+        /// The customer's id and the order's note.
         buyer: Buyer,
     }
     optional {
-        /// More lines, which name their items by SKU. The limit on lines is for both lists together.
+        /// Additional lines that identify their items by SKU. The limit on lines applies to `lines` and `sku_lines`
+        /// together.
         sku_lines: Vec<SkuLine> = (tag 1, level 6),
-        /// Takes free units although others wait for them, or the item is paused or not open yet. Only for orders.
+        /// Takes available units even if customers are waiting for them, or the item is off sale or its sale has not
+        /// opened. Allowed only for orders, not for holds.
         ahead: bool = (tag 2, level 7),
-        /// Where its units may come from, unless that is the default.
+        /// The locations that may supply the units; `None` uses the default locations.
         sourcing: Option<Box<Sourcing>> = (tag 3, level 7),
-        /// Its units leave at once, as at a till, so none are committed. Only for orders.
+        /// Marks the units as shipped immediately, as in a sale at a till. Allowed only for orders, not for holds.
         shipped: bool = (tag 4, level 7),
-        /// The shop's own number for the order: 1 to [`MAX_REASON`](super::MAX_REASON) characters. Erasure keeps it.
+        /// The shop's own number for the order: 1 to [`MAX_REASON`](super::MAX_REASON) characters. An erasure of
+        /// personal data does not remove it.
         reference: Option<Arc<str>> = (tag 5, level 7),
-        /// Empty, or for each of `lines` and then `sku_lines` the price that replaces the item's. Without
-        /// `line_terms`, lines of one item must agree.
+        /// Custom unit prices that override the catalogue prices. The list is empty, or has one entry for each of
+        /// `lines` followed by `sku_lines`. Without `line_terms`, all lines of one item must have the same price.
         unit_costs: Vec<Option<u64>> = (tag 6, level 7),
-        /// The channel that it comes from, in the form of a [location's code](super::is_location_code).
+        /// The sales channel that the purchase comes from. Its code has the same syntax as a [location
+        /// code](super::is_location_code).
         channel: Option<Arc<str>> = (tag 7, level 9),
-        /// Empty, or one for each of `lines` and then `sku_lines`. With them, the order has a basket.
+        /// The ids and totals of the lines. The list is empty, or has one entry for each of `lines` followed by
+        /// `sku_lines`. If it is not empty, the order gets a basket.
         line_terms: Vec<LineTerms> = (tag 8, level 10),
-        /// An amount off the whole order, which then has a basket.
+        /// A discount on the whole order. An order with a discount gets a basket.
         discount: Option<u64> = (tag 9, level 10),
-        /// Empty, or for each of `lines` and then `sku_lines` its position in the shop's request, from 0. It only
-        /// orders the lines of a basket, so a sender can drop it for a store below level 10.
+        /// The index of each line in the shop's original request. The list is empty, or has one entry for each of
+        /// `lines` followed by `sku_lines`. It only sets the order of a basket's lines, so a sender may clear it for a
+        /// store below feature level 10.
         positions: Vec<u8> = (tag 10, level 10),
     }
 }
 
 record! {
-    /// A hold, or a place in a waiting list, to make an order of.
+    /// The arguments for turning a hold or a waiting-list entry into an order.
     #[non_exhaustive]
     pub struct HoldPurchase: Request {
-        /// The hold or place.
+        /// The id of the hold or waiting-list entry.
         hold: OrderId,
     }
     optional {
-        /// See [`Purchase::shipped`].
+        /// Marks the units as shipped immediately, as [`Purchase::shipped`] does.
         shipped: bool = (tag 1, level 8),
     }
 }
 
 record! {
-    /// A hold to make.
+    /// The arguments for creating a hold (reservation).
     #[non_exhaustive]
     pub struct NewHold: Request {
-        /// What to hold, and for whom.
+        /// The lines to reserve, and the customer to reserve them for.
         purchase: Purchase,
-        /// For how long: 1 to [`MAX_HOLD_SECONDS`](crate::MAX_HOLD_SECONDS).
+        /// The duration of the hold: 1 to [`MAX_HOLD_SECONDS`](crate::MAX_HOLD_SECONDS) seconds.
         seconds: u32,
     }
     optional {
-        /// A hold that is released in the same step, so that its units count as available. It stays if the new one is refused.
+        /// An existing hold to release atomically, so that its units are available to the new hold. The existing hold
+        /// is kept if the new hold is refused.
         replaces: Option<OrderId> = (tag 1, level 6),
-        /// How long the hold is remembered after its end: 0 to [`MAX_GRACE_SECONDS`](super::MAX_GRACE_SECONDS), the default.
+        /// How long the hold can still be read and bought after it expires: 0 to
+        /// [`MAX_GRACE_SECONDS`](super::MAX_GRACE_SECONDS) seconds. The maximum is the default.
         grace_seconds: Option<u32> = (tag 2, level 6),
-        /// Joins the item's waiting list if the units are not free. It needs one item and a customer, and replaces nothing.
+        /// Joins the item's waiting list if the units are not available. The hold must have exactly one item and a
+        /// customer, and must not replace another hold.
         wait: Option<Wait> = (tag 3, level 6),
     }
 }
 
 record! {
-    /// Units of an order to take back.
+    /// The arguments for returning units of an order.
     #[non_exhaustive]
     pub struct Return: Request {
-        /// The order.
+        /// The id of the order.
         order: OrderId,
-        /// The units; without lines, all that are left.
+        /// The items and quantities to return. An empty list returns every unit that has not been returned yet.
         lines: Vec<Line>,
-        /// Whether they can be sold again.
+        /// Whether the returned units go back into stock, so that they can be sold again.
         restock: bool,
     }
     optional {
-        /// More lines, by the SKUs that the order has, or else by those of today.
+        /// Additional lines that identify their items by SKU. A SKU is looked up in the order first, and then in the
+        /// current catalogue.
         sku_lines: Vec<SkuLine> = (tag 1, level 6),
-        /// Why, for the journal: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
+        /// A reason to record in the journal: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
         reason: Option<Arc<str>> = (tag 2, level 6),
-        /// Where they go. Without it, where they came from.
+        /// The location that receives the returned units. By default, they go back to the locations that supplied them.
         location: Option<LocationCode> = (tag 3, level 7),
-        /// Takes only units that were not shipped. Otherwise shipped ones come first.
+        /// Returns only units that have not been shipped. Otherwise shipped units are returned first.
         unshipped: bool = (tag 4, level 7),
-        /// Applies only if so many units of the order, of all its items, have been taken back.
+        /// A precondition: the return applies only if exactly this many units of the order, over all its items, have
+        /// been returned so far.
         if_returned: Option<u64> = (tag 5, level 9),
-        /// More lines, by their ids in the order's basket.
+        /// Additional lines to return, identified by their line ids in the order's basket.
         basket_lines: Vec<LineReturn> = (tag 6, level 10),
-        /// For unshipped units that are not restocked while their location owes some: whether they are the missing
-        /// ones. If not, they were on the shelf, and leave it. `None` presumes that they are missing.
+        /// Applies to unshipped units that are not restocked, at a location that owes units (sold, but missing). `true`
+        /// or `None` treats the returned units as the missing units. `false` means that they were on the shelf, and
+        /// removes them from it.
         missing: Option<bool> = (tag 7, level 11),
     }
 }
@@ -220,32 +240,36 @@ record! {
     /// The cancellation of an order or a hold.
     #[non_exhaustive]
     pub struct Cancellation: Request {
-        /// The order or hold, or the id of a command that was to make it.
+        /// The id of the order or hold, which is also the id of the command that creates it. That command may not have
+        /// arrived yet.
         order: OrderId,
     }
     optional {
-        /// Leaves a placed order alone, with [`Outcome::OrderStands`](super::Outcome::OrderStands).
+        /// Cancels only if no order has been placed. A placed order stays unchanged, and the outcome is
+        /// [`Outcome::OrderStands`](super::Outcome::OrderStands).
         unless_bought: bool = (tag 1, level 6),
-        /// Why, for the journal: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
+        /// A reason to record in the journal: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
         reason: Option<Arc<str>> = (tag 2, level 6),
-        /// Whether units that were shipped are back on the shelf. `None` presumes that they are, unless the shop is strict.
+        /// Whether the order's shipped units are back on the shelf. `None` assumes that they are, unless the shop has
+        /// `strict_stock` on.
         restock_shipped: Option<bool> = (tag 3, level 8),
     }
 }
 
 record! {
-    /// A count of the units on hand, which are the available and the held ones together.
+    /// A stock count, which sets the units on hand: the available and the held units together.
     #[non_exhaustive]
     pub struct StockCount: Request {
-        /// 1 to [`MAX_COUNT_ROWS`](super::MAX_COUNT_ROWS) rows, each for another item or location.
+        /// 1 to [`MAX_COUNT_ROWS`](super::MAX_COUNT_ROWS) rows. No two rows may have the same item and location.
         rows: Vec<CountRow>,
     }
     optional {
-        /// Where more units are held than were counted, releases the newest holds until the rest fits.
+        /// If more units are held than were counted, releases the newest holds until the counted units cover the
+        /// remaining holds.
         end_holds: bool = (tag 1, level 6),
         /// Why the stock was counted: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
         reason: Option<Arc<str>> = (tag 2, level 6),
-        /// Records sold or held units that are not there as owed, instead of refusing the count.
+        /// Records sold or held units that the count did not find as owed, instead of refusing the count.
         accept_shortage: bool = (tag 3, level 9),
     }
 }
@@ -254,52 +278,57 @@ record! {
     /// The count of one item.
     #[non_exhaustive]
     pub struct CountRow: Request {
-        /// The item.
+        /// The number of the item.
         item_number: ItemNumber,
         /// The units that were counted.
         on_hand: u64,
     }
     optional {
-        /// Applies only if the store has this many on hand.
+        /// A precondition: the count applies only if the store has recorded exactly this many units on hand.
         if_on_hand: Option<u64> = (tag 1, level 6),
-        /// Names the item in place of `item_number`, which is 0 then.
+        /// Identifies the item by SKU instead of by number. If this is set, `item_number` is 0.
         sku: Option<Arc<str>> = (tag 2, level 6),
-        /// Where they were counted. It is needed if the item has units outside main.
+        /// The location at which the units were counted. Required if the item has units outside `main`.
         location: Option<LocationCode> = (tag 3, level 7),
-        /// Whether `on_hand` is a count of the shelf, which includes committed units.
+        /// Whether `on_hand` counts everything physically on the shelf, including units that are sold but not shipped.
         is_shelf: bool = (tag 4, level 7),
-        /// Applies only if the store has this many on the shelf.
+        /// A precondition: the count applies only if the store has recorded exactly this many units on the shelf.
         if_on_shelf: Option<u64> = (tag 5, level 7),
-        /// Adds this to the stock, as [`ItemPatch::add_quantity`] does. `on_hand` and the conditions do not apply then.
+        /// Adds this number to the stock instead of setting a total, as [`ItemPatch::add_quantity`] does. The row's
+        /// `on_hand` and preconditions then do not apply.
         add_quantity: Option<i64> = (tag 6, level 7),
-        /// Confirms that `on_hand` leaves out the committed units.
+        /// Confirms that `on_hand` excludes the units that are sold but not shipped.
         without_committed: bool = (tag 7, level 8),
-        /// The units of `add_quantity` will arrive later, and can be sold now. A negative number takes such units back.
+        /// Marks `add_quantity` as promised units, which arrive later but can be sold now as preorders. A negative
+        /// `add_quantity` removes promised units.
         promised: bool = (tag 8, level 9),
-        /// Whether a delivery consists of promised units. `None` presumes so, unless the shop is strict.
+        /// Whether the added units are the delivery of units that were promised (announced for preorders). `None`
+        /// assumes that they are, unless the shop has `strict_stock` on.
         arrived: Option<bool> = (tag 9, level 9),
     }
 }
 
 record! {
-    /// A line that names its item by SKU. The item is the one that has the SKU when the command is applied.
+    /// An order line that identifies its item by SKU. The SKU is resolved when the command is applied.
     #[non_exhaustive]
     pub struct SkuLine: Request {
-        /// The SKU.
+        /// The SKU of the line's item.
         sku: Arc<str>,
         /// Number of units, at least 1.
         quantity: u64,
-        /// The most that a unit may cost. Returns ignore it.
+        /// The highest unit price that the buyer accepts. The field is ignored in a return.
         max_unit_cost: Option<u64>,
     }
     optional {}
 }
 
 record! {
-    /// The erasure of a customer. It names ids, so the log does not get the name once more.
+    /// Erases a customer's personal data. The command lists order and hold ids, so that the customer's name is not
+    /// written to the log again.
     #[non_exhaustive]
     pub struct Erasure: Request {
-        /// Up to [`MAX_ERASED_IDS`](super::MAX_ERASED_IDS) orders, holds and places. Even without any, replicas rewrite their files.
+        /// The ids of up to [`MAX_ERASED_IDS`](super::MAX_ERASED_IDS) orders, holds and waiting-list entries. Even an
+        /// empty list makes the replicas rewrite their files.
         ids: Vec<OrderId>,
     }
     optional {}

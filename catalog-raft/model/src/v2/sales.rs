@@ -1,4 +1,4 @@
-//! Sums of orders and returns.
+//! Sales reports: the totals of orders and returns by period and by item.
 
 use std::sync::Arc;
 
@@ -7,11 +7,13 @@ use serde::{Deserialize, Serialize};
 use super::profile::NamedTexts;
 use crate::{ItemNumber, record};
 
-/// Sales are summed by quarter hours, since every time zone begins its days on one.
+/// The resolution of sales reports, in milliseconds: a quarter of an hour, because midnight in every time zone falls on
+/// a quarter hour.
 pub const SALES_STEP_MS: u64 = 15 * 60 * 1000;
 
 record! {
-    /// Which sales to sum. The sender turns days into times, so replicas know no time zones.
+    /// The periods and filters of a sales report. The sender converts days into timestamps, so replicas need no time
+    /// zone data.
     #[derive(Hash)]
     #[non_exhaustive]
     pub struct SalesQuery: Request {
@@ -20,34 +22,35 @@ record! {
         bounds_ms: Vec<u64>,
     }
     optional {
-        /// How many items to list, at most [`CHUNK`](crate::protocol::CHUNK).
+        /// The maximum number of items in the report, up to [`CHUNK`](crate::protocol::CHUNK).
         item_limit: u32 = (tag 1, level 6),
         /// How many of the best-selling items to skip.
         item_offset: u32 = (tag 2, level 6),
-        /// The currency whose sales to sum. The default is the shop's, or, if that has none in the periods, the latest that has.
+        /// Reports only sales in this currency. The default is the shop's currency or, if the periods have no sales in
+        /// it, the most recent currency that has sales.
         currency: Option<Arc<str>> = (tag 3, level 7),
-        /// Only the orders of this channel.
+        /// Reports only orders from this sales channel.
         channel: Option<Arc<str>> = (tag 4, level 9),
-        /// Counts what was sold in kits under those kits, and not under their parts.
+        /// Attributes the sales of kits to the kits themselves, instead of to their parts.
         whole_kits: bool = (tag 5, level 10),
     }
 }
 
-/// Units and what they cost.
+/// A number of units and their total price.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Sum {
     /// The number of units.
     pub units: u128,
-    /// Their price, in minor units of the currency.
+    /// The total price of the units, in minor units of the currency.
     pub amount: u128,
 }
 
-/// What was sold and what was taken back.
+/// The totals of sold and of returned units.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Totals {
-    /// Orders.
+    /// The units and amount of the orders placed.
     pub sold: Sum,
-    /// Returns and cancellations.
+    /// The units and amount of the returns and cancellations.
     pub returned: Sum,
 }
 
@@ -64,21 +67,22 @@ record! {
     /// The sales of one item over all periods.
     #[non_exhaustive]
     pub struct ItemSales: Response {
-        /// The item.
+        /// The number of the item.
         item_number: ItemNumber,
-        /// Its sales.
+        /// The item's sold and returned units and amounts.
         totals: Totals,
     }
     optional {
-        /// Its title, if that is known.
+        /// The item's title, if it is known.
         title: Option<Arc<str>> = (tag 1, level 6),
-        /// Its SKU.
+        /// The item's SKU.
         sku: Option<Arc<str>> = (tag 2, level 6),
-        /// Its options.
+        /// The item's variant options, such as size and colour.
         options: NamedTexts = (tag 3, level 7),
-        /// Its share of the refunds.
+        /// The item's share of the refunds without a return of goods.
         refunded: u128 = (tag 4, level 10),
-        /// Later changes of its amounts: corrections by channels, and shares of refunds that have moved between items.
+        /// Later adjustments of the item's sales amount: price corrections by sales channels, and shares of refunds
+        /// that moved between items.
         corrected: i128 = (tag 5, level 10),
     }
 }
@@ -87,21 +91,22 @@ record! {
     /// The result of a [`SalesQuery`].
     #[non_exhaustive]
     pub struct Sales: Response {
-        /// One for each period.
+        /// The totals for each period of the query.
         periods: Vec<Totals>,
-        /// By net units, the most first, and then by number.
+        /// The sales of each item, sorted by net units sold in descending order, and then by item number.
         items: Vec<ItemSales>,
-        /// Whether the limit left out items.
+        /// Whether more items have sales than the query's `item_limit` allowed.
         more: bool,
     }
     optional {
         /// The currency of all amounts.
         currency: Option<Arc<str>> = (tag 1, level 7),
-        /// Other currencies with sales or returns in the periods. Those are not in the sums.
+        /// Other currencies that have sales or returns in the periods. Amounts in those currencies are not in the
+        /// totals.
         other_currencies: Vec<Arc<str>> = (tag 2, level 7),
-        /// The refunds of each period; empty if there are none in any.
+        /// The refunded amount of each period. Empty if no period has a refund.
         refunded: Vec<u128> = (tag 3, level 10),
-        /// The corrections of each period; empty if there are none in any.
+        /// The net amount of price corrections in each period. Empty if no period has a correction.
         corrected: Vec<i128> = (tag 4, level 10),
     }
 }

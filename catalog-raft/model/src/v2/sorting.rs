@@ -1,15 +1,15 @@
-//! The orders in which items can be listed, other than by number.
+//! The sort orders for item lists, other than by item number.
 
 use serde::{Deserialize, Serialize};
 
 use crate::{Item, words};
 
-/// An order of items. Those with the same value follow their numbers, in the same direction.
+/// The sort order of an item list. Items with equal values are sorted by item number, in the same direction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Sort {
-    /// The value.
+    /// The field to sort by.
     pub field: SortField,
-    /// Whether the greatest comes first.
+    /// Whether the list starts with the greatest value.
     pub is_descending: bool,
 }
 
@@ -17,26 +17,28 @@ pub struct Sort {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum SortField {
-    /// The [words](crate::words()) of the title: case, accents and punctuation do not count.
+    /// Sorts by the [words](crate::words()) of the title, ignoring case, accents and punctuation.
     Title,
-    /// The price.
+    /// Sorts by unit price.
     Cost,
-    /// The available units.
+    /// Sorts by the number of available units.
     Quantity,
 }
 
 impl SortField {
-    /// Titles are compared by this many bytes of their words, so that a cursor fits into any address.
+    /// The maximum length of a sort key, in bytes. Longer titles are truncated for sorting, so that a paging cursor
+    /// fits into any URL.
     #[doc(hidden)]
     pub const MAX_KEY_BYTES: usize = 128;
 
-    /// Replaces `key` with bytes that compare as the item's value does.
+    /// Replaces the content of `key` with the item's sort key: bytes whose order matches the order of this field's
+    /// values.
     pub fn write_key(self, item: &Item, key: &mut Vec<u8>) {
         key.clear();
         match self {
             Self::Cost => key.extend(item.cost.to_be_bytes()),
             Self::Quantity => key.extend(item.quantity.to_be_bytes()),
-            // `words` would copy each word that has a capital.
+            // A fast path for ASCII titles: `words` would allocate a copy of each word that has a capital letter.
             Self::Title if item.title.is_ascii() => {
                 let runs = item.title.as_bytes().split(|byte| !byte.is_ascii_alphanumeric());
                 runs.filter(|run| !run.is_empty()).for_each(|run| push_word(key, run));
@@ -47,7 +49,7 @@ impl SortField {
         key.truncate(Self::MAX_KEY_BYTES);
     }
 
-    /// See [`SortField::write_key`].
+    /// Returns the item's sort key for this field. See [`SortField::write_key`].
     pub fn key(self, item: &Item) -> Vec<u8> {
         let mut key = Vec::new();
         self.write_key(item, &mut key);

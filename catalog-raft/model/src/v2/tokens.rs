@@ -1,31 +1,33 @@
-//! Removed tokens. The data has only their hashes, and never forgets one.
+//! Revoked API tokens. The store keeps only their hashes, and never deletes a hash.
 
 use crate::record;
 
 /// The SHA-256 of a token's secret.
 pub type TokenHash = [u8; 32];
 
-/// The most hashes in a [`TokenRemoval`].
+/// The maximum number of hashes in a [`TokenRemoval`].
 pub const MAX_TOKENS_IN_REMOVAL: usize = 1_000;
-/// The most removed tokens in a store. One response has them all.
+/// The maximum number of revoked API tokens in a store. All of them must fit into one response.
 pub const MAX_REMOVED_TOKENS: usize = 50_000;
 
 record! {
-    /// Records that tokens are removed for good. Its outcome is `Loaded`, with the number of those that are new.
+    /// Records that API tokens are permanently revoked. The outcome is `Loaded`, with the number of tokens that were
+    /// not already recorded.
     #[non_exhaustive]
     pub struct TokenRemoval: Request {
-        /// At most [`MAX_TOKENS_IN_REMOVAL`].
+        /// The hashes of the revoked tokens: at most [`MAX_TOKENS_IN_REMOVAL`].
         hashes: Vec<TokenHash>,
     }
     optional {}
 }
 
 record! {
-    /// Asks for the removed tokens.
+    /// A query for the hashes of the revoked API tokens.
     #[derive(Hash)]
     #[non_exhaustive]
     pub struct RemovedTokenQuery: Request {
-        /// How many the client has from this group. Unless there are more, the response has none.
+        /// The number of revoked tokens that the client has already received from this Raft group. The response is
+        /// empty unless the store has more.
         known: u64,
     }
     optional {}

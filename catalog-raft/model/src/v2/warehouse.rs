@@ -7,37 +7,39 @@ use serde::{Deserialize, Serialize};
 use super::{locations::LocationCode, records::SkuLine};
 use crate::{ItemNumber, Line, OrderId, Stock, record};
 
-/// How many references of its shipments an order keeps. The journal has all.
+/// The maximum number of shipment references (tracking numbers) stored with an order. The journal keeps all of them.
 pub const MAX_REFERENCES: usize = 20;
 
 /// Units of one item at one location.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Allocation {
-    /// The item.
+    /// The number of the item.
     pub item_number: ItemNumber,
-    /// The location.
+    /// The code of the location.
     pub location: LocationCode,
     /// Number of units.
     pub quantity: u64,
 }
 
 record! {
-    /// Units of an order that leave the shop.
+    /// The command that records units of an order as shipped.
     #[non_exhaustive]
     pub struct Shipment: Request {
-        /// The order.
+        /// The id of the order.
         order: OrderId,
-        /// The units; without lines, all that are left to ship.
+        /// The items and quantities to ship. An empty list ships all unshipped units.
         lines: Vec<Line>,
     }
     optional {
-        /// More lines, by the SKUs that the order has, or else by those of today.
+        /// Additional lines that identify their items by SKU. A SKU is looked up in the order first, and then in the
+        /// current catalogue.
         sku_lines: Vec<SkuLine> = (tag 1, level 7),
-        /// Where they leave from. Units that are committed elsewhere are exchanged for free ones there.
+        /// The location that ships the units. Units that are committed to the order elsewhere are exchanged for
+        /// available units at this location.
         location: Option<LocationCode> = (tag 2, level 7),
         /// A tracking number or the like: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
         reference: Option<Arc<str>> = (tag 3, level 7),
-        /// Only units that are committed here.
+        /// Ships only units that are committed to the order at this location.
         from: Option<LocationCode> = (tag 4, level 9),
         /// Applies only if this many units of the order have been shipped so far.
         if_shipped: Option<u64> = (tag 5, level 10),
@@ -45,20 +47,21 @@ record! {
 }
 
 record! {
-    /// Free units that move from one location to another.
+    /// The command that moves units which are neither held nor sold from one location to another.
     #[non_exhaustive]
     pub struct Transfer: Request {
-        /// Where they are.
+        /// The location that the units are taken from.
         from: LocationCode,
-        /// Where they go.
+        /// The location that receives the units.
         to: LocationCode,
-        /// 1 to [`MAX_LINES`](crate::MAX_LINES) lines, together with those by SKU.
+        /// The items and quantities to move. Together with `sku_lines`, there must be 1 to
+        /// [`MAX_LINES`](crate::MAX_LINES) lines.
         lines: Vec<Line>,
     }
     optional {
-        /// More lines, by SKU.
+        /// Additional lines that identify their items by SKU.
         sku_lines: Vec<SkuLine> = (tag 1, level 7),
-        /// Why, for the journal: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
+        /// A reason to record in the journal: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
         reason: Option<Arc<str>> = (tag 2, level 7),
     }
 }
@@ -67,34 +70,37 @@ record! {
     /// What a transfer has moved.
     #[non_exhaustive]
     pub struct Transferred: Response {
-        /// One line for each item, sorted by item.
+        /// The units that were moved: one line for each item, sorted by item.
         lines: Vec<Line>,
     }
     optional {}
 }
 
 record! {
-    /// How far the units of an order have left the shop.
+    /// The shipping status of an order: its shipped and unshipped units, and its shipments.
     #[derive(Default)]
     #[non_exhaustive]
     pub struct Shipping: Response {
-        /// The units that were shipped, also if they came back. Sorted by item.
+        /// The units that were shipped, including units that were returned later. Sorted by item.
         shipped: Vec<Line>,
         /// The units that are left to ship, sorted by item.
         to_ship: Vec<Allocation>,
     }
     optional {
-        /// The last [`MAX_REFERENCES`] references of its shipments.
+        /// The last [`MAX_REFERENCES`] references (tracking numbers) of the order's shipments.
         references: Vec<Arc<str>> = (tag 1, level 7),
-        /// Its last [`MAX_SHIPMENTS`] shipments, oldest first.
+        /// The order's last [`MAX_SHIPMENTS`] shipments, oldest first.
         shipments: Vec<ShipmentRecord> = (tag 2, level 8),
-        /// Shipped units that its cancellation restocked without being told that they are back.
+        /// The number of shipped units that the order's cancellation restocked without a confirmation that they had
+        /// come back.
         presumed_back: u64 = (tag 3, level 8),
-        /// Those of `to_ship` that are not on their shelf, once older orders have theirs. Only a read fills this in.
+        /// The units of `to_ship` that their location's shelf lacks, after older orders have taken their share. Only
+        /// reads fill in this field.
         waiting_for: Vec<Allocation> = (tag 4, level 10),
-        /// Those of `shipped` that needed no shipping, such as postage. Sorted by item.
+        /// The units of `shipped` that needed no physical shipping, such as postage. Sorted by item.
         without_shipping: Vec<Line> = (tag 5, level 11),
-        /// With `without_shipping`: whether the order also has, or had, units that need shipping.
+        /// Whether the order also has, or had, units that need physical shipping. Only meaningful if `without_shipping`
+        /// is not empty.
         has_other_units: bool = (tag 6, level 11),
     }
 }
@@ -102,16 +108,16 @@ record! {
 /// How much of an order was shipped.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Fulfilment {
-    /// Nothing. As a filter: all orders with something left to ship.
+    /// No units have been shipped. As a query filter, this value matches every order that has units left to ship.
     Unshipped,
-    /// Some units, and others are left to ship.
+    /// Some units have been shipped, and other units are left to ship.
     PartlyShipped,
-    /// Some units, and none are left to ship.
+    /// Units have been shipped, and no units are left to ship.
     Shipped,
 }
 
 impl Shipping {
-    /// How much was shipped. Units that need no shipping count only if the order has no others.
+    /// How much of the order has been shipped. Units that need no shipping count only if the order has no other units.
     pub fn fulfilment(&self) -> Fulfilment {
         let nothing_has_left =
             self.shipped.is_empty() || (self.has_other_units && self.shipped == self.without_shipping);
@@ -127,137 +133,157 @@ record! {
     /// The stock of an item at one location.
     #[non_exhaustive]
     pub struct LocationStock: Response {
-        /// The location.
+        /// The code of the location.
         location: LocationCode,
-        /// Free units, whether the location sells them or not.
+        /// The units that are neither held nor sold, whether or not the location sells them.
         available: u64,
-        /// Units in holds.
+        /// The units that are reserved in holds.
         held: u64,
         /// Units that are sold and not shipped.
         committed: u64,
     }
     optional {
-        /// Units that are sold and not there.
+        /// Owed units: sold, but missing from the stock.
         owed: u64 = (tag 1, level 9),
-        /// Those of the free, held and committed units that have not arrived yet.
+        /// Promised units: counted as available, held or sold, although they have not arrived yet.
         promised: u64 = (tag 2, level 9),
     }
 }
 
 impl LocationStock {
-    /// The units that a count of the shelf should find. A channel can ship more than the store knew of, so it stops at 0.
+    /// The units that a physical count at this location should find. The result is clamped to 0, because a sales
+    /// channel can ship more units than the store had recorded.
     pub fn on_shelf(&self) -> u64 {
         (self.available + self.held + self.committed).saturating_sub(self.promised + self.owed)
     }
 }
 
 record! {
-    /// What shipments and locations add to the [`Stock`] of an item.
+    /// The stock figures of an item that exist only with shipments or locations. They supplement the item's [`Stock`].
     #[derive(Default)]
     #[non_exhaustive]
     pub struct WarehouseStock: Response {}
     optional {
         /// Units that are sold and not shipped, if the shop has shipments.
         committed: Option<u64> = (tag 1, level 7),
-        /// Free units that are not in the item's quantity.
+        /// Unsold, unreserved units that the item's `quantity` excludes, because their locations do not sell to all
+        /// orders.
         set_aside: u64 = (tag 2, level 7),
-        /// All locations, if the shop uses any.
+        /// The item's stock at each location. Empty if the shop uses no locations.
         locations: Vec<LocationStock> = (tag 3, level 7),
-        /// Units that are sold and not there.
+        /// Owed units: sold, but missing from the stock.
         owed: u64 = (tag 4, level 9),
-        /// Those of the free, held and committed units that have not arrived yet.
+        /// Promised units: counted as available, held or sold, although they have not arrived yet.
         promised: u64 = (tag 5, level 9),
-        /// For an untracked item whose sales or returns the store has followed: the units on each shelf that are not
-        /// sold. Empty if these are its free units. Only a read fills this in.
+        /// The unsold units at each location, for an untracked item whose sales or returns the store has recorded.
+        /// Empty if they equal the item's available units. Only reads fill in this field.
         unsold: Vec<Allocation> = (tag 6, level 11),
     }
 }
 
 record! {
-    /// As [`Outcome::Counted`](super::Outcome::Counted), for a count of a location or of the shelf.
+    /// The result of a stock count of one location or of the physical shelf. It extends
+    /// [`Outcome::Counted`](super::Outcome::Counted).
     #[non_exhaustive]
     pub struct WarehouseCount: Response {
-        /// Rows that were counted.
+        /// The number of rows in the stock count.
         counted: u64,
-        /// Those whose units on hand changed.
+        /// The number of counted rows that changed the units on hand.
         changed: u64,
-        /// Holds that the count released.
+        /// The number of holds that the stock count released.
         ended_holds: u64,
-        /// The stock of the first row's item afterwards.
+        /// The stock, after the count, of the item in the count's first row.
         stock: Stock,
-        /// The rest of that.
+        /// The stock by location and the committed units, after the count, of the item in the count's first row.
         warehouse: WarehouseStock,
     }
     optional {}
 }
 
-/// Why a command does not fit the locations or the shipments.
+/// Why a command that involves stock locations or shipments was refused.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum WarehouseFault {
     /// The location does not exist.
     NoSuchLocation,
-    /// The code belonged to a location that was removed.
+    /// The location code cannot be reused: it belonged to a location that was removed.
     CodeUsed,
-    /// There are as many locations as there can be, or were as many codes.
+    /// The shop has reached the maximum number of locations, or of location codes ever used.
     TooManyLocations,
-    /// The location has units, such as those of the item, or is [`MAIN`](super::MAIN).
+    /// The location cannot be removed, because it still has units or is [`MAIN`](super::MAIN). The refusal may name one
+    /// of the items at the location.
     LocationInUse,
     /// An order names a location that never sells.
     NeverSells,
-    /// A count names no location, and the item has units outside [`MAIN`](super::MAIN).
+    /// A stock count must name a location, because the item has units outside [`MAIN`](super::MAIN).
     LocationNeeded,
-    /// No single location has the whole order. The first one lacks `units` of the item.
+    /// The order must not be split, and no single location can supply all of it. The refusal names an item of which the
+    /// first location does not have the requested `units`.
     CannotFill,
-    /// The location has only `units` free units.
+    /// The command removes more units than the location has available. The refusal's `units` is the number available.
     BelowZero,
-    /// `on_hand` units were counted, and `units` are held.
+    /// The count found fewer units than are reserved in holds. The refusal's `on_hand` is the count, and `units` is the
+    /// number held.
     BelowHeld,
-    /// `on_shelf` units were counted, and `units` are committed.
+    /// The shelf count found fewer units than are sold and unshipped. The refusal's `on_shelf` is the count, and
+    /// `units` is the number sold and unshipped.
     BelowCommitted,
-    /// The store has `on_hand` and `on_shelf`, which is not what the count expects.
+    /// The stock count's precondition failed. The refusal's `on_hand` and `on_shelf` are the store's current figures.
     StockChanged,
-    /// Only `units` of the order are left to ship.
+    /// The command names more units than the order has left to ship. The refusal's `units` is the number left.
     NotLeftToShip,
-    /// The shop has no shipments.
+    /// The command needs shipment tracking, which the shop has turned off.
     ShipmentsOff,
-    /// Shipments cannot be turned off while `units` are committed.
+    /// Shipment tracking cannot be turned off while units are sold and unshipped. The refusal's `units` is their
+    /// number.
     UnitsCommitted,
-    /// The order has no such shipment, or no longer keeps it.
+    /// The order has no shipment with the given id, or that shipment is too old to be stored with the order.
     NoSuchShipment,
-    /// The shipment cannot be cancelled: only `units` of the item are still with the customer.
+    /// The shipment cannot be cancelled, because units were returned. The refusal's `units` is the number of the item's
+    /// units that the customer still has.
     ShipmentReturned,
-    /// With [`Shop::strict_stock`](super::Shop::strict_stock): a count does not say whether it includes `units` committed ones.
+    /// A stock count does not specify whether it includes the sold but unshipped units, whose number is the refusal's
+    /// `units`. Only refused with [`Shop::strict_stock`](super::Shop::strict_stock).
     CountUnclear,
-    /// With that setting: a cancellation does not say whether `units` shipped ones are back.
+    /// A cancellation does not specify whether the shipped units have come back. The refusal's `units` is their number.
+    /// Only refused with [`Shop::strict_stock`](super::Shop::strict_stock).
     CancellationUnclear,
-    /// The quantities of items do not reflect the location's last change yet.
+    /// The location cannot be changed yet, because the items' quantities are still being updated after its last change.
     LocationBusy,
-    /// No other location sells always.
+    /// The change would leave the shop without a location that sells to all orders.
     LastLocation,
-    /// Only `units` are on the shelf. The others are promised or owed.
+    /// The command needs more units than are physically on the shelf, because the rest are promised or owed. The
+    /// refusal's `units` is the number on the shelf.
     NotOnShelf,
-    /// Only `units` are promised.
+    /// The command names more promised (preorder) units than exist. The refusal's `units` is the number promised.
     BelowPromised,
-    /// Only `units` of the promised ones are neither sold nor held.
+    /// The promised (preorder) units cannot be removed, because some are sold or held. The refusal's `units` is the
+    /// number that can be removed.
     PromiseSold,
-    /// A promise needs shipments, and a tracked item that requires shipping.
+    /// Units can be promised (announced for preorders) only if the shop tracks shipments, and the item is tracked and
+    /// requires shipping.
     CannotPromise,
-    /// The change would end one of those conditions while `units` are promised.
+    /// Shipments, stock tracking or the item's need for shipping cannot be turned off while units are promised for
+    /// preorders. The refusal's `units` is their number.
     UnitsPromised,
-    /// With [`Shop::strict_stock`](super::Shop::strict_stock): a delivery does not say whether it is of the `units` promised ones.
+    /// A delivery does not specify whether it consists of the promised (preorder) units, whose number is the refusal's
+    /// `units`. Only refused with [`Shop::strict_stock`](super::Shop::strict_stock).
     DeliveryUnclear,
-    /// A count of the units on hand does not say whether it includes `units` promised ones.
+    /// A count of the units on hand does not specify whether it includes the promised (preorder) units, whose number is
+    /// the refusal's `units`.
     CountWithPromise,
-    /// `units` of the order have been taken back, which is not what the return expects.
+    /// The order's returned quantity differs from the return's `if_returned`. The refusal's `units` is the actual
+    /// quantity.
     ReturnsChanged,
-    /// The store has version `units` of the channel's order, with other content.
+    /// A sales channel reported a version of an order that the store already has with different content. The refusal's
+    /// `units` is that version number.
     VersionConflict,
-    /// The channel's order is recorded in another currency.
+    /// A sales channel reported an order in a different currency than the stored order has.
     OtherCurrency,
-    /// Only its channel can take back units of the order.
+    /// The order was reported by a sales channel, so only a report from that channel can return its units.
     OrderOfChannel,
-    /// `units` of the order have been shipped, which is not what the shipment expects.
+    /// The order's shipped quantity differs from the shipment's `if_shipped`. The refusal's `units` is the actual
+    /// quantity.
     ShipmentsChanged,
 }
 
@@ -265,45 +291,50 @@ record! {
     /// A refusal because of locations or shipments.
     #[non_exhaustive]
     pub struct WarehouseRefusal: Response {
-        /// Why.
+        /// The reason for the refusal.
         fault: WarehouseFault,
     }
     optional {
-        /// The location concerned.
+        /// The location that caused the refusal.
         location: Option<LocationCode> = (tag 1, level 7),
-        /// The item concerned.
+        /// The item that caused the refusal.
         item_number: Option<ItemNumber> = (tag 2, level 7),
-        /// See the fault.
+        /// A number of units, or an order's version for a version conflict. Each [`WarehouseFault`] documents what the
+        /// number means.
         units: u64 = (tag 3, level 7),
-        /// See the fault.
+        /// The counted or recorded units on hand, if a stock count was refused. Each [`WarehouseFault`] documents which
+        /// it is.
         on_hand: u64 = (tag 4, level 7),
-        /// See the fault.
+        /// The counted or recorded units on the shelf, if a stock count was refused. Each [`WarehouseFault`] documents
+        /// which it is.
         on_shelf: u64 = (tag 5, level 7),
-        /// Whether the order concerned is cancelled.
+        /// Whether the order that the refused command refers to is cancelled.
         is_cancelled: bool = (tag 6, level 8),
     }
 }
 
-/// How many of its last shipments an order keeps. The journal has all.
+/// The maximum number of recent shipments stored with an order. The journal keeps all shipments.
 pub const MAX_SHIPMENTS: usize = 100;
-/// How many lines those have together, unless the last one alone has more.
+/// The maximum total number of lines in the shipments stored with an order. The newest shipment is kept even if it
+/// alone has more lines.
 pub const MAX_SHIPMENT_LINES: usize = 1_000;
 
 record! {
-    /// Units of an order that left together.
+    /// One recorded shipment of an order: units that were shipped together.
     #[non_exhaustive]
     pub struct ShipmentRecord: Response {
-        /// Its number in the order, from 1.
+        /// The shipment's number within its order, from 1.
         id: u64,
-        /// The units and where they left from, sorted by item.
+        /// The shipped units and the locations that shipped them, sorted by item.
         lines: Vec<Allocation>,
     }
     optional {
-        /// In milliseconds since the Unix epoch. The one record of all that left below level 8 has no time.
+        /// When the units were shipped, in milliseconds since the Unix epoch. `None` for the single record that
+        /// combines everything shipped below feature level 8.
         time_ms: Option<u64> = (tag 1, level 8),
         /// A tracking number or the like.
         reference: Option<Arc<str>> = (tag 2, level 8),
-        /// Whether it was cancelled, so that its units do not count as shipped.
+        /// Whether the shipment was cancelled, so that its units do not count as shipped.
         cancelled: bool = (tag 3, level 8),
     }
 }

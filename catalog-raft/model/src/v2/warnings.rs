@@ -1,4 +1,5 @@
-//! Warnings that stay with an order, because the program that caused them is not who has to check the shelf.
+//! Warnings that are stored with an order. They are stored because the staff who must check the shelf do not see the
+//! response to the program that caused the warning.
 
 use std::sync::Arc;
 
@@ -7,33 +8,40 @@ use serde::{Deserialize, Serialize};
 use super::locations::LocationCode;
 use crate::{ItemNumber, record};
 
-/// How many of its last warnings an order keeps. The journal has all.
+/// The maximum number of recent warnings stored with an order. The journal keeps all warnings.
 pub const MAX_WARNINGS: usize = 300;
 
-/// Why the stock of an item may be wrong. It is stored, so it is append-only.
+/// Why the recorded stock of an item may be wrong. The value is stored, so add variants only at the end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum WarningKind {
-    /// The units were restocked, but a count that found a surplus at the location may have included them already.
+    /// Returned units were restocked, but may be in stock twice: an earlier stock count found a surplus at the
+    /// location, which may have been these units.
     CountedSince,
-    /// The newest version no longer accounts for the units. The store keeps them out of stock.
+    /// The latest version of a sales channel's order no longer mentions units that an earlier version sold. The store
+    /// keeps those units out of stock.
     UnitsKept,
-    /// The line has so many more units shipped than ordered. They are out of stock, and not in the sales.
+    /// A sales channel reported more units shipped than ordered for a line. The extra units are removed from stock, but
+    /// do not count as sales.
     OverShipped,
-    /// The channel has lowered its own figure, so the units count as not having left.
+    /// A sales channel lowered the shipped quantity that it had reported, so the units count as not shipped.
     ShippedLowered,
-    /// The channel now says that the units left from elsewhere, so the location has them again.
+    /// A sales channel reported that shipped units came from a different location, so they were added back to the
+    /// original location's stock.
     LocationChanged,
-    /// The units were freed on the assumption that the channel and the store have recorded the same parcel.
+    /// Units were made available on the assumption that a shipment reported by the sales channel and a shipment
+    /// recorded in the store are the same parcel.
     ParcelUnclear,
-    /// The order has so many more or fewer units of an item that has since become a kit. No part was moved for them.
+    /// A sales channel changed the ordered quantity of an item that has become a kit since the sale. The stock of the
+    /// kit's parts was not adjusted.
     BecameKit,
-    /// The units were restocked as today's parts of a kit that a till took back. It may have been sold with other parts.
+    /// A till took back a kit, and the kit's current parts were restocked. The kit may have been sold with different
+    /// parts.
     PartsChanged,
 }
 
 impl WarningKind {
-    /// Its code in JSON.
+    /// The warning's code in the JSON API.
     pub fn code(self) -> &'static str {
         match self {
             Self::CountedSince => "counted-since",
@@ -49,22 +57,23 @@ impl WarningKind {
 }
 
 record! {
-    /// What the store had to assume about units of an order.
+    /// A warning that the store had to make an assumption about units of an order, so the stock may be wrong.
     #[non_exhaustive]
     pub struct OrderWarning: Response {
-        /// What it is about.
+        /// The reason for the warning.
         kind: WarningKind,
-        /// The item whose stock is concerned: for a line that was sold as a kit, its part.
+        /// The item whose stock may be wrong. For a line that was sold as a kit, this is the affected part.
         item_number: ItemNumber,
-        /// Number of units.
+        /// The number of units that the warning is about.
         quantity: u64,
-        /// When it arose, in milliseconds since the Unix epoch.
+        /// When the warning was raised, in milliseconds since the Unix epoch.
         time_ms: u64,
     }
     optional {
-        /// The id of the reported line, or else its position from "1".
+        /// The id of the affected line in the sales channel's report, or the line's position (from "1") if it has no
+        /// id.
         line: Option<Arc<str>> = (tag 1, level 10),
-        /// See the kind.
+        /// The location whose stock may be wrong, if the warning concerns one location.
         location: Option<LocationCode> = (tag 2, level 10),
     }
 }

@@ -1,4 +1,5 @@
-//! Subscriptions to events. The journal and the items are kept anyway, so a subscription is only a position in one of them.
+//! Webhook subscriptions. The store keeps the journal and the items anyway, so a subscription needs no event queue,
+//! only a position in the journal or in the feed of changed items.
 
 use std::{fmt, sync::Arc};
 
@@ -10,20 +11,20 @@ use super::{
 };
 use crate::{CommandId, Version, record};
 
-/// The most subscriptions.
+/// The maximum number of webhook subscriptions in a store.
 pub const MAX_WEBHOOKS: usize = 32;
-/// The most events in one request.
+/// The maximum number of events in one request to a webhook's receiver.
 pub const MAX_WEBHOOK_BATCH: u32 = 1_000;
-/// The longest URL, in bytes.
+/// The maximum length of a webhook's URL, in bytes.
 pub const MAX_WEBHOOK_URL: usize = 2_048;
 /// The type of the events that come from the feed of changed items.
 pub const ITEM_CHANGED: &str = "item.changed";
 /// How long deliveries fail before a subscription counts as failing, in milliseconds.
 pub const FAILING_AFTER_MS: u64 = 5 * 60 * 1000;
-/// How long a replaced secret still signs, in milliseconds.
+/// How long a webhook's previous secret is still used to sign deliveries after it was replaced, in milliseconds.
 pub const SECRET_OVERLAP_MS: u64 = 24 * 60 * 60 * 1000;
 
-/// The type of the event for each kind of entry.
+/// The webhook event type for each kind of journal entry.
 pub const EVENT_TYPES: &[(EntryKind, &str)] = &[
     (EntryKind::Order, "order.placed"),
     (EntryKind::Return, "order.returned"),
@@ -49,18 +50,19 @@ pub const EVENT_TYPES: &[(EntryKind, &str)] = &[
     (EntryKind::Correction, "order.corrected"),
     (EntryKind::Warning, "stock.warning"),
 ];
-/// The most patterns in a subscription. It decides outcomes, so it cannot grow with the list of types.
+/// The maximum number of event type patterns in a webhook subscription. The limit affects the outcomes of logged
+/// commands, so it must not grow with the list of event types.
 const MAX_TYPES: usize = 40;
-/// The most patterns that replicas of level 7 accept in a subscription.
+/// The maximum number of event type patterns that replicas of feature level 7 accept in a webhook subscription.
 const MAX_TYPES_AT_LEVEL_7: usize = 22;
 
-/// The first level whose replicas accept these patterns.
+/// The lowest feature level whose replicas accept a webhook subscription with these event type patterns.
 pub(super) fn level_of_types(patterns: &[Arc<str>]) -> u8 {
     let named = EVENT_TYPES.iter().filter(|(_, name)| patterns.iter().any(|pattern| **pattern == **name));
     named.map(|(kind, _)| kind.level()).fold(if patterns.len() > MAX_TYPES_AT_LEVEL_7 { 8 } else { 7 }, u8::max)
 }
 
-/// The kinds of entries that patterns such as `order.placed`, `order.*` and `*` stand for.
+/// The kinds of journal entries that match event type patterns such as `order.placed`, `order.*` and `*`.
 pub fn kinds_of_types(patterns: &[Arc<str>]) -> Vec<EntryKind> {
     let matches = |pattern: &str, name: &str| match pattern.strip_suffix('*') {
         Some(prefix) => (prefix.is_empty() || prefix.ends_with('.')) && name.starts_with(prefix),
@@ -70,7 +72,7 @@ pub fn kinds_of_types(patterns: &[Arc<str>]) -> Vec<EntryKind> {
     wanted.map(|(kind, _)| *kind).collect()
 }
 
-/// The key that signs deliveries. `Debug` does not show it.
+/// The key that signs a webhook's deliveries. The `Debug` output omits the key.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Secret(pub [u8; 32]);
 
@@ -80,12 +82,13 @@ impl fmt::Debug for Secret {
     }
 }
 
-/// The names and values of headers that go with each delivery. `Debug` shows only the names.
+/// The names and values of custom HTTP headers that are sent with each webhook delivery. The `Debug` output shows only
+/// the names.
 #[derive(Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct SecretHeaders(pub Vec<(String, String)>);
 
 impl SecretHeaders {
-    /// Whether there are at most 16, with at most 8 KiB in all.
+    /// Whether the headers are within their limits: at most 16 headers, and at most 8 KiB in total.
     pub fn fit(&self) -> bool {
         self.0.len() <= 16 && self.0.iter().map(|(name, value)| name.len() + value.len()).sum::<usize>() <= 8 << 10
     }
@@ -97,17 +100,18 @@ impl fmt::Debug for SecretHeaders {
     }
 }
 
-/// All events up to here have been delivered.
+/// A webhook's delivery position. All events up to this position have been delivered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Position {
-    /// In the journal.
+    /// A position in the journal.
     Journal(Cursor),
-    /// In the feed of changed items; `None` at its beginning.
+    /// A position in the feed of changed items; `None` is the start of the feed.
     Items(Option<ChangeCursor>),
 }
 
 impl Position {
-    /// Whether it is a position for these types.
+    /// Whether `types` is a valid list of event type patterns for this position's source: the journal, or the feed of
+    /// changed items.
     pub fn fits(&self, types: &[Arc<str>]) -> bool {
         match self {
             Self::Items(_) => matches!(types, [only] if **only == *ITEM_CHANGED),
@@ -129,74 +133,76 @@ impl fmt::Display for Position {
     }
 }
 
-/// Who has paused a subscription. It is stored, so it is append-only.
+/// Why a webhook subscription is paused. The value is stored, so add variants only at the end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum PausedBy {
-    /// A request.
+    /// An API request paused the webhook.
     Operator,
-    /// The receiver, with status 410.
+    /// The webhook's receiver responded with HTTP status 410 (Gone).
     Receiver,
-    /// A restore, so that a rehearsal does not call production.
+    /// A restore from a backup paused the webhook, so that a trial restore does not send events to production systems.
     Restore,
 }
 
-/// One request to a receiver.
+/// The result of one attempt to deliver events to a webhook's receiver.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Attempt {
-    /// When it ended, in milliseconds since the Unix epoch.
+    /// When the attempt ended, in milliseconds since the Unix epoch.
     pub at_ms: u64,
-    /// The status of the response, if there was one.
+    /// The HTTP status of the receiver's response; `None` if there was no response.
     pub status: Option<u16>,
-    /// Why it failed, if it did. It never has anything of the response's body.
+    /// Why the attempt failed; `None` if it succeeded. The text never includes any part of the response's body.
     pub error: Option<Arc<str>>,
 }
 
 record! {
-    /// How the deliveries of a subscription go.
+    /// The delivery status of a webhook subscription: its backlog and its failures.
     #[derive(Default)]
     pub struct Health: Response {}
     optional {
         /// The time of the oldest event that is not delivered, in milliseconds since the Unix epoch.
         pending_since_ms: Option<u64> = (tag 1, level 7),
-        /// Since when all attempts have failed.
+        /// The time since which every delivery attempt has failed, in milliseconds since the Unix epoch.
         failing_since_ms: Option<u64> = (tag 2, level 7),
-        /// The last attempt that failed. It stays after a success.
+        /// The last delivery attempt that failed. It is kept after a later attempt succeeds.
         last_failure: Option<Attempt> = (tag 3, level 7),
     }
 }
 
 record! {
-    /// A subscription, without its secrets.
+    /// A webhook subscription, without its secrets.
     pub struct Webhook: Response {
-        /// The id of the command that made it.
+        /// The webhook's id, which is the id of the command that created it.
         id: CommandId,
-        /// Where events go.
+        /// The URL to which the webhook's events are sent.
         url: Arc<str>,
-        /// Patterns of the types of its events.
+        /// The event types that the webhook receives, as patterns such as `order.placed` or `order.*`.
         types: Vec<Arc<str>>,
-        /// The most events in one request.
+        /// The maximum number of events in one request to the receiver.
         batch: u32,
-        /// How far it has come.
+        /// The position up to which the webhook's events have been delivered.
         position: Position,
-        /// The last change of its position by a request. Progress from before that is ignored.
+        /// The version at which an API request last set the webhook's position. Progress reports from before that
+        /// version are ignored.
         epoch: Version,
-        /// The last change of its settings.
+        /// The version of the last change to the webhook's settings.
         version: Version,
     }
     optional {
-        /// If it is paused.
+        /// Why the webhook is paused; `None` if it is not paused.
         paused_by: Option<PausedBy> = (tag 1, level 7),
-        /// As the leader last reported it.
+        /// The webhook's delivery status, as the leader last reported it.
         health: Health = (tag 2, level 7),
-        /// When the store was restored, until the receiver has been told.
+        /// When the store was restored, in milliseconds since the Unix epoch. Cleared once the receiver has been
+        /// notified of the restore.
         restored_at_ms: Option<u64> = (tag 3, level 7),
-        /// The last request for a test event, and its result once there is one.
+        /// The version of the last request for a test event, and the result of its delivery once that is known.
         test: Option<(Version, Option<Attempt>)> = (tag 4, level 7),
     }
 }
 
 impl Webhook {
-    /// `active`, `failing` or `paused`, at a time in milliseconds since the Unix epoch.
+    /// The webhook's state at `now_ms` (milliseconds since the Unix epoch): `active`, `failing` or `paused`.
     pub fn state(&self, now_ms: u64) -> &'static str {
         if self.paused_by.is_some() {
             "paused"
@@ -214,83 +220,85 @@ impl Webhook {
 }
 
 record! {
-    /// Adds, changes or removes a subscription. A field that is `None` stays as it is.
+    /// Adds, changes or removes a webhook subscription. A field that is `None` is left unchanged.
     #[non_exhaustive]
     pub struct WebhookChange: Request {
-        /// The subscription. `None` adds one, which needs `url`, `types` and `position`.
+        /// The id of the webhook to change. `None` adds a webhook, which requires `url`, `types` and `position`.
         id: Option<CommandId>,
     }
     optional {
-        /// Where events go.
+        /// The URL to which the webhook's events are sent.
         url: Option<Arc<str>> = (tag 1, level 7),
-        /// Patterns of the types of its events.
+        /// The event types that the webhook receives, as patterns such as `order.placed` or `order.*`.
         types: Option<Vec<Arc<str>>> = (tag 2, level 7),
-        /// The most events in one request: 1 to [`MAX_WEBHOOK_BATCH`].
+        /// The maximum number of events in one request to the receiver: 1 to [`MAX_WEBHOOK_BATCH`].
         batch: Option<u32> = (tag 3, level 7),
-        /// Pauses or resumes it.
+        /// Pauses (`true`) or resumes (`false`) the webhook's deliveries.
         paused: Option<bool> = (tag 4, level 7),
-        /// Where it continues.
+        /// The position after which the webhook's deliveries continue.
         position: Option<Position> = (tag 5, level 7),
-        /// Whether `position` was the end when it was looked up, so that a retry may have a later one.
+        /// Whether `position` was looked up as the current end of the events. If so, a retry of the same request may
+        /// carry a later position.
         is_from_now: bool = (tag 6, level 7),
-        /// A new secret. The leader replaces it as it proposes the command.
+        /// Requests a new signing secret. The leader overwrites the value when it proposes the command.
         secret: Option<Secret> = (tag 7, level 7),
-        /// Asks the leader for a test event.
+        /// Requests that the leader send a test event to the receiver.
         test: bool = (tag 8, level 7),
-        /// Removes it.
+        /// Removes the webhook instead of changing it.
         remove: bool = (tag 9, level 7),
-        /// Replaces its headers.
+        /// Replaces the custom HTTP headers that are sent with each delivery.
         headers: Option<SecretHeaders> = (tag 10, level 8),
     }
 }
 
 record! {
-    /// The leader's report on a subscription.
+    /// The leader's report of its progress in delivering a webhook's events.
     #[non_exhaustive]
     pub struct WebhookProgress: Request {
-        /// The subscription.
+        /// The id of the webhook.
         id: CommandId,
-        /// [`Webhook::epoch`] as the leader knew it.
+        /// The [`Webhook::epoch`] that the leader had read when it made these deliveries.
         epoch: Version,
-        /// [`Webhook::version`] as the leader knew it.
+        /// The [`Webhook::version`] that the leader had read when it made these deliveries.
         version: Version,
-        /// How far it has come.
+        /// The position up to which the webhook's events have been delivered.
         position: Position,
-        /// How its deliveries go.
+        /// The webhook's current backlog and delivery failures.
         health: Health,
     }
     optional {
-        /// Whether the receiver has answered 410.
+        /// Whether the receiver has responded with HTTP status 410 (Gone).
         is_gone: bool = (tag 1, level 7),
-        /// Whether the receiver has been told of the restore.
+        /// Whether the receiver has been notified that the store was restored.
         told_restore: bool = (tag 2, level 7),
-        /// The result of a test event, and the request that it answers.
+        /// The version of the request for a test event, and the result of delivering that event.
         test: Option<(Version, Attempt)> = (tag 3, level 7),
     }
 }
 
 record! {
-    /// What a command has made of a subscription.
+    /// The result of a successful command about a webhook subscription.
     #[derive(Default)]
     #[non_exhaustive]
     pub struct WebhookChanged: Response {}
     optional {
-        /// The subscription, unless the command removed it or reported progress.
+        /// The webhook after the change. `None` if the command removed the webhook or only reported progress.
         webhook: Option<Box<Webhook>> = (tag 1, level 7),
-        /// The secret that the command made.
+        /// The new signing secret, if the command created one.
         secret: Option<Secret> = (tag 2, level 7),
     }
 }
 
-/// Why a command about a subscription was refused. It is stored, so it is append-only.
+/// Why a command about a webhook subscription was refused. The value is stored, so add variants only at the end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum WebhookFault {
-    /// There is none with this id.
+    /// No webhook has the given id.
     NoSuchWebhook,
-    /// There are [`MAX_WEBHOOKS`].
+    /// The store already has the maximum of [`MAX_WEBHOOKS`] webhooks.
     TooMany,
-    /// Its types would not fit its position: it follows either the journal or the items.
+    /// The event types do not match the webhook's position: a webhook follows either the journal or the feed of changed
+    /// items.
     OtherSource,
 }
 
@@ -298,7 +306,7 @@ record! {
     /// The refusal of a command about a subscription.
     #[non_exhaustive]
     pub struct WebhookRefusal: Response {
-        /// Why.
+        /// The reason for the refusal.
         fault: WebhookFault,
     }
     optional {}

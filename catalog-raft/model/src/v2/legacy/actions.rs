@@ -1,4 +1,4 @@
-//! Conversions of commands.
+//! Converts commands between the `v2` types and the frozen types of the first version.
 
 use crate::{
     self as old, Buyer, Line,
@@ -64,14 +64,14 @@ impl From<old::Action> for Action {
 }
 
 impl Command {
-    /// The same command in the frozen type, unless it needs level 6.
+    /// Converts the command to the frozen v1 type. Returns `None` if the command needs feature level 6 or higher.
     pub fn to_legacy(&self) -> Option<old::Command> {
         Some(old::Command { id: self.id, origin: self.origin, born: self.issued_at, action: self.action.to_legacy()? })
     }
 }
 
 impl Action {
-    /// The same action in the frozen type, unless it needs level 6.
+    /// Converts the action to the frozen v1 type. Returns `None` if the action needs feature level 6 or higher.
     pub fn to_legacy(&self) -> Option<old::Action> {
         if self.min_level() >= FIRST_LEVEL {
             return None;
@@ -118,7 +118,7 @@ impl Action {
             Self::ReleaseHold { hold } => old::Action::ReleaseHold { hold },
             Self::Return(Return { order, lines, restock, .. }) => old::Action::Return { order, lines, restock },
             Self::Cancel(Cancellation { order, .. }) => old::Action::Cancel { order },
-            // The frozen type has no later actions.
+            // The frozen v1 type has no variants for the remaining actions, which were added later.
             _ => return None,
         })
     }

@@ -31,12 +31,13 @@ impl From<old::Response> for Response {
     }
 }
 
-/// What must be kept of a frozen request to respond to it in the frozen types.
+/// Remembers which order type a request in the frozen v1 types expects, so that the response can be converted back to
+/// those types.
 #[derive(Debug, Clone, Default)]
 pub struct ResponseForm(Vec<OrderForm>);
 
 impl ResponseForm {
-    /// For the response to `request`.
+    /// Records which frozen v1 types the response to `request` must use.
     pub fn of(request: &old::Request) -> Self {
         match request {
             old::Request::Submit { commands, .. } => Self::of_commands(commands),
@@ -45,17 +46,17 @@ impl ResponseForm {
         }
     }
 
-    /// For the answers to `commands`.
+    /// Records which frozen v1 types the answers to `commands` must use.
     pub fn of_commands(commands: &[crate::Command]) -> Self {
         Self(commands.iter().map(|command| OrderForm::of_action(&command.action)).collect())
     }
 
-    /// Converts the answers to the commands.
+    /// Converts `v2` answers to the frozen v1 types that their commands expect.
     pub fn answers(&self, answers: Vec<Answer>) -> Vec<crate::Answer> {
         answers.into_iter().zip(&self.0).map(|(answer, form)| answer.into_legacy(*form)).collect()
     }
 
-    /// Converts the response.
+    /// Converts a `v2` response to the frozen v1 types that its request expects.
     pub fn response(&self, response: Response) -> old::Response {
         match response {
             Response::Submitted(Submitted { leader, answers }) => {
@@ -71,19 +72,20 @@ impl ResponseForm {
     }
 }
 
-/// The commands of a batch that were held back because they need a higher level, so that the others go through.
+/// Records what was removed from or replaced in a request to suit a lower feature level, so that the response can be
+/// completed afterwards. The remaining commands of a batch are still executed.
 #[derive(Debug, Default)]
 pub struct Downgrade {
-    /// The position and the required level of each.
+    /// For each command that was removed from the batch: its index, and the feature level that it requires.
     held_back: Vec<(usize, u8)>,
-    /// The scope of a read that was put in frozen terms.
+    /// The original scope of a read that was converted to the frozen v1 types.
     scope: Option<Box<ReadScope>>,
-    /// Whether a read was replaced, because the replica could not decode it.
+    /// Whether a read was replaced with a placeholder read, because the replica could not decode the original.
     is_read_withheld: bool,
 }
 
 impl Downgrade {
-    /// Removes the commands that need more than `level`.
+    /// Removes the commands that need a feature level above `level`, and records their positions.
     pub fn to_level(commands: &mut Vec<Command>, level: u8) -> Self {
         let levels = commands.iter().map(|command| command.action.min_level()).enumerate();
         let held_back = levels.filter(|(_, needed)| *needed > level).collect();
@@ -91,7 +93,8 @@ impl Downgrade {
         Self { held_back, ..Self::default() }
     }
 
-    /// Adds [`Outcome::UpgradeRequired`] for each removed command to the answers of the others. `revision` must be committed.
+    /// Inserts an [`Outcome::UpgradeRequired`] into `answers` at the position of each removed command. `revision` must
+    /// be committed.
     pub fn complete(&self, mut answers: Vec<Answer>, revision: Revision) -> Vec<Answer> {
         for &(at, level) in &self.held_back {
             let refusal = Answer { version: Version { revision, n: 0 }, outcome: Outcome::UpgradeRequired { level } };
@@ -100,7 +103,8 @@ impl Downgrade {
         answers
     }
 
-    /// The request for a replica of `level`, if that could not decode this one. The error would end the whole connection.
+    /// Rewrites `request` for a replica of feature level `level`. Returns `None` if that replica can decode the request
+    /// as it is. An undecodable request would close the whole connection.
     #[doc(hidden)]
     pub fn request_for_level(request: &Request, level: u8) -> Option<(Request, Self)> {
         match *request {
@@ -114,7 +118,8 @@ impl Downgrade {
                 };
                 Some((request, downgrade))
             }
-            // Only the revision is needed.
+            // The replica cannot decode this read. Read the shop settings instead, only to get a revision for the
+            // response.
             Request::Read { ref scope, at, wait_ms } if scope.min_level() > level.max(FIRST_LEVEL) => Some((
                 Request::Read { scope: ReadScope::Shop, at, wait_ms },
                 Self { is_read_withheld: true, ..Self::default() },
@@ -123,14 +128,15 @@ impl Downgrade {
         }
     }
 
-    /// The request for a replica that knows only the frozen types.
+    /// Converts `request` for a replica that supports only the frozen v1 types.
     #[doc(hidden)]
     pub fn request(request: Request) -> (old::Request, Self) {
         match request {
             Request::Submit { mut commands, wait_ms } => {
                 let downgrade = Self::to_level(&mut commands, FIRST_LEVEL - 1);
                 let commands: Vec<_> = commands.iter().filter_map(Command::to_legacy).collect();
-                // Only a replica that leads proves that the group's level is too low, so it is asked even without commands.
+                // Only the leader can confirm that the group's feature level is too low, so send it a request even if
+                // no command is left.
                 let request = if commands.is_empty() {
                     old::Request::ReadIndex { wait_ms }
                 } else {
@@ -146,7 +152,7 @@ impl Downgrade {
         }
     }
 
-    /// The response to the original request, given that of `replica` to [`Downgrade::request`].
+    /// Builds the response to the original request from the response that `replica` sent to the downgraded request.
     #[doc(hidden)]
     pub fn response(&self, replica: NodeId, response: Response) -> Response {
         if let Some(scope) = &self.scope

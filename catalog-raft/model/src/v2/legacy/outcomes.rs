@@ -1,4 +1,4 @@
-//! Conversions of outcomes.
+//! Converts outcomes between the `v2` types and the frozen types of the first version.
 
 use std::sync::Arc;
 
@@ -7,22 +7,22 @@ use crate::{
     v2::{Absence, Answer, HoldDetails, ItemDetails, OrderDetails, Outcome},
 };
 
-/// In which of the two frozen types a caller expects orders.
+/// Which of the two frozen v1 order types a caller expects.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum OrderForm {
-    /// [`Order`].
+    /// The caller expects an [`Order`], without buyer and returns.
     Plain,
-    /// [`FullOrder`].
+    /// The caller expects a [`FullOrder`], with buyer and returns.
     Full,
 }
 
 impl OrderForm {
-    /// The form in the outcome of an action.
+    /// The order type that the outcome of the v1 `action` must use.
     pub fn of_action(action: &old::Action) -> Self {
         if matches!(action, old::Action::PlaceOrder { .. }) { Self::Plain } else { Self::Full }
     }
 
-    /// The form in the result of a read.
+    /// The order type that the result of a v1 read of `scope` must use.
     pub fn of_scope(scope: &protocol::ReadScope) -> Self {
         use protocol::ReadScope::{NewestOrders, Order, Orders};
         if matches!(scope, Order(_) | Orders { .. } | NewestOrders { .. }) { Self::Plain } else { Self::Full }
@@ -42,13 +42,14 @@ impl From<FullOrder> for OrderDetails {
 }
 
 impl OrderDetails {
-    /// The order in the frozen type.
+    /// Converts the order to the frozen v1 type, dropping the details that v1 lacks.
     pub fn into_legacy(self) -> FullOrder {
         FullOrder { order: Arc::unwrap_or_clone(self.order), buyer: self.buyer, returned: self.returned }
     }
 }
 
-/// A `match` that converts the variants which both types have alike, followed by the arms for the others.
+/// Expands to a `match` that converts the variants which are identical in the v1 and v2 outcome types. The caller
+/// supplies the arms for the remaining variants.
 macro_rules! convert {
     ($value:expr, $from:ident => $to:ident, $($others:tt)*) => {
         convert!(@ $value, $from, $to, [
@@ -86,7 +87,7 @@ impl From<Old> for Outcome {
 }
 
 impl Outcome {
-    /// The outcome of a frozen action, in the frozen type.
+    /// Converts the outcome of a v1 action to the frozen v1 type.
     pub fn into_legacy(self, form: OrderForm) -> old::Outcome {
         convert!(self, Outcome => Old,
             Self::Added(details) => Old::Added(details.item),
@@ -101,14 +102,14 @@ impl Outcome {
             Self::NotOnSale { item_number, wanted } | Self::NotOpen { item_number, wanted, .. } => {
                 Old::OutOfStock { item_number, wanted, left: 0 }
             }
-            // Of the frozen outcomes with an effect, this one claims the least.
+            // Report an unknown success as `Loaded(0)`, the v1 success outcome that implies the least.
             Self::Unrecognized(outcome) if outcome.took_effect => Old::Loaded(0),
             Self::Shipped(_) | Self::Transferred(_) | Self::WarehouseCounted(_) | Self::WebhookChanged(_) => Old::Loaded(0),
             Self::Reported(_) | Self::Refunded(_) => Old::Loaded(0),
             Self::HoldsReleased(_) => Old::Released,
             Self::BasketRefused(_) | Self::Blocked(_) => Old::Invalid,
             Self::Annotated(annotated) => annotated.outcome.into_legacy(form),
-            // No frozen action has these outcomes.
+            // No v1 action can produce these outcomes.
             Self::UpgradeRequired { .. }
             | Self::Counted { .. }
             | Self::BelowHeld { .. }
@@ -129,7 +130,7 @@ impl Outcome {
         )
     }
 
-    /// The same outcome in the frozen type, if that loses nothing.
+    /// Converts the outcome to the frozen v1 type. Returns `None` if the conversion would lose information.
     pub fn to_legacy(&self) -> Option<old::Outcome> {
         Some(self.clone().into_legacy(OrderForm::Full)).filter(|old| Self::from(old.clone()) == *self)
     }
@@ -142,10 +143,11 @@ impl From<old::Answer> for Answer {
 }
 
 impl Answer {
-    /// The answer to a frozen command, in the frozen type.
+    /// Converts the answer to a v1 command to the frozen v1 type.
     pub fn into_legacy(self, form: OrderForm) -> old::Answer {
         let outcome = self.outcome.into_legacy(form);
-        // A plain order shows nothing of what happened after it was placed.
+        // A v1 `Order` shows no changes made after it was placed, so the answer gets the version at which it was
+        // placed.
         let version = if let Old::Placed(order) = &outcome { order.version } else { self.version };
         old::Answer { version, outcome }
     }

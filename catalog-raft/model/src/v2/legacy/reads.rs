@@ -1,4 +1,4 @@
-//! Conversions of queries and their results.
+//! Converts queries and their results between the `v2` types and the frozen types of the first version.
 
 use std::sync::Arc;
 
@@ -34,7 +34,8 @@ impl From<old::ReadScope> for ReadScope {
 }
 
 impl ReadScope {
-    /// What to ask a replica of an earlier release, whose items have no profiles. [`ReadScope::narrow`] completes the read.
+    /// Converts the scope to the closest v1 read, for a replica of an earlier release, whose items have no profiles.
+    /// Pass the result of that read to [`ReadScope::narrow`].
     pub(super) fn into_legacy(self) -> old::ReadScope {
         use old::ReadScope as Old;
         match self {
@@ -55,7 +56,8 @@ impl ReadScope {
                 max_quantity,
                 skus,
                 without_attributes: _,
-                // `narrow` refuses these.
+                // v1 cannot express the following filters, so `narrow` returns `UpgradeRequired` for queries that use
+                // them.
                 fuzzy: _,
                 sort: _,
                 after_key: _,
@@ -83,7 +85,8 @@ impl ReadScope {
                 };
                 Old::Items { topic, words, after, limit }
             }
-            // Only the revision is needed.
+            // v1 has no equivalent of these reads. Read a nonexistent item instead, only to get a revision for the
+            // response.
             Self::Shop
             | Self::Journal(_)
             | Self::Sales(_)
@@ -105,16 +108,13 @@ impl ReadScope {
         }
     }
 
-    /// The result for this scope, given that for [`ReadScope::into_legacy`].
+    /// Turns the result of the v1 read from [`ReadScope::into_legacy`] into the result for this scope. Returns
+    /// `UpgradeRequired` if v1 cannot serve the scope.
     pub(super) fn narrow(&self, data: Data) -> Data {
         match (self, data) {
-            (Self::Journal(_) | Self::Sales(_) | Self::Items(ItemQuery { max_quantity: Some(_), .. }), _) => {
-                Data::UpgradeRequired
-            }
-            (Self::ErasurePreview(_) | Self::Retention | Self::RemovedTokens(_) | Self::Holders, _) => {
-                Data::UpgradeRequired
-            }
-            (Self::Changes(_) | Self::Webhooks | Self::ItemSummary(_), _) => Data::UpgradeRequired,
+            (Self::Journal(_) | Self::Sales(_) | Self::ErasurePreview(_) | Self::Retention, _)
+            | (Self::RemovedTokens(_) | Self::Holders | Self::Changes(_) | Self::Webhooks | Self::ItemSummary(_), _)
+            | (Self::Items(ItemQuery { max_quantity: Some(_), .. }), _) => Data::UpgradeRequired,
             (Self::Items(query), _) if query.fuzzy || query.by_relevance || query.sort.is_some() || query.in_stock => {
                 Data::UpgradeRequired
             }
@@ -159,7 +159,7 @@ impl From<old::Data> for Data {
 }
 
 impl Data {
-    /// The result of a frozen scope, in the frozen type.
+    /// Converts the result of a v1 read to the frozen v1 type.
     pub fn into_legacy(self, form: OrderForm) -> old::Data {
         use old::Data as Old;
         let plain = |details: OrderDetails| Arc::unwrap_or_clone(details.order);
@@ -174,13 +174,13 @@ impl Data {
             (Self::Orders { orders, more, .. }, OrderForm::Full) => {
                 Old::FullOrders { orders: each(orders, OrderDetails::into_legacy), more }
             }
-            // An earlier release would take a place for a hold.
+            // Hide waiting-list entries, because an earlier release would mistake them for holds.
             (Self::Hold(hold), _) => {
                 Old::Hold(hold.ok().filter(|details| details.place.is_none()).map(|details| Box::new(details.hold)))
             }
             (Self::Holds { holds, more, .. }, _) => Old::Holds { holds: each(holds, |details| details.hold), more },
             (Self::Stock(stock), _) => Old::Stock(stock),
-            // No frozen scope has these results.
+            // No v1 read can produce these results.
             (
                 Self::Shop(_)
                 | Self::Journal(_)
