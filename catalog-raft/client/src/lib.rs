@@ -1,7 +1,8 @@
-//! The Rust client of the catalog: commands, outcomes, reads and changes, and a [client](client::CatalogClient) that follows the
-//! leader. New programs use the types in [`v2`].
+//! The Rust client of the catalog: commands, outcomes, reads and changes, and a [client](client::CatalogClient) that
+//! finds the leader and retries requests. New programs should use the types in [`v2`].
 //!
-//! Every item here works in all later releases. The crates that it re-exports from are internal.
+//! Everything that this crate exports keeps working in all later releases. The crates that it re-exports from are
+//! internal.
 
 #![warn(missing_docs)]
 
@@ -15,12 +16,12 @@ pub use catalog_model::{
     Purchase, Revision, Stock, TakenRow, Version, check_query, record, words,
 };
 
-/// Turns single requests into batches.
+/// Combines individual requests into batches.
 pub mod batch {
     pub use catalog_net::batch::{APART, Batcher, Limits, NoResult};
 }
 
-/// The client of the replicas.
+/// The client that sends commands and reads to the catalog's replicas.
 pub mod client {
     pub use catalog_net::client::{
         BackupPart, BackupStream, CatalogClient, Error, MAX_REPLICAS, Options, ReadAnswer, ReplicaAddress, Submitted,
@@ -80,7 +81,7 @@ pub mod protocol {
     pub type View = ReadScope;
 }
 
-/// Commands, outcomes and reads in forms that can grow. Build a struct with `new`, then set its optional fields.
+/// The extensible types for commands, outcomes and reads. Create a struct with `new`, then set its optional fields.
 pub mod v2 {
     pub use catalog_model::v2::{
         Absence, Action, Allocation, Answer, Basket, BasketFault, BasketLine, BasketRefusal, Blocked, Cancellation,
@@ -103,13 +104,13 @@ pub mod v2 {
         is_location_code,
     };
 
-    /// Conversions from and to the types in the crate's root.
+    /// Conversions between the `v2` types and the frozen types in the crate's root.
     pub mod legacy {
         pub use catalog_model::v2::legacy::{Downgrade, OrderForm, ResponseForm};
     }
 }
 
-/// Changes of items, as they are committed.
+/// A stream of item changes, delivered as they are committed.
 pub mod watch {
     pub use catalog_net::watch::{Update, Watch};
 }

@@ -1,6 +1,7 @@
-//! Batches items, so that requests, Raft entries and fdatasyncs grow more slowly than orders. Every hop of an order uses it.
+//! Combines items into batches, so that the numbers of requests, Raft entries and disk syncs grow more slowly than the
+//! number of orders. Every server that an order passes through uses this module.
 //!
-//! A batch waits only where that saves processor time. `pace.rs` has the rule.
+//! A batch is delayed only if that saves CPU time. `pace.rs` has the rule.
 
 mod flights;
 mod gather;
@@ -26,9 +27,10 @@ pub use self::{
 };
 use crate::timing::{Stage, Timing};
 
-/// Sends items of type `T` in batches. A call returns one `R` for each item, or one `E` for all. Cheap to clone.
+/// Sends items of type `T` in batches. Sending a batch yields one `R` for each item, or one `E` for the whole batch.
+/// Cheap to clone.
 ///
-/// Its task ends when the last handle is dropped or [`Batcher::close`] returns.
+/// The batcher's background task ends when the last clone is dropped or [`Batcher::close`] returns.
 pub struct Batcher<T, R, E>(Arc<Handle<T, R, E>>);
 
 impl<T, R, E> Clone for Batcher<T, R, E> {
@@ -64,9 +66,10 @@ where
         Self::start(Queue::new(limits, Room { batches: limits.in_flight, weight: usize::MAX }), call)
     }
 
-    /// As [`Batcher::new`], but [`Limits::in_flight`] counts full batches. Up to 64 lighter ones share that weight, so that
-    /// none waits for a distant server's response to another. They may overtake each other. No more is in flight than may be
-    /// queued, so a short queue still refuses early.
+    /// Starts a batcher as [`Batcher::new`] does, except that [`Limits::in_flight`] limits the weight in flight,
+    /// measured in full batches. Up to 64 smaller batches share that weight, so that a batch need not wait for a
+    /// distant server's response to an earlier batch. Batches may complete out of order. The weight in flight never
+    /// exceeds the queue's limit, so a short queue still rejects overload early.
     pub fn pipelined<F, Fut>(limits: Limits, call: F) -> Self
     where
         F: Fn(Vec<T>, Instant) -> Fut + Send + Sync + 'static,
@@ -90,15 +93,16 @@ where
     /// item from the queue if it was not sent yet.
     ///
     /// # Errors
-    /// [`NoResult`] says whether the item was sent.
+    /// A [`NoResult`], whose variant shows whether the item was sent.
     pub async fn run(&self, item: T, deadline: Instant) -> Result<R, NoResult<E>> {
         self.run_weighing(1, item, deadline).await
     }
 
-    /// As [`Batcher::run`], for an item with the given weight.
+    /// Sends an item as [`Batcher::run`] does. The item counts as `weight` towards the limits of the queue and the
+    /// batch.
     ///
     /// # Errors
-    /// As [`Batcher::run`].
+    /// A [`NoResult`], whose variant shows whether the item was sent.
     pub async fn run_weighing(&self, weight: usize, item: T, deadline: Instant) -> Result<R, NoResult<E>> {
         let (reply, result) = oneshot::channel();
         let mut ticket = self.0.0.push(QueuedItem { weight, item, deadline, reply })?;
@@ -115,7 +119,7 @@ where
         self.0.0.lock().waiting.len()
     }
 
-    /// Refuses new items, and returns when all earlier ones have their results.
+    /// Rejects new items, and returns once every item that was already accepted has its result.
     pub async fn close(&self) {
         let queue = &*self.0.0;
         queue.shut();
@@ -132,8 +136,8 @@ where
 }
 
 impl<T, R, E> Batcher<T, (R, Timing), E> {
-    /// As [`Batcher::run_weighing`], for calls that time themselves. Sets `timing` to that of the call, with the rest
-    /// of the wait as the stage `queue`.
+    /// Sends an item as [`Batcher::run_weighing`] does, for batch calls that return a [`Timing`]. Copies that timing
+    /// into `timing`, and attributes the rest of the elapsed time to the stage `queue`.
     #[doc(hidden)]
     pub async fn run_timed(
         &self,
@@ -177,7 +181,8 @@ async fn wait_for<T, R, E>(
     }
 }
 
-/// Shared by all handles. Dropping it shuts the queue, which ends the batcher's task.
+/// The queue's owner, shared by all clones of a [`Batcher`]. Dropping it closes the queue, which ends the batcher's
+/// task.
 struct Handle<T, R, E>(Arc<Queue<T, R, E>>);
 
 impl<T, R, E> Drop for Handle<T, R, E> {
@@ -226,9 +231,9 @@ async fn finish<T, R, E: Clone>(
     mut in_flight: InFlight<T, R, E>,
 ) {
     let results = call.await;
-    // Lets the next batch leave before the clients of this one wake up.
+    // Let the next batch be sent before the callers of this batch are woken up.
     in_flight.land();
-    // Callers that have gone away do not need their results.
+    // Sending a result fails only if its caller has stopped waiting, so those errors are ignored.
     match results {
         Ok(results) => {
             assert_eq!(results.len(), replies.len(), "a call returns one result for each item");

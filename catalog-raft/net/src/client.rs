@@ -1,5 +1,5 @@
-//! A client for the catalog's replicas. It keeps one multiplexed connection to each, follows the leader, and retries
-//! commands under the same ids until their deadline.
+//! A client for the catalog's replicas. It keeps one multiplexed connection to each replica, tracks the leader, and
+//! retries commands with the same ids until their deadline.
 
 use std::{
     sync::{
@@ -68,43 +68,46 @@ const TRY_PAUSE_MS: std::ops::RangeInclusive<u64> = 3..=20;
 pub struct Submitted {
     /// The leader that committed the commands.
     pub leader: NodeId,
-    /// One answer for each command, in order.
+    /// The result of each submitted command, in the order of the commands.
     pub answers: Vec<Answer>,
 }
 
 /// The result of [`CatalogClient::read`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReadAnswer {
-    /// The revision of the data.
+    /// The revision (log index) at which the data was read.
     pub revision: Revision,
-    /// The replica that served it.
+    /// The replica that served the read.
     pub replica: NodeId,
-    /// The data.
+    /// The data that was read.
     pub data: Data,
 }
 
-/// Why there is no answer.
+/// Why a request to the catalog returned no result.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    /// This call has no effect, now or later. An earlier call with the same ids may have had one.
+    /// The request was refused, and has no effect now or later. An earlier call with the same command ids may still
+    /// have taken effect.
     #[error("{0}")]
     Refused(Refusal),
-    /// The commands may have reached a leader, but there was no answer by the deadline.
-    #[error("outcome unknown: no answer by the deadline")]
+    /// The commands may have reached a leader, but no response arrived by the deadline. They may or may not take
+    /// effect.
+    #[error("outcome unknown: the leader did not respond by the deadline, so the request may have taken effect")]
     Unknown,
 }
 
-/// A client for the whole catalog. Cheap to clone. It connects on first use and reconnects when a connection is lost.
+/// A client for all of the catalog's replicas. Cheap to clone. It connects on first use, and reconnects when a
+/// connection is lost.
 ///
-/// Until the last clone is dropped, a background task asks each replica for its status. That detects replicas that are
-/// back, and changes of the group's members.
+/// Until the last clone is dropped, a background task polls each replica's status, to detect replicas that have
+/// recovered and changes of the group's members.
 #[derive(Debug, Clone)]
 pub struct CatalogClient(Arc<Inner>);
 
 #[derive(Debug)]
 struct Inner {
     shared: Arc<Shared>,
-    /// Ends the background tasks with the last clone.
+    /// Stops the background health checks when the last clone of the client is dropped.
     _health: AbortOnDropHandle<()>,
 }
 
@@ -117,7 +120,7 @@ struct Shared {
     turns: AtomicUsize,
     leadership: watch::Sender<Leadership>,
     newest: NewestRevision,
-    /// Notified to check all replicas now, because a request needs to know the leader.
+    /// Notified to poll every replica's status immediately, because a request needs to find the leader.
     check_now: Notify,
     deliveries: Deliveries,
     uses_relays: AtomicBool,
@@ -132,10 +135,10 @@ impl CatalogClient {
         Self::with_transport(options, Transport::default())
     }
 
-    /// The same for a cluster that may have TLS.
+    /// Creates a client that connects over `transport`, which may use TLS. Call this within a tokio runtime.
     ///
     /// # Panics
-    /// As [`CatalogClient::new`].
+    /// If `options` has no replica or more than [`MAX_REPLICAS`].
     pub fn with_transport(options: Options, transport: Transport) -> Self {
         assert!((1..=MAX_REPLICAS).contains(&options.replicas.len()), "1 to {MAX_REPLICAS} replicas");
         let shared = Arc::new(Shared {
@@ -158,18 +161,19 @@ impl CatalogClient {
         &self.0.shared.options
     }
 
-    /// How it connects.
+    /// The transport (plain TCP or TLS) over which the client connects.
     pub fn transport(&self) -> &Transport {
         &self.0.shared.transport
     }
 
-    /// The voters of the group as far as known, at first the replicas of the layout.
+    /// The voters of the Raft group, as the client last learned them. Initially these are the replicas in its options.
     pub fn replicas(&self) -> impl Iterator<Item = &ReplicaAddress> {
         let links = &self.0.shared.links;
         links.in_turn(0).map(|index| &links.at(index).replica)
     }
 
-    /// `host:port` where the replica serves its clients. Known only for replicas that are not in the layout.
+    /// The `host:port` at which a replica serves HTTP clients. Known only for replicas that are not in the client's
+    /// options.
     pub fn client_address_of(&self, id: NodeId) -> Option<&str> {
         self.link(id)?.client_address()
     }
@@ -184,7 +188,7 @@ impl CatalogClient {
         self.link(id).is_some_and(|link| link.is_live())
     }
 
-    /// Whether a replica is live and does not lag.
+    /// Whether a replica is reachable and does not lag behind the other replicas.
     #[doc(hidden)]
     pub fn is_current(&self, id: NodeId) -> bool {
         self.link(id).is_some_and(|link| link.is_live() && !link.is_lagging())
@@ -194,18 +198,18 @@ impl CatalogClient {
         self.link(id).map_or(Distance::Unknown, |link| link.round_trips().distance())
     }
 
-    /// Why the last exchange with this replica failed. `None` while it is live or if it is unknown.
+    /// Why the last exchange with a replica failed. `None` if the replica is reachable, or if `id` is unknown.
     pub fn why_down(&self, id: NodeId) -> Option<Arc<str>> {
         self.link(id)?.why_down()
     }
 
-    /// The leader, as far as known.
+    /// The replica that the client currently believes to be the leader.
     pub fn leader(&self) -> Option<NodeId> {
         self.0.shared.leader()
     }
 
-    /// The last status that this replica sent, however old. While the replica is live, it is about half a second old at
-    /// most.
+    /// The last status that a replica sent, however old. While the replica is reachable, its status is at most about
+    /// half a second old.
     pub fn last_status(&self, id: NodeId) -> Option<Status> {
         self.link(id)?.last_status()
     }
@@ -215,18 +219,20 @@ impl CatalogClient {
         self.link(id)?.status_age()
     }
 
-    /// Counts how often the catalog was replaced by a new Raft group since the client was created. Revisions of
-    /// different groups are not comparable, so compare this before and after a read to know whether they match.
+    /// The number of times that the catalog was replaced by a new Raft group since the client was created. Revisions of
+    /// different groups are not comparable, so check that this number is the same before and after a read.
     pub fn group(&self) -> u64 {
         self.0.shared.links.group.count()
     }
 
-    /// As [`CatalogClient::group`], to wait for a new group. The channel closes with the last clone.
+    /// Subscribes to changes of [`CatalogClient::group`], to wait for a new Raft group. The channel closes when the
+    /// last clone of the client is dropped.
     pub fn groups(&self) -> watch::Receiver<u64> {
         self.0.shared.links.group.subscribe()
     }
 
-    /// Whether this disk can belong to the current group.
+    /// Whether replica `id` with the disk `incarnation` can belong to the current Raft group. False if the client has
+    /// seen that id with another disk.
     pub(crate) fn may_be_in_group(&self, id: NodeId, incarnation: u128) -> bool {
         self.0.shared.links.group.may_be_in_group(id, incarnation)
     }
@@ -236,8 +242,8 @@ impl CatalogClient {
         &self.0.shared.deliveries
     }
 
-    /// Commits 1 to [`MAX_SUBMIT`] commands, in order. It finds the leader, follows redirects, and retries under the
-    /// same ids through elections and lost answers until `deadline`.
+    /// Commits 1 to [`MAX_SUBMIT`] commands, in order. Finds the leader, follows redirects, and retries with the same
+    /// command ids after elections and lost responses, until `deadline`.
     ///
     /// # Errors
     /// [`Error::Refused`] only if no attempt can have taken effect; otherwise [`Error::Unknown`].
@@ -247,18 +253,19 @@ impl CatalogClient {
         Ok(Submitted { leader: submitted.leader, answers: form.answers(submitted.answers) })
     }
 
-    /// As [`CatalogClient::submit`], for [`v2`] commands. One that the group's level does not permit yet gets
-    /// [`v2::Outcome::UpgradeRequired`], and the others go through.
+    /// Commits [`v2`] commands as [`CatalogClient::submit`] does. A command that the group's feature level does not
+    /// support yet gets [`v2::Outcome::UpgradeRequired`], and the other commands are still executed.
     ///
     /// # Errors
-    /// As [`CatalogClient::submit`].
+    /// [`Error::Refused`] only if no attempt can have taken effect; otherwise [`Error::Unknown`].
     pub async fn submit_v2(&self, commands: Vec<v2::Command>, deadline: Instant) -> Result<v2::Submitted, Error> {
         let mut submitted = self.submit_with_notes(commands, deadline).await?;
         submitted.answers.iter_mut().for_each(|answer| drop(answer.outcome.take_notes()));
         Ok(submitted)
     }
 
-    /// As [`CatalogClient::submit_v2`], but outcomes keep their notes.
+    /// Commits commands as [`CatalogClient::submit_v2`] does, but keeps the extra notes that the replica attaches to
+    /// outcomes.
     #[doc(hidden)]
     pub async fn submit_with_notes(
         &self,
@@ -268,7 +275,8 @@ impl CatalogClient {
         self.submit_timed(commands, deadline, &mut Timing::default()).await
     }
 
-    /// As [`CatalogClient::submit_with_notes`], and `timing` gets the stages.
+    /// Commits commands as [`CatalogClient::submit_with_notes`] does, and records the time spent in each stage in
+    /// `timing`.
     #[doc(hidden)]
     pub async fn submit_timed(
         &self,
@@ -279,7 +287,7 @@ impl CatalogClient {
         let count = commands.len();
         if !(1..=MAX_SUBMIT).contains(&count) {
             return Err(Error::Refused(Refusal::Invalid(format!(
-                "a request has 1 to {MAX_SUBMIT} commands, not {count}"
+                "a request must have 1 to {MAX_SUBMIT} commands, not {count}"
             ))));
         }
         self.deliveries().sizes.observe(count as u64);
@@ -291,13 +299,14 @@ impl CatalogClient {
                 self.0.shared.newest.learn(group, newest.unwrap_or(0));
                 Ok(submitted)
             }
-            // The leader has the commands, but its answer makes no sense.
+            // The leader received the commands, but its response is malformed, so their outcome is unknown.
             _ => Err(Error::Unknown),
         }
     }
 
-    /// Reads data. With a `replica`, asks only that one, once. Otherwise it takes the nearest live replicas in turn and
-    /// tries the next one after a failure, until `deadline`. Lists that arrive in parts are joined.
+    /// Reads data. If `replica` is given, only that replica is tried, once. Otherwise reads rotate among the nearest
+    /// reachable replicas, and a failed read is retried at the next replica until `deadline`. Lists that arrive in
+    /// parts are joined.
     ///
     /// # Errors
     /// [`Error::Refused`] with the reason.
@@ -313,10 +322,10 @@ impl CatalogClient {
         Ok(ReadAnswer { revision, replica, data: data.into_legacy(OrderForm::of_scope(view)) })
     }
 
-    /// As [`CatalogClient::read`], for a [`v2`] scope.
+    /// Reads data as [`CatalogClient::read`] does, using the [`v2`] types.
     ///
     /// # Errors
-    /// As [`CatalogClient::read`].
+    /// [`Error::Refused`] with the reason.
     pub async fn read_v2(
         &self,
         replica: Option<NodeId>,
@@ -327,10 +336,11 @@ impl CatalogClient {
         reads::read(&self.0.shared, replica, scope, at, deadline).await
     }
 
-    /// As [`CatalogClient::read`], for long lists. It returns when the first part has arrived; the others follow on the
-    /// channel, which closes after the last part or after an `Err`. `deadline` applies to the first part.
+    /// Reads a long list in parts, choosing the replica as [`CatalogClient::read`] does. Returns as soon as the first
+    /// part has arrived. The other parts follow on the channel, which closes after the last part or after an `Err`.
+    /// `deadline` applies only to the first part.
     ///
-    /// The list has its own connection, so a slow reader does not delay other requests.
+    /// The list uses its own connection, so a slow reader does not delay other requests.
     ///
     /// # Errors
     /// [`Error::Refused`] if no replica sent a first part.
@@ -352,14 +362,15 @@ impl CatalogClient {
         self.read_index_with(None, deadline).await
     }
 
-    /// As [`CatalogClient::read_index`], for a replica.
+    /// Gets a read index as [`CatalogClient::read_index`] does. A replica that calls this can pass its own state as
+    /// `witness`, which may save the leader a round trip to confirm its leadership.
     #[doc(hidden)]
     pub async fn read_index_with(&self, witness: Option<Witness>, deadline: Instant) -> Result<Revision, Error> {
         let mut request = v2::Request::Control(Request::ReadIndex { wait_ms: 0 });
         let response = leader::ask(&self.0.shared, &mut request, witness, deadline, &mut Timing::default()).await;
         match response.map(|response| ResponseForm::default().response(response)) {
             Ok(Response::ReadIndex(revision)) => Ok(revision),
-            // This request changes nothing, so it cannot leave a write in doubt.
+            // A read index request changes nothing, so an unknown outcome can safely be reported as a refusal.
             Ok(_) | Err(Error::Unknown) => {
                 Err(Error::Refused(Refusal::Unavailable("no leader with a majority answered in time".to_owned())))
             }
@@ -367,10 +378,10 @@ impl CatalogClient {
         }
     }
 
-    /// The status of one replica.
+    /// Requests the status of one replica.
     ///
     /// # Errors
-    /// [`Error::Refused`] if it does not answer by `deadline`.
+    /// [`Error::Refused`] if the replica does not respond by `deadline`.
     pub async fn status(&self, replica: NodeId, deadline: Instant) -> Result<Status, Error> {
         let link = self.link(replica).ok_or_else(|| Error::Refused(reads::no_such_replica(replica)))?;
         health::status(link, deadline)
@@ -394,7 +405,8 @@ impl Shared {
         self.links.index_of(id)
     }
 
-    /// A new turn number, for [`ReplicaLinks::in_turn`].
+    /// Increments the round-robin counter that spreads requests over replicas. Pass the result to
+    /// [`ReplicaLinks::in_turn`].
     fn next_turn(&self) -> usize {
         self.turns.fetch_add(1, Ordering::Relaxed)
     }

@@ -6,14 +6,14 @@ use prometheus_client::metrics::counter::Counter;
 
 use crate::histogram::Histogram;
 
-/// Counts batches since the client started.
+/// Metrics of the command batches that a client has sent since it started.
 #[derive(Debug)]
 pub struct Deliveries {
-    /// Commands in each batch.
+    /// A histogram of the number of commands in each batch.
     pub sizes: Histogram,
-    /// Attempts to send a batch.
+    /// The number of attempts to send a batch, including retries.
     pub tries: Counter,
-    /// Time from sending a batch to its answer. Attempts that failed or were refused are not included.
+    /// The time from sending a batch to receiving its response. Attempts that failed or were refused are not included.
     pub round_trips: Histogram,
 }
 
@@ -24,7 +24,7 @@ impl Default for Deliveries {
 }
 
 impl Deliveries {
-    /// Counts an attempt that took `time`.
+    /// Counts an attempt to send a batch. If the attempt was `answered`, also records `time` as a round trip.
     pub fn tried(&self, time: Duration, answered: bool) {
         self.tries.inc();
         if answered {

@@ -1,5 +1,5 @@
-//! A histogram for `/metrics` that can be read as well, which prometheus-client's cannot: front ends show times of the last minutes.
-//! Observing a value is two atomic additions and takes no lock.
+//! A histogram for `/metrics` whose values the program can also read, unlike prometheus-client's histogram. Front ends
+//! need that to show the latencies of the last minutes. Recording a value takes two atomic additions and no lock.
 
 use std::{
     fmt,
@@ -12,29 +12,31 @@ use prometheus_client::{
     metrics::{MetricType, TypedMetric},
 };
 
-/// Buckets, each twice as wide as the one before. The last has no upper bound.
+/// The number of buckets. Each bucket's upper bound is twice the previous bound, and the last bucket has no upper
+/// bound.
 const BUCKETS: usize = 21;
-/// The first bucket of times ends at 2^4 = 16 microseconds, the last but one at 2^23, which is 8.4 seconds.
+/// The base-2 exponent of the first bucket's upper bound in a histogram of durations: 2^4 = 16 microseconds. The last
+/// finite bound is then 2^23 microseconds, or 8.4 seconds.
 const TIMES_FROM: u32 = 4;
 
-/// Counts values by their size. Values are whole numbers: times are microseconds.
+/// A lock-free histogram of integers with power-of-two buckets. Durations are recorded in microseconds.
 #[derive(Debug)]
 pub struct Histogram {
     buckets: [AtomicU64; BUCKETS],
     sum: AtomicU64,
-    /// The first bucket ends at two to the power of this.
+    /// The base-2 exponent of the first bucket's upper bound.
     from: u32,
-    /// How many make one of the unit that is shown.
+    /// The number of recorded units in one exported unit, such as 1e6 for microseconds that are exported as seconds.
     in_one: f64,
 }
 
 impl Histogram {
-    /// Of times, shown in seconds: buckets up to 16 µs, 32 µs, and so on to 8.4 s.
+    /// Creates a histogram of durations, exported in seconds. The buckets end at 16 µs, 32 µs, and so on up to 8.4 s.
     pub const fn times() -> Self {
         Self::new(TIMES_FROM, 1e6)
     }
 
-    /// Of sizes: buckets up to 1, 2, 4, and so on to 524,288.
+    /// Creates a histogram of sizes. The buckets end at 1, 2, 4, and so on up to 524,288.
     pub const fn sizes() -> Self {
         Self::new(0, 1.0)
     }
@@ -43,12 +45,12 @@ impl Histogram {
         Self { buckets: [const { AtomicU64::new(0) }; BUCKETS], sum: AtomicU64::new(0), from, in_one }
     }
 
-    /// Counts a time.
+    /// Records a duration.
     pub fn time(&self, time: Duration) {
         self.observe(u64::try_from(time.as_micros()).unwrap_or(u64::MAX));
     }
 
-    /// Counts a size, or a time in microseconds.
+    /// Records a size, or a duration in microseconds.
     pub fn observe(&self, value: u64) {
         let power = u64::BITS - value.saturating_sub(1).leading_zeros();
         let bucket = (power.saturating_sub(self.from) as usize).min(BUCKETS - 1);
@@ -56,18 +58,18 @@ impl Histogram {
         self.sum.fetch_add(value, Relaxed);
     }
 
-    /// How many values there have been.
+    /// The number of recorded values.
     pub fn count(&self) -> u64 {
         self.buckets.iter().map(|bucket| bucket.load(Relaxed)).sum()
     }
 
-    /// The sum of all values, in the unit that is shown.
+    /// The sum of all recorded values, in the exported unit (seconds for durations).
     pub fn sum(&self) -> f64 {
         self.sum.load(Relaxed) as f64 / self.in_one
     }
 
-    /// The upper bound of each bucket, in the unit that is shown, and how many values are in it and in none before. The
-    /// last has the bound that stands for infinity.
+    /// Each bucket's upper bound in the exported unit (seconds for durations), with its non-cumulative count. The last
+    /// bound is `f64::MAX`, which represents infinity.
     pub fn buckets(&self) -> Vec<(f64, u64)> {
         let bound = |bucket: usize| match bucket + 1 {
             BUCKETS => f64::MAX,
@@ -85,7 +87,8 @@ impl EncodeMetric for &Histogram {
     fn encode(&self, mut encoder: MetricEncoder<'_>) -> fmt::Result {
         let sum = self.sum();
         let buckets = self.buckets();
-        // The sum of the same buckets, so that the two agree while others go on counting.
+        // Compute the count from the buckets just read, so that the two are consistent while other threads record
+        // values.
         let count = buckets.iter().map(|(_, count)| count).sum();
         encoder.encode_histogram::<NoLabelSet>(sum, count, &buckets, None)
     }

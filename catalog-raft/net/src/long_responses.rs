@@ -1,7 +1,8 @@
-//! Cuts responses that would not fit into one frame.
+//! Splits or shortens responses that would not fit into one frame.
 //!
-//! Senders bound a batch by its lines, and a page by its rows. That does not bound the bytes of baskets and kits: only
-//! the store knows that one line stands for thirty parts. So responses with those are measured, and no others.
+//! Senders limit a batch by its number of lines, and a page by its number of rows. That does not limit the bytes of
+//! baskets and kits, because only the store knows that one line expands to thirty parts. So only responses that may
+//! contain baskets or kits have their size measured.
 
 use catalog_model::{
     encoding::encode_onto,
@@ -11,14 +12,16 @@ use catalog_model::{
 };
 use serde::Serialize;
 
-/// The first level whose clients join answers that come in several frames.
+/// The first feature level whose clients can join the answers to one batch from several frames.
 pub(crate) const JOINING_LEVEL: u8 = 10;
-/// The most bytes of values in one frame. The rest is for their lengths and the envelope.
+/// The maximum total size of the encoded values in one frame, in bytes. The rest of the frame is reserved for their
+/// length prefixes and the envelope.
 const MAX_BYTES: usize = MAX_PAYLOAD - (1 << 20);
-/// So many values fit without being measured: the longest order has less than 4 MiB.
+/// This many values always fit into a frame without being measured, because the largest order is smaller than 4 MiB.
 const ALWAYS_FIT: usize = 4;
 
-/// Whether an answer can be much longer than its command suggests.
+/// Whether an answer can be much larger than the size of its command suggests, for example because of a basket or a
+/// kit.
 pub fn may_be_long(answer: &Answer) -> bool {
     match answer.outcome.plain() {
         Outcome::Placed(order) | Outcome::Returned(order) | Outcome::Refunded(order) | Outcome::Shipped(order) => {
@@ -27,12 +30,13 @@ pub fn may_be_long(answer: &Answer) -> bool {
         Outcome::Held(hold) => hold.basket().is_some(),
         Outcome::Added(item) | Outcome::Changed(item) => is_kit(item),
         Outcome::Reported(_) => true,
-        // A refusal names each part that is short, with its SKU.
+        // An out-of-stock refusal can be large too: its notes list each kit part that lacks stock, with the part's SKU.
         _ => matches!(&answer.outcome, Outcome::Annotated(annotated) if !annotated.notes.short.is_empty()),
     }
 }
 
-/// The position of the first value that does not fit into one frame with those before it. It is never 0.
+/// The index of the first value that does not fit into one frame together with the values before it, but at least 1.
+/// `None` if all values fit. Sizes are measured only if `may_be_long` is true for some value.
 pub fn first_beyond_frame<T: Serialize>(values: &[T], may_be_long: impl Fn(&T) -> bool) -> Option<usize> {
     if values.len() <= ALWAYS_FIT || !values.iter().any(may_be_long) {
         return None;
@@ -48,7 +52,8 @@ pub fn first_beyond_frame<T: Serialize>(values: &[T], may_be_long: impl Fn(&T) -
     beyond.map(|at| at.max(1))
 }
 
-/// Shortens `response` to one frame, and returns what must follow it. A page with a cursor just ends earlier.
+/// Shortens `response` so that it fits into one frame, and returns the remainder to send next. A page with a cursor has
+/// no remainder: it just ends earlier.
 pub fn cut(response: &mut Response, encoding: &ResponseEncoding) -> Option<Response> {
     match response {
         Response::Submitted(Submitted { leader, answers })
@@ -70,7 +75,8 @@ pub fn cut(response: &mut Response, encoding: &ResponseEncoding) -> Option<Respo
     }
 }
 
-/// Pages of orders need nothing here, because their scan is bounded in bytes.
+/// Truncates a page of holds, changed items or journal entries to fit into one frame, and adjusts its cursor. Pages of
+/// orders need no truncation, because their scan is limited in bytes.
 fn shorten_page(data: &mut Data) {
     match data {
         Data::Holds { holds, more, resume } => {
@@ -87,7 +93,8 @@ fn shorten_page(data: &mut Data) {
             page.more = true;
         }
         Data::Journal(page) => {
-            // Each row repeats the id of its line, which is stored only once.
+            // Entries with line ids can be larger than their stored size: each row repeats its line's id, which is
+            // stored only once.
             let has_ids = |entry: &JournalEntry| entry.lines.iter().any(|row| row.line.is_some());
             let Some(at) = first_beyond_frame(&page.entries, has_ids) else { return };
             page.entries.truncate(at);

@@ -1,7 +1,8 @@
-//! Resolves host names, so that a slow or failing name service delays no election and no order.
+//! Resolves host names with a cache, so that a slow or failing DNS server delays no election and no order.
 //!
-//! A name keeps its last good addresses. Each use refreshes them in the background, with one lookup for a name at a time. An
-//! outdated address does no harm: the handshake checks who is there.
+//! The cache keeps each name's last successfully resolved addresses. Each use refreshes them in the background, with at
+//! most one lookup per name at a time. An outdated address is harmless, because the handshake verifies the peer's
+//! identity.
 
 use std::{
     collections::BTreeMap,
@@ -14,17 +15,17 @@ use std::{
 
 use tokio::{sync::watch, time::timeout};
 
-/// How long after the start of a lookup a caller still waits for it, if the name has earlier addresses.
+/// How long after the start of a DNS lookup a caller waits for its result before using the cached addresses.
 const REFRESH_WAIT: Duration = Duration::from_millis(30);
-/// The least time between the end of a lookup and the next one for that name.
+/// The minimum time between the end of a DNS lookup and the next lookup of the same name.
 const PAUSE: Duration = Duration::from_millis(500);
-/// A lookup that takes longer is logged.
+/// A DNS lookup that takes longer than this is logged as slow.
 const SLOW: Duration = Duration::from_millis(300);
 
 static SYSTEM: Resolver = Resolver::new(|host| Ok((host, 0).to_socket_addrs()?.collect()));
 
-/// The addresses of `host:port`. Waits for the name service only if this process has never resolved the host; a lookup goes on when
-/// its caller gives up.
+/// Resolves `host:port` to socket addresses. Waits for DNS without a limit only if this process has never resolved the
+/// host. A lookup continues in the background if its caller is cancelled.
 pub async fn resolve(address: &str) -> io::Result<Vec<SocketAddr>> {
     SYSTEM.resolve(address).await
 }
@@ -38,13 +39,13 @@ struct Resolver {
 
 #[derive(Default)]
 struct Name {
-    /// The last good ones.
+    /// The addresses from the last successful lookup.
     addresses: Vec<SocketAddr>,
     /// Why the last lookup failed.
     error: Option<String>,
     running_since: Option<Instant>,
     ended: Option<Instant>,
-    /// Whether the log says that lookups are slow or fail.
+    /// Whether a warning about slow or failing lookups of this name has been logged since the last good lookup.
     is_logged: bool,
 }
 
@@ -83,7 +84,8 @@ impl Resolver {
         Ok(addresses)
     }
 
-    /// Starts a lookup, unless one runs or has just ended.
+    /// Starts a DNS lookup of `host`, unless a lookup is running or has just ended. Returns a receiver for the host's
+    /// cache entry.
     fn refresh(&self, host: &str) -> watch::Receiver<Name> {
         let name =
             self.names.lock().unwrap_or_else(PoisonError::into_inner).entry(host.to_owned()).or_default().clone();
@@ -93,7 +95,8 @@ impl Resolver {
             is_due
         });
         if is_due {
-            // Not on the runtime's blocking threads: a runtime waits for those when it shuts down.
+            // Look up on a dedicated thread, because a tokio runtime waits for its own blocking threads when it shuts
+            // down.
             let lookup = self.lookup;
             let shared = name.clone();
             let owned = host.to_owned();
@@ -126,8 +129,12 @@ impl Name {
             return;
         }
         match (&self.error, self.addresses.first()) {
-            (Some(error), Some(last)) => tracing::warn!("DNS fails for {host}, so {} stays in use: {error}", last.ip()),
-            (Some(error), None) => tracing::warn!("DNS fails for {host}: {error}"),
+            (Some(error), Some(last)) => {
+                tracing::warn!("DNS fails for {host} ({error}), so {} stays in use: check the name service", last.ip())
+            }
+            (Some(error), None) => {
+                tracing::warn!("DNS fails for {host} ({error}): check the name and the name service")
+            }
             (None, _) if has_trouble => {
                 tracing::warn!("DNS took {} ms for {host}: check the name service", took.as_millis());
             }

@@ -1,23 +1,27 @@
-//! Measures how far away servers are, and chooses among the nearest.
+//! Measures the round-trip times to servers, and chooses among the nearest servers.
 
 use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// For how long the shortest round trip counts, at least. A busy machine rarely delays every check for so long.
+/// The minimum time for which the shortest round trip is remembered. A busy machine rarely delays every health check
+/// for this long.
 const MEMORY: Duration = Duration::from_secs(5);
-/// So many round trips are needed. The first ones include connecting, on a machine that may be starting its servers.
+/// The number of round trips to measure before a server's distance counts as known. The first samples include
+/// connecting, possibly to a machine that is still starting its servers.
 const MIN_SAMPLES: u32 = 8;
-/// Distances that differ by at most this, or by a quarter, are equal.
+/// Two servers count as equally near if their round-trip times differ by at most this much, or by at most a quarter.
 const EQUAL_WITHIN: Duration = Duration::from_millis(1);
-/// The delay that load may cause before a server counts as farther away than it is.
+/// The extra latency that load may add to a server's health checks before the server counts as farther away.
 const TOLERATED_DELAY: Duration = Duration::from_millis(25);
 
-/// The shortest recent time. Each counts for one to two times `memory`, and until there is a later one.
+/// The minimum of recently measured durations. A measurement is remembered for one to two times `memory`, and always
+/// until a later measurement is recorded.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Shortest {
     memory: Duration,
-    /// When the current period began, its shortest time, and that of the period before.
+    /// The start of the current measuring period, the minimum duration in that period, and the minimum in the previous
+    /// period.
     periods: Option<(Instant, Duration, Duration)>,
 }
 
@@ -26,7 +30,7 @@ impl Shortest {
         Self { memory, periods: None }
     }
 
-    /// Returns the shortest time, including this one.
+    /// Records the duration `time`, and returns the shortest recent duration, which may be `time` itself.
     pub fn record(&mut self, time: Duration, now: Instant) -> Duration {
         let (began, current, before) = match self.periods {
             Some((began, current, before)) if now - began < self.memory => (began, current.min(time), before),
@@ -58,7 +62,7 @@ impl Default for RoundTrips {
 }
 
 impl RoundTrips {
-    /// Records a successful check that `began` then.
+    /// Records the round trip of a successful health check that started at `began` and ended now.
     pub fn record(&mut self, began: Instant) {
         let now = Instant::now();
         self.shortest.record(now - began, now);
@@ -71,30 +75,33 @@ impl RoundTrips {
         self.avoided_until = self.avoided_until.max(Some(Instant::now() + time));
     }
 
-    /// How long a request should take to get there and back. A server that is slow in every check counts as far away.
+    /// The expected round-trip time of a request to the server. A server that was slow in all recent health checks
+    /// counts as far away.
     pub fn distance(&self) -> Distance {
         if self.avoided_until.is_some_and(|until| Instant::now() < until) {
             return Distance::Avoided;
         }
         let standing = self.last.into_iter().min().unwrap_or_default().saturating_sub(TOLERATED_DELAY);
-        let shortest = self.shortest.get().filter(|_| self.samples >= MIN_SAMPLES);
-        shortest.map_or(Distance::Unknown, |shortest| Distance::Measured(shortest.max(standing)))
+        match self.shortest.get() {
+            Some(shortest) if self.samples >= MIN_SAMPLES => Distance::Measured(shortest.max(standing)),
+            _ => Distance::Unknown,
+        }
     }
 }
 
-/// How far away a server is.
+/// How far away a server is, by round-trip time. A smaller value is the better choice.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Distance {
-    /// Its round trip.
+    /// The server's measured round-trip time.
     Measured(Duration),
-    /// It has not been checked often enough, and takes turns with the nearest.
+    /// The server has had too few health checks for a measurement. It shares requests with the nearest servers.
     Unknown,
-    /// It has failed a request, or was overloaded.
+    /// The server recently failed a request or was overloaded, so it is the last choice.
     Avoided,
 }
 
 impl Distance {
-    /// Whether a server so far away is as good as the `nearest`.
+    /// Whether a server at this distance is as good a choice as a server at the distance `nearest`.
     pub fn is_as_near_as(self, nearest: Self) -> bool {
         match (self, nearest) {
             (Self::Measured(own), Self::Measured(nearest)) => own <= nearest + EQUAL_WITHIN.max(nearest / 4),
@@ -104,7 +111,7 @@ impl Distance {
     }
 }
 
-/// The one among the nearest `servers` whose turn it is.
+/// Chooses one of the nearest `servers`, using the round-robin counter `turn` to rotate among equally near servers.
 pub fn nearest<T>(servers: impl Iterator<Item = (T, Distance)>, turn: usize) -> Option<T> {
     let mut servers: smallvec::SmallVec<[(T, Distance); 8]> = servers.collect();
     let best = servers.iter().map(|(_, distance)| *distance).min()?;

@@ -3,27 +3,32 @@
 use catalog_model::NodeId;
 use serde::{Deserialize, Serialize};
 
-/// The kind of a frame with an id, a [`Route`] and a [`Request`](catalog_model::v2::Request). It gets the usual response.
+/// The kind of a frame that holds a request id, a [`Route`] and a [`Request`](catalog_model::v2::Request). The response
+/// is an ordinary response frame.
 pub const ROUTED_REQUEST: u8 = 62;
-/// A replica below this level would close the connection on such a frame.
+/// The first feature level that supports [`ROUTED_REQUEST`] frames. A replica of a lower level would close the
+/// connection on receiving one.
 pub const ROUTING_LEVEL: u8 = 10;
 
-/// Which of its two hops a request is on. Append-only.
+/// Which hop a relayed request is on: from the client to the relay, or from the relay to the leader. Add variants only
+/// at the end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Route {
-    /// The receiver is to pass the request on to this replica, once. If it cannot, it responds with a `NotLeader` that names it.
+    /// The receiver must forward the request to the replica with this id, in a single attempt. If it cannot, it
+    /// responds with a `NotLeader` that names this id.
     To(NodeId),
-    /// A replica asks for a read index.
+    /// A replica requests a read index from the leader, and includes its own state as evidence of the leader's term.
     From(Witness),
 }
 
-/// What a replica says of itself, after all reads that will use the response have begun.
+/// A replica's identity and term, sent with a read index request so that the leader can count that replica towards its
+/// majority. It must be captured after all reads that will use the response have started.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Witness {
-    /// Its id.
+    /// The replica's id.
     pub id: NodeId,
-    /// The incarnation of its disk.
+    /// The unique id of the replica's disk. A replica that starts with an empty disk gets a new incarnation.
     pub incarnation: u128,
-    /// The term of its last saved vote.
+    /// The Raft term of the last vote that the replica has saved.
     pub term: u64,
 }

@@ -1,4 +1,5 @@
-//! Sockets of the simulated network. turmoil would carry a write of any size as one message, so these add packets and a send buffer.
+//! Sockets for the simulated network. turmoil would deliver a write of any size as one message, so these sockets add
+//! packets and a send buffer.
 
 use std::{
     cell::RefCell,
@@ -20,21 +21,23 @@ use turmoil::{ToSocketAddrs, net};
 
 /// The payload of a TCP segment on Ethernet.
 const PACKET_BYTES: usize = 1_448;
-/// After so many bytes, a writer waits for the simulation's next step, which may find its buffer full.
+/// After writing this many bytes in one simulation step, a writer waits for the next step, in which the simulation may
+/// mark its send buffer as full.
 const BURST_BYTES: usize = 64 << 10;
 const STEP: Duration = Duration::from_millis(1);
 
 thread_local! {
-    /// Set by the simulation, whose hosts all run on one thread.
+    /// The network faults that the simulation has injected. A thread-local suffices, because all simulated hosts run on
+    /// one thread.
     pub static OBSTACLES: RefCell<Obstacles> = RefCell::default();
 }
 
-/// What keeps simulated sockets from sending.
+/// The injected faults that prevent simulated sockets from sending.
 #[derive(Debug, Default)]
 pub struct Obstacles {
     /// The sender and receiver of each connection whose send buffer is full.
     pub full: BTreeSet<(SocketAddr, SocketAddr)>,
-    /// Hosts, each with a port whose firewall rejects it.
+    /// Pairs of a source host and a destination address at which a firewall rejects that host's packets.
     pub rejected: BTreeSet<(IpAddr, SocketAddr)>,
 }
 
@@ -42,13 +45,13 @@ pub struct Obstacles {
 pub type TcpStream = InPackets<net::TcpStream>;
 pub type OwnedWriteHalf = InPackets<net::tcp::OwnedWriteHalf>;
 
-/// A socket that writes a packet at a time.
+/// A simulated socket that splits its writes into packets.
 #[derive(Debug)]
 pub struct InPackets<S> {
     socket: S,
     local: SocketAddr,
     peer: SocketAddr,
-    /// The time of the last write, and the bytes written at that time.
+    /// The simulated time of the last write, and the total bytes written at that same instant.
     burst: (Instant, usize),
 }
 
@@ -56,18 +59,18 @@ pub struct InPackets<S> {
 pub struct TcpListener(net::TcpListener);
 
 impl TcpListener {
-    /// Listens on the host that runs.
+    /// Listens at `address` on the simulated host that is currently running.
     pub async fn bind(address: impl ToSocketAddrs) -> io::Result<Self> {
         net::TcpListener::bind(address).await.map(Self)
     }
 
-    /// The next connection, and where it comes from.
+    /// Waits for the next connection, and returns it with the peer's address.
     pub async fn accept(&self) -> io::Result<(TcpStream, SocketAddr)> {
         let (socket, from) = self.0.accept().await?;
         Ok((TcpStream::new(socket)?, from))
     }
 
-    /// Where it listens.
+    /// The address at which the listener accepts connections.
     pub fn local_addr(&self) -> io::Result<SocketAddr> {
         self.0.local_addr()
     }
@@ -84,7 +87,7 @@ impl TcpStream {
         if stream.is_rejected() { Err(io::ErrorKind::ConnectionRefused.into()) } else { Ok(stream) }
     }
 
-    /// Splits it for two tasks.
+    /// Splits the stream into a read half and a write half, which different tasks can use.
     pub fn into_split(self) -> (OwnedReadHalf, OwnedWriteHalf) {
         let (reader, socket) = self.socket.into_split();
         (reader, InPackets { socket, local: self.local, peer: self.peer, burst: self.burst })
@@ -168,7 +171,7 @@ pub(crate) fn prepare(stream: &TcpStream) -> io::Result<()> {
     stream.set_nodelay(true)
 }
 
-/// The time, and how long this simulated host has run.
+/// The current time, and how long this simulated host has been running.
 pub(crate) fn clock() -> (Instant, Duration) {
     (Instant::now(), turmoil::elapsed())
 }

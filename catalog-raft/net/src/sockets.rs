@@ -1,4 +1,4 @@
-//! Sockets of the operating system, its clock, and how busy its threads are.
+//! The operating system's sockets and clock. `simulated.rs` replaces this module in simulations.
 
 use std::{io, net::SocketAddr, sync::OnceLock, time::Duration};
 
@@ -10,13 +10,14 @@ use tokio::{net::TcpSocket, time::Instant};
 
 use crate::resolver::resolve;
 
-/// How long sent data may stay unacknowledged. That is enough for two retransmissions within a data centre.
+/// How long sent data may stay unacknowledged before the connection is closed. This allows two retransmissions within a
+/// data centre.
 const ACKNOWLEDGED: Duration = Duration::from_millis(500);
 
 /// Connects to `host:port`.
 ///
-/// The default ports of the servers are in the range of ephemeral ports. The socket reuses its address so that a server
-/// can still listen on the port that this connection got.
+/// The servers' default ports are in the range of ephemeral ports. The socket sets `SO_REUSEADDR`, so that a server can
+/// still listen on the local port that this connection was assigned.
 pub async fn connect(address: &str) -> io::Result<TcpStream> {
     let mut failed = io::Error::new(io::ErrorKind::InvalidInput, format!("{address} resolves to nothing"));
     for at in resolve(address).await? {
@@ -33,7 +34,7 @@ pub async fn resolve_ahead(address: &str) {
     let _ = resolve(address).await;
 }
 
-/// The time, and how long ago the process first asked for it.
+/// The current time, and the time elapsed since this process first called this function.
 pub(crate) fn clock() -> (Instant, Duration) {
     static START: OnceLock<std::time::Instant> = OnceLock::new();
     let now = Instant::now();
@@ -45,16 +46,18 @@ fn socket_for(peer: SocketAddr) -> io::Result<TcpSocket> {
     socket.set_reuseaddr(true).map(|()| socket)
 }
 
-/// If nobody listens on a local port, the kernel may pick that port for this end and connect the socket to itself.
+/// Connects `socket` to `at`, and treats a self-connection as refused. If nothing listens on a local port, the kernel
+/// may pick that same port as the source port and connect the socket to itself.
 async fn connect_by(socket: TcpSocket, at: SocketAddr) -> io::Result<TcpStream> {
     let stream = socket.connect(at).await?;
     if stream.local_addr()? == at { Err(io::ErrorKind::ConnectionRefused.into()) } else { Ok(stream) }
 }
 
-/// Closes a connection soon after the machine at the other end is gone, so that a request can go to another replica. A
-/// server that is busy, stopped or waiting for its disk stays connected only while its receive buffer has room: the timeout
-/// also covers data that cannot be sent (tcp(7), `TCP_USER_TIMEOUT`). So this suits requests that can be retried elsewhere.
-/// Connections for Raft, snapshots and backups must outlast a slow receiver, and do not use it.
+/// Makes the connection close soon after the peer's machine stops responding, so that a request can be retried at
+/// another replica. A server that is busy, suspended or waiting for its disk stays connected only while its receive
+/// buffer has room, because the timeout also covers data that cannot be sent (tcp(7), `TCP_USER_TIMEOUT`). So use this
+/// only for requests that can be retried elsewhere. Connections for Raft, snapshots and backups must tolerate a slow
+/// receiver, and do not use it.
 pub fn detect_dead_peer(stream: &TcpStream) -> io::Result<()> {
     socket2::SockRef::from(stream).set_tcp_user_timeout(Some(ACKNOWLEDGED))
 }

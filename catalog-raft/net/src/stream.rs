@@ -12,12 +12,12 @@ use tokio_util::either::Either;
 
 use super::sockets::{self, TcpStream};
 
-/// A connection.
+/// A TCP connection, with or without TLS.
 #[derive(Debug)]
 pub enum Stream {
-    /// In the clear.
+    /// An unencrypted connection.
     Plain(TcpStream),
-    /// Encrypted. What is written may stay in a buffer until it is flushed: see [`send`].
+    /// A TLS connection. Written bytes may stay in a buffer until they are flushed: see [`send`].
     Tls(Box<TlsStream<TcpStream>>),
 }
 
@@ -33,7 +33,7 @@ pub async fn send(writer: &mut (impl AsyncWrite + Unpin), bytes: &[u8]) -> io::R
 }
 
 impl Stream {
-    /// The socket below.
+    /// The underlying TCP socket.
     pub fn socket(&self) -> &TcpStream {
         match self {
             Self::Plain(socket) => socket,
@@ -41,12 +41,12 @@ impl Stream {
         }
     }
 
-    /// Whether it is in the clear.
+    /// Whether the connection is unencrypted.
     pub fn is_plain(&self) -> bool {
         matches!(self, Self::Plain(_))
     }
 
-    /// Splits it for two tasks.
+    /// Splits the stream into a read half and a write half, which different tasks can use.
     pub fn into_split(self) -> (OwnedReadHalf, OwnedWriteHalf) {
         if let Self::Plain(socket) = self {
             let (read, write) = socket.into_split();
@@ -75,7 +75,8 @@ impl AsyncRead for Stream {
         match self.get_mut() {
             Self::Plain(socket) => Pin::new(socket).poll_read(cx, bytes),
             Self::Tls(stream) => match Pin::new(stream).poll_read(cx, bytes) {
-                // Frames and HTTP messages have lengths, so their readers notice a cut without the goodbye of TLS.
+                // Treat a missing TLS close_notify as a normal end of stream. Frames and HTTP messages carry their
+                // lengths, so their readers detect truncation anyway.
                 Poll::Ready(Err(error)) if error.kind() == io::ErrorKind::UnexpectedEof => Poll::Ready(Ok(())),
                 other => other,
             },

@@ -1,4 +1,5 @@
-//! Keeps asking the replicas which of them are sick. The status cannot carry that, since its encoding is frozen.
+//! Polls the replicas for which of them are sick (running, but unhealthy). The status response cannot carry that
+//! information, because its encoding is frozen.
 
 use std::{
     collections::BTreeMap,
@@ -18,15 +19,16 @@ use crate::{
     next_tick,
 };
 
-/// The kind of the empty request, and of the response. Releases up to 1.2.0 close the connection, so it has one of its own.
+/// The frame kind of the empty request for sick replicas, and of its response. Releases up to 1.2.0 close the
+/// connection on this frame, so the request uses a separate connection.
 pub const SYMPTOMS: u8 = 60;
-/// The time between two requests, and their timeout.
+/// The interval between two polls for sick replicas, and also the timeout of each poll.
 const INTERVAL: Duration = Duration::from_secs(2);
 
-/// The name of a sick replica, and a sentence about it.
+/// The name of a sick replica, and a sentence that describes its problem.
 type Finding = (String, String);
 
-/// What the replicas have last said.
+/// The latest reports from the replicas about which replicas are sick (running, but unhealthy).
 #[derive(Debug)]
 pub struct Symptoms {
     findings: Arc<Mutex<Vec<Finding>>>,
@@ -34,13 +36,13 @@ pub struct Symptoms {
 }
 
 impl Symptoms {
-    /// Must be called within a tokio runtime.
+    /// Starts a background task that polls the replicas for sick replicas. Must be called within a tokio runtime.
     pub fn follow(catalog: CatalogClient) -> Self {
         let findings = Arc::<Mutex<_>>::default();
         Self { _task: AbortOnDropHandle::new(tokio::spawn(keep_asking(catalog, findings.clone()))), findings }
     }
 
-    /// A sentence about the replica `name`, if any replica finds it sick.
+    /// A sentence that describes the problem of the replica `name`, if any replica reports it as sick.
     pub fn of(&self, name: &str) -> Option<String> {
         let findings = self.findings.lock().unwrap_or_else(PoisonError::into_inner);
         findings.iter().find(|(replica, _)| replica == name).map(|(_, sentence)| sentence.clone())

@@ -1,4 +1,5 @@
-//! One schedule for the periodic work of a process. Waking up costs more than most such work, so tasks share their wake-ups.
+//! A shared schedule for the periodic work of a process. Waking up costs more than most of that work, so tasks align
+//! their wake-ups.
 
 use std::time::Duration;
 

@@ -1,60 +1,63 @@
-//! Where the time of a write has gone. It is measured once for each batch, and travels back with the outcomes.
+//! A breakdown of a write's latency into stages. It is measured once for each batch, and is returned with the outcomes.
 //!
-//! Each server takes the report of the next one, and gives the rest of its own waiting time to one more stage. So the
-//! stages never overlap, they add up to the whole, and no two clocks are compared.
+//! Each server takes the breakdown from the next server, and attributes the rest of its own waiting time to one more
+//! stage. So the stages never overlap, they add up to the total, and no two machines' clocks are compared.
 
 use std::time::Duration;
 
 use catalog_model::NodeId;
 
-/// The kind of a frame with the id of a submission and its [`Timing`] so far. It precedes the response.
+/// The kind of a frame that holds the id of a submit request and its [`Timing`] so far. It is sent before the response.
 pub const TIMING: u8 = 63;
-/// Readers below this level get no timing, because they would take it for an invalid response.
+/// The first feature level whose clients receive [`TIMING`] frames. Older clients would treat such a frame as an
+/// invalid response.
 pub const TIMING_LEVEL: u8 = 10;
 
 const STAGES: usize = Stage::ALL.len();
-/// The bytes before the stages: the leader and the full queue.
+/// The number of bytes before the stage times in an encoded [`Timing`]: 8 for the leader's id, and 1 for the queue that
+/// was full.
 const HEAD: usize = 9;
 const NO_STAGE: u8 = u8::MAX;
 
-/// A part of the way of a write. Append-only.
+/// One stage in the latency breakdown of a write. Add variants only at the end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Stage {
-    /// Reading and checking the request.
+    /// Time spent reading and validating the request.
     Receive,
-    /// The front end's queue.
+    /// Time spent in the front end's queue.
     Queue,
-    /// Attempts at order servers that failed.
+    /// Time spent on failed attempts to send the write to an order server.
     OrderRetry,
-    /// The way to the order server and back.
+    /// The network round trip between the front end and the order server.
     OrderServer,
-    /// The order server's queue.
+    /// Time spent in the order server's queue.
     OrderQueue,
-    /// Waiting for a new leader.
+    /// Time spent waiting for a new leader to be elected.
     Election,
-    /// Attempts that the leader refused, or that did not reach it.
+    /// Time spent on attempts that the leader refused, or that did not reach the leader.
     LeaderRetry,
-    /// The way to the leader and back.
+    /// The network round trip to the leader.
     LeaderNetwork,
-    /// The leader's queue.
+    /// Time spent in the leader's queue.
     LeaderQueue,
-    /// Writing the entry to the leader's log.
+    /// Time spent writing the entry to the leader's log.
     Append,
-    /// The leader's sync.
+    /// Time spent syncing the leader's log to disk.
     Sync,
-    /// The further wait for a majority, as far as the followers' recent syncs explain it.
+    /// The part of the wait for a majority, after the leader's own sync, that the followers' recent disk sync times
+    /// account for.
     FollowerSync,
-    /// The rest of that wait.
+    /// The part of the wait for a majority that disk syncs do not account for.
     Replication,
-    /// Waiting in vain for a majority.
+    /// Time spent waiting for a majority that did not acknowledge the entry.
     Quorum,
-    /// Applying the entry and those before it.
+    /// Time spent applying the write's log entry and the entries before it.
     Apply,
-    /// Waiting for a server that did not respond.
+    /// Time spent waiting for a server that did not respond.
     NoResponse,
-    /// Waiting for a server of a release that reports no stages.
+    /// Time spent waiting for a server whose release reports no stages.
     Unreported,
-    /// All other time in the server that has the request.
+    /// All remaining time in the server that received the client's request.
     Local,
 }
 
@@ -82,17 +85,17 @@ impl Stage {
     ];
 }
 
-/// The time of each stage, and the servers that took part.
+/// The latency breakdown of a write: the time of each stage, and the servers that handled the write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Timing {
     micros: [u32; STAGES],
     /// The sum of `micros`.
     total: u32,
-    /// The last replica that reported as the leader; 0 if none did.
+    /// The id of the last replica that reported timings as the leader; 0 if none did.
     pub leader: NodeId,
-    /// The queue that had no room.
+    /// The stage whose queue was full, if the write was refused for that reason.
     pub full_queue: Option<Stage>,
-    /// The position of the order server in the sender's list. It is not encoded.
+    /// The index, in the sender's list, of the order server that handled the write. This field is not encoded.
     pub order_server: Option<u8>,
 }
 
@@ -110,7 +113,7 @@ impl Timing {
         Stage::ALL.into_iter().max_by_key(|stage| self.micros[*stage as usize]).unwrap_or(Stage::Local)
     }
 
-    /// Adds to a stage. The whole ends at 71 minutes.
+    /// Adds microseconds to a stage. The total of all stages saturates at `u32::MAX` microseconds, about 71 minutes.
     #[inline]
     pub fn add_micros(&mut self, stage: Stage, micros: u64) {
         let micros = micros.min((u32::MAX - self.total).into()) as u32;
@@ -118,32 +121,33 @@ impl Timing {
         self.total += micros;
     }
 
-    /// Adds to a stage.
+    /// Adds `time` to the time of `stage`.
     pub fn add(&mut self, stage: Stage, time: Duration) {
         self.add_micros(stage, micros(time));
     }
 
-    /// Gives `stage` the part of `whole` that no stage has yet.
+    /// Attributes to `stage` the part of the total time `whole` that is not yet attributed to any stage.
     #[inline]
     pub fn fill(&mut self, stage: Stage, whole: Duration) {
         self.add_micros(stage, micros(whole).saturating_sub(self.total.into()));
     }
 
-    /// Moves up to `most` from one stage to another.
+    /// Moves time from the stage `from` to the stage `to`: all of it, but no more than `most`.
     pub fn shift(&mut self, from: Stage, to: Stage, most: Duration) {
         let moved = micros(most).min(self.micros[from as usize].into()) as u32;
         self.micros[from as usize] -= moved;
         self.micros[to as usize] += moved;
     }
 
-    /// The timing of a call that `took` so long. What the server's `report` lacks was spent on the `way`.
+    /// Builds the timing of a call to a server that lasted `took`. Time that the server's `report` does not cover is
+    /// attributed to the stage `way`, or to [`Stage::Unreported`] if there is no report.
     pub fn of_call(report: Option<Self>, way: Stage, took: Duration) -> Self {
         let mut timing = report.unwrap_or_default();
         timing.fill(if report.is_some() { way } else { Stage::Unreported }, took);
         timing
     }
 
-    /// Adds a later attempt.
+    /// Adds the stage times of a later attempt of the same write.
     pub fn extend(&mut self, later: &Self) {
         for stage in Stage::ALL {
             self.add_micros(stage, later.micros[stage as usize].into());
@@ -153,7 +157,8 @@ impl Timing {
         }
     }
 
-    /// Joins a part of the same write that travelled beside this one.
+    /// Merges the timing of another part of the same write that ran in parallel, by keeping the slower of the two
+    /// timings.
     pub fn keep_slower(&mut self, other: Self) {
         let full_queue = self.full_queue.or(other.full_queue);
         if other.total >= self.total {
@@ -162,14 +167,14 @@ impl Timing {
         self.full_queue = full_queue;
     }
 
-    /// Appends it to a message, whose end it must be.
+    /// Appends the encoded timing to `bytes`. It must be the last part of the message, because it has no length prefix.
     pub fn encode_onto(&self, bytes: &mut Vec<u8>) {
         bytes.extend_from_slice(&self.leader.to_le_bytes());
         bytes.push(self.full_queue.map_or(NO_STAGE, |stage| stage as u8));
         bytes.extend_from_slice(self.micros.map(u32::to_le_bytes).as_flattened());
     }
 
-    /// `None` if `bytes` is too short. Stages of later releases are skipped.
+    /// Decodes a timing, ignoring stages that later releases have added. Returns `None` if `bytes` is too short.
     pub fn decode(bytes: &[u8]) -> Option<Self> {
         let (leader, rest) = bytes.split_first_chunk()?;
         let (full_queue, stages) = rest.split_first()?;

@@ -1,4 +1,4 @@
-//! Makes and accepts connections: plain, with TLS, or both while a cluster changes over.
+//! Opens and accepts connections: plain, with TLS, or both while a cluster migrates to TLS.
 
 use std::{future::pending, io, sync::Arc, time::Duration};
 
@@ -12,21 +12,22 @@ use super::{
     stream::Stream,
 };
 
-/// How a greeting of TLS begins. Neither HTTP nor our handshake does.
+/// The first two bytes of a TLS ClientHello record. Neither HTTP nor the store's own handshake begins with them.
 const GREETING: [u8; 2] = [0x16, 0x03];
-/// The pause before another look at a connection that has sent a single byte.
+/// The delay before peeking again at a new connection that has sent only one byte, too few to detect TLS.
 const PEEK_PAUSE: Duration = Duration::from_millis(20);
 
 /// The kind of port at which a connection arrives.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Port {
-    /// Everybody must show a certificate.
+    /// A replica's peer port, where every TLS client must present a certificate.
     Peer,
-    /// Only those who offer to.
+    /// An HTTP port, where a TLS client must present a certificate only if it offers the store's ALPN protocol.
     Http,
 }
 
-/// How one server or tool connects and is connected to. The default is plain. Cheap to clone.
+/// The TLS settings with which a server or a tool opens and accepts connections. The default uses no TLS. Cheap to
+/// clone.
 #[derive(Debug, Clone, Default)]
 pub struct Transport {
     credentials: Option<Arc<Credentials>>,
@@ -34,12 +35,13 @@ pub struct Transport {
 }
 
 impl Transport {
-    /// With TLS. `also_plain`: without it where the other side has none.
+    /// Creates a transport that uses TLS. With `also_plain`, it also allows unencrypted connections with peers that
+    /// have no TLS.
     pub fn tls(credentials: Credentials, also_plain: bool) -> Self {
         Self { credentials: Some(Arc::new(credentials)), is_tls_only: !also_plain }
     }
 
-    /// Its certificates.
+    /// The transport's TLS certificates and key; `None` if it uses no TLS.
     pub fn credentials(&self) -> Option<&Arc<Credentials>> {
         self.credentials.as_ref()
     }
@@ -49,7 +51,8 @@ impl Transport {
         self.is_tls_only
     }
 
-    /// How long it may take to connect, if a plain connection may take `plain`. TLS needs more round trips.
+    /// The timeout for connecting, given the timeout `plain` for an unencrypted connection. It is doubled with TLS,
+    /// which needs more round trips.
     pub fn connect_timeout(&self, plain: Duration) -> Duration {
         if self.credentials.is_some() { plain * 2 } else { plain }
     }
@@ -60,16 +63,18 @@ impl Transport {
         self.connect_timeout(plain)
     }
 
-    /// Connects to `server`, such as `order-1`, at `host:port`. With TLS it must prove to be that one.
+    /// Connects to the server named `server`, such as `order-1`, at `address` (`host:port`). With TLS, the peer's
+    /// certificate must belong to that server.
     pub async fn connect(&self, server: &str, address: &str) -> io::Result<(Stream, Option<Peer>)> {
         let open = async || {
             let socket = sockets::connect(address).await?;
             socket.set_nodelay(true).map(|()| socket)
         };
         if let Some(credentials) = &self.credentials {
-            // Boxed, as in `accept`: the state of TLS would make the future of each caller larger by kilobytes.
+            // The future is boxed because the TLS state would otherwise add kilobytes to the future of every caller.
             match Box::pin(connect_tls(credentials, server, open().await?)).await {
-                // A wrong certificate must show now, and not when plain connections are turned off.
+                // Fall back to a plain connection, except after a certificate error: a wrong certificate must be
+                // noticed now, and not only when plain connections are turned off.
                 Err(error) if !self.is_tls_only && !is_certificate_error(&error) => {}
                 connected => return connected,
             }
@@ -77,10 +82,11 @@ impl Transport {
         Ok((open().await?.into(), None))
     }
 
-    /// Answers the greeting of TLS if there is one. The caller limits the time, and refuses a plain connection in words that its
-    /// client understands.
+    /// Performs the TLS handshake if the client starts one, and otherwise returns a plain stream. The caller must apply
+    /// a timeout, and must refuse unwanted plain connections with an error in the client's own protocol.
     pub async fn accept(&self, mut socket: TcpStream, port: Port) -> io::Result<(Stream, Option<Peer>)> {
-        // Otherwise an answer waits up to 40 ms until the client has acknowledged the one before.
+        // Disable Nagle's algorithm, which would delay a response by up to 40 ms until the client has acknowledged the
+        // previous response.
         socket.set_nodelay(true)?;
         match &self.credentials {
             Some(credentials) if greets(&mut socket).await? => Box::pin(accept_tls(credentials, socket, port)).await,
@@ -88,7 +94,7 @@ impl Transport {
         }
     }
 
-    /// Returns when `peer` is no longer trusted. Never, if it has shown no certificate.
+    /// Waits until the certificate of `peer` is no longer trusted. Never returns if the peer presented no certificate.
     pub async fn distrusts(&self, peer: Option<&Peer>) {
         match self.credentials.as_ref().zip(peer) {
             Some((credentials, peer)) => credentials.distrusts(peer).await,
@@ -97,7 +103,8 @@ impl Transport {
     }
 }
 
-/// Whether a connection failed because one side did not accept the other, and not because of the network or of garbage.
+/// Whether a connection failed because one side rejected the other's certificate, and not because of the network or
+/// malformed data.
 pub fn is_certificate_error(error: &io::Error) -> bool {
     use rustls::Error::{InvalidCertificate, NoCertificatesPresented};
     let Some(cause) = error.get_ref() else { return false };
@@ -106,12 +113,12 @@ pub fn is_certificate_error(error: &io::Error) -> bool {
         || is_refusal_by_peer(error)
 }
 
-/// Whether it was the other side that did not accept this one.
+/// Whether a connection failed because the peer rejected this side with a TLS alert.
 pub fn is_refusal_by_peer(error: &io::Error) -> bool {
     matches!(error.get_ref().and_then(|cause| cause.downcast_ref()), Some(rustls::Error::AlertReceived(_)))
 }
 
-/// A valid certificate of somebody else.
+/// The error for a certificate that is valid, but does not belong to the expected peer.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 struct Impostor(String);

@@ -1,12 +1,13 @@
-//! Follows the catalog's changes at the nearest replica. When the stream breaks, it resumes at another replica.
+//! Streams the catalog's changes from the nearest replica, and resumes at another replica when the stream breaks.
 //!
-//! Updates have no gaps: each one starts where the previous one ended.
+//! Updates have no gaps: each update starts where the previous update ended.
 
 use std::{collections::BTreeMap, io, time::Duration};
 
 use catalog_model::{
     Event, NodeId, Revision,
     encoding::encode,
+    frame::invalid,
     protocol::{WATCH, WATCH_FROM, WATCH_IDLE_MS, WatchFrame, WatchFrom},
     stock_events::{StockEvent, decode_frame},
     wire::NEWEST_LEVEL,
@@ -23,17 +24,22 @@ use crate::{
 
 /// How long connecting may take, including the handshake.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
-/// A stream that is silent for so long is closed. A bookmark should have come ten times.
+/// A watch stream is closed after this long without data. A healthy replica would have sent ten progress frames in that
+/// time.
 const SILENCE: Duration = Duration::from_millis(10 * WATCH_IDLE_MS);
-/// How much longer to wait if a stream looks silent only because nobody called [`Watch::next`] for a while.
+/// Extra time to wait after a stream's first timeout, because it may only look silent if [`Watch::next`] was not called
+/// for a while.
 const EXTRA_WAIT: Duration = Duration::from_millis(WATCH_IDLE_MS);
-/// How long to pause after the position was compacted, as a number of failures for [`pause`].
+/// The backoff after no replica could resume from the watch's position, expressed as a number of failures for
+/// [`pause`].
 const COMPACTED_PAUSE: u32 = 7;
-/// The least time between two moves away from a lagging replica. It may be the only one that can resume from the position.
+/// The minimum time between two switches away from a lagging replica. That replica may be the only one that can resume
+/// from the watch's position.
 const STAY: Duration = Duration::from_secs(2);
 /// How often to look for a nearer replica.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// The same after a move or a broken stream. The nearest replica may respond to checks, and yet be unable to serve a stream.
+/// The delay before looking for a nearer replica after a switch or a broken stream. The nearest replica may respond to
+/// health checks, and yet be unable to serve a stream.
 const LOOK_AGAIN_AFTER: Duration = Duration::from_secs(10);
 
 /// What a watcher receives, in order.
@@ -41,45 +47,47 @@ const LOOK_AGAIN_AFTER: Duration = Duration::from_secs(10);
 pub enum Update {
     /// A replica has accepted the stream.
     Connected {
-        /// The replica.
+        /// The id of the replica that serves the stream.
         replica: NodeId,
     },
-    /// All changes in the revisions `(prev, upto]`. `prev` is the position of the watch before this update. Without
-    /// events it is a bookmark.
+    /// All changes in the revisions `(prev, upto]`. An update without events is a bookmark, which only reports
+    /// progress.
     Events {
-        /// The previous position.
+        /// The revision that the watch had reached before this update.
         prev: Revision,
-        /// The new position.
+        /// The revision that the watch has reached with this update.
         upto: Revision,
-        /// Sorted by revision.
+        /// The changes of each revision, sorted by revision.
         events: Vec<Event>,
     },
-    /// No replica can resume from the position. Reload the data, then call [`Watch::restart`] with its revision.
+    /// No replica still has the changes after the watch's position. Reload the data, then call [`Watch::restart`] with
+    /// the revision of the reloaded data.
     Compacted {
-        /// The oldest revision that can be resumed from.
+        /// The oldest revision from which a watch can resume.
         oldest: Revision,
     },
     /// The stream broke. Further calls resume from the same position at another replica, after a pause.
     Disconnected {
-        /// The replica of the stream, or of the failed attempt.
+        /// The replica whose stream broke, or to which connecting failed.
         replica: NodeId,
         /// Why the stream broke.
         reason: String,
     },
 }
 
-/// A stream of changes from a position on.
+/// A stream of the catalog's item changes after a given revision. It reconnects automatically.
 #[derive(Debug)]
 pub struct Watch {
     catalog: CatalogClient,
     position: Option<Revision>,
-    /// The group that the position belongs to, see [`CatalogClient::group`].
+    /// The Raft group that the watch's position belongs to, as counted by [`CatalogClient::group`].
     group: u64,
     /// The index of the replica to try next.
     turn: usize,
     /// Number of streams in a row that broke before they delivered anything.
     failures: u32,
-    /// The replicas that cannot resume from the position, with their oldest revision.
+    /// The replicas that cannot resume from the watch's position, each with the oldest revision that it can resume
+    /// from.
     compacted: BTreeMap<NodeId, Revision>,
     may_leave_at: Instant,
     /// When to look for a nearer replica.
@@ -90,9 +98,10 @@ pub struct Watch {
 
 #[derive(Debug)]
 enum Stream {
-    /// No stream. The next attempt starts at this time.
+    /// No stream is open. The next attempt to connect starts at this time.
     Closed(Instant),
-    /// Connects in a task, so that dropping a call of `next` does not cancel the attempt.
+    /// A stream to this replica is being opened. The attempt runs in its own task, so that dropping a `next` future
+    /// does not cancel it.
     Opening(NodeId, AbortOnDropHandle<io::Result<OpenStream>>),
     Open(NodeId, Box<OpenStream>),
 }
@@ -100,9 +109,9 @@ enum Stream {
 #[derive(Debug)]
 struct OpenStream {
     reader: FrameReader<OwnedReadHalf>,
-    /// Dropping this would close the stream.
+    /// The unused write half, which is kept because dropping it would close the stream.
     _writer: OwnedWriteHalf,
-    /// When the stream counts as silent.
+    /// The time at which the stream times out unless more data arrives.
     silent_at: Instant,
     /// Whether the stream has timed out once since the last byte.
     timed_out_once: bool,
@@ -114,7 +123,7 @@ struct OpenStream {
 impl Watch {
     /// Starts after revision `after`, or at the current revision of the first replica that answers.
     pub fn new(catalog: CatalogClient, after: Option<Revision>) -> Self {
-        // Start at a random replica, so that many watches spread over all.
+        // Start at a random replica, so that watches are spread evenly over the replicas.
         let turn = rand::random_range(0..MAX_REPLICAS);
         Self {
             group: catalog.group(),
@@ -130,7 +139,7 @@ impl Watch {
         }
     }
 
-    /// Asks replicas for stock events too.
+    /// Also requests stock events, which report stock changes that item events do not show.
     #[doc(hidden)]
     #[must_use]
     pub fn with_stock(mut self) -> Self {
@@ -161,7 +170,8 @@ impl Watch {
     /// The next update. Cancel-safe.
     pub async fn next(&mut self) -> Update {
         loop {
-            // Only after a frame: on narrow links all replicas lag by turns, and the watch must still advance.
+            // Leave a lagging replica only after it has delivered a frame. On slow links all replicas lag in turn, and
+            // the watch must still make progress.
             if let Stream::Open(replica, ref open) = self.stream
                 && open.has_delivered
                 && self.should_leave(replica)
@@ -209,20 +219,22 @@ impl Watch {
         }
     }
 
-    /// Whether the catalog was replaced since the position was reached. The new group may have the same revision with
-    /// other data.
+    /// Whether the catalog was replaced by a new Raft group since the watch reached its position. In the new group, the
+    /// same revision may have different data.
     fn is_of_another_group(&self) -> bool {
         self.position.is_some() && self.group != self.catalog.group()
     }
 
-    /// Whether another replica would deliver changes sooner. One that gets no entries keeps sending bookmarks.
+    /// Whether to switch away from `replica` because another replica would deliver changes sooner. A timeout cannot
+    /// detect this: a replica that receives no log entries still sends progress frames.
     fn should_leave(&self, replica: NodeId) -> bool {
         !self.catalog.is_current(replica)
             && self.catalog.replicas().any(|other| self.catalog.is_current(other.id))
             && Instant::now() >= self.may_leave_at
     }
 
-    /// The index of a replica that is current and clearly nearer. A front end's cache miss waits for the stream.
+    /// The index of an up-to-date replica that is clearly nearer than `replica`. The stream's latency matters, because
+    /// a front end's cache miss waits for the stream.
     fn nearer_than(&mut self, replica: NodeId) -> Option<usize> {
         let now = Instant::now();
         if now < self.look_at {
@@ -241,7 +253,8 @@ impl Watch {
         Update::Compacted { oldest: 0 }
     }
 
-    /// Opens a stream at the next current replica, or else the next live one, or else any.
+    /// Opens a stream at the next replica that is up to date. If there is none, uses the next reachable replica, or
+    /// otherwise any replica.
     fn open(&mut self) {
         let replicas: Vec<&ReplicaAddress> = self.catalog.replicas().collect();
         let rotated = (0..replicas.len()).map(|step| (self.turn + step) % replicas.len());
@@ -262,7 +275,8 @@ impl Watch {
         self.turn = index + 1;
     }
 
-    /// Handles a frame. Returns `None` if another replica should be asked first.
+    /// Turns a frame from `replica` into an update. Returns `None` if that replica cannot resume from the watch's
+    /// position and another replica should be tried.
     fn handle(&mut self, replica: NodeId, frame: WatchFrame) -> Option<Update> {
         match frame {
             WatchFrame::Events { prev, upto, events } => {
@@ -275,7 +289,8 @@ impl Watch {
                 Some(Update::Events { prev, upto, events })
             }
             WatchFrame::Compacted { oldest } => {
-                // A replica that has just started has an empty watch buffer, while others may have all changes.
+                // Try the other replicas before giving up: a replica that has just started has an empty watch buffer,
+                // while others may still have all changes.
                 self.compacted.insert(replica, oldest);
                 let mut live = self.catalog.replicas().filter(|replica| self.catalog.is_live(replica.id));
                 if live.any(|replica| !self.compacted.contains_key(&replica.id)) {
@@ -344,16 +359,14 @@ impl OpenStream {
                 self.stock = stock;
                 Ok(frame)
             }
-            Some(frame) => {
-                let message = format!("unexpected frame of kind {} on a watch stream", frame.kind);
-                Err(io::Error::new(io::ErrorKind::InvalidData, message))
-            }
+            Some(frame) => Err(invalid(format!("unexpected frame of kind {} on a watch stream", frame.kind))),
             None => Err(io::Error::new(io::ErrorKind::UnexpectedEof, "the stream was closed")),
         }
     }
 }
 
-/// Checks that the frame continues from the position and that its events are sorted, unique and in range.
+/// Checks that a frame's range `(prev, upto]` starts at the watch's position, and that its events are sorted, unique
+/// and within that range.
 fn check(position: Option<Revision>, prev: Revision, upto: Revision, events: &[Event]) -> Result<(), String> {
     if let Some(position) = position
         && prev != position

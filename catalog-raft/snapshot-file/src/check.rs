@@ -1,4 +1,4 @@
-//! Checks a whole file.
+//! Verifies a whole snapshot or backup file, and summarizes its contents.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -19,7 +19,7 @@ use catalog_rules::{
 use crate::{Header, History, Reader};
 
 type LogId = (u64, u64);
-/// The voters, and of each member its name, address and disk.
+/// The Raft membership in a file's header: the sets of voters, and each member's name, address and disk id.
 type Members = (Vec<BTreeSet<NodeId>>, BTreeMap<NodeId, (String, String, u128)>);
 
 /// The last time that RFC 3339 can express: the end of the year 9999.
@@ -27,19 +27,20 @@ const LAST_TIME_MS: u64 = 253_402_300_799_999;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Contents {
-    /// Everything up to this revision.
+    /// The file contains all writes up to this revision.
     pub revision: Revision,
     pub orders: u64,
-    /// The time of the last write, in RFC 3339. The oldest formats have none.
+    /// The time of the last write, in RFC 3339. `None` for the oldest file formats, which record no time.
     pub last_write: Option<String>,
-    /// The peer address of each replica, by name. They identify the cluster, whose name is not in the file.
+    /// The peer address of each replica, by replica name. These addresses identify the cluster, because the file does
+    /// not contain the cluster's name.
     pub replicas: BTreeMap<String, String>,
-    /// The history that it belongs to.
+    /// The history that the file belongs to. A history begins when a store is founded or restored.
     pub history: History,
 }
 
 impl Contents {
-    /// Where and when the data is from, for people.
+    /// A human-readable description of when the data was last written, and in which cluster.
     pub fn origin(&self) -> String {
         let replicas: Vec<_> = self.replicas.iter().map(|(name, address)| format!("{name} at {address}")).collect();
         let time = self.last_write.as_deref().unwrap_or("an unknown time");
@@ -47,12 +48,13 @@ impl Contents {
     }
 }
 
-/// Reads a whole snapshot or backup, and checks all of it.
+/// Reads a whole snapshot or backup, verifies its checksums and hashes, and returns a summary.
 pub fn check(file: impl Read) -> io::Result<Contents> {
     check_for_restore(file).map(|checked| checked.contents)
 }
 
-/// As [`check`], and reconciles the books in the same pass. Nothing that the reconciliation finds is an error.
+/// Verifies a file as [`check`] does, and in the same pass reconciles its stock, orders and journal with each other.
+/// Discrepancies are returned in the [`Reconciliation`], not as an error.
 pub fn check_and_reconcile(file: &mut dyn Read, spill: Box<dyn Spill>) -> io::Result<(Contents, Reconciliation)> {
     let (reader, header) = open(file)?;
     let mut reconciler = Reconciler::new(&header.state, spill);
@@ -60,18 +62,18 @@ pub fn check_and_reconcile(file: &mut dyn Read, spill: Box<dyn Spill>) -> io::Re
     Ok((checked.contents, reconciler.finish()))
 }
 
-/// What an operator must know before a restore.
+/// The summary of a verified backup, with the details that an operator must know before restoring it.
 #[derive(Debug)]
 pub struct Checked {
     pub contents: Contents,
-    /// The sales and the subscriptions, which a restore pauses.
+    /// The limited sales in the backup. A restore pauses these sales, and also the webhooks.
     pub sales: SalesInBackup,
     pub webhooks: Vec<Webhook>,
     pub removed_tokens: Vec<TokenHash>,
     pub erase_after_days: Option<u32>,
 }
 
-/// As [`check`], with more results.
+/// Verifies a file as [`check`] does, and also collects the details that matter for a restore.
 pub fn check_for_restore(file: impl Read) -> io::Result<Checked> {
     let (reader, header) = open(file)?;
     check_rows(reader, header, |_, _, _| {})
@@ -106,7 +108,7 @@ fn check_rows(
     Ok(Checked { contents: contents(header), sales, webhooks, removed_tokens, erase_after_days })
 }
 
-/// What the header of a snapshot or backup says. The rest is not read.
+/// Reads only the header of a snapshot or backup, and returns its summary. The rest of the file is not verified.
 pub fn peek(file: impl Read) -> io::Result<Contents> {
     Ok(contents(Header::decode(Reader::new(file)?.header())?))
 }

@@ -1,18 +1,22 @@
-//! Backups are compressed with zstd, so `zstd -d` gives the plain file. Snapshots and the backups of earlier releases are plain.
+//! The compression of backups. They use zstd, so `zstd -d` produces the uncompressed file. Snapshots, and the backups
+//! of earlier releases, are not compressed.
 
 use std::io::{self, BufReader, Chain, Cursor, Read, Write};
 
 use catalog_model::frame;
 use zstd::{Decoder, Encoder};
 
-/// The first bytes of a zstd frame. As the length of a plain file's first frame they would be far too great.
+/// The first bytes of a zstd frame. An uncompressed file cannot begin with them, because they would be an impossibly
+/// large frame length.
 const MAGIC: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];
-/// The fastest of the ordinary levels: a backup shares its machine with a store that sells.
+/// The zstd compression level: the fastest of the regular levels, because a backup shares its machine with a running
+/// store.
 const LEVEL: i32 = 1;
-/// All releases that read this format also read compressed files.
+/// The first snapshot format whose backups are compressed. Every release that reads this format can also decompress
+/// them.
 const FIRST_COMPRESSED_FORMAT: u8 = 8;
 
-/// Compresses what is written to it, and adds a checksum at [`Encoder::finish`].
+/// A zstd writer. [`Encoder::finish`] must be called at the end, and appends a checksum.
 pub type Compressor<W> = Encoder<'static, W>;
 
 /// A [`Compressor`] that writes to `output`.
@@ -27,21 +31,23 @@ pub fn decompressor<R: Read>(input: R) -> io::Result<impl Read> {
     Decoder::new(input)
 }
 
-/// Writes a plain file as a backup. While a group can go back to a release that reads only plain files, it stays plain.
+/// Writes a snapshot file as a backup, compressed if its format allows that. It stays uncompressed while the group can
+/// still roll back to a release that reads only uncompressed files.
 pub enum BackupWriter<W: Write> {
     Plain(W),
     Compressed(Compressor<W>),
 }
 
 impl<W: Write> BackupWriter<W> {
-    /// For the plain file that begins with `start`.
+    /// Creates a writer for the snapshot file whose first bytes are `start`. Those bytes only decide whether to
+    /// compress, and are not written.
     pub fn new(output: W, start: &[u8]) -> io::Result<Self> {
         // The format is the first byte of the header's payload.
         let is_compressed = start.get(frame::HEADER).is_some_and(|format| *format >= FIRST_COMPRESSED_FORMAT);
         if is_compressed { compressor(output).map(Self::Compressed) } else { Ok(Self::Plain(output)) }
     }
 
-    /// Writes the next bytes of the plain file, from its start on.
+    /// Writes the next bytes of the uncompressed file. The first call must start at the file's first byte.
     pub fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
         match self {
             Self::Plain(output) => output.write_all(bytes),
@@ -57,10 +63,10 @@ impl<W: Write> BackupWriter<W> {
     }
 }
 
-/// A file whose first bytes were read, with those put back.
+/// A reader that yields the bytes already read from the start of a file, followed by the rest of that file.
 type Rewound<R> = Chain<Cursor<Vec<u8>>, R>;
 
-/// The plain content of a file of either kind.
+/// Reads the uncompressed content of a file that may or may not be compressed.
 pub(crate) enum Content<R> {
     Plain(Rewound<R>),
     Compressed(Decoder<'static, BufReader<Rewound<R>>>),
@@ -75,7 +81,8 @@ impl<R: Read> Content<R> {
         if is_compressed { Decoder::new(file).map(Self::Compressed) } else { Ok(Self::Plain(file)) }
     }
 
-    /// As [`Read::read`]. The inner error says why the file cannot be decompressed.
+    /// Reads uncompressed bytes into `buffer`. The outer error is an I/O error, and the inner error describes why the
+    /// file cannot be decompressed.
     pub fn read(&mut self, buffer: &mut [u8]) -> io::Result<Result<usize, String>> {
         match self {
             Self::Plain(file) => file.read(buffer).map(Ok),

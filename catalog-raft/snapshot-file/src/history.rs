@@ -1,23 +1,25 @@
-//! Tells whether two files come from the same store. Founding a store begins a history, and so does a restore. A later file of one
-//! history has the orders of the earlier ones; a file of another history may have none of them.
+//! Determines whether two files come from the same history of a store. A history begins when a store is founded or
+//! restored. A later file of one history contains the orders of its earlier files; a file of another history may
+//! contain none of them.
 
 use std::collections::BTreeSet;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct History {
-    /// The id of the group, or 0 if it had none yet.
+    /// The id of the Raft group that wrote the file, or 0 if the group had no id yet.
     group: u128,
-    /// The incarnations of its members' disks.
+    /// The unique ids (incarnations) of the disks of the group's members.
     disks: BTreeSet<u128>,
 }
 
 impl History {
-    /// Of the group with this id, which may be 0, and these disks.
+    /// Creates the history of the Raft group with the id `group` (0 if it has none) whose members have these disk ids.
     pub fn new(group: u128, disks: impl IntoIterator<Item = u128>) -> Self {
         Self { group, disks: disks.into_iter().collect() }
     }
 
-    /// Whether both are the same history. Without ids a common disk shows it: a new or restored store starts on new disks only.
+    /// Whether both values describe the same history. If either has no group id, they must share a disk id, because a
+    /// new or restored store starts only on new disks.
     pub fn is_same(&self, other: &Self) -> bool {
         if self.group != 0 && other.group != 0 {
             self.group == other.group

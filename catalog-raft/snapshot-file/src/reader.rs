@@ -1,11 +1,12 @@
-//! Reads a file row by row, in little memory. A damaged or cut file is an error that says where.
+//! Reads a snapshot or backup row by row, using little memory. A damaged or truncated file yields an error with the
+//! byte offset.
 
 use std::io::{self, Read};
 
 use bytes::{Buf, Bytes, BytesMut};
 use catalog_model::{
     encoding::decode,
-    frame::{Frame, take_frame},
+    frame::{Frame, invalid, take_frame},
 };
 use catalog_rules::rows::{Hashes, Table};
 
@@ -36,7 +37,7 @@ impl<R: Read> Reader<R> {
             }
             Err(error) if error.kind() != io::ErrorKind::InvalidData => Err(error),
             Err(error) if matches!(frames.file, Content::Compressed(_)) => Err(error),
-            _ => Err(io::Error::new(io::ErrorKind::InvalidData, "does not begin like a snapshot or backup")),
+            _ => Err(invalid("does not begin like a snapshot or backup")),
         }
     }
 
@@ -45,12 +46,13 @@ impl<R: Read> Reader<R> {
         &self.header
     }
 
-    /// The hash of the items' rows in the trailer. `None` before it is read, and in files of format 2.
+    /// The hash of the item rows, from the file's trailer. `None` until the trailer has been read, and for files of
+    /// format 2.
     pub fn items(&self) -> Option<u128> {
         self.items
     }
 
-    /// The next rows; `None` after the last ones, when the trailer has been checked.
+    /// Reads the next block of rows. Returns `None` at the end of the file, after verifying the trailer.
     pub fn next_rows(&mut self) -> io::Result<Option<Rows>> {
         if self.done {
             return Ok(None);
@@ -59,9 +61,9 @@ impl<R: Read> Reader<R> {
         match self.frames.next()? {
             Some(Frame { kind: ROWS, payload: mut bytes }) => {
                 if bytes.len() < 5 {
-                    return Err(damaged(at, "rows are missing"));
+                    return Err(damaged(at, "a block of rows is too short"));
                 }
-                let table = table(bytes.get_u8()).ok_or_else(|| damaged(at, "its rows are of an unknown table"))?;
+                let table = table(bytes.get_u8()).ok_or_else(|| damaged(at, "the rows belong to an unknown table"))?;
                 self.rows += u64::from(bytes.get_u32_le());
                 Ok(Some(Rows { table, bytes }))
             }
@@ -74,13 +76,13 @@ impl<R: Read> Reader<R> {
                     rows
                 };
                 if rows != self.rows || !self.frames.is_at_end()? {
-                    return Err(damaged(at, "its end does not fit its rows"));
+                    return Err(damaged(at, "the end of the file does not match the rows before it"));
                 }
                 self.done = true;
                 Ok(None)
             }
-            Some(frame) => Err(damaged(at, &format!("a part is of kind {}", frame.kind))),
-            None => Err(damaged(at, "the rest is missing")),
+            Some(frame) => Err(damaged(at, &format!("a block has the unexpected type {}", frame.kind))),
+            None => Err(damaged(at, "the rest of the file is missing")),
         }
     }
 
@@ -89,7 +91,7 @@ impl<R: Read> Reader<R> {
         self.verify_with(claimed, |_, _, _| Ok(()))
     }
 
-    /// The same, and shows each row to `inspect`.
+    /// Reads all rows, passes each row to `inspect`, and checks the rows against the `claimed` hashes from the header.
     pub(crate) fn verify_with(
         &mut self,
         claimed: Hashes,
@@ -104,10 +106,10 @@ impl<R: Read> Reader<R> {
                 inspect(table, &key, &value)?;
             }
         }
-        // What later orders changed in the rows of items is in the header's hash only.
+        // Compare the item rows with the trailer's hash. The header's hash also covers the stock changes of recent
+        // orders, which the rows in the file may lack.
         let claimed = Hashes { items: self.items.unwrap_or(claimed.items), ..claimed };
-        let differs = || io::Error::new(io::ErrorKind::InvalidData, "does not have the hashes that it claims");
-        (hashes == claimed).then_some(()).ok_or_else(differs)
+        if hashes == claimed { Ok(()) } else { Err(invalid("is damaged: its rows do not match their recorded hashes")) }
     }
 }
 
@@ -126,7 +128,7 @@ impl Iterator for Rows {
                 .map(|length| self.bytes.split_to(length))
         };
         let row = piece().zip(piece());
-        Some(row.ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "a row is cut short")))
+        Some(row.ok_or_else(|| invalid("is damaged: a row is truncated")))
     }
 }
 
@@ -134,7 +136,7 @@ impl Iterator for Rows {
 struct Frames<R> {
     file: Content<R>,
     buffer: BytesMut,
-    /// Where the next frame begins in the plain content.
+    /// The byte offset of the next frame in the uncompressed content.
     at: u64,
 }
 
@@ -149,7 +151,7 @@ impl<R: Read> Frames<R> {
             let mut bytes = [0; 64 << 10];
             match self.read(&mut bytes)? {
                 0 if self.buffer.is_empty() => return Ok(None),
-                0 => return Err(damaged(self.at, "the rest is missing")),
+                0 => return Err(damaged(self.at, "the rest of the file is missing")),
                 read => self.buffer.extend_from_slice(&bytes[..read]),
             }
         }
@@ -165,7 +167,7 @@ impl<R: Read> Frames<R> {
 }
 
 fn damaged(at: u64, what: &str) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, format!("is damaged at byte {at}: {what}"))
+    invalid(format!("is damaged at byte {at}: {what}"))
 }
 
 fn table(tag: u8) -> Option<Table> {

@@ -1,7 +1,8 @@
-//! The bodies of `/v1/orders` and `/v1/holds` on the frozen types of catalog-client, for programs that use them.
+//! Parses and writes the bodies of `/v1/orders` and `/v1/holds` with the frozen v1 types of catalog-client, for
+//! programs that use those types.
 //!
-//! These are wrappers around [`http_api::selling`], which the servers use. They refuse requests that the frozen types
-//! cannot express, and write orders without `state`.
+//! The functions wrap [`http_api::selling`], which the servers use. They refuse requests that the frozen types cannot
+//! represent, and write orders without `state`.
 
 pub mod batch;
 mod bodies;

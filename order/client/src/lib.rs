@@ -1,6 +1,7 @@
-//! The Rust client of the order servers: [`Orders`] sends orders in batches, and retries them under the same ids.
+//! The Rust client of the order servers: [`Orders`] sends orders in batches, and retries them with the same ids.
 //!
-//! Every item here works in all later releases. The crates that it re-exports from are internal.
+//! Everything that this crate exports keeps working in all later releases. The crates that it re-exports from are
+//! internal.
 
 #![warn(missing_docs)]
 

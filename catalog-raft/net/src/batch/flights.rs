@@ -1,4 +1,4 @@
-//! The batches in flight, and when the next one may leave.
+//! Tracks the batches in flight, and decides when the next batch may be sent.
 
 use std::time::Duration;
 
@@ -13,28 +13,28 @@ pub(super) struct Flights {
     batches: usize,
     weight: usize,
     last_left: Instant,
-    /// Since when the batches in flight have had no result.
+    /// When the batches in flight last made progress: the last response, or the first send after an idle period.
     silent_since: Instant,
-    /// The next batch waits until it has this weight, or until this time.
+    /// The next batch is delayed until the queue reaches this weight, or until this time.
     held: (usize, Instant),
     pace: Pace,
     gather: Gather,
 }
 
-/// The most that may be in flight. One batch always may.
+/// The limits on the number and the total weight of the batches in flight. A single batch is always allowed.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Room {
     pub batches: usize,
     pub weight: usize,
 }
 
-/// Why a batch does not leave yet.
+/// Why the next batch cannot be sent yet.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Wait {
-    /// Too much is in flight.
+    /// The number or the weight of the batches in flight is at its limit.
     ForRoom,
-    /// It leaves when it has this weight, or at this time.
-    ForCompany(usize, Instant),
+    /// The batch is delayed to collect more items, until it has this weight or until this time.
+    ForMoreItems(usize, Instant),
 }
 
 impl Flights {
@@ -42,11 +42,11 @@ impl Flights {
         let now = Instant::now();
         let pace = Pace::new();
         let gather = Gather::new();
-        let held = (0, now);
-        Self { limits, room, batches: 0, weight: 0, last_left: now, silent_since: now, held, pace, gather }
+
+        Self { limits, room, batches: 0, weight: 0, last_left: now, silent_since: now, held: (0, now), pace, gather }
     }
 
-    /// What the next batch waits for, if `queued` is the weight that waits.
+    /// Why the next batch must wait, or `None` if it may be sent now. `queued` is the total weight in the queue.
     pub fn wait(&self, queued: usize, now: Instant) -> Option<Wait> {
         let batch = self.limits.batch;
         let has_room = self.batches < self.room.batches && self.weight + queued.min(batch) <= self.room.weight;
@@ -55,31 +55,33 @@ impl Flights {
         }
         let weight = self.held.0.min(batch);
         let until = self.held.1;
-        (queued < weight && now < until).then_some(Wait::ForCompany(weight, until))
+        (queued < weight && now < until).then_some(Wait::ForMoreItems(weight, until))
     }
 
     pub fn leave(&mut self, weight: usize, now: Instant) {
         if self.batches == 0 {
             self.silent_since = now;
         }
-        self.batches = self.batches + 1;
-        self.weight = self.weight + weight;
+        self.batches += 1;
+        self.weight += weight;
         self.last_left = now;
         self.held = (usize::MAX, now + self.pace.spacing(now - self.silent_since));
     }
 
-    /// Records the return of a batch that `left` then.
+    /// Records the response to a batch of `weight` that was sent at `left`, and sets the delay of the next batch.
     pub fn land(&mut self, weight: usize, left: Instant, queued: usize, now: Instant) {
         self.pace.record(left, now);
         self.gather.returned(weight, self.weight + queued);
-        self.batches = self.batches - 1;
-        self.weight = self.weight - weight;
+        self.batches -= 1;
+        self.weight -= weight;
         self.silent_since = now;
         self.held = if self.batches > 0 {
             (usize::MAX, self.last_left + self.pace.spacing(Duration::ZERO))
         } else {
-            let gathered = self.gather.end_round(now - left).filter(|_| self.limits.gather);
-            gathered.map_or((0, now), |(weight, time)| (weight, now + time))
+            match self.gather.end_round(now - left) {
+                Some((weight, time)) if self.limits.gather => (weight, now + time),
+                _ => (0, now),
+            }
         };
     }
 }

@@ -1,35 +1,39 @@
-//! Keeps a pool of clients in one batch.
+//! Delays a batch briefly so that a pool of closed-loop clients stays in one batch.
 //!
-//! Clients that send again after each response fall into groups, and each batch is then a fraction of what it could be, at the same
-//! cost. So when the last batch has returned, the next waits for the clients that have just received their results, as group commit
-//! does in databases (PostgreSQL's `commit_delay`, MySQL's `binlog_group_commit_sync_delay`). It waits up to twice as long as that
-//! batch took: on a busy machine, a third of the clients need more than once that time.
+//! Clients that send a new request after each response tend to split into groups. Each batch is then a fraction of its
+//! possible size, at the same cost. So when the last batch in flight completes, the next batch waits for the clients
+//! that have just received their results, as group commit does in databases (PostgreSQL's `commit_delay`, MySQL's
+//! `binlog_group_commit_sync_delay`). It waits up to twice as long as the completed batch took, because on a busy
+//! machine a third of the clients need longer than that batch did.
 //!
-//! Shoppers who arrive at random also fill a batch that waits, but gain nothing. They differ in that more of them arrive
-//! while that batch is in flight. Such a wait was in vain, and makes waits rare.
+//! Shoppers who arrive at random also fill a delayed batch, but gain nothing from the delay. They are recognized by
+//! more requests arriving while that batch is in flight. Such a delay counts as useless, and makes later delays rarer.
 
 use std::time::Duration;
 
-/// The longest wait for clients to return.
+/// The maximum time that a batch waits for clients to send their next requests.
 const MAX_WAIT: Duration = Duration::from_millis(10);
-/// How many rounds skip the wait after one in vain: at least, and at most.
+/// The minimum and maximum number of rounds without a batching delay after a delay that proved useless.
 const SKIPS: (u32, u32) = (2, 1024);
-/// Fewer clients are not worth a wait.
+/// The minimum number of concurrent clients for which delaying a batch is worthwhile.
 const MIN_POOL: usize = 8;
-/// So many rounds in a row must have had a pool before one waits. A burst after a stall is none.
+/// Batches are delayed only after this many consecutive rounds with at least [`MIN_POOL`] clients, so that a single
+/// burst after a stall does not trigger delays.
 const CROWDED_ROUNDS: u32 = 8;
 
-/// Whether waiting has been worthwhile. A round lasts for as long as any batch is in flight.
+/// Tracks whether delaying batches to collect more clients has been worthwhile. It works in rounds: a round lasts for
+/// as long as any batch is in flight.
 #[derive(Debug)]
 pub(super) struct Gather {
-    /// The weight of the round's first batch.
+    /// The weight of the first batch that completed in the current round.
     first: Option<usize>,
     /// The greatest weight that was queued and in flight at once in this round.
     clients: usize,
-    /// The weight that the first batch waited for, if it did.
+    /// The weight that the round's first batch was delayed to collect; `None` if that batch was not delayed.
     wanted: Option<usize>,
     crowded: u32,
-    /// How many rounds still skip the wait, and how many will after the next wait in vain.
+    /// `skips` is the number of rounds that still go without a batching delay. `next_skips` is the value that `skips`
+    /// gets after the next useless delay.
     skips: u32,
     next_skips: u32,
 }
@@ -39,13 +43,15 @@ impl Gather {
         Self { first: None, clients: 0, wanted: None, crowded: 0, skips: 0, next_skips: SKIPS.0 }
     }
 
-    /// Records a batch that returns, and the weight that is queued or in flight, including its own.
+    /// Records a completed batch of `weight`. `clients` is the total weight that is queued or in flight, including that
+    /// batch.
     pub fn returned(&mut self, weight: usize, clients: usize) {
         self.first.get_or_insert(weight);
         self.clients = self.clients.max(clients);
     }
 
-    /// Ends a round whose last batch `took` so long. Returns the weight that the next one waits for, and for how long.
+    /// Ends a round whose last batch took the time `took`. Returns the weight that the next batch should wait for and
+    /// the maximum delay, or `None` for no delay.
     pub fn end_round(&mut self, took: Duration) -> Option<(usize, Duration)> {
         let first = self.first.take()?;
         let clients = std::mem::take(&mut self.clients);

@@ -1,21 +1,23 @@
-//! What the owner of a batcher sets.
+//! The settings of a batcher.
 
 use std::time::Duration;
 
-/// The limits of a batcher. They count items by weight, which is 1 unless given.
+/// The limits of a batcher. Items are counted by weight, which is 1 unless the caller specifies another weight.
 #[derive(Debug, Clone, Copy)]
 pub struct Limits {
     /// The maximum weight of the queue. When it is reached, new items are refused.
     pub queued: usize,
     /// The maximum weight of a batch; 0 counts as 1. A heavier item is sent alone.
     pub batch: usize,
-    /// The maximum number of batches in flight; 0 counts as 1. A pipelined batcher takes it as a weight, in full batches.
+    /// The maximum number of batches in flight; 0 counts as 1. A pipelined batcher limits the weight in flight to this
+    /// many full batches instead.
     pub in_flight: usize,
-    /// Whether a batch waits briefly for clients that have just received their results, so that they join it.
+    /// Whether a batch is delayed briefly so that clients who have just received their results can add their next
+    /// requests.
     pub gather: bool,
-    /// Has no effect: a batcher measures whether waiting saves processor time.
+    /// Unused, and kept only for compatibility. A batcher measures by itself whether a delay saves CPU time.
     pub few: usize,
 }
 
-/// Has no effect. It stays because it is part of the released interface.
+/// Unused. The constant is kept only because it is part of the released API.
 pub const APART: Duration = Duration::from_millis(12);

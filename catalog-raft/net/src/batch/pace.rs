@@ -1,12 +1,13 @@
-//! The rule for how long a batch waits while others are in flight.
+//! The rule for how long a batch is delayed while other batches are in flight.
 //!
-//! A batch costs the servers as much as dozens of orders, so waiting for company pays where processors are the limit. Where
-//! distance is the limit, it only adds time. As in TCP's BBR, the shortest recent call stands for distance, and the time above
-//! it for queueing. A batch waits in proportion to the queueing time, and to the share of that in the shortest call. So on one
-//! busy machine it waits for the batch in flight, and between zones it leaves at once.
+//! A batch costs the servers as much as dozens of orders, so a delay that collects more orders pays off when CPU time
+//! is the bottleneck. When network latency is the bottleneck, a delay only adds time. As in TCP's BBR, the shortest
+//! recent call estimates the network latency, and the time above it estimates queueing. The delay is proportional to
+//! the queueing time, and to the ratio of the queueing time to the shortest call. So on one busy machine a batch waits
+//! for the batch in flight, and between zones it is sent immediately.
 //!
-//! Slow disks look like queueing, because a call takes between one and two syncs. But one sync serves any number of batches, and a
-//! batch that waits may miss it. So the wait has a bound.
+//! Slow disks look like queueing, because a call takes between one and two syncs. But one sync serves any number of
+//! batches, and a delayed batch may miss the next sync. So the delay has an upper bound.
 
 use std::time::Duration;
 
@@ -14,22 +15,25 @@ use tokio::time::Instant;
 
 use crate::round_trips::Shortest;
 
-/// The most batches in flight. They are spread over half of these places, so that none waits a round trip for a place.
+/// The maximum number of batches in flight. Batches are spaced so that one round trip uses at most half of these slots,
+/// and so no batch waits a round trip for a free slot.
 pub const MAX_IN_FLIGHT: usize = 64;
-/// The wait as a multiple of the queueing time, when that is as long as the shortest call.
+/// The factor from queueing time to batch delay. It applies in full once the queueing time is as long as the shortest
+/// recent call.
 const GAIN: f64 = 4.0;
-/// The longest wait for queueing. Batches that are so far apart take little processor time, and the places in flight last
-/// for the five seconds that an order waits behind a stall.
+/// The maximum batch delay due to queueing. Batches this far apart use little CPU time, and at this rate the in-flight
+/// slots last for the five seconds that an order may wait during a stall.
 const MAX_WAIT: Duration = Duration::from_millis(80);
-/// For how long the shortest call counts, at least. A new leader may be farther away.
+/// The minimum time for which the shortest call is remembered. It must expire, because a new leader may be farther
+/// away.
 const MEMORY: Duration = Duration::from_secs(2);
-/// The share of the latest call in the average.
+/// The smoothing of the average queueing time: the latest call has the weight `1 / SMOOTHING`.
 const SMOOTHING: u32 = 4;
 
 #[derive(Debug)]
 pub(super) struct Pace {
     shortest: Shortest,
-    /// The average time of a call above the shortest.
+    /// The moving average of how much longer calls take than the shortest recent call.
     queueing: Duration,
 }
 
@@ -44,8 +48,8 @@ impl Pace {
         self.queueing = (self.queueing * (SMOOTHING - 1) + above) / SMOOTHING;
     }
 
-    /// The time between two batches, if those in flight have had no result for `silence`. That counts as queueing too, so that
-    /// few batches pile up behind an election.
+    /// The time to leave between two batches. `silence` is how long the batches in flight have had no response. It
+    /// counts as queueing time too, so that few batches pile up during a leader election.
     pub fn spacing(&self, silence: Duration) -> Duration {
         let Some(shortest) = self.shortest.get() else { return Duration::ZERO };
         let queueing = self.queueing.max(silence.saturating_sub(shortest));

@@ -1,4 +1,4 @@
-//! The queue of a batcher: items that wait for the next batch, and what is in flight.
+//! The queue of a batcher: the items that wait for the next batch, and the batches in flight.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -16,10 +16,11 @@ use super::{
     pace::MAX_IN_FLIGHT,
 };
 
-/// So many batches are remembered: those in flight, and as many that have overtaken them.
+/// The number of recent batches whose send times are kept: enough for all batches in flight, plus as many later batches
+/// that completed before them.
 const DEPARTURES: usize = 2 * MAX_IN_FLIGHT;
 
-/// Why an item has no result.
+/// Why a batcher could not return a result for an item.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum NoResult<E> {
     /// The queue is full. The item was never sent.
@@ -37,25 +38,25 @@ pub enum NoResult<E> {
 pub(super) struct Queue<T, R, E> {
     pub limits: Limits,
     state: Mutex<State<T, R, E>>,
-    /// Notified when the next batch may be able to leave, and when the queue shuts.
+    /// Notified when the next batch may be ready to send, and when the queue is closed.
     pub work: Notify,
-    /// Notified when the queue is shut and no item is left.
+    /// Notified when the queue is closed and every item has its result.
     pub finished: Notify,
 }
 
 pub(super) struct State<T, R, E> {
-    /// By order of arrival. Removing an item decides what happens to it: the task sends it, or its caller withdraws it.
-    /// Items are boxed because the tree moves its entries whenever one is removed.
+    /// The queued items, in order of arrival. Whoever removes an item owns it: either the batcher's task sends it, or
+    /// its caller withdraws it. Items are boxed because the tree moves its entries on every removal.
     pub waiting: BTreeMap<u64, Box<QueuedItem<T, R, E>>>,
     /// The total weight of `waiting`.
     pub weight: usize,
     next: u64,
-    /// The weight at which a new item notifies the task.
+    /// The queued weight at which adding an item wakes up the batcher's task.
     notify_at: usize,
     flights: Flights,
-    /// The number of the first item of each recent batch, and when it left.
+    /// For each recent batch: the sequence number of its first item, and the time when it was sent.
     departures: VecDeque<(u64, Instant)>,
-    /// The batches whose callers have no results yet.
+    /// The number of batches that were sent and whose callers have no results yet.
     pub unfinished: usize,
     pub closed: bool,
 }
@@ -69,7 +70,7 @@ impl<T, R, E> State<T, R, E> {
 /// What the batcher's task does next.
 pub(super) enum Next<T, R, E> {
     Send(Vec<Box<QueuedItem<T, R, E>>>, InFlight<T, R, E>),
-    /// Waits for [`Queue::work`], at most until this time.
+    /// Wait for a notification on [`Queue::work`], at most until this time if one is given.
     Wait(Option<Instant>),
     End,
 }
@@ -123,13 +124,15 @@ impl<T, R, E> Queue<T, R, E> {
         Ok(Ticket { queue: self, number, queued: true })
     }
 
-    /// Takes the next batch, if it may leave.
+    /// Removes the next batch from the queue if it may be sent now. Otherwise returns how long to wait, or that the
+    /// queue has ended.
     pub fn next(self: &Arc<Self>) -> Next<T, R, E> {
-        let (mut state, now) = (self.lock(), Instant::now());
+        let mut state = self.lock();
+        let now = Instant::now();
         let (notify_at, next) = match state.flights.wait(state.weight, now) {
             _ if state.waiting.is_empty() => (0, if state.closed { Next::End } else { Next::Wait(None) }),
             Some(Wait::ForRoom) => (usize::MAX, Next::Wait(None)),
-            Some(Wait::ForCompany(weight, until)) if !state.closed => (weight, Next::Wait(Some(until))),
+            Some(Wait::ForMoreItems(weight, until)) if !state.closed => (weight, Next::Wait(Some(until))),
             _ => (usize::MAX, self.take_batch(&mut state, now)),
         };
         state.notify_at = notify_at;
@@ -165,7 +168,8 @@ impl<T, R, E> Queue<T, R, E> {
     }
 }
 
-/// An item in the queue. Dropping this withdraws the item.
+/// A caller's handle for its queued item. Dropping the ticket removes the item from the queue, unless it was already
+/// sent.
 pub(super) struct Ticket<'a, T, R, E> {
     queue: &'a Queue<T, R, E>,
     number: u64,
@@ -173,7 +177,7 @@ pub(super) struct Ticket<'a, T, R, E> {
 }
 
 impl<T, R, E> Ticket<'_, T, R, E> {
-    /// When the item was sent, if that is still known.
+    /// When the item's batch was sent; `None` if that batch is no longer in the list of recent batches.
     pub fn sent_at(&self) -> Option<Instant> {
         self.queue.lock().departures.iter().rfind(|(first, _)| *first <= self.number).map(|(_, left)| *left)
     }
@@ -188,7 +192,8 @@ impl<T, R, E> Ticket<'_, T, R, E> {
             self.queue.finished.notify_waiters();
         }
         if removed.is_some() && state.waiting.is_empty() {
-            // The task may wait for room, and a return does not notify it while nothing is queued.
+            // Wake the batcher's task: it may be waiting for a batch to complete, and a completed batch does not notify
+            // it while the queue is empty.
             self.queue.work.notify_one();
         }
         drop(state);
@@ -204,16 +209,16 @@ impl<T, R, E> Drop for Ticket<'_, T, R, E> {
     }
 }
 
-/// A batch in flight. Dropping this finishes it, also after a panic.
+/// A guard for a batch in flight. Dropping the guard marks the batch as finished, even after a panic.
 pub(super) struct InFlight<T, R, E> {
     queue: Arc<Queue<T, R, E>>,
     weight: usize,
-    /// `None` once it has returned.
+    /// When the batch was sent; `None` once its response has been recorded.
     left: Option<Instant>,
 }
 
 impl<T, R, E> InFlight<T, R, E> {
-    /// Makes room for the next batch.
+    /// Records that the batch's call has completed, which frees its in-flight slot for the next batch.
     pub fn land(&mut self) {
         let Some(left) = self.left.take() else { return };
         let state = &mut *self.queue.lock();

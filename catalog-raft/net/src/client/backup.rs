@@ -1,4 +1,4 @@
-//! Receives a backup from a replica, on a connection of its own.
+//! Downloads a backup from a replica over a dedicated connection.
 
 use std::{io, time::Duration};
 
@@ -6,6 +6,7 @@ use bytes::Bytes;
 use catalog_model::{
     Revision,
     encoding::decode,
+    frame::invalid,
     protocol::{BACKUP, BACKUP_BYTES, BACKUP_STEP, BackupStep},
 };
 
@@ -15,33 +16,33 @@ use crate::{
     frame::{Connected, Purpose, connect_over, write_frame},
 };
 
-/// How long a replica has to connect.
+/// The timeout for connecting to the replica.
 const CONNECTS_WITHIN: Duration = Duration::from_secs(2);
-/// How long a replica may be silent.
+/// The maximum time without any data from the replica before the download fails.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A backup that is being received.
 #[derive(Debug)]
 pub struct BackupStream(Connected);
 
-/// What comes next.
+/// The next message in the download of a backup.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum BackupPart {
-    /// The replica is still writing the file.
+    /// The replica is still writing the backup file.
     Writes,
-    /// The file follows.
+    /// The backup file is ready, and its bytes follow.
     Begins {
-        /// It includes everything up to this revision.
+        /// The backup includes all writes up to this revision.
         revision: Revision,
-        /// Its length.
+        /// The size of the backup file, in bytes.
         bytes: u64,
     },
-    /// The next bytes of the file.
+    /// The next bytes of the backup file.
     Bytes(Bytes),
 }
 
 impl BackupStream {
-    /// Asks a replica for a backup of everything that was acknowledged before.
+    /// Requests a backup from `replica`. The backup includes every write that was acknowledged before this call.
     pub async fn ask(options: &Options, transport: &Transport, replica: &ReplicaAddress) -> io::Result<Self> {
         let hello = options.hello(replica.id, Purpose::Backup);
         let mut connected = connect_over(transport, &replica.address, &hello, CONNECTS_WITHIN).await?;
@@ -49,10 +50,10 @@ impl BackupStream {
         Ok(Self(connected))
     }
 
-    /// The next part.
+    /// Receives the next message of the download.
     ///
     /// # Errors
-    /// `PermissionDenied` with the replica's reason if it refuses; otherwise an error of the connection.
+    /// `PermissionDenied` with the replica's reason if it refuses the backup; otherwise a connection error.
     pub async fn next(&mut self) -> io::Result<BackupPart> {
         let frame = self.0.reader.next_unless_silent(TIMEOUT).await?.ok_or(io::ErrorKind::UnexpectedEof)?;
         match frame.kind {
@@ -67,10 +68,10 @@ impl BackupStream {
         }
     }
 
-    /// Tells the group that the file is complete and safe.
+    /// Confirms to the Raft group that the backup file is completely and durably saved.
     ///
     /// # Errors
-    /// An error of the connection. The file is safe all the same.
+    /// A connection error. The saved file is valid regardless.
     pub async fn note_kept(mut self) -> io::Result<()> {
         write_frame(&mut self.0.writer, BACKUP, &[]).await?;
         let frame = self.0.reader.next_unless_silent(TIMEOUT).await?.ok_or(io::ErrorKind::UnexpectedEof)?;
@@ -82,5 +83,5 @@ impl BackupStream {
 }
 
 fn unexpected() -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, "it sent something else than a backup")
+    invalid("the replica sent an unexpected message during the backup: try again, and report a bug if this repeats")
 }

@@ -1,6 +1,6 @@
-//! An open connection to a replica. Many requests share it; each is matched to its answer by id.
+//! An open connection to a replica. Many requests share it, and each response is matched to its request by id.
 //!
-//! Requests that arrive together are sent with one write.
+//! Requests that are queued at the same time are sent with one write.
 
 mod calls;
 
@@ -28,31 +28,30 @@ use crate::{
     timing::{TIMING, Timing},
 };
 
-/// A write buffer larger than this is freed after use.
+/// A write buffer with a larger capacity than this many bytes is freed after use instead of being reused.
 const KEPT_OUTBOX: usize = 1 << 20;
 
-/// A connection. It closes when the last reference to it is dropped.
+/// A multiplexed connection to one replica. It closes when the last reference to it is dropped.
 #[derive(Debug)]
 pub(super) struct Connection {
     calls: Arc<Calls>,
     replica: NodeId,
     pub(super) incarnation: u128,
-    /// The newest level that the replica knows; `None` if it understands only the frozen types.
+    /// The newest feature level that the replica supports; `None` if it supports only the frozen v1 types.
     pub(super) newest_level: Option<u8>,
     _task: AbortOnDropHandle<()>,
 }
 
 impl Connection {
-    /// Starts using an established connection. When it ends, `on_end` gets the reason, unless the connection was
-    /// dropped.
+    /// Starts the task that reads from and writes to an established connection. `on_end` is called with the reason when
+    /// the connection ends, but not if the `Connection` is dropped.
     pub(super) fn start(
         connected: Connected,
         newest_level: Option<u8>,
         on_end: impl FnOnce(&str) + Send + 'static,
     ) -> Self {
         let calls = Arc::new(Calls::new());
-        let replica = connected.id;
-        let incarnation = connected.incarnation;
+        let Connected { id: replica, incarnation, .. } = connected;
         let task = tokio::spawn(run(calls.clone(), connected, on_end));
         Self { calls, replica, incarnation, newest_level, _task: AbortOnDropHandle::new(task) }
     }
@@ -66,7 +65,8 @@ impl Connection {
         self.newest_level >= Some(ROUTING_LEVEL)
     }
 
-    /// As [`Connection::send`]. A replica that knows no routes gets the bare request.
+    /// Queues a request with an optional relay `route`. The route is omitted if the replica's release does not support
+    /// routing.
     pub(super) fn send_by(&self, route: Option<Route>, request: &Request) -> Result<OpenRequest, NotSent> {
         let id = self.calls.next_id();
         let (kind, payload, downgrade) = if let Some(level) = self.newest_level {
@@ -74,9 +74,9 @@ impl Connection {
                 (level < NEWEST_LEVEL).then(|| request_for_level(request, level)).flatten().unzip();
             let body = older.as_ref().unwrap_or(request);
             let downgrade = downgrade.unwrap_or_default();
-            match route.filter(|_| self.knows_routes()) {
-                Some(route) => (ROUTED_REQUEST, encode(&(id, route, body)), downgrade),
-                None => (v2::REQUEST, encode(&Envelope { id, body }), downgrade),
+            match route {
+                Some(route) if self.knows_routes() => (ROUTED_REQUEST, encode(&(id, route, body)), downgrade),
+                _ => (v2::REQUEST, encode(&Envelope { id, body }), downgrade),
             }
         } else {
             let (body, downgrade) = Downgrade::request(request.clone());
@@ -96,18 +96,18 @@ impl Connection {
         Ok(OpenRequest { calls: self.calls.clone(), id, answer, timing: None, replica: self.replica, downgrade })
     }
 
-    /// How long nothing has arrived from the replica.
+    /// The time since the last byte arrived from the replica.
     pub(super) fn silence(&self) -> Duration {
         self.calls.silence()
     }
 
-    /// Closes the connection. Open requests end without an answer.
+    /// Closes the connection. Pending requests end without a response.
     pub(super) fn close(&self) {
         self.calls.closing.notify_one();
     }
 }
 
-/// An open request. Dropping it discards the answer.
+/// A request that is waiting for its response. Dropping it discards the response.
 #[derive(Debug)]
 pub(super) struct OpenRequest {
     calls: Arc<Calls>,
@@ -119,14 +119,14 @@ pub(super) struct OpenRequest {
 }
 
 impl OpenRequest {
-    /// The complete answer; `None` if the connection was lost. Cancel-safe.
+    /// Waits for the complete response. Returns `None` if the connection was lost. Cancel-safe.
     pub(super) async fn answer(&mut self) -> Option<Response> {
         let (response, timing) = (&mut self.answer).await.ok()?;
         self.timing = timing;
         Some(self.downgrade.response(self.replica, response))
     }
 
-    /// What the leader has last reported of a submission, with its response or without one.
+    /// The latest stage timings that the leader has reported for this request, even if the response has not arrived.
     pub(super) fn timing(&self) -> Option<Timing> {
         self.timing.or_else(|| self.calls.timing(self.id))
     }
@@ -143,7 +143,8 @@ impl Drop for OpenRequest {
     }
 }
 
-/// As [`Downgrade::request_for_level`], but no command is held back only because of its hints.
+/// Rewrites `request` for a replica of feature level `level`, as [`Downgrade::request_for_level`] does. Optional hint
+/// fields are dropped first, so that no command is refused only because of them.
 fn request_for_level(request: &Request, level: u8) -> Option<(Request, Downgrade)> {
     let downgraded = Downgrade::request_for_level(request, level)?;
     let mut request = request.clone();

@@ -1,7 +1,7 @@
-//! Detects that the catalog was replaced by a new Raft group, whose revisions start again.
+//! Detects that the catalog was replaced by a new Raft group, whose revisions are not comparable with the old group's.
 //!
-//! A disk belongs to one group for ever, and each disk of a group has its own replica id. So a known id with another
-//! disk means a new group, or a replica that lost its disk and has not noticed yet.
+//! A disk belongs to one group forever, and each disk of a group has its own replica id. So a known id with a different
+//! disk means either a new group, or a replica that has lost its disk and has not noticed yet.
 
 use std::{
     collections::BTreeMap,
@@ -13,58 +13,55 @@ use std::{
 use catalog_model::{
     NodeId,
     encoding::{decode, encode},
-    protocol::{Envelope, REQUEST, RESPONSE, Request, Response, Status},
+    frame::invalid,
+    protocol::{Envelope, REQUEST, RESPONSE, Request, Response},
 };
 use tokio::{sync::watch, time::timeout};
 
 use crate::frame::{Connected, write_frame};
 
-/// How long a replica with an unknown disk has to send its status.
+/// The timeout for the status request to a replica that has connected with an unknown disk.
 const TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The current group, identified by its disks.
-#[derive(Debug)]
+/// The Raft group that the client currently talks to, identified by the disks of its replicas.
+#[derive(Debug, Default)]
 pub(crate) struct Group {
-    /// The disk incarnation of each replica that has answered.
+    /// The disk id (incarnation) of each replica that the client has connected to.
     disks: Mutex<BTreeMap<NodeId, u128>>,
-    /// Number of earlier groups.
+    /// The number of times that the client has seen the Raft group replaced.
     count: watch::Sender<u64>,
 }
 
-impl Default for Group {
-    fn default() -> Self {
-        Self { disks: Mutex::default(), count: watch::Sender::new(0) }
-    }
-}
-
 impl Group {
-    /// Number of earlier groups.
+    /// The number of times that the client has seen the Raft group replaced.
     pub fn count(&self) -> u64 {
         *self.count.borrow()
     }
 
-    /// As [`Group::count`], to wait for a new group.
+    /// Subscribes to changes of [`Group::count`], to wait for a new Raft group.
     pub fn subscribe(&self) -> watch::Receiver<u64> {
         self.count.subscribe()
     }
 
-    /// Whether this disk can belong to the current group. Remembers the first disk of each id.
+    /// Whether replica `id` with the disk `incarnation` can belong to the current group. The first disk seen for each
+    /// id is recorded, and later disks are compared with it.
     pub fn may_be_in_group(&self, id: NodeId, incarnation: u128) -> bool {
         *self.disks().entry(id).or_insert(incarnation) == incarnation
     }
 
-    /// Checks the disk of a new connection before any request uses it. That way, [`Group::count`] has changed before an
-    /// answer of a new group arrives.
+    /// Checks the replica's disk on a new connection before any request uses that connection. This ensures that
+    /// [`Group::count`] changes before any response from a new group arrives.
     ///
     /// # Errors
-    /// If the replica belongs to no group, or an error of the connection.
+    /// If the replica belongs to no group, or on a connection error.
     pub async fn admit(&self, mut connected: Connected) -> io::Result<Connected> {
-        let id = connected.id;
-        let incarnation = connected.incarnation;
+        let Connected { id, incarnation, .. } = connected;
         if self.may_be_in_group(id, incarnation) {
             return Ok(connected);
         }
-        let status = timeout(TIMEOUT, status(&mut connected)).await??;
+        let Response::Status(status) = timeout(TIMEOUT, request_once(&mut connected, Request::Status)).await?? else {
+            return Err(invalid("it sent an unexpected answer"));
+        };
         if status.leader.is_none() || status.voters.is_empty() {
             return Err(io::Error::other("it has a new disk and does not belong to a group yet"));
         }
@@ -74,10 +71,13 @@ impl Group {
 
     fn start_new_group(&self, id: NodeId, incarnation: u128) {
         let mut disks = self.disks();
-        // Another replica of the new group may have been detected first.
+        // Count the new group only once: another of its replicas may have been detected first.
         if disks.insert(id, incarnation).is_some_and(|before| before != incarnation) {
             *disks = BTreeMap::from([(id, incarnation)]);
-            tracing::warn!("the catalogs started a new group: their revisions start again");
+            tracing::warn!(
+                "the replicas have formed a new Raft group, so earlier revisions no longer apply: this is normal after \
+                 a restore; otherwise check whether the replicas have lost their data folders"
+            );
             self.count.send_modify(|count| *count += 1);
         }
     }
@@ -87,13 +87,11 @@ impl Group {
     }
 }
 
-async fn status(connected: &mut Connected) -> io::Result<Status> {
-    write_frame(&mut connected.writer, REQUEST, &encode(&Envelope { id: 0, body: Request::Status })).await?;
+/// Sends one request on a connection that has no other pending request, and waits for the response.
+pub(super) async fn request_once(connected: &mut Connected, body: Request) -> io::Result<Response> {
+    write_frame(&mut connected.writer, REQUEST, &encode(&Envelope { id: 0, body })).await?;
     match connected.reader.next().await? {
-        Some(frame) if frame.kind == RESPONSE => match decode::<Envelope<Response>>(&frame.payload)?.body {
-            Response::Status(status) => Ok(*status),
-            _ => Err(io::Error::new(io::ErrorKind::InvalidData, "it sent an unexpected answer")),
-        },
+        Some(frame) if frame.kind == RESPONSE => Ok(decode::<Envelope<Response>>(&frame.payload)?.body),
         _ => Err(io::ErrorKind::UnexpectedEof.into()),
     }
 }

@@ -1,4 +1,5 @@
-//! Asks each replica for its status in the background, to learn which are live and near, who leads and who belongs to the group.
+//! Polls each replica's status in the background, to learn which replicas are reachable and near, which one is the
+//! leader, and who the group's members are.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -12,18 +13,18 @@ use tokio_util::task::AbortOnDropHandle;
 use super::{Shared, lag::Lag, link::ReplicaLink, links::bit, members::members_of, newest::lost_entries};
 use crate::next_tick;
 
-/// The time between two checks of a replica.
+/// The interval between two status checks of a replica.
 const INTERVAL: Duration = Duration::from_millis(250);
-/// The time between two checks while a request waits for a leader.
+/// The interval between two status checks while a request is waiting for a leader.
 const FAST_INTERVAL: Duration = Duration::from_millis(20);
-/// How long connecting may take, and then the answer.
+/// The timeout of a status check. It applies once to connecting, and again to the response.
 const TIMEOUT: Duration = Duration::from_millis(500);
-/// The pause after a replica did not send the members of the group.
+/// The delay before requesting the group's members again after such a request has failed.
 const MEMBERS_PAUSE: Duration = Duration::from_secs(2);
-/// A connection that is silent for so long is closed.
+/// A connection is closed if a status check fails and no data has arrived for this long.
 const SILENCE: Duration = Duration::from_secs(3);
 
-/// Starts one task for each replica. Dropping the handle ends them all.
+/// Starts one task for each replica that polls its status. Dropping the returned handle stops all of these tasks.
 pub(super) fn start(shared: &Arc<Shared>) -> AbortOnDropHandle<()> {
     AbortOnDropHandle::new(tokio::spawn(run_checks(shared.clone())))
 }
@@ -85,7 +86,8 @@ async fn check_repeatedly(shared: Arc<Shared>, index: usize) {
     }
 }
 
-/// Asks a replica for the members of the group. Returns the pause before the next such request.
+/// Requests the group's members from a replica, and updates the known voters. Returns the delay before the next such
+/// request.
 async fn update_members(shared: &Shared, link: &ReplicaLink) -> Duration {
     match members_of(&shared.options, &shared.transport, &link.replica).await {
         Ok(members) => {
@@ -94,13 +96,17 @@ async fn update_members(shared: &Shared, link: &ReplicaLink) -> Duration {
             Duration::ZERO
         }
         Err(error) => {
-            tracing::info!("{} did not send the members of the group: {error}", link.replica.name);
+            tracing::info!(
+                "{} did not send the list of replicas, so the request will be retried: {error}",
+                link.replica.name
+            );
             MEMBERS_PAUSE
         }
     }
 }
 
-/// As [`status`]. Connecting has its own timeout, so that a replica which has just started has the full time to answer.
+/// Requests a replica's status and records the round-trip time. Connecting has a separate timeout, so that a replica
+/// which has just started gets the full time to respond.
 async fn check(link: &Arc<ReplicaLink>) -> Result<Status, String> {
     match timeout(TIMEOUT, link.open()).await {
         Ok(Ok(_)) => {
@@ -112,7 +118,7 @@ async fn check(link: &Arc<ReplicaLink>) -> Result<Status, String> {
     }
 }
 
-/// The status of a replica, or why there is none.
+/// Requests a replica's status. The error describes why the request failed.
 pub(super) async fn status(link: &Arc<ReplicaLink>, deadline: Instant) -> Result<Status, String> {
     match ask(link, &Request::Status, deadline).await? {
         Response::Status(status) => Ok(*status),
@@ -121,7 +127,7 @@ pub(super) async fn status(link: &Arc<ReplicaLink>, deadline: Instant) -> Result
     }
 }
 
-/// Sends a request once. Returns the answer, or why there is none.
+/// Sends a request to one replica, without retries. The error describes why no response arrived.
 pub(super) async fn ask(link: &Arc<ReplicaLink>, request: &Request, deadline: Instant) -> Result<Response, String> {
     let answer = timeout_at(deadline, async {
         let connection = link.open().await.map_err(|why| why.to_string())?;

@@ -1,22 +1,24 @@
-//! Decides from a replica's statuses whether it lags. Such a replica may respond at once, but reads and watches there would wait.
+//! Detects from a replica's statuses whether it lags behind the other replicas. A lagging replica may respond to status
+//! checks immediately, but reads and watches on it would be delayed.
 
 use std::time::Duration;
 
 use catalog_model::Revision;
 use tokio::time::Instant;
 
-/// A replica lags if it lacks what another had applied so long ago.
+/// A replica counts as lagging if it still lacks a revision that another replica had applied this long ago.
 const TOLERATED: Duration = Duration::from_millis(400);
 
 #[derive(Debug, Default)]
 pub(super) struct Lag {
-    /// A revision that the replica was seen to lack, and when.
+    /// A revision that the replica had not applied yet, and the time when that was observed.
     lacked: Option<(Revision, Instant)>,
     is_lagging: bool,
 }
 
 impl Lag {
-    /// Returns whether the replica lags. `newest` was known before its status was requested.
+    /// Records the replica's `applied` revision, and returns whether the replica lags. `newest` must be a revision that
+    /// was known to be committed before the replica's status was requested.
     pub fn observe(&mut self, applied: Revision, newest: Revision) -> bool {
         match self.lacked {
             _ if applied >= newest => *self = Self::default(),

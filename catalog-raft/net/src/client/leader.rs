@@ -1,5 +1,5 @@
-//! Brings a request to the leader: follows redirects, pauses between attempts, and leaves a replica that does not
-//! answer once another one leads.
+//! Delivers a request to the leader: follows redirects, pauses between attempts, and abandons an unresponsive replica
+//! once another replica is the leader.
 
 use std::{pin::pin, time::Duration};
 
@@ -18,25 +18,26 @@ use crate::{
 
 /// How long an attempt may spend on connecting before it tries another replica.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
-/// If a request has no answer after this time, all replicas are asked who leads.
+/// If a request has no response after this time, the client polls all replicas to check who the leader is.
 const SLOW_ANSWER: Duration = Duration::from_millis(100);
-/// The pause between two such checks.
+/// The interval between two polls for the current leader while a request has no response.
 const PROBE_PAUSE: Duration = Duration::from_millis(25);
 /// How many redirects in a row are followed without a pause.
 const MAX_REDIRECTS: u32 = 3;
-/// No attempt starts with less time left: a late refusal would turn "nothing was done" into an unknown outcome.
+/// The minimum time left, in milliseconds, for starting another attempt. A later attempt could time out, and so turn a
+/// definite "nothing was done" into an unknown outcome.
 const MIN_WAIT_MS: u32 = 50;
 
-/// The leader, as far as known.
+/// The client's current knowledge of which replica is the leader.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub(super) struct Leadership {
-    /// The group that the term belongs to.
+    /// The Raft group that `term` belongs to, as a count of how often the group has been replaced.
     group: u64,
     /// The highest term that a replica has reported.
     term: u64,
-    /// The leader of that term.
+    /// The replica that was elected leader in the highest reported term.
     elected: Option<NodeId>,
-    /// Where to send requests: the elected leader, or a replica that an answer has named since.
+    /// The replica to send requests to: the elected leader, or a replica that a later response named as the leader.
     leader: Option<NodeId>,
 }
 
@@ -45,7 +46,7 @@ impl Shared {
         self.leadership.borrow().leader
     }
 
-    /// Records the leader that an answer named. Such answers have no term.
+    /// Records the leader that a response named. The known term is unchanged, because responses carry no term.
     pub(super) fn set_leader(&self, leader: Option<NodeId>) {
         self.leadership.send_if_modified(|known| {
             let changed = known.leader != leader;
@@ -54,7 +55,7 @@ impl Shared {
         });
     }
 
-    /// Records the leader that a status names. Ignores older terms.
+    /// Records the leader that a replica's status names, unless the status is from an older term.
     pub(super) fn learn_leader(&self, status: &Status) {
         let group = self.links.group.count();
         self.leadership.send_if_modified(|known| {
@@ -70,7 +71,7 @@ impl Shared {
     }
 }
 
-/// As [`ask`], for a request that neither submits nor reads.
+/// Sends a control request (neither a write nor a read) to the leader, and retries as [`ask`] does.
 pub(super) async fn control(
     shared: &Shared,
     request: protocol::Request,
@@ -80,8 +81,8 @@ pub(super) async fn control(
     Ok(ResponseForm::default().response(response))
 }
 
-/// Sends `request` to the leader, and retries until `deadline`. The returned response is never a refusal.
-/// `timing` gets the stages of a submission.
+/// Sends `request` to the leader, and retries until `deadline`. The returned response is never a refusal. If the
+/// request submits commands, `timing` receives the time spent in each stage.
 ///
 /// # Errors
 /// [`Error::Refused`] only if no attempt can have taken effect; otherwise [`Error::Unknown`].
@@ -143,9 +144,7 @@ fn set_wait(request: &mut Request, wait: u32) {
     match request {
         Request::Submit { wait_ms, .. }
         | Request::Read { wait_ms, .. }
-        | Request::Control(protocol::Request::ReadIndex { wait_ms }) => {
-            *wait_ms = wait;
-        }
+        | Request::Control(protocol::Request::ReadIndex { wait_ms }) => *wait_ms = wait,
         Request::Control(_) => {}
     }
 }
@@ -154,13 +153,14 @@ struct LeaderSearch<'a> {
     shared: &'a Shared,
     witness: Option<Witness>,
     deadline: Instant,
-    /// What was known when the search began.
+    /// The leader and the term that the client knew when the search for the leader began.
     known_before: Leadership,
-    /// Whether the last replica that was asked for the leader knew none.
+    /// Whether the last replica that responded with `NotLeader` knew of no leader.
     is_leaderless: bool,
     /// The index of the replica to try.
     target: usize,
-    /// Whether an attempt without an answer may have reached a leader.
+    /// Whether an earlier attempt may have reached a leader without returning a result, so that it may have taken
+    /// effect.
     maybe_reached: bool,
     redirects: u32,
     /// How many replicas in a row could not be reached.
@@ -175,11 +175,11 @@ enum Attempt {
     Answered(Response),
     NotReached(String),
     TooLong(NotSent),
-    /// The request was sent, then the connection broke or was cut.
+    /// The request was sent, but the connection broke or went silent before the response arrived.
     Lost,
-    /// A relay has not passed the request on.
+    /// The replica that was to relay the request to the leader did not forward it.
     NotRelayed,
-    /// Another replica leads now.
+    /// Another replica became the leader during the attempt.
     Superseded {
         leader: usize,
         was_sent: bool,
@@ -188,7 +188,8 @@ enum Attempt {
 }
 
 impl Attempt {
-    /// What a failed attempt does not explain is left to [`LeaderSearch::obstacle`].
+    /// The stage timings of this attempt. For a failed attempt, the unexplained time is left out, and is later
+    /// attributed to the stage from [`LeaderSearch::obstacle`].
     fn timing(&self, report: Option<Timing>, took: Duration) -> Timing {
         let mut timing = report.unwrap_or_default();
         match self {
@@ -229,7 +230,8 @@ impl<'a> LeaderSearch<'a> {
         }
     }
 
-    /// Why one attempt was not enough.
+    /// The stage to which the time spent on retries is attributed: an election if the leader changed or was unknown,
+    /// otherwise a retry.
     fn obstacle(&self) -> Stage {
         let known = *self.shared.leadership.borrow();
         let has_changed = known.term != self.known_before.term || known.leader != self.known_before.leader;
@@ -257,7 +259,8 @@ impl<'a> LeaderSearch<'a> {
         failed
     }
 
-    /// Sends the request to `receiver`, which is the target or a relay.
+    /// Sends the request to the replica with index `receiver`, which is the presumed leader or a relay, and waits for
+    /// the result.
     async fn exchange(
         &self,
         receiver: usize,
@@ -296,9 +299,10 @@ impl<'a> LeaderSearch<'a> {
         attempt
     }
 
-    /// Returns when another replica leads. A newly elected leader counts at once, because the target's machine may be
-    /// gone while its connection still looks open. A leader that was known before counts only after the target has been
-    /// silent for long. If that was outdated, the request returns to the target under the same ids.
+    /// Waits until a replica other than the target is the leader, and returns its index. A newly elected leader counts
+    /// immediately, because the target's machine may be down while its connection still looks open. A leader that was
+    /// already known counts only after the target has not responded for [`SLOW_ANSWER`]. If that knowledge was
+    /// outdated, the request is later sent to the target again with the same command ids.
     async fn superseded(&self) -> usize {
         let mut leadership = self.shared.leadership.subscribe();
         let before = *leadership.borrow_and_update();
@@ -375,10 +379,10 @@ impl<'a> LeaderSearch<'a> {
         self.is_leaderless = leader.is_none();
         let named = leader.and_then(|id| self.shared.index_of(id));
         if leader.is_some() && named.is_none() {
-            // The leader has joined recently, so ask for the members now.
+            // The named leader is a replica that this client does not know yet, so refresh the group's members now.
             self.shared.check_now.notify_waiters();
         }
-        // The answer is outdated if it names the target itself, or a replica that could not be reached a moment ago.
+        // The redirect is outdated if it names the responding replica itself, or a replica that was just unreachable.
         let Some(named) = named.filter(|named| *named != self.target && Some(*named) != self.last_unreached) else {
             if self.shared.leader() == Some(self.shared.links.at(self.target).replica.id) {
                 self.shared.set_leader(None);
@@ -390,12 +394,12 @@ impl<'a> LeaderSearch<'a> {
         if self.redirects.is_multiple_of(MAX_REDIRECTS + 1) { Next::AfterPause(named) } else { Next::Now(named) }
     }
 
-    /// The replica to try after the target.
+    /// The index of the replica to try after the current target.
     fn next_replica(&self) -> usize {
         self.shared.links.next_after(self.target)
     }
 
-    /// Continues after a pause, with the leader if one has become known.
+    /// Chooses the replica to try after a pause: the leader if one has become known, otherwise `target`.
     fn resume(&mut self, target: usize) {
         self.last_unreached = self.last_unreached.filter(|unreached| self.shared.detour_to(*unreached).is_none());
         let leader = self.shared.leader().and_then(|id| self.shared.index_of(id));
@@ -410,7 +414,6 @@ impl<'a> LeaderSearch<'a> {
     }
 
     fn out_of_time(self) -> Error {
-        let why = Refusal::Unavailable(self.why.clone());
-        self.fail(why)
+        self.fail(Refusal::Unavailable(self.why.clone()))
     }
 }

@@ -23,20 +23,20 @@ use crate::{
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 /// The pause after the first failed attempt to connect. It doubles with each further failure.
 const FIRST_PAUSE: Duration = Duration::from_millis(10);
-/// A replica that has been silent for so long is used only if no other one is responsive. Status checks come more often
-/// than this.
+/// A replica that has sent nothing for this long is used only if no other replica is responsive. The status checks are
+/// more frequent than this.
 const RESPONSIVE_WITHIN: Duration = Duration::from_millis(400);
-/// A link that has been silent for so long counts as cut: two status checks have had no response.
+/// A link counts as cut after this long without any data, which means that two status checks got no response.
 const CUT_AFTER: Duration = Duration::from_millis(600);
-/// For how long a replica is not used as a relay to a leader that it did not reach.
+/// How long a replica is not used as a relay to a leader after it has failed to reach that leader.
 const RELAY_PAUSE: Duration = Duration::from_millis(500);
-/// The longest pause between two attempts, before jitter.
+/// The longest pause between two attempts to connect, before jitter is added.
 const LONGEST_PAUSE: Duration = Duration::from_millis(500);
 
 /// The replica could not be reached, so it has not received the request.
 ///
-/// A replica may refuse a connection with two lines. The first is for the errors of requests, which buyers see, and the
-/// second for operators.
+/// The reason has two lines if the replica refused the connection that way. The first line goes into request errors,
+/// which buyers see, and the second line is for operators.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error("{}", .0.lines().next().unwrap_or_default())]
 pub(super) struct NotReached(pub(super) Arc<str>);
@@ -51,22 +51,22 @@ pub(super) struct ReplicaLink {
     liveness: AtomicU8,
     /// Why the last exchange failed. Only valid while the replica is not live.
     why_down: Mutex<Arc<str>>,
-    /// Whether the log has a certificate error since the replica was last live.
+    /// Whether a certificate error has been logged since the replica was last reachable.
     has_logged_certificate: AtomicBool,
     /// The last status, and when it arrived.
     last_status: Mutex<Option<(Instant, Status)>>,
     client_address: OnceLock<String>,
-    /// Whether the replica leads, but has lost committed entries.
+    /// Whether the replica is the leader although its log lacks committed entries.
     has_lost_entries: AtomicBool,
     is_lagging: AtomicBool,
     round_trips: Mutex<RoundTrips>,
-    /// The last leader that it did not reach as a relay, and when.
+    /// The last leader that this replica failed to relay a request to, and the time of that failure.
     relay_failure: Mutex<Option<(NodeId, Instant)>>,
 }
 
 #[derive(Debug)]
 enum State {
-    /// Not connected. Requests before `until` fail at once with the reason.
+    /// Not connected. Until the time `until`, requests fail immediately with the reason `why`.
     Down {
         until: Instant,
         failures: u32,
@@ -106,7 +106,8 @@ impl ReplicaLink {
         }
     }
 
-    /// The connection, opened if needed. Fails at once during the pause after a failed attempt.
+    /// Returns the connection to the replica, and connects first if necessary. Fails immediately during the backoff
+    /// after a failed attempt.
     pub(super) async fn open(self: &Arc<Self>) -> Result<Arc<Connection>, NotReached> {
         if let Some(immediate_result) = self.state.borrow().immediate_result() {
             return immediate_result;
@@ -130,12 +131,13 @@ impl ReplicaLink {
         }
     }
 
-    /// Whether it is connected and has sent something recently.
+    /// Whether the replica is connected and has sent data recently.
     pub(super) fn is_responsive(&self) -> bool {
         matches!(&*self.state.borrow(), State::Up(connection) if connection.silence() < RESPONSIVE_WITHIN)
     }
 
-    /// Whether nothing gets through. A link that is only slow is not cut.
+    /// Whether the replica is unreachable: its connection has gone silent, or the last attempt to reach it failed. A
+    /// link that is only slow does not count as cut.
     pub(super) fn is_cut(&self) -> bool {
         match &*self.state.borrow() {
             State::Up(connection) => connection.silence() > CUT_AFTER,
@@ -143,7 +145,8 @@ impl ReplicaLink {
         }
     }
 
-    /// Whether the replica follows `leader`, and is worth asking to pass a request on to it.
+    /// Whether this replica can relay a request to `leader`: it is reachable, supports relaying, follows that leader,
+    /// and has not recently failed to reach it.
     pub(super) fn may_relay_to(&self, leader: NodeId) -> bool {
         if self.is_cut() || !self.opened().is_some_and(|connection| connection.knows_routes()) {
             return false;
@@ -169,7 +172,8 @@ impl ReplicaLink {
         }
     }
 
-    /// Whether the replica leads, but has lost committed entries. It must not get commands then.
+    /// Whether the replica is the leader although its log lacks committed entries. Such a leader must not receive
+    /// commands.
     pub(super) fn has_lost_entries(&self) -> bool {
         self.has_lost_entries.load(Ordering::Relaxed)
     }
@@ -190,7 +194,7 @@ impl ReplicaLink {
         self.round_trips.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Why the last exchange failed; `None` while it is live.
+    /// Why the last exchange with the replica failed; `None` while the replica is reachable.
     pub(super) fn why_down(&self) -> Option<Arc<str>> {
         (!self.is_live()).then(|| self.why_down.lock().unwrap_or_else(PoisonError::into_inner).clone())
     }
@@ -198,7 +202,7 @@ impl ReplicaLink {
     pub(super) fn set_down(&self, why: &str) {
         let why = why.split_once('\n').map_or(why, |(_, for_operators)| for_operators);
         *self.why_down.lock().unwrap_or_else(PoisonError::into_inner) = why.into();
-        // An earlier timeout must not hide an error that only an operator can mend.
+        // Log a certificate error even if the replica is already marked as down, because only an operator can fix it.
         let is_news = why.contains("certificate") && !self.has_logged_certificate.swap(true, Ordering::Relaxed);
         if self.liveness.swap(DOWN, Ordering::Relaxed) != DOWN || is_news {
             tracing::info!("{} is down: {why}", self.replica.name);
@@ -218,13 +222,13 @@ impl ReplicaLink {
         *self.last_status.lock().unwrap_or_else(PoisonError::into_inner) = Some((Instant::now(), status));
     }
 
-    /// `host:port` where it serves its clients, if it has said so.
+    /// The `host:port` at which the replica serves HTTP clients, if the replica has reported it.
     pub(super) fn client_address(&self) -> Option<&str> {
         self.client_address.get().map(String::as_str)
     }
 
     pub(super) fn set_client_address(&self, address: &str) {
-        // A replica never changes this address while it runs.
+        // Keep the first value: a replica never changes its client address while it runs.
         let _known = self.client_address.set(address.to_owned());
     }
 
@@ -233,7 +237,7 @@ impl ReplicaLink {
         self.set_failed("it has left the group");
     }
 
-    /// Connects in a task, so that the attempt continues if the caller goes away.
+    /// Starts connecting in a separate task, so that the attempt continues if the caller is cancelled.
     fn start_connecting(self: &Arc<Self>) {
         let started = self.state.send_if_modified(|state| match state {
             State::Down { failures, .. } => {
@@ -287,7 +291,8 @@ impl ReplicaLink {
 }
 
 impl State {
-    /// The result, unless the caller must wait for a connection.
+    /// The result of opening the link if it is known without waiting: the open connection, or the last error during the
+    /// backoff. `None` if the caller must wait for a connection attempt.
     fn immediate_result(&self) -> Option<Result<Arc<Connection>, NotReached>> {
         match self {
             Self::Up(connection) => Some(Ok(connection.clone())),
@@ -297,7 +302,7 @@ impl State {
     }
 }
 
-/// The pause after this many failures in a row: exponential, with jitter of up to half of it.
+/// The backoff after `failures` consecutive failures. It grows exponentially, and has up to 50% of random jitter added.
 pub(crate) fn pause(failures: u32) -> Duration {
     let pause = FIRST_PAUSE.saturating_mul(1 << failures.saturating_sub(1).min(10)).min(LONGEST_PAUSE);
     pause + pause.mul_f64(rand::random_range(0.0..0.5))

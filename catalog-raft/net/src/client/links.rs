@@ -1,6 +1,6 @@
-//! All replicas that a client knows, and which of them are voters.
+//! The links to all replicas that a client knows, and which of those replicas are voters.
 //!
-//! Slots are only added, and the voters are a bit mask of slots, so readers need no lock.
+//! Slots are never removed, and the set of voters is a bit mask of slots, so readers need no lock.
 
 use std::sync::{
     Arc, Mutex, OnceLock, PoisonError,
@@ -22,10 +22,11 @@ use crate::{Transport, frame::Purpose};
 pub(super) struct ReplicaLinks {
     slots: [OnceLock<Arc<ReplicaLink>>; MAX_REPLICAS],
     len: AtomicUsize,
-    /// Bit mask of the voters' slots, as far as known. Never empty.
+    /// A bit mask of the slots whose replicas are voters, as last learned. At least one bit is always set.
     voters: AtomicU64,
     pub(super) group: Arc<Group>,
-    /// The version of the current members: their group, and their log index in it. Hold the lock to add slots.
+    /// The version of the known membership: the number of its Raft group, and its log index in that group. Hold this
+    /// lock while adding slots.
     known: Mutex<(u64, u64)>,
     changed: Notify,
     transport: Transport,
@@ -59,7 +60,7 @@ impl ReplicaLinks {
         Some(index)
     }
 
-    /// The link in a slot.
+    /// The link to the replica in slot `index`.
     pub(super) fn at(&self, index: usize) -> &Arc<ReplicaLink> {
         self.slots[index].get().expect("an index is returned only after its slot is filled")
     }
@@ -78,7 +79,7 @@ impl ReplicaLinks {
         self.voters().count_ones() as usize
     }
 
-    /// The slots of all voters, starting with the one whose turn it is.
+    /// The slots of all voters, rotated by the round-robin counter `turn`.
     pub(super) fn in_turn(&self, turn: usize) -> impl Iterator<Item = usize> + Clone + use<> {
         let voters = self.voters();
         let all = (0..MAX_REPLICAS).filter(move |index| voters & bit(*index) != 0);
@@ -86,7 +87,7 @@ impl ReplicaLinks {
         all.clone().chain(all).skip(turn % count.max(1)).take(count)
     }
 
-    /// The slot of the voter whose turn it is.
+    /// The slot of the voter that the round-robin counter `turn` selects.
     pub(super) fn at_turn(&self, turn: usize) -> usize {
         self.in_turn(turn).next().unwrap_or(0)
     }
@@ -99,15 +100,15 @@ impl ReplicaLinks {
         heard.or_else(|| others.next()).unwrap_or(index)
     }
 
-    /// Whether these voters differ from the known ones. A replica has no voters before its group is founded, so an
-    /// empty list says nothing.
+    /// Whether `voters` differs from the known set of voters. An empty list counts as no difference, because a replica
+    /// reports no voters until its group is founded.
     pub(super) fn voters_differ(&self, voters: &[NodeId]) -> bool {
         let bits = voters.iter().try_fold(0, |bits, id| Some(bits | bit(self.index_of(*id)?)));
         !voters.is_empty() && bits != Some(self.voters())
     }
 
-    /// Uses the voters of `members` from now on, unless they are older than the known ones. Known replicas keep their
-    /// addresses, because the layout has the address that works from here.
+    /// Replaces the known voters with the voters of `members`, unless `members` is older than the known membership.
+    /// Known replicas keep their addresses, because the configured address is the one that works from this machine.
     pub(super) fn update(&self, options: &Options, members: &Members) {
         let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
         let version = (self.group.count(), members.index);
@@ -147,7 +148,7 @@ impl ReplicaLinks {
     }
 }
 
-/// The bit of a slot.
+/// The bit that represents slot `index` in a mask of replicas.
 pub(super) fn bit(index: usize) -> u64 {
     1 << index
 }

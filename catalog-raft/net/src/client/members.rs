@@ -4,25 +4,25 @@ use std::{io, time::Duration};
 
 use catalog_model::{
     NodeId,
-    encoding::{decode, encode},
-    protocol::{Envelope, MemberChange, Members, REQUEST, RESPONSE, Refusal, Request, Response},
+    frame::invalid,
+    protocol::{MemberChange, Members, Refusal, Request, Response},
 };
 use tokio::time::{Instant, timeout};
 
-use super::{CatalogClient, Error, Options, ReplicaAddress, Shared, leader};
+use super::{CatalogClient, Error, Options, ReplicaAddress, Shared, group::request_once, leader};
 use crate::{
     Transport,
-    frame::{Connected, Purpose, connect_over, write_frame},
+    frame::{Connected, Purpose, connect_over},
 };
 
-/// How long a replica has to connect and send the members.
+/// The timeout for connecting to a replica and receiving the group's members.
 const TIMEOUT: Duration = Duration::from_secs(1);
 
 impl CatalogClient {
-    /// The members of the group with their progress, as the leader sees them.
+    /// The members of the Raft group with their replication progress, as the leader sees them.
     ///
     /// # Errors
-    /// [`Error::Refused`] if no leader answered by `deadline`.
+    /// [`Error::Refused`] if no leader responded by `deadline`.
     pub async fn members(&self, deadline: Instant) -> Result<Members, Error> {
         let request = Request::Members { of_leader: true };
         match leader::control(&self.0.shared, request, deadline).await {
@@ -37,8 +37,8 @@ impl CatalogClient {
         }
     }
 
-    /// Asks the leader for one change. `based_on` is the [`Members::index`] of the members that the change was decided
-    /// on. `Ok(Err)` says why the change was refused.
+    /// Requests one membership change from the leader. `based_on` is the [`Members::index`] of the membership that the
+    /// change assumes. Returns `Ok(Err(reason))` if the leader refuses the change.
     ///
     /// # Errors
     /// [`Error::Unknown`] if the change may have been made or may still be made: call [`CatalogClient::members`] to
@@ -67,31 +67,26 @@ impl Shared {
     }
 }
 
-/// The members of the group as the replica at `peer` knows them. It uses its own connection, because a replica that
-/// does not know this request closes the connection.
+/// Requests the group's members from `replica`, which need not be the leader. Uses a separate connection, because a
+/// replica of an older release closes the connection on this request.
 ///
 /// # Errors
-/// An error of the connection; `InvalidData` if the replica answers something else.
+/// A connection error, or `InvalidData` if the replica sends an unexpected response.
 pub async fn members_of(options: &Options, transport: &Transport, replica: &ReplicaAddress) -> io::Result<Members> {
     let exchange = async {
         let mut connected = open(options, transport, replica.id, &replica.address).await?;
-        let body = Request::Members { of_leader: false };
-        write_frame(&mut connected.writer, REQUEST, &encode(&Envelope { id: 1, body })).await?;
-        match connected.reader.next().await? {
-            Some(frame) if frame.kind == RESPONSE => match decode::<Envelope<Response>>(&frame.payload)?.body {
-                Response::Members(members) => Ok(*members),
-                _ => Err(io::Error::new(io::ErrorKind::InvalidData, "it sent an unexpected answer")),
-            },
-            _ => Err(io::ErrorKind::UnexpectedEof.into()),
+        match request_once(&mut connected, Request::Members { of_leader: false }).await? {
+            Response::Members(members) => Ok(*members),
+            _ => Err(invalid("it sent an unexpected answer")),
         }
     };
     timeout(TIMEOUT, exchange).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
 }
 
-/// The disk incarnation of the replica `id` at `address`.
+/// Connects to replica `id` at `address`, and returns the unique id (incarnation) of its disk.
 ///
 /// # Errors
-/// If no replica answers there, or another one.
+/// If no replica responds at `address`, or if a different replica does.
 pub async fn incarnation_of(options: &Options, transport: &Transport, id: NodeId, address: &str) -> io::Result<u128> {
     open(options, transport, id, address).await.map(|connected| connected.incarnation)
 }

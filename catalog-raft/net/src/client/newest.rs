@@ -8,7 +8,7 @@ use catalog_model::{
     protocol::{LEADER, Status},
 };
 
-/// The newest committed revision, and its group.
+/// The newest committed revision that the client has seen, with the number of the Raft group that it belongs to.
 #[derive(Debug, Default)]
 pub(super) struct NewestRevision(Mutex<(u64, Revision)>);
 
@@ -30,12 +30,11 @@ impl NewestRevision {
     }
 }
 
-/// Says what is wrong if `status` is that of a leader without revision `newest`. `newest` must have been committed
-/// before the status was requested.
+/// Returns an error message if `status` comes from a leader whose log ends before the revision `newest`. That revision
+/// must have been committed before the status was requested.
 pub(super) fn lost_entries(status: &Status, newest: Revision) -> Option<String> {
-    let leads = status.role == LEADER;
     let last = status.last_log;
-    (leads && last < newest).then(|| {
+    (status.role == LEADER && last < newest).then(|| {
         format!(
             "it leads without revision {newest}, which was committed: its log ends at {last}. Unless it has just been replaced, \
              the catalogs have lost entries, most likely because a folder was put back from an older copy: see their logs"

@@ -10,17 +10,18 @@ use tokio::time::{Instant, timeout_at};
 
 use super::{CatalogClient, Error, health, leader, pause_between_tries, reads};
 
-/// How long the leader has to hand over or refuse. Then the client checks who leads.
+/// How long the client waits for the leader to transfer its leadership or refuse. After this time, the client checks
+/// who the leader is.
 const HANDS_OVER_WITHIN: Duration = Duration::from_secs(8);
 
 impl CatalogClient {
-    /// Starts a snapshot on one replica and returns at once. The snapshot is complete when [`CatalogClient::status`]
-    /// shows one at [`SnapshotAsked::applied`]. If the last snapshot is current ([`SnapshotAsked::is_there`]), no new
-    /// one is built.
+    /// Starts a snapshot on one replica, and returns without waiting for it. The snapshot is complete when
+    /// [`CatalogClient::status`] shows a snapshot at [`SnapshotAsked::applied`]. If the last snapshot is up to date
+    /// ([`SnapshotAsked::is_there`]), no new snapshot is built.
     ///
     /// # Errors
-    /// [`Error::Refused`] if the replica refuses or does not answer by `deadline`. It may still have started, which
-    /// does no harm.
+    /// [`Error::Refused`] if the replica refuses or does not respond by `deadline`. The snapshot may still have
+    /// started, which is harmless.
     pub async fn snapshot(&self, replica: NodeId, deadline: Instant) -> Result<SnapshotAsked, Error> {
         let link = self.link(replica).ok_or_else(|| Error::Refused(reads::no_such_replica(replica)))?;
         let why = match health::ask(link, &Request::Snapshot, deadline).await {
@@ -32,23 +33,24 @@ impl CatalogClient {
         Err(Error::Refused(Refusal::Unavailable(format!("{}: {why}", link.replica.name))))
     }
 
-    /// Transfers leadership to the voter `to`, or to the one with the most complete log. Returns the new leader, which
-    /// differs from `to` only if there was an election at the same time. `Ok(Err)` says why the leader stays, and what
-    /// to do.
+    /// Transfers leadership to the voter `to`, or by default to the voter with the most complete log, and returns the
+    /// new leader. Returns `Ok(Err(reason))`, with advice, if the transfer was refused or a replica other than `to` was
+    /// elected.
     ///
     /// # Errors
     /// [`Error::Refused`] if no leader with a majority was found by `deadline`, so nothing was done; [`Error::Unknown`]
-    /// if it is not known who leads after an attempt.
+    /// if the leader is unknown after an attempt.
     pub async fn transfer_leader(
         &self,
         to: Option<NodeId>,
         deadline: Instant,
     ) -> Result<Result<NodeId, String>, Error> {
-        // A leader that was asked and may have handed over without answering.
+        // A leader that received the request, and may have transferred its leadership without responding.
         let mut in_doubt = None;
         let mut why = "no leader was found".to_owned();
         while Instant::now() < deadline {
-            // Only a leader with a majority answers this, after it has applied everything from earlier terms.
+            // Find the real leader: only a leader with a majority returns a read index, and only after it has applied
+            // all entries of earlier terms.
             match self.read_index(deadline).await {
                 Ok(_) => {}
                 Err(_) if in_doubt.is_some() => return Err(Error::Unknown),
@@ -73,7 +75,7 @@ impl CatalogClient {
                 }
                 Ok(Response::NotTransferred(why)) => return Ok(Err(why)),
                 Ok(Response::Refused(Refusal::Unknown)) => in_doubt = Some(leader),
-                // It did nothing, because another replica leads or will soon.
+                // The replica did not transfer anything, because another replica is the leader or soon will be. Retry.
                 Ok(Response::Refused(refusal)) => why = refusal.to_string(),
                 Ok(_) => return Err(Error::Unknown),
                 Err(lost) => {
@@ -86,17 +88,20 @@ impl CatalogClient {
         Err(if in_doubt.is_some() { Error::Unknown } else { Error::Refused(Refusal::Unavailable(why)) })
     }
 
-    /// The newest level that a replica's program knows; `None` if it cannot be reached by `deadline`.
+    /// The newest feature level that a replica's program supports; `None` if the replica cannot be reached by
+    /// `deadline`.
     pub async fn newest_level_of(&self, replica: NodeId, deadline: Instant) -> Option<u8> {
         let connection = timeout_at(deadline, self.link(replica)?.open()).await.ok()?.ok()?;
-        // The only release that can share a group and does not name its level.
+        // A replica that announces no level supports level 5: only that release both omits its level and can be in a
+        // group with this release.
         Some(connection.newest_level.unwrap_or(catalog_model::v2::FIRST_LEVEL - 1))
     }
 
-    /// How far an upgrade of the group is, after the step was made. `Ok(Err)` says why it was refused, and what to do.
+    /// Performs an upgrade `step`, and returns the resulting state of the upgrade. Returns `Ok(Err(reason))`, with
+    /// advice, if the leader refuses the step.
     ///
     /// # Errors
-    /// [`Error::Refused`] if no leader answered by `deadline`; [`Error::Unknown`] if the step may have been made.
+    /// [`Error::Refused`] if no leader responded by `deadline`; [`Error::Unknown`] if the step may have been performed.
     pub async fn upgrade(&self, step: UpgradeStep, deadline: Instant) -> Result<Result<Upgrade, String>, Error> {
         match leader::control(&self.0.shared, Request::Upgrade(step), deadline).await? {
             Response::Upgrade(upgrade) => Ok(Ok(*upgrade)),

@@ -1,4 +1,4 @@
-//! Who a client is, and which replicas it starts with.
+//! A client's identity, and the replicas that it initially connects to.
 
 use catalog_model::NodeId;
 
@@ -10,22 +10,22 @@ pub const MAX_REPLICAS: usize = 64;
 /// The id, name and address of a replica.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReplicaAddress {
-    /// Its id.
+    /// The replica's id.
     pub id: NodeId,
-    /// Its name, `catalog-1`.
+    /// The replica's name, such as `catalog-1`.
     pub name: String,
-    /// `host:port` of its peer port.
+    /// The `host:port` at which other servers and tools connect to the replica.
     pub address: String,
 }
 
-/// Who the client is, and which replicas it starts with.
+/// A client's identity, and the replicas that it initially connects to.
 #[derive(Debug, Clone)]
 pub struct Options {
     /// The cluster's name.
     pub cluster: String,
-    /// The client's name, `order-1`.
+    /// The client's own name, such as `order-1`.
     pub sender: String,
-    /// All replicas of the layout, 1 to [`MAX_REPLICAS`]. The client asks them for the current members of the group.
+    /// The configured replicas: 1 to [`MAX_REPLICAS`]. The client learns the group's current members from them.
     pub replicas: Vec<ReplicaAddress>,
 }
 

@@ -1,4 +1,4 @@
-//! Sends reads to the nearest live replicas in turn, and to the next one after a failure.
+//! Distributes reads among the nearest reachable replicas, and retries a failed read at the next replica.
 
 use std::{io, sync::Arc, time::Duration};
 
@@ -19,20 +19,21 @@ use crate::{
     round_trips::nearest,
 };
 
-/// How long one replica may take before the next one is asked. For long responses, how long the next bytes may take.
+/// The timeout of a read at one replica, after which the next replica is tried. For a long response, the timeout
+/// restarts while bytes keep arriving.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(1);
-/// For how long a replica is the last choice after it has refused a read, or left one without an answer.
+/// How long a replica is the last choice for reads after it has refused a read or failed to respond to one.
 const AVOIDED_FOR: Duration = Duration::from_secs(1);
-/// The maximum number of pauses between two rounds. There is one after the first round, and one more after each further
-/// round: all replicas may be busy starting.
+/// The cap on the backoff between two rounds of trying all replicas, as a number of short pauses. The backoff grows by
+/// one pause per round, because all replicas may still be starting.
 const MAX_PAUSES: u32 = 8;
-/// How much later than its time limit an answer may arrive.
+/// Extra time for a response to arrive after the time limit that was sent to the replica.
 const GRACE: Duration = Duration::from_millis(50);
-/// The maximum number of list parts that wait for their reader.
+/// The maximum number of list parts that are buffered until the caller receives them.
 const PART_BUFFER: usize = 4;
-/// How long the reader of a long list may take for one part.
+/// How long the caller may take to accept the next part of a long list before the read is abandoned.
 const READER_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long a replica may be silent after the first part of a list.
+/// The maximum time without any data from the replica after the first part of a list.
 const PART_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub(super) async fn read(
@@ -78,15 +79,15 @@ pub(super) async fn read_parts(
     Err(attempts.out_of_time())
 }
 
-/// Chooses the next replica to ask. A named replica is asked once. Otherwise all live voters are asked, the nearest first, then
-/// the others, then all again after a pause.
+/// Chooses the replica for each attempt of a read. A replica that the caller named is tried once. Otherwise the
+/// reachable voters are tried, nearest first, then the other voters, and then all of them again after a pause.
 struct ReadAttempts<'a> {
     shared: &'a Shared,
     named: Option<usize>,
     deadline: Instant,
-    /// The turn of this read.
+    /// The round-robin counter of this read, which selects among equally near replicas.
     turn: usize,
-    /// Bit mask of the replicas asked in this round.
+    /// A bit mask of the replicas that were already tried in the current round.
     asked: u64,
     rounds: u32,
     done: bool,
@@ -144,13 +145,13 @@ impl<'a> ReadAttempts<'a> {
         if self.named.is_some() { self.deadline } else { self.deadline.min(Instant::now() + ATTEMPT_TIMEOUT) }
     }
 
-    /// Records why an attempt failed. An invalid request is not retried.
+    /// Records why an attempt failed. Returns an error if the request is invalid, because retrying it is pointless.
     fn failed(&mut self, link: &ReplicaLink, refusal: Refusal) -> Result<(), Error> {
         if matches!(refusal, Refusal::Invalid(_)) {
             return Err(Error::Refused(refusal));
         }
         link.round_trips().avoid_for(AVOIDED_FOR);
-        // The last attempt usually just runs out of time, which says less.
+        // Keep `Overloaded` as the reported reason: the last attempt usually just times out, which is less informative.
         if self.why != Refusal::Overloaded {
             self.why = refusal;
         }
@@ -224,7 +225,7 @@ impl PartStream {
                 Ok(_) => (Err(Refusal::Unavailable("the parts have different revisions".to_owned())), true),
                 Err(refusal) => (Err(refusal), true),
             };
-            // Stop if the reader is gone, or so slow that it holds up the replica.
+            // Stop if the receiver was dropped, or is so slow that it would block the replica.
             if parts.send_timeout(item.map_err(Error::Refused), READER_TIMEOUT).await.is_err() || ended {
                 return;
             }
@@ -249,7 +250,7 @@ async fn part(connected: &mut Connected, silence: Duration) -> Result<(Revision,
 }
 
 pub(super) fn no_such_replica(id: NodeId) -> Refusal {
-    Refusal::Invalid(format!("there is no replica {id}"))
+    Refusal::Invalid(format!("there is no replica {id}: use the id of a current member of the group"))
 }
 
 fn unavailable(link: &ReplicaLink, why: &str) -> Refusal {

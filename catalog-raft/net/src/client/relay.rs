@@ -1,6 +1,7 @@
-//! Chooses a replica that passes a request on to the leader, and does that replica's part.
+//! Chooses a replica that relays a request to the leader, and implements that replica's side of the relaying.
 //!
-//! One relay gets round any pattern of cut links: a client that reaches a majority shares a replica with the leader's majority.
+//! A single relay hop suffices for any pattern of cut links: a client that reaches a majority of the replicas also
+//! reaches one replica of the leader's majority.
 
 use std::{sync::atomic::Ordering, time::Duration};
 
@@ -18,7 +19,7 @@ use crate::{
     timing::Timing,
 };
 
-/// How often a waiting request looks whether its link is cut.
+/// How often a request that waits for its response checks whether its link has been cut.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 impl Shared {
@@ -26,8 +27,9 @@ impl Shared {
         self.uses_relays.load(Ordering::Relaxed)
     }
 
-    /// The replica through which to send `request` to `leader`; `None` to send it directly. A read index also goes through one
-    /// that is merely nearer, as its [`Witness`] can save the leader a round trip.
+    /// The replica through which to relay `request` to `leader`; `None` to send the request directly. A read index
+    /// request also uses a relay that is merely nearer than the leader, because the relay's [`Witness`] can save the
+    /// leader a round trip.
     pub(super) fn relay_for(&self, leader: usize, request: &Request) -> Option<usize> {
         let direct = self.links.at(leader);
         match request {
@@ -43,7 +45,7 @@ impl Shared {
         }
     }
 
-    /// A relay to `leader`, if the direct link is cut.
+    /// A replica that can relay requests to `leader`, if the direct link to the leader is cut.
     pub(super) fn detour_to(&self, leader: usize) -> Option<usize> {
         (self.uses_relays() && self.links.at(leader).is_cut()).then(|| self.nearest_relay(leader)).flatten()
     }
@@ -57,14 +59,15 @@ impl Shared {
 }
 
 impl CatalogClient {
-    /// From now on, commands and requests for a read index may reach the leader through another replica.
+    /// Enables relaying: commands and read index requests may then reach the leader through another replica.
     #[doc(hidden)]
     pub fn use_relays(&self) {
         self.0.shared.uses_relays.store(true, Ordering::Relaxed);
     }
 
-    /// Serves a [`Route::To`]. The leader must have this `incarnation`: the asker could not tell a response of another group.
-    /// `report` gets what the leader reports of a submission.
+    /// Forwards a request that arrived with [`Route::To`] to `leader`, and returns the leader's response. The request
+    /// is sent only if the leader's disk has this `incarnation`, because the original sender could not detect a
+    /// response from a different Raft group. `report` receives the leader's stage timings for submitted commands.
     #[doc(hidden)]
     pub async fn relay(
         &self,

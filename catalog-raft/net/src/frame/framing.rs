@@ -21,7 +21,7 @@ pub struct FrameReader<R> {
 }
 
 impl<R: AsyncRead + Unpin> FrameReader<R> {
-    /// A reader over `inner`.
+    /// Creates a reader that reads frames from `inner`.
     pub fn new(inner: R) -> Self {
         Self { inner, buffer: BytesMut::with_capacity(READ_AHEAD), max: MAX_PAYLOAD }
     }
@@ -41,10 +41,11 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
         }
     }
 
-    /// As [`FrameReader::next`]. A frame may take any time, as long as its bytes keep arriving.
+    /// Reads the next frame as [`FrameReader::next`] does, with an idle timeout. A frame may take any time, as long as
+    /// its bytes keep arriving.
     ///
     /// # Errors
-    /// Also `TimedOut`, if no byte arrives for `silence`.
+    /// The errors of [`FrameReader::next`], and `TimedOut` if no byte arrives for `silence`.
     pub async fn next_unless_silent(&mut self, silence: Duration) -> io::Result<Option<Frame>> {
         loop {
             if let Some(frame) = self.next_buffered()? {
@@ -59,7 +60,8 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
     /// Reads more bytes. Returns false if the peer closed the connection after a complete frame.
     async fn fill(&mut self) -> io::Result<bool> {
         if self.buffer.capacity() - self.buffer.len() < READ_AHEAD / 4 {
-            // Doubles the buffer, whatever length the header claims. That keeps long frames cheap.
+            // Double the buffer instead of trusting the length in the frame's header. Doubling keeps the cost of long
+            // frames low.
             self.buffer.reserve(self.buffer.len().max(READ_AHEAD));
         }
         let read = self.inner.read_buf(&mut self.buffer).await?;
@@ -69,10 +71,10 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
         Ok(read > 0)
     }
 
-    /// The next frame, if the buffer already has all of it.
+    /// The next frame, if the buffer already contains all of it.
     ///
     /// # Errors
-    /// As [`take_bounded`].
+    /// `InvalidData` if the frame is too long or its checksum is wrong.
     pub fn next_buffered(&mut self) -> io::Result<Option<Frame>> {
         take_bounded(&mut self.buffer, self.max)
     }

@@ -1,6 +1,7 @@
-//! The handshake: the side that connects says who it is, whom it wants to reach and why. The replica accepts or refuses.
+//! The handshake on a replica's peer port. The connecting side sends its identity, the replica that it wants to reach,
+//! and the purpose of the connection. The replica accepts or refuses.
 //!
-//! Both sides leave out fields behind those that they know, so that later versions can add some.
+//! Both sides ignore any bytes after the fields that they know, so that later releases can add fields.
 
 use std::{io, time::Duration};
 
@@ -8,7 +9,7 @@ use bytes::Bytes;
 use catalog_model::{
     NodeId,
     encoding::{decode_first, encode, encode_onto},
-    frame::MAX_PAYLOAD,
+    frame::{MAX_PAYLOAD, invalid},
 };
 use cluster_tls::Principal;
 use serde::{Deserialize, Serialize};
@@ -19,13 +20,14 @@ use crate::{OwnedReadHalf, OwnedWriteHalf, Stream, Transport};
 
 /// The protocol version on connections of clients and watchers. Replicas among themselves use [`RAFT_VERSION`].
 pub const VERSION: u16 = 1;
-/// The protocol version between replicas. It stays when there are new rules to apply entries by: see [`ReplicaProgram`].
+/// The protocol version between replicas. It does not change with a new feature level, which [`ReplicaProgram`]
+/// announces instead.
 pub const RAFT_VERSION: u16 = 4;
 /// The first bytes of every handshake.
 pub const MAGIC: [u8; 4] = *b"CTLG";
-/// The maximum payload of a client's request, in bytes. It fits the maximum number of the longest orders.
+/// The maximum payload of a client's request, in bytes. It is large enough for a full batch of the largest orders.
 pub const MAX_REQUEST: usize = 8 << 20;
-/// The maximum part of a snapshot in one frame, in bytes.
+/// The maximum number of snapshot bytes in one frame.
 pub const MAX_CHUNK: usize = 1 << 20;
 /// The kind of handshake frames.
 pub const HANDSHAKE: u8 = 0;
@@ -34,7 +36,7 @@ pub const MAX_HANDSHAKE: usize = 4 << 10;
 /// How long a replica waits for a [`Hello`].
 pub const HELLO_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// The purpose of a connection. Append-only.
+/// The purpose of a connection to a replica. Add variants only at the end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Purpose {
     /// Raft log replication.
@@ -43,15 +45,15 @@ pub enum Purpose {
     RaftHeartbeat,
     /// Votes, pre-votes and transfers of leadership.
     RaftVote,
-    /// A snapshot for the replica to install.
+    /// The connection transfers a snapshot for the receiving replica to install.
     RaftSnapshot,
-    /// Asks for a replica's identity before the group is founded.
+    /// The connection queries a replica's identity before the Raft group is founded.
     Probe,
-    /// Requests of order servers, front ends and other replicas: `protocol::Request`.
+    /// The connection carries `protocol::Request`s from order servers, front ends or other replicas.
     Client,
-    /// Changes as they are committed: `protocol::WatchFrom`, `protocol::WatchFrame`.
+    /// The connection streams item changes as they are committed: see `protocol::WatchFrom` and `protocol::WatchFrame`.
     Watch,
-    /// A backup of everything: `protocol::BackupStep`.
+    /// The connection downloads a full backup: see `protocol::BackupStep`.
     Backup,
 }
 
@@ -68,7 +70,7 @@ impl Purpose {
         Self::Backup,
     ];
 
-    /// The protocol version that both sides must have.
+    /// The protocol version that both sides of a connection with this purpose must use.
     pub const fn version(self) -> u16 {
         match self {
             Self::RaftData | Self::RaftHeartbeat | Self::RaftVote | Self::RaftSnapshot => RAFT_VERSION,
@@ -76,12 +78,13 @@ impl Purpose {
         }
     }
 
-    /// The maximum payload that a replica accepts on such a connection, in bytes: only as much as the purpose needs.
+    /// The maximum frame payload, in bytes, that a replica accepts on a connection with this purpose. It is no larger
+    /// than the purpose needs.
     pub const fn max_payload(self) -> usize {
         match self {
             Self::RaftData => MAX_PAYLOAD,
             Self::Client => MAX_REQUEST,
-            // A snapshot begins with its membership, which is far shorter than a chunk.
+            // The limit also covers a snapshot's first frame, because the membership in it is far smaller than a chunk.
             Self::RaftSnapshot => MAX_CHUNK,
             Self::RaftHeartbeat | Self::RaftVote | Self::Probe | Self::Watch | Self::Backup => MAX_HANDSHAKE,
         }
@@ -91,35 +94,39 @@ impl Purpose {
 /// The first frame of a connection, sent by the side that connects.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hello {
-    /// Always [`MAGIC`].
+    /// The bytes that identify this protocol: always [`MAGIC`].
     pub magic: [u8; 4],
-    /// The sender's [`Purpose::version`].
+    /// The sender's protocol version for this kind of connection: see [`Purpose::version`].
     pub version: u16,
     /// The cluster's name.
     pub cluster: String,
     /// The sender's name, for logs.
     pub sender: String,
-    /// The id and the disk incarnation of the sender, if it is a replica.
+    /// The sender's replica id and the unique id (incarnation) of its disk, if the sender is a replica.
     pub sender_replica: Option<(NodeId, u128)>,
     /// The replica that the sender wants to reach.
     pub receiver: NodeId,
     /// The purpose of the connection.
     pub purpose: Purpose,
-    /// What replicas say, and clients that want to know the receiver's level. It is sent behind the rest, since earlier versions know nothing of it.
+    /// The sender's release and feature level. Replicas send it, and so do clients that want the receiver's feature
+    /// level in return. It is encoded after the other fields, because earlier releases do not know it.
     #[serde(skip)]
     pub program: Option<ReplicaProgram>,
 }
 
-/// What a replica says of its program and its data. It stays as it is: what later versions add is sent behind it.
+/// A replica's release, feature level and Raft group, as sent in the handshake. This struct must not change: later
+/// releases append their additions after it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReplicaProgram {
     /// The version of the program.
     pub version: String,
-    /// The newest level that the program knows: the rules by which entries are applied.
+    /// The newest feature level that the program supports. A feature level is a version of the rules for applying log
+    /// entries.
     pub newest_level: u8,
-    /// Since when its disk is used by programs that know this level, in milliseconds since the Unix epoch; 0 if always.
+    /// Since when the replica's disk has been used by programs that support `newest_level`, in milliseconds since the
+    /// Unix epoch; 0 if it always has been.
     pub since_ms: u64,
-    /// The id of its group; 0 if its disk has none yet.
+    /// The id of the replica's Raft group; 0 if its disk belongs to no group yet.
     pub group: u128,
 }
 
@@ -142,27 +149,27 @@ impl Hello {
 /// The replica's answer to a [`Hello`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Welcome {
-    /// The connection is open.
+    /// The replica accepted the connection.
     Accepted {
         /// The replica's id.
         id: NodeId,
-        /// The incarnation of its disk.
+        /// The unique id of the replica's disk. A replica that starts with an empty disk gets a new incarnation.
         incarnation: u128,
     },
-    /// Why the replica closes the connection.
+    /// The replica refused the connection for this reason, and closes it.
     Refused(String),
 }
 
 /// An open connection to a replica, after the handshake.
 #[derive(Debug)]
 pub struct Connected {
-    /// The replica.
+    /// The id of the connected replica.
     pub id: NodeId,
-    /// The incarnation of its disk.
+    /// The unique id of the replica's disk. A replica that starts with an empty disk gets a new incarnation.
     pub incarnation: u128,
-    /// Frames from the replica, including any that arrived with the handshake.
+    /// Reads frames from the replica, including any frames that arrived together with the handshake.
     pub reader: FrameReader<OwnedReadHalf>,
-    /// Bytes to the replica.
+    /// The half of the connection that sends bytes to the replica.
     pub writer: OwnedWriteHalf,
 }
 
@@ -181,7 +188,8 @@ pub async fn connect_over(
     Ok(connect_for_level(transport, address, hello, time_limit).await?.0)
 }
 
-/// As [`connect_over`], with the newest level that the replica knows, if it [names one](welcome).
+/// Connects as [`connect_over`] does, and also returns the newest feature level that the replica supports, if the
+/// replica [announces it](welcome).
 pub async fn connect_for_level(
     transport: &Transport,
     address: &str,
@@ -203,16 +211,17 @@ pub async fn connect_for_level(
 #[error("the handshake stalled until the replica closed the connection")]
 struct Stalled;
 
-/// Whether the replica accepted the connection, and closed it after waiting in vain for the handshake. So it runs, and small packets
-/// pass both ways. The greeting of TLS is a large one.
+/// Whether `error` means that the replica accepted the TCP connection, but closed it because the handshake never
+/// arrived. In that case the replica is running and small packets pass in both directions, but a large packet, such as
+/// the TLS ClientHello, may be getting lost.
 pub fn is_stalled_handshake(error: &io::Error) -> bool {
     error.get_ref().is_some_and(|cause| cause.is::<Stalled>())
 }
 
-/// The same without TLS.
+/// Connects to a replica's peer port without TLS, and completes the handshake within `time_limit`.
 ///
 /// # Errors
-/// As [`connect_over`].
+/// The same errors as [`connect_over`].
 pub async fn connect(address: &str, hello: &Hello, time_limit: Duration) -> io::Result<Connected> {
     connect_over(&Transport::default(), address, hello, time_limit).await
 }
@@ -232,20 +241,21 @@ async fn shake_hands(transport: &Transport, address: &str, hello: &Hello) -> io:
         Welcome::Accepted { id, incarnation } if id == hello.receiver => {
             Ok((Connected { id, incarnation, reader, writer }, rest.first().copied()))
         }
-        Welcome::Accepted { id, .. } => {
-            Err(invalid(format!("replica {id} answered instead of replica {}", hello.receiver)))
-        }
+        Welcome::Accepted { id, .. } => Err(invalid(format!(
+            "replica {id} answered instead of replica {}: check the addresses in the layout",
+            hello.receiver
+        ))),
         Welcome::Refused(reason) => Err(io::Error::new(io::ErrorKind::PermissionDenied, reason)),
     }
 }
 
-/// Reads the [`Hello`] of a new connection within [`HELLO_TIMEOUT`] and checks its magic and version. The caller checks
-/// cluster and receiver, and answers with [`answer_hello`]. The reader then accepts payloads up to
+/// Reads the [`Hello`] of a new connection within [`HELLO_TIMEOUT`], and checks its magic and version. The caller must
+/// check the cluster and the receiver, and respond with [`answer_hello`]. The returned reader accepts payloads up to
 /// [`Purpose::max_payload`].
 ///
 /// # Errors
-/// An error of the socket; `TimedOut`; `InvalidData` if the peer does not speak this protocol or this version. A peer
-/// with another version is told so.
+/// A socket error; `TimedOut`; `InvalidData` if the peer uses another protocol or protocol version. A peer with another
+/// version is sent a refusal first.
 pub async fn accept(stream: impl Into<Stream>) -> io::Result<(Hello, FrameReader<OwnedReadHalf>, OwnedWriteHalf)> {
     let stream = stream.into();
     crate::sockets::prepare(stream.socket())?;
@@ -253,24 +263,24 @@ pub async fn accept(stream: impl Into<Stream>) -> io::Result<(Hello, FrameReader
     let mut reader = FrameReader::new(read);
     let payload = timeout(HELLO_TIMEOUT, read_handshake(&mut reader))
         .await
-        .unwrap_or_else(|_| Err(io::Error::new(io::ErrorKind::TimedOut, "no hello in time")))?;
+        .unwrap_or_else(|_| Err(io::Error::new(io::ErrorKind::TimedOut, "the other side sent no handshake in time")))?;
     let hello = match Hello::decode(&payload) {
         Ok(hello) => hello,
         Err(error) => {
             if payload.starts_with(&MAGIC) {
-                let reason =
-                    "this replica does not know this kind of connection: install a newer version here".to_owned();
-                answer_hello(&mut writer, &Welcome::Refused(reason)).await?;
+                let reason = "this replica does not know this kind of connection: upgrade the replica";
+                answer_hello(&mut writer, &Welcome::Refused(reason.to_owned())).await?;
             }
             return Err(error);
         }
     };
     if hello.magic != MAGIC {
-        return Err(invalid("the hello has the wrong magic".to_owned()));
+        return Err(invalid("the other side does not use the store's protocol: check what connects to the peer port"));
     }
     let version = hello.purpose.version();
     if hello.version != version {
-        let reason = format!("this replica uses protocol version {version}, not {}", hello.version);
+        let reason =
+            format!("this replica uses protocol version {version}, not {}: upgrade the older side", hello.version);
         answer_hello(&mut writer, &Welcome::Refused(reason.clone())).await?;
         return Err(invalid(reason));
     }
@@ -283,8 +293,9 @@ pub async fn answer_hello(writer: &mut OwnedWriteHalf, welcome: &Welcome) -> io:
     write_frame(writer, HANDSHAKE, &encode(welcome)).await
 }
 
-/// Accepts a connection as a replica that understands [`v2`](catalog_model::v2) requests, and names the newest level that it knows. A
-/// sender without [`Hello::program`] is not told: the first release refuses bytes behind a [`Welcome`].
+/// Sends the [`Welcome`] that accepts a connection, followed by the replica's newest feature level, which signals
+/// support for [`v2`](catalog_model::v2) requests. The level is omitted if `hello` has no [`Hello::program`], because
+/// the first release rejects any bytes after a [`Welcome`].
 pub async fn welcome(
     writer: &mut OwnedWriteHalf,
     hello: &Hello,
@@ -305,8 +316,4 @@ async fn read_handshake(reader: &mut FrameReader<OwnedReadHalf>) -> io::Result<B
         return Err(invalid(format!("expected a handshake frame, not kind {}", frame.kind)));
     }
     Ok(frame.payload)
-}
-
-fn invalid(message: String) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, message)
 }

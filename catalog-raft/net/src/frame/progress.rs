@@ -1,4 +1,4 @@
-//! Tells a frame that crosses a narrow link from one that is stuck.
+//! Reads and writes frames while tracking their progress, to distinguish a frame on a slow link from a stalled frame.
 
 use std::{future::poll_fn, io, pin::pin, time::Duration};
 
@@ -11,14 +11,16 @@ use tokio::{
 
 use super::framing::FrameReader;
 
-/// As [`FrameReader::next`]. Whenever bytes arrive that leave the frame incomplete, `advanced` gets its unchecked payload so far.
+/// Reads the next frame as [`FrameReader::next`] does. Whenever bytes arrive without completing the frame, calls
+/// `advanced` with the payload received so far, whose checksum is not verified yet.
 pub async fn next_with_progress<R: AsyncRead + Unpin>(
     reader: &mut FrameReader<R>,
     mut advanced: impl FnMut(&[u8]),
 ) -> io::Result<Option<Frame>> {
     poll_fn(|context| {
         let before = reader.buffer.len();
-        // `next` keeps all its state in the reader, and the socket keeps the waker.
+        // Polling a new `next` future each time is safe: all its state is in the reader, and the socket keeps the
+        // waker.
         let polled = pin!(reader.next()).poll(context);
         if polled.is_pending() && reader.buffer.len() > before {
             advanced(reader.buffer.get(HEADER..).unwrap_or_default());
@@ -28,10 +30,10 @@ pub async fn next_with_progress<R: AsyncRead + Unpin>(
     .await
 }
 
-/// Writes and flushes `bytes`, however long that takes.
+/// Writes and flushes `bytes`, without a limit on the total time.
 ///
 /// # Errors
-/// An error of the socket, or `TimedOut` if it takes no byte for `stall`.
+/// A socket error, or `TimedOut` if the socket accepts no byte for the time `stall`.
 pub async fn send_unless_stalled(
     writer: &mut (impl AsyncWrite + Unpin),
     mut bytes: &[u8],
@@ -46,7 +48,7 @@ pub async fn send_unless_stalled(
     timeout(stall, writer.flush()).await.map_err(stalled)?
 }
 
-/// As [`send_unless_stalled`], for one frame.
+/// Writes and flushes one frame. Fails with `TimedOut` if the socket accepts no byte for the time `stall`.
 pub async fn write_frame_unless_stalled(
     writer: &mut (impl AsyncWrite + Unpin),
     kind: u8,

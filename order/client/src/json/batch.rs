@@ -1,7 +1,7 @@
-//! Many orders in one request: the body of `POST /v1/orders:batch` of a front end, in and out. Each order is one of its
-//! own, with a key of its own; what is wrong in form is refused for all of them.
+//! The request and response bodies of a front end's `POST /v1/orders:batch`. Each order in a batch is independent and
+//! has its own idempotency key, but one malformed order refuses the whole request.
 //!
-//! Must not know any HTTP library, nor how orders are placed.
+//! This module must not depend on an HTTP library, or on how orders are placed.
 
 use catalog_model::{Action, Line, Revision};
 pub use http_api::{body::MAX_BATCH_BODY as MAX_ORDERS_BODY, selling::MAX_ORDERS};
@@ -14,29 +14,30 @@ use super::{
 };
 use crate::{NotPlaced, Placed};
 
-/// Reads and checks the body: `{"orders": [{"lines": [{"item_number", "quantity", "max_unit_cost"?}], "customer"?, "note"?,
-/// "idempotency_key"?}]}`, 1 to [`MAX_ORDERS`] orders; one without a key gets a new one.
+/// Parses and validates the body of `POST /v1/orders:batch`: `{"orders": [{"lines": [{"item_number", "quantity",
+/// "max_unit_cost"?}], "customer"?, "note"?, "idempotency_key"?}]}`, with 1 to [`MAX_ORDERS`] orders. An order without
+/// a key gets a new key.
 ///
 /// # Errors
-/// For the whole of it, naming the `order` by its place from 0: 415 or 413 by content type and length, 400 when it has
-/// another shape or a key is none, 422 when a value is out of its range.
+/// One problem for the whole request, with the index of the faulty order in `order`: 415 for a wrong content type, 413
+/// for a body that is too large, 400 for a malformed body or key, 422 for a value that is out of range.
 pub fn parse_purchases(content_type: Option<&str>, body: &[u8]) -> Result<Vec<(Key, Action)>, Problem> {
     let orders = selling::parse_purchases(None, content_type, body)?;
     orders.into_iter().map(|(key, action)| Ok((key, frozen(action)?))).collect()
 }
 
-/// As [`parse_purchases`], for servers that sell at any price and to anybody.
+/// Parses a batch as [`parse_purchases`] does, for servers that support no price limits, customers or notes.
 ///
 /// # Errors
-/// As [`parse_purchases`], and 400 when an order has more than `lines` and `idempotency_key`.
+/// The errors of [`parse_purchases`], and 400 if an order has a price limit, a customer or a note.
 pub fn parse_orders(content_type: Option<&str>, body: &[u8]) -> Result<Vec<(Key, Vec<Line>)>, Problem> {
     let orders = parse_purchases(content_type, body)?.into_iter().enumerate();
     orders.map(|(n, (key, action))| Ok((key, plain_lines(action).map_err(|problem| problem.of_order(n))?))).collect()
 }
 
-/// What became of the orders, in their order: `{"orders": [{"status", "idempotency_key", "order" or "problem"}],
-/// "revision"}`. The status and what follows are those of `POST /v1/orders` alone; the revision is the newest of them, 0
-/// without an outcome.
+/// Builds the response body of a batch, with one result for each order in request order: `{"orders": [{"status",
+/// "idempotency_key", "order" or "problem"}], "revision"}`. Each result is what `POST /v1/orders` would return for that
+/// order. `revision` is the newest revision among the outcomes, or 0 if no order has an outcome.
 pub fn batch_json(orders: &[(Key, Result<Placed, NotPlaced>)]) -> Vec<u8> {
     let results = orders.iter().cloned().map(|(key, result)| (key, result.map(Into::into)));
     let mut answer = selling::batch_answer(results.collect());
@@ -46,7 +47,7 @@ pub fn batch_json(orders: &[(Key, Result<Placed, NotPlaced>)]) -> Vec<u8> {
     to_vec(&answer)
 }
 
-/// The newest revision that an outcome of these was decided at; 0 without one.
+/// The newest revision among the outcomes of `orders`; 0 if no order has an outcome.
 pub fn newest(orders: &[(Key, Result<Placed, NotPlaced>)]) -> Revision {
     orders.iter().filter_map(|(_, result)| Some(result.as_ref().ok()?.answer.version.revision)).max().unwrap_or(0)
 }

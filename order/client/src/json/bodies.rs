@@ -1,4 +1,4 @@
-//! What the wrappers have in common.
+//! Response types and helpers that the order, hold and return functions share.
 
 use catalog_model::{Action, v2};
 use http_api::json::to_vec;
@@ -6,39 +6,41 @@ use serde::Serialize;
 
 use super::Problem;
 
-/// The answer to a command that took effect.
+/// The HTTP response to a command that took effect.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Success {
-    /// 200, 201 or 204.
+    /// The HTTP status: 200, 201 or 204.
     pub status: u16,
-    /// JSON; empty with 204.
+    /// The JSON body of the response; empty if the status is 204.
     pub body: Vec<u8>,
-    /// The path of what the command made.
+    /// The value of the `Location` header: the path of the order or hold that the command created.
     pub location: Option<String>,
 }
 
 impl Success {
-    /// 200 with a body.
+    /// Builds a 200 response with `body` as JSON.
     pub(super) fn ok(body: &impl Serialize) -> Self {
         Self { status: 200, body: to_vec(body), location: None }
     }
 
-    /// 201 with the body of what can be read at `location` from now on.
+    /// Builds a 201 response with `body` as JSON, for the new resource at the path `location`.
     pub(super) fn created(body: &impl Serialize, location: String) -> Self {
         Self { status: 201, body: to_vec(body), location: Some(location) }
     }
 
-    /// 204.
+    /// Builds a 204 response, which has no body.
     pub(super) fn empty() -> Self {
         Self { status: 204, body: Vec::new(), location: None }
     }
 }
 
-/// 400 with what is wrong, in one sentence.
+/// Builds a 400 `bad-request` problem. `detail` is one sentence that describes the error.
 pub fn bad_request(detail: String) -> Problem {
     Problem::new(400, "bad-request", detail)
 }
 
 pub(super) fn frozen(action: v2::Action) -> Result<Action, Problem> {
-    action.to_legacy().ok_or_else(|| bad_request("the body has fields that cannot be used here".to_owned()))
+    action
+        .to_legacy()
+        .ok_or_else(|| bad_request("the body has optional fields that cannot be used here: remove them".to_owned()))
 }

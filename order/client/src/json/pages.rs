@@ -1,4 +1,4 @@
-//! Which part of a list of orders is asked for.
+//! Parses the paging parameters of `GET /v1/orders`.
 
 use catalog_model::{Version, protocol::ReadScope};
 
@@ -6,17 +6,18 @@ use http_api::page::{is_newest_first, parse_order_query};
 
 use super::Problem;
 
-/// Which orders `GET /v1/orders` asks for.
+/// The paging parameters of `GET /v1/orders`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PageOf {
-    /// Only those that follow on this one.
+    /// Lists only the orders that come after the order with this version, in the chosen sort order.
     pub after: Option<Version>,
-    /// At most so many, 1 to [`MAX_PAGE`](super::MAX_PAGE).
+    /// The maximum number of orders on the page: 1 to [`MAX_PAGE`](super::MAX_PAGE).
     pub limit: u32,
 }
 
 impl PageOf {
-    /// What is read for it. `order` is that of the query: `oldest` first, as without it, or `newest`.
+    /// Builds the read request for this page. `order` is the query parameter that sets the sort order: `oldest` (the
+    /// default) or `newest`.
     pub fn view(self, order: Option<&str>) -> Result<ReadScope, Problem> {
         let Self { after, limit } = self;
         Ok(match is_newest_first(order)? {
@@ -25,7 +26,7 @@ impl PageOf {
         })
     }
 
-    /// As [`PageOf::view`], for orders with all that is known of them.
+    /// Builds the read request for this page as [`PageOf::view`] does, for orders with their buyers and returns.
     pub fn full_view(self, order: Option<&str>) -> Result<ReadScope, Problem> {
         let Self { after, limit } = self;
         Ok(match is_newest_first(order)? {
@@ -35,7 +36,7 @@ impl PageOf {
     }
 }
 
-/// Reads `limit` and `after` of `GET /v1/orders`.
+/// Parses the query parameters `limit` and `after` of `GET /v1/orders`.
 pub fn parse_page(limit: Option<&str>, after: Option<&str>) -> Result<PageOf, Problem> {
     parse_order_query(limit, after, None).map(|query| PageOf { after: query.after, limit: query.limit })
 }

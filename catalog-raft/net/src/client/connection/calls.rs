@@ -1,4 +1,4 @@
-//! The open calls of a connection: the requests that wait to be written, and the responses as far as they have arrived.
+//! The pending calls of a connection: the requests that wait to be written, and the partly received responses.
 
 use std::{
     collections::HashMap,
@@ -14,7 +14,7 @@ use bytes::BytesMut;
 use catalog_model::{
     Revision,
     encoding::decode_first,
-    frame::{MAX_PAYLOAD, put_frame},
+    frame::{MAX_PAYLOAD, invalid, put_frame},
     protocol::Envelope,
     v2::{Answer, Data, Response},
 };
@@ -27,7 +27,7 @@ use crate::{frame::MAX_REQUEST, timing::Timing};
 
 /// The maximum number of bytes waiting to be written. Further requests fail.
 const MAX_OUTBOX: usize = 2 * MAX_PAYLOAD;
-/// The maximum number of parts that are joined. Longer lists must be read part by part.
+/// The maximum number of response frames that are joined into one list. Longer lists must be read part by part.
 const MAX_PARTS: u32 = 10_000;
 
 /// Why a request was not sent.
@@ -37,17 +37,17 @@ pub(in crate::client) enum NotSent {
     Ended,
     #[error("too many requests are waiting to be sent")]
     Full,
-    #[error("the request has {0} bytes, more than {MAX_REQUEST}")]
+    #[error("the request has {0} bytes, more than {MAX_REQUEST}: split it into smaller requests")]
     TooLong(usize),
 }
 
-/// A complete response, and what the leader has reported of a submission.
+/// A complete response, with the stage timings that the leader reported if the request submitted commands.
 pub(super) type Reply = (Response, Option<Timing>);
 
 #[derive(Debug)]
 pub(super) struct Calls {
     state: Mutex<State>,
-    /// Notified when the outbox gets its first bytes.
+    /// Notified when a request is added to the empty write buffer.
     pub ready: Notify,
     /// Notified to close the connection.
     pub closing: Notify,
@@ -67,16 +67,16 @@ struct State {
 #[derive(Debug)]
 struct Waiting {
     reply: oneshot::Sender<Reply>,
-    /// What the leader has last reported of a submission.
+    /// The latest stage timings that the leader has reported for the submitted commands.
     timing: Option<Timing>,
-    /// The parts of the answer so far.
+    /// The revision and the joined data of the read response's parts that have arrived so far.
     so_far: Option<(Revision, Data)>,
     parts: u32,
-    /// Whether some of the response has arrived since [`Calls::has_advanced`] last looked.
+    /// Whether part of the response has arrived since the last call of [`Calls::has_advanced`].
     has_advanced: bool,
-    /// The answers so far to a submission.
+    /// The answers received so far for the submitted commands.
     answers: Vec<Answer>,
-    /// How many answers to wait for; 0 if they all come in one frame.
+    /// The number of answers to collect before the response is complete; 0 if all answers arrive in one frame.
     expected_answers: usize,
 }
 
@@ -134,7 +134,7 @@ impl Calls {
         Ok(answer)
     }
 
-    /// Exchanges the queued frames for an empty buffer.
+    /// Moves the queued request frames into `buffer`, which must be empty, by swapping the two buffers.
     pub fn swap_outbox(&self, buffer: &mut BytesMut) {
         mem::swap(buffer, &mut self.lock().outbox);
     }
@@ -157,7 +157,7 @@ impl Calls {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        // No code panics in the middle of a change, so the state is consistent.
+        // A poisoned lock is safe to use: no code panics in the middle of an update, so the state is consistent.
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -166,7 +166,8 @@ impl Calls {
         self.received_ms.store(u64::try_from(received).unwrap_or(u64::MAX), Ordering::Relaxed);
     }
 
-    /// Every response begins with its id.
+    /// Records that part of a response frame has arrived. The request is identified by the id at the start of
+    /// `payload`.
     pub fn note_incomplete(&self, payload: &[u8]) {
         self.note_bytes();
         if let Ok((id, _)) = decode_first::<u64>(payload)
@@ -202,7 +203,7 @@ impl Calls {
             }
             return Ok(());
         };
-        // The caller has gone away.
+        // Ignore the response if its caller has stopped waiting.
         let Some(waiting) = state.waiting.get_mut(&id) else { return Ok(()) };
         waiting.parts += 1;
         waiting.has_advanced = true;
@@ -224,14 +225,14 @@ impl Calls {
         let mut state = self.lock();
         state.ended = true;
         state.outbox = BytesMut::new();
-        // Dropping the senders ends the open requests.
+        // Dropping the reply senders wakes up the pending requests, which then end without a response.
         let waiting = mem::take(&mut state.waiting);
         drop(state);
         drop(waiting);
     }
 }
 
-/// Appends the next part of a list.
+/// Appends the next part of a list response to the parts received so far.
 fn append(so_far: &mut Data, next: Data) -> io::Result<()> {
     match (so_far, next) {
         (Data::Items { items, more }, Data::Items { items: next, more: next_more }) => {
@@ -254,10 +255,6 @@ fn append(so_far: &mut Data, next: Data) -> io::Result<()> {
         _ => return Err(invalid("the list has parts of different types")),
     }
     Ok(())
-}
-
-fn invalid(message: &str) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, message)
 }
 
 #[cfg(test)]
