@@ -1,30 +1,32 @@
-//! Who may use a route, and which kinds of servers have it.
+//! The rights that routes require, and the kinds of servers that can mount a route.
 
-/// Who may use a route.
+/// The rights that a client needs to use a route.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Access {
-    /// Anybody: probes, and the page, which must load before it can ask for a token.
+    /// No right is needed. This covers health probes, and the web page, which must load before it can ask for a token.
     Public,
-    /// Clients on the server's machine, and the right `operate`.
+    /// Allows clients on the server's own machine, and any other client that has the right `operate`.
     Monitor,
     Browse,
     Read,
-    /// The right `read` or `buy`: one order or hold, for a client that knows its id.
+    /// Requires the right `read` or `buy`. Used to read a single order or hold whose id the client already has.
     ReadById,
     Buy,
-    /// The rights `buy` and `edit`: an order that goes ahead of a waiting list.
+    /// Requires the rights `buy` and `edit`. Used for an order that bypasses an item's waiting list.
     BuyAhead,
-    /// The right `buy`, with a line in the audit log: returns and cancellations.
+    /// Requires the right `buy`, and records the request in the audit log. Used for returns and cancellations.
     UndoSale,
-    /// The rights `buy` and `price`, with a line in the audit log.
+    /// Requires the rights `buy` and `price`, and records the request in the audit log.
     Refund,
-    /// The rights `buy` and `stock`: a channel's order, which can take units that are not there.
+    /// Requires the rights `buy` and `stock`, because an order reported by a sales channel can take more units than are
+    /// in stock.
     Report,
     Edit,
-    /// The right `stock`, which `edit` includes.
+    /// Requires the right `stock`. The right `edit` includes `stock`.
     Stock,
     Operate,
-    /// The rights `operate` and `read`: a subscription sends what they can read to any allowed address.
+    /// Requires the rights `operate` and `read`, because a webhook subscription can send the store's data to any
+    /// allowed address.
     Webhooks,
 }
 

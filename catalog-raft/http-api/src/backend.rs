@@ -1,4 +1,4 @@
-//! What the routes need from the server that mounts them.
+//! The interface that a server implements to mount the shared HTTP routes.
 
 pub mod request;
 
@@ -21,18 +21,18 @@ use crate::{
     access::Server, items::ItemName, key::Key, problem::Problem, refusals::upgrade_required, response::Handled,
 };
 
-/// A server's access to the catalog. Handlers take it as a trait object, so they are compiled once.
+/// A server's access to the catalog replicas. Handlers use `dyn Backend`, so they are compiled once for all servers.
 pub trait Backend: Send + Sync {
-    /// The kind of this server.
+    /// Whether this server is a front end, an order server or a replica.
     fn server(&self) -> Server;
 
     /// The deadline of a request that arrives now.
     fn deadline(&self) -> Instant;
 
-    /// The name of a replica, for `X-Served-By`.
+    /// The name of replica `id`, for the `X-Served-By` response header.
     fn replica_name(&self, id: NodeId) -> &str;
 
-    /// Submits a command. Its outcome may have notes.
+    /// Submits a command and returns its result. The outcome may be wrapped in `Outcome::Annotated`.
     fn write<'a>(&'a self, action: Action, key: &'a Key, by: Author, deadline: Instant) -> BoxFuture<'a, Decided>;
 
     /// Submits independent orders, and returns their results in the same order.
@@ -50,42 +50,44 @@ pub trait Backend: Send + Sync {
 
     fn read(&self, scope: ReadScope, options: ReadOptions, deadline: Instant) -> BoxFuture<'_, Result<Read, Refusal>>;
 
-    /// The whole response for an item or a page of items, if this server caches such responses.
+    /// Serves the complete response for `scope` through the cache. `None` if this server does not cache that response.
     fn cached(&self, _scope: &ReadScope, _options: ReadOptions, _deadline: Instant) -> Option<BoxFuture<'_, Handled>> {
         None
     }
 
-    /// The same for the stock of an item.
+    /// Serves the response for an item's stock through the cache. `None` if this server does not cache stock.
     fn cached_stock(&self, _: &ItemName, _: ReadOptions, _deadline: Instant) -> Option<BoxFuture<'_, Handled>> {
         None
     }
 
-    /// Serializes a page with that many rows. A server may move long ones off the threads that take orders.
+    /// Runs `work`, which serializes a page of `rows` rows. A server may run long pages on separate threads, so that
+    /// they do not delay orders.
     fn render(&self, _rows: usize, _deadline: Instant, work: Render) -> BoxFuture<'_, Result<Bytes, Refusal>> {
         Box::pin(ready(Ok(work())))
     }
 
-    /// Why the layout does not let webhooks call a URL, as far as that can be told without asking for its address.
+    /// The reason why the layout (the store's configuration) forbids webhooks to call `url`, or `None` if the URL is
+    /// allowed. The check makes no DNS lookup.
     fn webhook_refusal(&self, _url: &str) -> Option<String> {
         None
     }
 
-    /// The origins from which the layout lets the page load pictures.
+    /// The origins from which the layout (the store's configuration) allows the web page to load images.
     fn image_origins(&self) -> &[String] {
         &[]
     }
 
-    /// Answers from the server's own state.
+    /// Handles an endpoint that each kind of server implements differently, such as `/metrics`.
     fn local(self: Arc<Self>, endpoint: LocalEndpoint, call: Call) -> BoxFuture<'static, Handled>;
 }
 
-/// Who sends a write, for the journal: the name of a token or certificate. In a store with tokens, the gate adds it to
-/// the request as an extension.
+/// The sender of a write, as recorded in the journal: the name of a token or certificate. If the store uses tokens, the
+/// authentication layer (`Gate`) adds the author to the request as an extension.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Author(pub Option<Arc<str>>);
 
 impl Author {
-    /// A command of this author.
+    /// Builds a command that records this author as its sender.
     pub fn command(self, key: &Key, issued_at: Revision, action: Action) -> Command {
         let mut command = Command::new(key.id, key.origin, issued_at, action);
         command.by = self.0;
@@ -93,20 +95,21 @@ impl Author {
     }
 }
 
-/// What the sender of a request may not do, although its route lets it in. The gate adds it to the request as an extension.
+/// The rights that the sender of a request lacks, for checks that depend on more than the route. The authentication
+/// layer (`Gate`) adds this value to the request as an extension.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Lacks {
     pub edit: bool,
     pub price: bool,
     pub read: bool,
-    /// Both rights with which an order can be read.
+    /// True if the sender has neither `read` nor `buy`, and therefore may not read orders.
     pub read_and_buy: bool,
 }
 
-/// Produces the body of a page.
+/// A closure that serializes the body of one page of a list.
 pub type Render = Box<dyn FnOnce() -> Bytes + Send>;
 
-/// The routes that each kind of server answers in its own way.
+/// The endpoints that each kind of server implements itself, in [`Backend::local`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LocalEndpoint {
     /// `/livez`
@@ -119,7 +122,7 @@ pub enum LocalEndpoint {
     Status,
     /// `/v1/watch`, at front ends.
     Watch,
-    /// The stream of `/v1/journal`, at front ends.
+    /// `/v1/journal` as a stream of Server-Sent Events, at front ends.
     Journal,
     /// `/v1/cluster`, at front ends.
     Cluster,
@@ -134,13 +137,13 @@ pub enum LocalEndpoint {
 /// How recent a read must be.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct ReadOptions {
-    /// `?read=linearizable`.
+    /// True if the request has `?read=linearizable`.
     pub linearizable: bool,
-    /// `X-Min-Revision`, or 0.
+    /// The value of the `X-Min-Revision` header, or 0 if the header is absent.
     pub min_revision: Revision,
 }
 
-/// The result of a read.
+/// The data that a read returned, and where the data came from.
 #[derive(Debug)]
 pub struct Read {
     pub data: Data,
@@ -148,7 +151,7 @@ pub struct Read {
 }
 
 impl Read {
-    /// Fails if the replica cannot give such data yet.
+    /// Returns an error if the replica cannot serve the read yet, because an upgrade or an index is unfinished.
     pub(crate) fn ready(self) -> Result<Self, Problem> {
         match self.data {
             Data::UpgradeRequired => Err(upgrade_required()),
@@ -164,8 +167,8 @@ impl Read {
 #[derive(Debug)]
 pub struct Origin {
     pub revision: Revision,
-    /// The replica that served it.
+    /// The replica that served the read.
     pub replica: NodeId,
-    /// `Cache-Status`, if the server has a cache.
+    /// The value for the `Cache-Status` response header. `None` if the server has no cache.
     pub cache_status: Option<HeaderValue>,
 }

@@ -1,4 +1,4 @@
-//! Deserializes request bodies, and validates the values that several of them have.
+//! Deserializes request bodies, and validates fields that several kinds of bodies share.
 
 use std::sync::Arc;
 
@@ -14,12 +14,13 @@ use crate::{
 pub const MAX_BODY: usize = 64 << 10;
 /// The maximum length of the body of a batch, in bytes.
 pub const MAX_BATCH_BODY: usize = 1 << 20;
-/// The same for a batch of items with profiles: room for a thousand rows with the longest texts.
+/// The maximum length, in bytes, of an item import whose rows have profile fields (SKU, attributes and so on). The
+/// limit fits a thousand rows with the longest allowed texts.
 pub const MAX_IMPORT_BODY: usize = 8 << 20;
-/// The maximum length of an error about a body, which may quote it, in characters.
+/// The maximum length, in characters, of an error message about a body. Such a message can quote the body.
 const MAX_MESSAGE: usize = 400;
 
-/// Deserializes a JSON object of at most `limit` bytes. `what` names it in errors.
+/// Deserializes a JSON object of at most `limit` bytes. `what` describes the expected body in errors: "an order".
 pub(crate) fn parse<T: DeserializeOwned>(what: &str, limit: usize, body: &[u8]) -> Result<T, Problem> {
     if body.len() > limit {
         return Err(too_large(limit));
@@ -46,10 +47,10 @@ pub(crate) fn check_identifier(name: &str, text: &str) -> Result<(), String> {
     Err(format!("{name} must be 1 to {MAX_IDENTIFIER} bytes long"))
 }
 
-/// Checks the body of a request that needs none.
+/// Checks the body of a request that takes no body.
 ///
 /// # Errors
-/// 400 unless it is empty or `{}`.
+/// 400 unless the body is empty or `{}`.
 pub fn check_no_body(body: &[u8]) -> Result<(), Problem> {
     #[derive(Deserialize)]
     #[serde(deny_unknown_fields)]

@@ -1,4 +1,4 @@
-//! Validates the reports of a channel's orders, and the codes of channels.
+//! Validates the orders that sales channels (such as marketplaces) report, and the codes of channels.
 
 use std::sync::Arc;
 
@@ -24,12 +24,12 @@ pub fn parse_channel(text: &str) -> Result<Arc<str>, String> {
     })
 }
 
-/// The query parameter `channel`.
+/// Parses the query parameter `channel`.
 pub(crate) fn channel_filter(text: Option<&str>) -> Result<Option<Arc<str>>, Problem> {
     text.map(parse_channel).transpose().map_err(bad_request)
 }
 
-/// The channel and the number in `/v1/channels/{channel}/orders/{number}`.
+/// Parses the channel code and the order number in `/v1/channels/{channel}/orders/{number}`.
 pub(crate) fn parse_path(path: &str) -> Result<(Arc<str>, Arc<str>), Problem> {
     let segment = |at| path.split('/').nth(at).unwrap_or_default();
     let number = path::decode(segment(5)).filter(|number| (1..=MAX_REASON).contains(&number.chars().count()));
@@ -56,7 +56,7 @@ fn report(channel: Arc<str>, number: Arc<str>, document: json::OrderReport) -> R
             lines.len()
         ));
     }
-    // A cancellation must free its units whatever it says about money.
+    // A cancellation must free the order's units even if its lines have no prices.
     let needs_prices = currency.is_some() && cancelled != Some(true);
     if needs_prices && lines.iter().any(|line| line.unit_cost.is_none() && line.total.is_none()) {
         return Err("with currency, each line needs unit_cost or total".to_owned());
@@ -98,7 +98,7 @@ fn line(document: json::ReportLine) -> Result<ChannelLine, String> {
     Ok(line)
 }
 
-/// The units and the total of an ordinary line.
+/// Converts the quantities and the total of a reported line whose `quantity` is not negative.
 fn sold(quantity: u64, document: &json::ReportLine) -> Result<ChannelLine, String> {
     if document.total.as_ref().and_then(Integer::signed).is_some_and(i64::is_negative) {
         return Err("total is negative, but quantity is not: send an amount off the order as its discount".to_owned());
@@ -117,9 +117,9 @@ fn sold(quantity: u64, document: &json::ReportLine) -> Result<ChannelLine, Strin
     Ok(line)
 }
 
-/// The units and the total of a line with a negative `quantity`.
+/// Converts the quantity and the total of a reported line with a negative `quantity`, which records a return.
 fn taken_back(quantity: i64, document: &json::ReportLine) -> Result<ChannelLine, String> {
-    // A till's connector copies each line's quantity into `shipped`.
+    // Connectors for point-of-sale systems copy each line's quantity into `shipped`, so that value is accepted.
     if document.shipped.as_ref().is_some_and(|shipped| ![Some(0), Some(quantity)].contains(&shipped.signed())) {
         return Err("with a negative quantity, shipped can only be 0 or that quantity: leave it out".to_owned());
     }

@@ -1,8 +1,8 @@
-//! The HTTP interface for existing clients. Paths and bodies are compatible to the byte; bodies have the format of
-//! Python's `json.dumps`.
+//! The compatible routes (`/lookup/1`, `/buy/1`, …) for clients that predate `/v1`. Paths and bodies must stay the same
+//! byte for byte. Bodies have the format of Python's `json.dumps`.
 //!
-//! A server calls [`parse_get`] or [`parse_post`]. If that returns `None`, [`methods_of`] tells a wrong method (405)
-//! from a wrong path (404).
+//! A server calls [`parse_get`] or [`parse_post`]. If the result is `None`, [`methods_of`] distinguishes a wrong method
+//! (405) from a wrong path (404).
 
 mod json;
 mod parse;
@@ -22,13 +22,13 @@ use crate::refusals::UNREADABLE;
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct BadRequest {
-    /// 400, 413 or 415.
+    /// The HTTP status: 400, 413 or 415.
     pub status: u16,
     /// What is wrong, in one sentence.
     pub message: String,
 }
 
-/// An operation with its arguments.
+/// A parsed request to one of the compatible routes, with its arguments.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Operation {
     /// `/list`
@@ -51,7 +51,7 @@ pub enum Operation {
     Invalidate(ItemNumber),
 }
 
-/// The command for a write; `None` for other operations.
+/// The action to submit for an operation that changes the catalogue. `None` for all other operations.
 pub fn command_action(operation: &Operation) -> Option<Action> {
     let change = |item_number, cost, add_quantity| Action::ChangeItem {
         item_number,
@@ -74,7 +74,7 @@ pub fn command_action(operation: &Operation) -> Option<Action> {
     }
 }
 
-/// Which fields the items of a list have.
+/// Selects the fields that are written for each item: `/list` has more fields than `/search`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Rows {
     List,
@@ -85,17 +85,17 @@ enum Rows {
 #[derive(Debug)]
 pub struct ListWriter {
     rows: Rows,
-    /// The text before the next item.
+    /// The text to write before the next item: `[` before the first item, and `, ` afterwards.
     lead: &'static str,
 }
 
 impl ListWriter {
-    /// Writes the body of `/list`.
+    /// Creates a writer for the body of `/list`.
     pub fn list() -> Self {
         Self::of(Rows::List)
     }
 
-    /// Writes the body of `/search`.
+    /// Creates a writer for the body of `/search`.
     pub fn search() -> Self {
         Self::of(Rows::Search)
     }
@@ -104,14 +104,14 @@ impl ListWriter {
         Self { rows, lead: "[" }
     }
 
-    /// The bytes of the next items.
+    /// Serializes `items` as the next part of the body.
     pub fn part<'a>(&mut self, items: impl IntoIterator<Item = &'a Item>) -> Bytes {
         let mut out = Writer::default();
         self.put(&mut out, items);
         out.finish()
     }
 
-    /// The end of the body.
+    /// Returns the bytes that close the JSON array.
     pub fn end(self) -> Bytes {
         Bytes::from_static(self.tail().as_bytes())
     }
@@ -196,7 +196,7 @@ fn or_null(item: Option<&Item>, put: impl FnOnce(&mut Writer, &Item)) -> Bytes {
     out.finish()
 }
 
-/// Status and body for the outcome of a write.
+/// The HTTP status and the response body for the outcome of a write through a compatible route.
 pub fn write_body(operation: &Operation, outcome: &Outcome) -> (u16, Bytes) {
     match (operation, outcome) {
         (_, Outcome::KeyReused) => {
@@ -222,7 +222,7 @@ pub fn write_body(operation: &Operation, outcome: &Outcome) -> (u16, Bytes) {
         (_, Outcome::Cancelled) => {
             (422, error_body("the order with this Idempotency-Key was cancelled, and nothing was done: use a new one"))
         }
-        // Existing clients know no other refusal, and none of them can name a customer.
+        // Clients of `/buy` recognise only this one refusal text, and cannot name a customer.
         (
             Operation::Buy(_),
             Outcome::OutOfStock { .. }
@@ -236,7 +236,7 @@ pub fn write_body(operation: &Operation, outcome: &Outcome) -> (u16, Bytes) {
     }
 }
 
-/// `{"error": "…"}`.
+/// The error body of the compatible routes: `{"error": "…"}`.
 pub fn error_body(message: &str) -> Bytes {
     let mut out = Writer::default();
     out.raw("{\"error\": ");

@@ -1,6 +1,6 @@
-//! The routes that only a dev store has, and the time that its test clock has skipped.
+//! The routes that only a dev store (a local store for tests) has, and the offset of its test clock.
 //!
-//! They are not in the table of routes, so no other server mounts them, and the OpenAPI document does not offer them.
+//! These routes are not in the route table, so no other server mounts them and the OpenAPI document omits them.
 
 use std::{
     sync::atomic::{AtomicU64, Ordering},
@@ -16,15 +16,16 @@ use crate::{
     problem::{Problem, invalid},
 };
 
-/// How the paths of these routes begin.
+/// The path prefix of the routes that only a dev store has.
 pub const PREFIX: &str = "/v1/test/";
 pub const CLOCK: &str = "/v1/test/clock";
 pub const LOSE_RESPONSE: &str = "/v1/test/lose-response";
 
-/// The most that the clock can be ahead: 100 years.
+/// The maximum offset of the test clock: 100 years.
 pub const MAX_AHEAD_SECONDS: u64 = 36_525 * 86_400;
 
-/// It stays 0 in all other stores. A process has one wall clock, so this is not passed to each place that reads it.
+/// The offset of a dev store's test clock, in milliseconds. Always 0 in other stores. The offset is global because a
+/// process has only one wall clock.
 static AHEAD_MS: AtomicU64 = AtomicU64::new(0);
 
 /// By how many milliseconds the store's clock is ahead of the machine's.
@@ -32,17 +33,17 @@ pub fn ahead_ms() -> u64 {
     AHEAD_MS.load(Ordering::Relaxed)
 }
 
-/// Sets [`ahead_ms`], but never back.
+/// Raises the test clock's offset to `ahead_ms`. A lower value is ignored, so the clock never moves backwards.
 pub fn move_clock_to(ahead_ms: u64) {
     AHEAD_MS.fetch_max(ahead_ms, Ordering::Relaxed);
 }
 
-/// The present time of the store.
+/// The store's current time: the machine's time plus the offset of the test clock.
 pub(crate) fn now() -> Timestamp {
     Timestamp::now().checked_add(Duration::from_millis(ahead_ms())).unwrap_or(Timestamp::MAX)
 }
 
-/// A request to [`CLOCK`].
+/// The body of a request to [`CLOCK`], which advances a dev store's test clock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Advance {
     pub seconds: u64,
@@ -69,13 +70,13 @@ impl Advance {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Clock {
     pub time: String,
-    /// The sum of all advances.
+    /// How far the test clock is ahead of real time: the sum of all advances so far.
     pub ahead_seconds: u64,
-    /// A revision that has all effects of the advance.
+    /// A revision that includes all effects of advancing the clock, such as expired holds.
     pub revision: u64,
 }
 
-/// How many responses a request to [`LOSE_RESPONSE`] asks to lose. Without a body, it is one.
+/// Parses the body of a request to [`LOSE_RESPONSE`], and returns how many responses to drop. An empty body means 1.
 pub fn parse_losses(body: &[u8]) -> Result<u64, Problem> {
     #[derive(Deserialize)]
     #[serde(deny_unknown_fields)]
@@ -92,8 +93,8 @@ pub fn parse_losses(body: &[u8]) -> Result<u64, Problem> {
 /// The response of [`LOSE_RESPONSE`].
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 pub struct Losses {
-    /// How many of the next writes lose their responses.
+    /// The number of upcoming writes whose responses will be dropped.
     pub left: u64,
-    /// How many have lost theirs so far.
+    /// The number of responses that have been dropped so far.
     pub lost: u64,
 }

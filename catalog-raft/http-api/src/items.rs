@@ -1,5 +1,5 @@
-//! The bodies, entity tags and conditions of `/v1/items` and `/v1/watch`. All servers share them, so their answers are
-//! equal to the byte.
+//! The bodies, entity tags and preconditions of `/v1/items` and `/v1/watch`. All servers use this module, so their
+//! responses are identical byte for byte.
 
 mod conditions;
 mod count;
@@ -39,7 +39,7 @@ pub fn item_json(item: &ItemDetails) -> Bytes {
     to_bytes(&json::Item::from(item))
 }
 
-/// The body of an item's stock, if it was read with that.
+/// Serializes an item's stock as a response body. `None` if the item was read without its stock.
 pub fn stock_json(item: &ItemDetails, revision: Revision) -> Option<Bytes> {
     let stock = json::Stock::new(item.stock?, &item.warehouse.clone().unwrap_or_default(), revision);
     Some(to_bytes(&json::Stock { sellable: item.sellable, ..stock }))
@@ -56,21 +56,21 @@ pub fn page_json(items: &[ItemDetails], sort: Option<Sort>, more: bool, revision
 }
 
 pub(crate) fn page(items: &[ItemDetails], sort: Option<Sort>, more: bool, revision: Revision) -> json::ItemPage {
-    let next = items.last().filter(|_| more).map(|last| sorting::cursor(sort, last));
+    let next = if more { items.last().map(|last| sorting::cursor(sort, last)) } else { None };
     json::ItemPage { items: items.iter().map(Into::into).collect(), next, revision }
 }
 
-/// The data of a watch event.
+/// Serializes a change event as the `data` of a Server-Sent Event of `/v1/watch`.
 pub fn event_json(event: &Event) -> Bytes {
     to_bytes(&json::WatchChange { revision: event.revision, changes: event.changes.iter().map(Into::into).collect() })
 }
 
-/// Without spare capacity, because caches keep these bytes.
+/// Serializes a document into a buffer without spare capacity, because caches keep the buffer.
 fn to_bytes(document: &impl serde::Serialize) -> Bytes {
     json::to_vec(document).into_boxed_slice().into()
 }
 
-/// The problem for a value of an item that is out of range.
+/// The 422 error for an item field whose value is out of range.
 fn invalid(detail: String) -> Problem {
     Problem::new(422, "invalid-item", detail)
 }

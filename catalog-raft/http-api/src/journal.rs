@@ -1,4 +1,4 @@
-//! Parses the query of `GET /v1/journal`, and reads its pages. Responses and streams share this.
+//! Parses the query of `GET /v1/journal`, and reads journal pages. Used for both JSON responses and event streams.
 
 use catalog_model::v2::{Cursor, Data, EntryKind, JournalPage, JournalQuery, ReadScope};
 use tokio::time::Instant;
@@ -14,7 +14,7 @@ use crate::{
     time::{Period, to_millis},
 };
 
-/// `parameter` looks up a query parameter.
+/// Parses the query of `GET /v1/journal`. `parameter` looks up a query parameter by name.
 pub fn parse_query<'a>(parameter: impl Fn(&str) -> Option<&'a str>) -> Result<JournalQuery, Problem> {
     let after = parse_after(parameter("after"), |text| text.parse().ok())?;
     let mut query = JournalQuery::new(after, parse_limit(parameter("limit"))?, is_newest_first(parameter("order"))?);
@@ -37,10 +37,10 @@ fn parse_kind(name: &str) -> Result<EntryKind, Problem> {
     kind.ok_or_else(|| bad_request(format!("kind must be a comma-separated list of: {}", kind_names().join(", "))))
 }
 
-/// Reads one page.
+/// Reads one page of the journal.
 ///
 /// # Errors
-/// 410 if the cursor names no entry, and those of other reads.
+/// 410 if the query's cursor names no entry. Otherwise the same errors as any other read.
 pub async fn read_page(
     backend: &dyn Backend,
     query: &JournalQuery,

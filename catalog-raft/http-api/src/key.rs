@@ -1,4 +1,4 @@
-//! The keys of commands, in headers and in paths.
+//! Idempotency keys, which identify commands in the `Idempotency-Key` header and in URL paths.
 
 use catalog_model::{CommandId, InvalidKey, KeyOrigin};
 
@@ -7,12 +7,12 @@ use crate::{
     problem::{Problem, bad_request, nothing_done},
 };
 
-/// What identifies a command: the client's `Idempotency-Key`, or an id made here.
+/// The identity of a command: the client's `Idempotency-Key`, or an id that this server generated.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Key {
     pub id: CommandId,
     pub origin: KeyOrigin,
-    /// The header's text in the answer: the client's own, or the id.
+    /// The value of the `Idempotency-Key` response header: the client's own text, or the generated id.
     pub text: String,
 }
 
@@ -22,12 +22,13 @@ impl Key {
         Self { id, origin: KeyOrigin::Made, text: id.to_string() }
     }
 
-    /// What a refusal that does not settle it says of what was done.
+    /// The phrase with which a retryable error reports that nothing was done. The phrase depends on whether the key
+    /// came from the client, because only then can an earlier attempt have taken effect.
     pub(crate) fn nothing_done(&self) -> &'static str {
         nothing_done(self.origin == KeyOrigin::Client)
     }
 
-    /// The key that the header gives, or a new one without a header.
+    /// Parses the value of an `Idempotency-Key` header. Generates a new key if the header is absent.
     pub fn of_header(header: Option<&[u8]>) -> Result<Self, InvalidKey> {
         let Some(header) = header else { return Ok(Self::made()) };
         let text = std::str::from_utf8(header).map_err(|_| InvalidKey)?;
@@ -35,7 +36,8 @@ impl Key {
     }
 }
 
-/// The id in a path, as it was sent: that of a hold or an order, or the `Idempotency-Key` that it was made under.
+/// Parses a percent-encoded path segment that identifies an order or a hold: either its id, or the `Idempotency-Key`
+/// with which it was created.
 pub fn parse_id(segment: &str) -> Result<CommandId, Problem> {
     let key = path::decode(segment).and_then(|key| CommandId::from_key(&key).ok());
     key.ok_or_else(|| {

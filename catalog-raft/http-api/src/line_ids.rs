@@ -1,4 +1,4 @@
-//! Validates the ids of lines, for purchases and channels' orders alike.
+//! Validates the ids of order lines, both in purchases and in orders that sales channels report.
 
 use std::sync::Arc;
 
@@ -11,7 +11,7 @@ pub(crate) fn parse(id: &str) -> Result<Arc<str>, String> {
     Err(format!("the id of a line must be 1 to {MAX_LINE_ID} bytes long"))
 }
 
-/// Refuses two lines with one id. `lines` must be in the order of the request, which gives the default ids.
+/// Rejects two lines with the same id. `lines` must be in request order, because a line's default id is its position.
 pub(crate) fn check_unique<T>(lines: &[T], id_of: impl Fn(&T) -> Option<&str>) -> Result<(), String> {
     for (at, line) in lines.iter().enumerate() {
         let Some(id) = id_of(line) else { continue };

@@ -20,7 +20,7 @@ pub(crate) fn optional_code(text: Option<&str>) -> Result<Option<LocationCode>, 
     text.map(parse_code).transpose().map_err(invalid)
 }
 
-/// The fields `locations` and `split` of an order or a hold.
+/// Validates the fields `locations` and `split` of an order or a hold. `None` if both have their defaults.
 pub(crate) fn sourcing(locations: Option<Vec<String>>, split: Option<bool>) -> Result<Option<Box<Sourcing>>, String> {
     if locations.as_ref().is_some_and(|codes| !(1..=MAX_LOCATIONS).contains(&codes.len())) {
         return Err(format!("locations has 1 to {MAX_LOCATIONS} codes: leave it out for all that sell always"));
@@ -36,7 +36,7 @@ pub(crate) fn sourcing(locations: Option<Vec<String>>, split: Option<bool>) -> R
     Ok((sourcing != Sourcing::default()).then(|| Box::new(sourcing)))
 }
 
-/// The field `locations` of a new item.
+/// Validates the field `locations` of a new item: its initial stock at locations other than `main`.
 pub(crate) fn first_stock(locations: Option<Vec<json::UnitsAt>>) -> Result<Vec<(LocationCode, u64)>, Problem> {
     let mut elsewhere = Vec::new();
     for json::UnitsAt { location, quantity } in locations.into_iter().flatten() {
@@ -49,7 +49,7 @@ pub(crate) fn first_stock(locations: Option<Vec<json::UnitsAt>>) -> Result<Vec<(
     Ok(elsewhere)
 }
 
-/// All locations of a shop. One that has never changed any has `main`.
+/// All locations of a shop. A shop that has never configured locations has only `main`.
 pub fn of_shop(shop: &Shop) -> Vec<Location> {
     if shop.locations.is_empty() { vec![Location::with_code(MAIN.into())] } else { shop.locations.clone() }
 }

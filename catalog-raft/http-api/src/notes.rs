@@ -1,4 +1,4 @@
-//! Words what a replica has noted about an outcome: in the problem of a refusal, or as warnings.
+//! Turns the `Notes` that a replica attaches to an outcome into details of an error, or into warnings.
 
 use axum::http::HeaderMap;
 use catalog_model::{
@@ -9,12 +9,13 @@ use serde_json::json;
 
 use crate::{backend::Decided, json, problem::Problem};
 
-/// The code of the warning that a request avoids by sending `unshipped`.
+/// The code of the warning for a return that does not say, with `unshipped`, whether its units had been shipped.
 pub(crate) const RETURN_UNCLEAR: &str = "return-unclear";
-/// The most unknown SKUs that `detail` names. `skus` has them all.
+/// The maximum number of unknown SKUs that an error's `detail` lists. The error's field `skus` lists all of them.
 const NAMED_SKUS: usize = 5;
 
-/// The problem of `outcome` with the SKU of its item, all short lines, or all unknown SKUs.
+/// Adds details from `notes` to the error for `outcome`: the item's SKU and kit, every line that is out of stock, or
+/// every unknown SKU.
 pub(crate) fn with_notes(mut problem: Problem, outcome: &Outcome, notes: &Notes) -> Problem {
     if let Some(sku) = &notes.sku {
         problem = problem.with("sku", &**sku);
@@ -53,12 +54,8 @@ pub(crate) fn notes_of(decided: &Decided) -> Option<&Notes> {
     }
 }
 
-/// See [`Notes::committed`].
-fn committed(decided: &Decided) -> &[Line] {
-    notes_of(decided).map_or(&[], |notes| &notes.committed)
-}
-
-/// Says that a refusal is the stored one of an earlier request. It reads like the present state, which may differ by now.
+/// Marks an error as the stored response to an earlier request with the same idempotency key. Without the mark, the
+/// message would seem to describe the current state, which may have changed since.
 pub(crate) fn as_replayed(mut problem: Problem) -> Problem {
     problem
         .detail
@@ -66,7 +63,7 @@ pub(crate) fn as_replayed(mut problem: Problem) -> Problem {
     problem
 }
 
-/// The warnings that any change of the stock can have.
+/// The warnings for a write that changed stock, one for each assumption that the replica noted.
 pub(crate) fn warnings(decided: &Decided) -> Vec<json::StockWarning> {
     let Some(notes) = notes_of(decided) else { return Vec::new() };
     let warning = json::StockWarning::new;
@@ -127,7 +124,8 @@ fn warning_about(units: &Line, code: &str, detail: String) -> json::StockWarning
     }
 }
 
-/// What a withdrawal leaves behind. Its response has no body, so these are headers.
+/// The response headers that report what a withdrawn item leaves behind: committed units, missing units and broken
+/// kits. They are headers because the response to a withdrawal has no body.
 pub(crate) fn withdrawal_headers(decided: &Decided) -> HeaderMap {
     let mut headers = HeaderMap::new();
     let Some(notes) = notes_of(decided) else { return headers };
@@ -152,26 +150,24 @@ pub(crate) fn counted_since(Allocation { item_number, location, quantity }: &All
 }
 
 pub(crate) fn count_warnings(decided: &Decided) -> Vec<json::StockWarning> {
-    let warning = |Line { item_number, quantity }: &Line| json::StockWarning {
-        code: "count-unclear".to_owned(),
-        detail: format!(
-            "item {item_number} has {quantity} sold and not shipped: if the count includes those, they are on sale again, so \
-             repeat it as on_shelf"
-        ),
-        ..Default::default()
+    let warning = |Line { item_number, quantity }: &Line| {
+        let detail = format!(
+            "item {item_number} has {quantity} sold and not shipped: if the count includes those, they are on sale \
+             again, so repeat it as on_shelf"
+        );
+        json::StockWarning::new("count-unclear", detail)
     };
-    committed(decided).iter().map(warning).chain(warnings(decided)).collect()
+    notes_of(decided).into_iter().flat_map(|notes| &notes.committed).map(warning).chain(warnings(decided)).collect()
 }
 
 pub(crate) fn cancellation_warnings(outcome: &Outcome) -> Vec<json::StockWarning> {
     let Outcome::Returned(order) = outcome else { return Vec::new() };
-    let warning = |units| json::StockWarning {
-        code: "cancellation-unclear".to_owned(),
-        detail: format!(
-            "shipped units that count as back in stock: {units}; if they are not, remove them with add_quantity, and send \
-             restock_shipped next time"
-        ),
-        ..Default::default()
+    let warning = |units| {
+        let detail = format!(
+            "shipped units that count as back in stock: {units}; if they are not, remove them with add_quantity, and \
+             send restock_shipped next time"
+        );
+        json::StockWarning::new("cancellation-unclear", detail)
     };
     order.shipping.iter().map(|shipping| shipping.presumed_back).filter(|units| *units > 0).map(warning).collect()
 }

@@ -6,13 +6,14 @@ use catalog_model::MAX_NUMBER;
 use serde::{Deserialize, Deserializer, Serialize, de::Error};
 use serde_json::{Number, value::RawValue};
 
-/// A number in a request. Any JSON number deserializes, so that a wrong value is 422 and only a wrong type 400.
+/// A number in a request that must be an integer. Any JSON number deserializes, so that an invalid value gives 422, and
+/// only a wrong JSON type gives 400.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(transparent)]
 pub struct Integer(pub(crate) Number);
 
 impl Integer {
-    /// The value, if it is whole and at most [`MAX_NUMBER`] away from 0.
+    /// The value, if it is an integer from -[`MAX_NUMBER`] to [`MAX_NUMBER`].
     pub fn signed(&self) -> Option<i64> {
         self.0.as_i64().filter(|value| value.unsigned_abs() <= MAX_NUMBER)
     }
@@ -35,7 +36,7 @@ impl<T: Into<Number>> From<T> for Integer {
     }
 }
 
-/// Borrows from the input, so it needs `from_slice` or `from_str`.
+/// Borrows the number's text from the input, and therefore works only with `from_slice` or `from_str`.
 impl<'de> Deserialize<'de> for Integer {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let text = <&RawValue>::deserialize(deserializer)?.get();
@@ -44,7 +45,7 @@ impl<'de> Deserialize<'de> for Integer {
     }
 }
 
-/// The exact value of JSON text, if it is a whole number that fits.
+/// Parses a JSON number exactly. `None` if the number is not an integer or does not fit into `i64`.
 pub(crate) fn whole(json: &str) -> Option<i64> {
     if let Ok(value) = json.parse() {
         return Some(value);

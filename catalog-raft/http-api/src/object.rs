@@ -1,4 +1,4 @@
-//! Structs that accept only JSON objects.
+//! Serde helpers that accept only a JSON object where a struct is expected.
 
 use std::{fmt, marker::PhantomData};
 
@@ -43,7 +43,7 @@ pub(crate) fn optional_objects<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
     Ok(Option::deserialize(deserializer)?.map(unwrap_all))
 }
 
-/// For `deserialize_with`: an array of objects, where null stands for an empty one.
+/// For `deserialize_with`: an array of objects. Null is read as an empty array.
 pub(crate) fn objects_or_empty<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
     deserializer: D,
 ) -> Result<Option<Vec<T>>, D::Error> {
@@ -57,7 +57,7 @@ pub(crate) fn optional_object<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
     Ok(Option::deserialize(deserializer)?.map(|Object(value)| value))
 }
 
-/// For `deserialize_with`: tells null (`Some(None)`) from an absent field (`None`).
+/// For `deserialize_with`: distinguishes null (`Some(None)`) from an absent field (`None`).
 pub(crate) fn nullable<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
     deserializer: D,
 ) -> Result<Option<Option<T>>, D::Error> {

@@ -1,6 +1,7 @@
-//! Generates the OpenAPI document of a front end from the table of routes.
+//! Generates the OpenAPI document of a front end from the route table.
 //!
-//! A handler declares what is particular to it. The errors and headers that whole classes of routes share are added here.
+//! Each handler declares its own parameters and responses. This module adds the errors and headers that many routes
+//! share.
 
 mod events;
 mod headers;
@@ -37,12 +38,12 @@ const OPEN_ENUM: &str = "x-extensible-enum";
     tags(
         (name = "items", description = "The catalogue and its stock."),
         (name = "orders", description = "Orders, returns, refunds and cancellations."),
-        (name = "holds", description = "Units that are kept for a customer who is about to pay."),
+        (name = "holds", description = "Reservations of units for customers who are about to pay."),
         (name = "warehouse", description = "Locations, transfers and shipments."),
-        (name = "reports", description = "The journal of all movements, and sales."),
+        (name = "reports", description = "The journal of all stock movements, and sales reports."),
         (name = "changes", description = "Changes of items as they happen."),
-        (name = "webhooks", description = "Subscriptions, by which the store calls other systems."),
-        (name = "events", description = "What the store sends to the receiver of a webhook."),
+        (name = "webhooks", description = "Subscriptions that send the store's events to your servers."),
+        (name = "events", description = "The requests that the store sends to a webhook's receiver."),
         (name = "server", description = "The cluster, health, metrics, and this document."),
     ),
     components(schemas(
@@ -51,14 +52,15 @@ const OPEN_ENUM: &str = "x-extensible-enum";
 )]
 struct Base;
 
-/// The document. The front end adds the schemas of its [local endpoints](crate::backend::LocalEndpoint).
+/// Builds the OpenAPI document. The front end then adds the schemas of its [local
+/// endpoints](crate::backend::LocalEndpoint).
 pub fn document() -> openapi::OpenApi {
     let mut document = Base::openapi();
     document.info.contact = None;
     let components = document.components.get_or_insert_default();
     let token = HttpBuilder::new()
         .scheme(HttpAuthScheme::Bearer)
-        .description(Some("If the layout has `[roles]`: a token from `catalogctl token add`."));
+        .description(Some("A token from `catalogctl token add`. Tokens are checked if the layout has `[roles]`."));
     components.add_security_scheme("token", SecurityScheme::Http(token.build()));
     components.headers.extend(headers::components());
     for route in ROUTES.iter().filter(|route| route.servers.contains(&Server::Frontend)) {
@@ -68,21 +70,21 @@ pub fn document() -> openapi::OpenApi {
     document
 }
 
-/// The last step, once the document has all schemas.
+/// Post-processes the OpenAPI document. Call this last, after all schemas have been added.
 pub fn finish(document: &mut openapi::OpenApi) {
     open_enums(document);
     requests::tighten(document);
     events::add(document);
 }
 
-/// Lists the values of each enum as `x-extensible-enum`. Generated clients refuse a value that `enum` lacks, and later versions
-/// add some.
+/// Moves the values of each enum schema from `enum` to `x-extensible-enum`. Generated clients reject a value that
+/// `enum` does not list, and later versions of the store add values.
 fn open_enums(document: &mut openapi::OpenApi) {
     fn open(schema: &mut RefOr<openapi::Schema>) {
         match schema {
             RefOr::T(openapi::Schema::Object(object)) => {
                 object.properties.values_mut().for_each(open);
-                // What has a default is a choice of the client.
+                // An enum with a default is a request field, so its list of values stays closed.
                 if let Some(values) = object.enum_values.take_if(|_| object.default.is_none()) {
                     object.extensions.get_or_insert_default().insert(OPEN_ENUM.to_owned(), values.into());
                 }
@@ -123,7 +125,8 @@ fn complete(route: &Route) -> Operation {
     operation
 }
 
-/// An optional body may be absent, but not `null`, which utoipa would allow.
+/// Removes `null` from the schema of an optional request body. The body may be absent but not `null`, which utoipa
+/// would allow.
 fn remove_null(content: &mut RefOr<Content>) {
     if let RefOr::T(content) = content
         && let Some(RefOr::T(openapi::Schema::OneOf(choices))) = &content.schema

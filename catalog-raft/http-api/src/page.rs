@@ -18,7 +18,7 @@ pub const MAX_PAGE: u32 = 1000;
 /// The number of rows in a page without a `limit`.
 pub const DEFAULT_PAGE: u32 = 100;
 
-/// The query of `GET /v1/orders`. `parameter` looks up a query parameter.
+/// Parses the query of `GET /v1/orders`. `parameter` looks up a query parameter by name.
 pub fn parse_order_search<'a>(parameter: impl Fn(&str) -> Option<&'a str>) -> Result<OrderQuery, Problem> {
     let mut query = parse_order_query(parameter("limit"), parameter("after"), parameter("order"))?;
     query.customer = parse_customer(parameter("customer"))?;
@@ -35,7 +35,7 @@ pub fn parse_order_search<'a>(parameter: impl Fn(&str) -> Option<&'a str>) -> Re
     query.ready = ready.map_err(|_| bad_request("ready must be true or false"))?;
     if query.ready.is_some() {
         if query.fulfilment == Some(Fulfilment::Shipped) {
-            return Err(bad_request("ready is about units that are left to ship: leave out fulfilment=shipped"));
+            return Err(bad_request("ready cannot be combined with fulfilment=shipped: leave out one of the two"));
         }
         query.fulfilment.get_or_insert(Fulfilment::Unshipped);
     }
@@ -57,10 +57,8 @@ pub(crate) fn parse_reference(text: Option<&str>) -> Result<Option<String>, Prob
 }
 
 fn parse_id_suffix(text: &str) -> Result<u32, Problem> {
-    let bytes = hex::FromHex::from_hex(text);
-    bytes
-        .map(u32::from_be_bytes)
-        .map_err(|_| bad_request("id_suffix must be the last eight characters of an order's id"))
+    let suffix = hex::FromHex::from_hex(text).map(u32::from_be_bytes);
+    suffix.map_err(|_| bad_request("id_suffix must be the last eight characters of an order's id"))
 }
 
 fn parse_fulfilment(text: &str) -> Result<Fulfilment, Problem> {
@@ -90,12 +88,12 @@ pub fn parse_order_query(limit: Option<&str>, after: Option<&str>, order: Option
     Ok(OrderQuery::new(parse_after(after, cursor)?, parse_limit(limit)?, is_newest_first(order)?))
 }
 
-/// The query of `GET /v1/holds`.
+/// Parses the paging parameters of `GET /v1/holds`.
 pub fn parse_hold_query(limit: Option<&str>, after: Option<&str>) -> Result<HoldQuery, Problem> {
     Ok(HoldQuery::new(parse_after(after, OrderId::parse)?, parse_limit(limit)?))
 }
 
-/// Reads the `order` of a page.
+/// Parses the query parameter `order`, which is `oldest` (the default) or `newest`.
 pub fn is_newest_first(order: Option<&str>) -> Result<bool, Problem> {
     match order {
         None | Some("oldest") => Ok(false),
@@ -104,29 +102,27 @@ pub fn is_newest_first(order: Option<&str>) -> Result<bool, Problem> {
     }
 }
 
-/// Reads the `limit` of a page.
+/// Parses the query parameter `limit`. The default is [`DEFAULT_PAGE`].
 pub(crate) fn parse_limit(limit: Option<&str>) -> Result<u32, Problem> {
     let Some(text) = limit else { return Ok(DEFAULT_PAGE) };
     let limit = digits(text).and_then(|limit| u32::try_from(limit).ok()).filter(|limit| (1..=MAX_PAGE).contains(limit));
     limit.ok_or_else(|| bad_request(format!("limit must be from 1 to {MAX_PAGE}")))
 }
 
-/// Reads the `after` of a page with `cursor`.
+/// Parses the query parameter `after`, using `cursor` to decode the value.
 pub(crate) fn parse_after<T>(
     after: Option<&str>,
     cursor: impl FnOnce(&str) -> Option<T>,
 ) -> Result<Option<T>, Problem> {
     let Some(text) = after else { return Ok(None) };
-    let after = cursor(text);
-    after.map(Some).ok_or_else(|| bad_request("after must be the value of next in an earlier page"))
+    cursor(text).map(Some).ok_or_else(|| bad_request("after must be the value of next in an earlier page"))
 }
 
 pub(crate) fn digits(text: &str) -> Option<u64> {
-    let all = text.bytes().all(|b| b.is_ascii_digit());
-    text.parse().ok().filter(|_| all)
+    if text.bytes().all(|b| b.is_ascii_digit()) { text.parse().ok() } else { None }
 }
 
-/// Parses the item number in a path.
+/// Parses an item number in a path or a query.
 pub fn parse_number(text: &str) -> Result<ItemNumber, Problem> {
     digits(text)
         .filter(|number| (1..=MAX_NUMBER).contains(number))

@@ -1,4 +1,4 @@
-//! Segments of paths.
+//! Decodes the segments of URL paths.
 
 use std::{borrow::Cow, str::Bytes};
 

@@ -1,4 +1,4 @@
-//! Keeps customers out of request logs, where an erasure cannot reach them.
+//! Removes customer ids from request logs, because erasing a customer's data does not change log files.
 
 use axum::http::Uri;
 

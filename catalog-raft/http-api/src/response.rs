@@ -1,4 +1,4 @@
-//! Builds responses: common headers, and errors in the form of each surface.
+//! Builds HTTP responses: the common headers, and errors in the format of `/v1` or of the compatible routes.
 
 use axum::{
     body::Body,
@@ -26,9 +26,9 @@ pub const CACHE_STATUS: HeaderName = HeaderName::from_static("cache-status");
 pub const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 pub const REPLAYED: HeaderName = HeaderName::from_static("idempotent-replayed");
 pub const MIN_REVISION: HeaderName = HeaderName::from_static("x-min-revision");
-/// `Cache-Control` of reads. Caches on the way must revalidate, because nobody tells them about changes.
+/// The `Cache-Control` of reads. HTTP caches must revalidate every response, because they are not notified of changes.
 pub const NO_CACHE: HeaderValue = HeaderValue::from_static("no-cache");
-/// `Cache-Control` of everything else.
+/// The `Cache-Control` of responses that must not be cached, such as those to writes, and errors.
 pub const NO_STORE: HeaderValue = HeaderValue::from_static("no-store");
 pub const JSON: HeaderValue = HeaderValue::from_static("application/json");
 /// The `Content-Type` of errors of `/v1`.
@@ -39,17 +39,17 @@ pub const EVENT_STREAM: &str = "text/event-stream";
 
 pub type Handled = Result<Response, Refused>;
 
-/// The two surfaces, which have different forms for errors.
+/// The two HTTP APIs, which format errors differently.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Surface {
-    /// `{"error": …}`
+    /// The routes outside `/v1`, such as `/lookup/1`. Errors are `{"error": …}`.
     Compatible,
-    /// `application/problem+json`
+    /// The routes under `/v1`. Errors are `application/problem+json`.
     V1,
 }
 
 impl Surface {
-    /// The surface that a path belongs to.
+    /// The API that `path` belongs to.
     pub fn of(path: &str) -> Self {
         if path == "/v1" || path.starts_with("/v1/") { Self::V1 } else { Self::Compatible }
     }
@@ -67,7 +67,8 @@ pub fn json(status: StatusCode, body: impl Into<Bytes>) -> Response {
 /// A response without a body.
 pub fn empty(status: StatusCode) -> Response {
     if status == StatusCode::NOT_MODIFIED {
-        // For a body of known size axum would add `Content-Length: 0`, which caches may take for the resource's length.
+        // For a body of known size, axum would add `Content-Length: 0`, which caches could mistake for the resource's
+        // length.
         return (status, Body::from_stream(futures::stream::empty::<std::io::Result<Bytes>>())).into_response();
     }
     status.into_response()
@@ -85,20 +86,21 @@ pub fn or_not_modified(mut response: Response, if_none_match: Option<&str>) -> R
     not_modified
 }
 
-/// Adds the headers for the revision of an answer, and for the replica that gave it.
+/// Sets the headers `X-Revision` and `X-Served-By`.
 pub fn from_state(reply: &mut Response, revision: Revision, served_by: &str) {
     reply.headers_mut().insert(REVISION, HeaderValue::from(revision));
     put(reply, SERVED_BY, served_by);
 }
 
-/// Sets a header. Ignores a text that is not allowed in headers.
+/// Sets a header. Does nothing if `text` is not a valid header value.
 pub fn put(reply: &mut Response, name: HeaderName, text: &str) {
     if let Ok(value) = HeaderValue::from_str(text) {
         reply.headers_mut().insert(name, value);
     }
 }
 
-/// A refusal. The handlers return it, and it gets its form where the surface is known.
+/// An error that a handler returns, with extra response headers. [`Refused::into_reply`] formats the error for `/v1` or
+/// for the compatible routes.
 #[derive(Debug)]
 pub struct Refused {
     problem: Problem,
@@ -110,18 +112,18 @@ impl Refused {
         Problem::new(status, code, detail).into()
     }
 
-    /// Nothing is at this path.
+    /// The 404 error for a path that matches no route.
     pub fn not_found() -> Self {
         Self::new(404, "not-found", "there is nothing at this path")
     }
 
-    /// The path does not support this method.
+    /// The 405 error for a method that the path does not support.
     pub fn wrong_method(method: &Method, allowed: &[&str]) -> Self {
         let detail = format!("{method} is not allowed on this path");
         Self::new(405, "method-not-allowed", detail).with(ALLOW, allowed.join(", "))
     }
 
-    /// A replica answered with data of another kind than the request needs.
+    /// The 503 error for a replica's response whose kind of data does not match the read request.
     pub fn unexpected_data() -> Self {
         Self::new(503, "unavailable", "a replica answered with data of another kind: try again later")
     }
@@ -137,7 +139,7 @@ impl Refused {
         self
     }
 
-    /// The answer in the form of its surface. 429 and 503 have a `Retry-After`.
+    /// Builds the error response in the format of `surface`. Statuses 429 and 503 get a `Retry-After` header.
     pub fn into_reply(self, surface: Surface) -> Response {
         let status = StatusCode::from_u16(self.problem.status).unwrap_or(StatusCode::SERVICE_UNAVAILABLE);
         let mut reply = match surface {
@@ -146,7 +148,8 @@ impl Refused {
                 reply.headers_mut().insert(CONTENT_TYPE, PROBLEM);
                 reply
             }
-            // Errors of the client are one sentence. Others start with their code.
+            // For a client error, the message is only the detail. From status 429 upwards, the message starts with the
+            // code.
             Surface::Compatible if self.problem.status < 429 => json(status, error_body(&self.problem.detail)),
             Surface::Compatible => json(status, error_body(&self.problem.to_string())),
         };
@@ -162,7 +165,7 @@ impl Refused {
     }
 }
 
-/// The code of a refusal, attached to its answer so that it can be counted.
+/// A response extension with the error's code, so that the server can count errors by code.
 #[derive(Debug, Clone, Copy)]
 pub struct ProblemCode(pub &'static str);
 

@@ -76,7 +76,7 @@ pub(crate) static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
     .collect()
 });
 
-/// One method of one path.
+/// An entry of the route table: one HTTP method on one path.
 pub(crate) struct Route {
     pub(crate) path: String,
     pub(crate) method: HttpMethod,
@@ -86,7 +86,7 @@ pub(crate) struct Route {
     pub(crate) schemas: Vec<(String, RefOr<Schema>)>,
     /// The text of `path` before, between and after its parameters.
     literals: Vec<String>,
-    /// `method`, and HEAD if that is answered too.
+    /// The HTTP methods that the route accepts: `method`, plus HEAD for most GET routes.
     allowed: &'static [&'static str],
     handler: MethodRouter<QueryRule>,
 }
@@ -111,7 +111,7 @@ impl Route {
         Self { path, method, access, servers, operation, schemas, literals, allowed, handler }
     }
 
-    /// Refuses HEAD, which axum would pass to the handler of GET.
+    /// Makes the route reject HEAD requests, which axum would otherwise pass to the GET handler.
     fn without_head(self) -> Self {
         let handler = self.handler.head(|| ready(Refused::wrong_method(&Method::HEAD, &["GET"])));
         Self { allowed: &["GET"], handler, ..self }
@@ -121,7 +121,7 @@ impl Route {
         let Some(rest) = path.strip_prefix(&self.literals[0]) else { return false };
         let rest = self.literals[1..].iter().try_fold(rest, |rest, literal| {
             let (parameter, rest) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
-            rest.strip_prefix(literal).filter(|_| !parameter.is_empty())
+            if parameter.is_empty() { None } else { rest.strip_prefix(literal) }
         });
         rest == Some("")
     }
@@ -131,14 +131,15 @@ impl Route {
     }
 
     fn query_rule(&self, server: Server) -> QueryRule {
-        // Probes add parameters to defeat caches. Order servers have always ignored those of writes.
+        // Health probes add parameters to bypass caches. For compatibility, order servers ignore unknown parameters of
+        // writes.
         if matches!(self.access, Access::Public | Access::Monitor) || (server == Server::Order && self.is_write()) {
             return QueryRule::Any;
         }
         QueryRule::Only(self.parameters(ParameterIn::Query).map(Into::into).collect())
     }
 
-    /// The names of the declared parameters in one location.
+    /// The names of the parameters that the route declares in `location` (query, path or header).
     pub(crate) fn parameters(&self, location: ParameterIn) -> impl Iterator<Item = &str> {
         self.operation.parameters.iter().flatten().filter_map(move |parameter| match parameter {
             RefOr::T(parameter) => (parameter.parameter_in == location).then_some(parameter.name.as_str()),
@@ -147,8 +148,8 @@ impl Route {
     }
 }
 
-/// The routes of a server. Each request needs its [`Backend`](crate::backend::Backend) as an extension of the type
-/// `Arc<dyn Backend>`.
+/// Builds the axum router for a kind of server. The server must add its [`Backend`](crate::backend::Backend) to each
+/// request, as an extension of the type `Arc<dyn Backend>`.
 pub fn router(server: Server) -> Router {
     let mut routes: Vec<_> = ROUTES.iter().filter(|route| route.servers.contains(&server)).collect();
     routes.sort_by_key(|route| &route.path);
@@ -172,8 +173,9 @@ fn find(method: &Method, path: &str) -> Option<&'static Route> {
     ROUTES.iter().find(|route| route.matches(path) && route.allowed.contains(&method.as_str()))
 }
 
-/// Who may send a request, to any server. Rights are checked before routing, so this covers requests that will get 404
-/// or 405 too: they need what a similar method of the path needs, or else `read` or `edit`.
+/// The rights that a request needs, at any server. Rights are checked before routing, so this also covers requests that
+/// will get 404 or 405. Those need the same rights as another read or write route on the same path, or else `read` (for
+/// a read) or `edit` (for a write).
 pub fn access(method: &Method, path: &str) -> Access {
     if let Some((_, access)) = compat::route_of(path) {
         return access;
@@ -188,10 +190,10 @@ pub fn access(method: &Method, path: &str) -> Access {
     }
 }
 
-/// As [`access`], with regard to the query: a list with items that are not on sale needs `read`, and an order ahead of a
-/// waiting list needs `edit` besides `buy`.
+/// The rights that a request needs, like [`access`], but also considering the query. Listing items that are not on sale
+/// needs `read`, and an order that bypasses a waiting list needs `edit` as well as `buy`.
 pub fn access_with_query(method: &Method, uri: &Uri) -> Access {
-    // Every value counts, because servers differ in which of several they use.
+    // Check every value of a repeated parameter, because servers differ in which value they use.
     let mut query = form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes());
     match access(method, uri.path()) {
         Access::Browse
@@ -200,7 +202,8 @@ pub fn access_with_query(method: &Method, uri: &Uri) -> Access {
         {
             Access::Read
         }
-        // Order servers ignore a parameter that a route lacks, so there it changes no right.
+        // `ahead` needs more rights only on routes that declare it. On other routes, order servers ignore the
+        // parameter.
         Access::Buy
             if query.any(|(name, value)| name == "ahead" && value != "false")
                 && find(method, uri.path())
@@ -212,7 +215,7 @@ pub fn access_with_query(method: &Method, uri: &Uri) -> Access {
     }
 }
 
-/// A name for the route of a path, from a fixed set: `/v1/items/{n}`, `/buy`, `/page`, `other`.
+/// The metrics label for a request path, from a fixed set: `/v1/items/{n}`, `/buy`, `/page`, `other` and so on.
 pub fn label(path: &str) -> &'static str {
     let declared = || ROUTES.iter().find(|route| route.matches(path)).map(|route| route.path.as_str());
     let label = compat::route_of(path).map(|(label, _)| label).or_else(declared);

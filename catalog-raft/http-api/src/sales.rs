@@ -1,4 +1,4 @@
-//! Turns the query of `GET /v1/sales` into bounds for a replica, and its sums into a report.
+//! Turns the query of `GET /v1/sales` into time ranges for a replica, and turns the replica's sums into a report.
 
 use catalog_model::{
     Revision,
@@ -16,13 +16,13 @@ use crate::{
     time::{Period, end_of, rfc3339, start_of, to_millis},
 };
 
-/// The length of a period without `from`.
+/// The length of the report's period, in days, if the request has no `from`.
 const DEFAULT_DAYS: i32 = 30;
 
-/// A valid request for a report.
+/// A validated request for a sales report.
 #[derive(Debug)]
 pub struct SalesRequest {
-    /// What to ask a replica.
+    /// The query to send to a replica.
     pub query: SalesQuery,
     by: SalesGrouping,
     days: Vec<Date>,
@@ -30,7 +30,7 @@ pub struct SalesRequest {
 }
 
 impl SalesRequest {
-    /// `parameter` looks up a query parameter.
+    /// Parses the query of `GET /v1/sales`. `parameter` looks up a query parameter by name.
     pub fn parse<'a>(parameter: impl Fn(&str) -> Option<&'a str>, now: Timestamp) -> Result<Self, Problem> {
         let Period { from, to, zone } = Period::parse(parameter("from"), parameter("to"), parameter("zone"))?;
         let day_of = |time| zone.to_datetime(time).date();
@@ -66,7 +66,7 @@ impl SalesRequest {
         Ok(Self { query, by, days, zone })
     }
 
-    /// The report with a replica's sums.
+    /// Builds the report from the sums that a replica returned.
     pub fn report(&self, sales: &Sales, revision: Revision) -> SalesReport {
         let has_refunds = !sales.refunded.is_empty();
         let has_corrections = !sales.corrected.is_empty();
@@ -123,7 +123,8 @@ fn row(totals: Totals, refunded: Option<u128>, corrected: Option<i128>) -> Sales
     }
 }
 
-/// The days that a period touches, and their bounds within it.
+/// Splits a period into calendar days in `zone`. Returns the days, and their boundaries in Unix milliseconds, clipped
+/// to the period.
 fn split_into_days(from: Timestamp, to: Timestamp, zone: &TimeZone) -> Result<(Vec<Date>, Vec<u64>), Problem> {
     if from < Timestamp::UNIX_EPOCH || from >= to {
         return Err(bad_request("from must be after 1969, and before to, which is today unless it is given"));
@@ -138,7 +139,7 @@ fn split_into_days(from: Timestamp, to: Timestamp, zone: &TimeZone) -> Result<(V
         if days.len() == CHUNK {
             return Err(bad_request(format!("a report covers at most {CHUNK} days: ask for shorter periods")));
         }
-        // A zone that crosses the date line skips a day.
+        // A day can be empty, because a time zone that moves across the date line skips a day.
         let end = end_of(day, zone).min(to);
         if end > reached {
             days.push(day);

@@ -1,4 +1,4 @@
-//! Orders, holds and returns: request bodies become commands, and outcomes become documents.
+//! Converts the request bodies of orders, holds and returns to commands, and their outcomes to JSON documents.
 
 mod amounts;
 mod baskets;

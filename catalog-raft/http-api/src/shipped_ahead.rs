@@ -1,7 +1,8 @@
-//! Finds out whether a shipment took units that an older order waits for.
+//! Warns if a shipment took units that an older order is waiting for.
 //!
-//! The rules only note which shelves are short, because a search of orders must not hold up the log. The warning names
-//! no order: the right to ship does not include the right to list orders, and an id is enough to read or cancel one.
+//! The replicas only note which items are short at which locations, because searching the orders must not delay the
+//! Raft log. The search happens here. The warning names no order: the right to ship does not include the right to list
+//! orders, and an order's id is enough to read or cancel that order.
 
 use std::time::Duration;
 
@@ -17,12 +18,13 @@ use crate::{
     notes::notes_of,
 };
 
-/// The most pages of orders that are read for one shipment.
+/// The maximum number of pages of orders that are read to check one shipment.
 const MAX_READS: usize = 32;
-/// The longest that the response to a shipment waits for them.
+/// The maximum time by which the search for older orders delays the response to a shipment.
 const MAX_WAIT: Duration = Duration::from_secs(2);
 
-/// A warning for each shelf at which an older order waits, or at which that could not be checked.
+/// Returns a `shipped-ahead` warning for each item and location of a shipment at which an older order is now waiting
+/// for units, or for which the check could not be completed.
 pub(crate) async fn warnings(call: &Call, decided: &Decided) -> Vec<StockWarning> {
     let (Ok(placed), Some(notes)) = (decided, notes_of(decided)) else { return Vec::new() };
     let Outcome::Shipped(shipped) = placed.answer.outcome.plain() else { return Vec::new() };
@@ -57,7 +59,7 @@ fn warning(Allocation { item_number, location, .. }: &Allocation, cause: &str) -
     }
 }
 
-/// A search among the orders that were placed `before` the shipped one.
+/// The state of a search among the orders that were placed before the shipped order, whose version is `before`.
 struct Search<'a> {
     backend: &'a dyn Backend,
     before: Version,
@@ -67,7 +69,9 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    /// `None` if a read fails or none is left. A shelf serves the oldest first, so if any waits, the newest does.
+    /// Whether an older order is waiting for the item and location of `shelf`. `None` if a read fails or the limit of
+    /// reads is reached. Units go to the oldest orders first, so only the newest of the older orders needs to be
+    /// checked.
     async fn has_waiting_order(&mut self, shelf: &Allocation) -> Option<bool> {
         let is_of_shelf =
             |units: &Allocation| units.item_number == shelf.item_number && units.location == shelf.location;

@@ -14,14 +14,14 @@ pub fn rfc3339(time_ms: u64) -> String {
     humantime::format_rfc3339_millis(UNIX_EPOCH + Duration::from_millis(time_ms.min(LAST_TIME_MS))).to_string()
 }
 
-/// The parameters `from`, `to` and `zone`.
+/// The time period given by the query parameters `from`, `to` and `zone`.
 #[derive(Debug, Clone)]
 pub struct Period {
-    /// Inclusive.
+    /// The start of the period, inclusive.
     pub from: Option<Timestamp>,
-    /// Exclusive.
+    /// The end of the period, exclusive.
     pub to: Option<Timestamp>,
-    /// Where days begin.
+    /// The time zone in which dates are interpreted.
     pub zone: TimeZone,
 }
 
@@ -45,7 +45,8 @@ pub fn parse_zone(name: &str) -> Result<TimeZone, Problem> {
 }
 
 fn parse_bound(name: &str, text: &str, of_day: impl FnOnce(Date) -> Timestamp) -> Result<Timestamp, Problem> {
-    // As a date, jiff would also accept a time without an offset, and drop its hours.
+    // Choose the format by length, because jiff's date parser also accepts a time without an offset, and drops the
+    // hours.
     let bound = if text.len() == "2026-12-01".len() { text.parse().map(of_day) } else { text.parse() };
     bound.map_err(|_| {
         let hint = if text.contains(' ') { "; in a URL, write + as %2B" } else { "" };
@@ -53,7 +54,7 @@ fn parse_bound(name: &str, text: &str, of_day: impl FnOnce(Date) -> Timestamp) -
     })
 }
 
-/// The first instant of a day, which is later than midnight where a change of the clocks skips that.
+/// The first instant of `day` in `zone`. That instant is after midnight if a daylight-saving change skips midnight.
 pub(crate) fn start_of(day: Date, zone: &TimeZone) -> Timestamp {
     zone.to_timestamp(day.at(0, 0, 0, 0)).unwrap_or(Timestamp::MAX)
 }
@@ -62,7 +63,7 @@ pub(crate) fn end_of(day: Date, zone: &TimeZone) -> Timestamp {
     day.tomorrow().map_or(Timestamp::MAX, |next| start_of(next, zone))
 }
 
-/// The first time of the store that is not before `time`. Those are whole milliseconds since the Unix epoch.
+/// Converts `time` to milliseconds since the Unix epoch, rounding up. Times before the epoch give 0.
 pub(crate) fn to_millis(time: Timestamp) -> u64 {
     u128::try_from(time.as_nanosecond()).map_or(0, |nanos| nanos.div_ceil(1_000_000) as u64)
 }

@@ -1,4 +1,4 @@
-//! Validates the settings of subscriptions, and words their refusals.
+//! Validates the settings of webhook subscriptions, and builds the errors for refused changes.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -13,7 +13,7 @@ use crate::{
     problem::{Problem, invalid},
 };
 
-/// Checks settings, and puts them into a command.
+/// Validates the settings of a subscription, and stores them in `change`.
 pub(crate) fn set(change: &mut WebhookChange, settings: json::WebhookChange) -> Result<(), Problem> {
     let json::WebhookChange { url, types, batch, paused, headers } = settings;
     if url.as_ref().is_some_and(|url| !(1..=MAX_WEBHOOK_URL).contains(&url.len())) {
@@ -30,9 +30,10 @@ pub(crate) fn set(change: &mut WebhookChange, settings: json::WebhookChange) -> 
     Ok(())
 }
 
-/// No message has a value, nor a malformed name, which may contain one.
+/// Validates a subscription's custom HTTP headers. Values can be secrets, so no error quotes a value, or a malformed
+/// name, which could contain a value.
 fn check_headers(given: BTreeMap<String, String>) -> Result<SecretHeaders, Problem> {
-    // These would change where a request goes, where it ends, or what it means.
+    // These headers would change the destination, the framing or the meaning of the request.
     const RESERVED: [&str; 8] =
         ["host", "connection", "expect", "keep-alive", "te", "trailer", "transfer-encoding", "upgrade"];
     let mut headers = BTreeMap::new();
@@ -50,7 +51,7 @@ fn check_headers(given: BTreeMap<String, String>) -> Result<SecretHeaders, Probl
             )));
         }
         if headers.insert(name.to_owned(), value.to_owned()).is_some() {
-            return Err(invalid(format!("the header {name:.60} is given twice")));
+            return Err(invalid(format!("the header {name:.60} is given twice: remove one")));
         }
     }
     let headers = Some(SecretHeaders(headers.into_iter().collect())).filter(SecretHeaders::fit);
@@ -78,7 +79,7 @@ fn check_types(types: Vec<String>) -> Result<Vec<Arc<str>>, Problem> {
     Ok(types)
 }
 
-/// The position before all events of these types.
+/// The position before the first event, in the source of these event types: the feed of changed items, or the journal.
 pub(crate) fn start_of(types: &[Arc<str>]) -> Position {
     if types.iter().any(|name| **name == *ITEM_CHANGED) {
         Position::Items(None)
@@ -87,7 +88,8 @@ pub(crate) fn start_of(types: &[Arc<str>]) -> Position {
     }
 }
 
-/// Reads `after` for a subscription that begins at `start`. `None` stands for now.
+/// Parses a subscription's `after`: `now`, `start` or a cursor. Returns `None` for `now`. `start` is the first position
+/// in the subscription's event source, and determines which kind of cursor is accepted.
 pub(crate) fn parse_position(text: &str, start: Position) -> Result<Option<Position>, Problem> {
     let (position, source) = match (text, start) {
         ("now", _) => return Ok(None),
@@ -106,7 +108,7 @@ pub(crate) fn problem_of(fault: WebhookFault) -> Problem {
         WebhookFault::OtherSource => {
             format!("a subscription cannot change between {ITEM_CHANGED} and the journal's types: add another")
         }
-        _ => "the subscription cannot be changed like that".to_owned(),
+        _ => "the store refused this change: check the subscription's settings".to_owned(),
     };
     Problem::of(&Outcome::WebhookRefused(WebhookRefusal::new(fault)), detail)
 }

@@ -1,5 +1,5 @@
-//! The extractor of all handlers: a request with its backend and deadline. It reports errors as problem documents, which
-//! axum's own extractors do not.
+//! [`Call`], the axum extractor that all handlers use: a request with its backend and deadline. Unlike axum's own
+//! extractors, `Call` reports errors as problem documents (RFC 9457).
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -25,14 +25,15 @@ use crate::{
     body::MAX_BODY,
     items::{self, Conditions, ItemName},
     key::{Key, parse_id},
+    page::digits,
     problem::{Problem, bad_request, too_large},
     response::{EVENT_STREAM, IDEMPOTENCY_KEY, MIN_REVISION, Refused},
 };
 
-/// How much of a refused body is read beyond its limit, in bytes.
+/// How many bytes over the size limit are read and discarded when a request body is too large.
 const MAX_DISCARDED: usize = 16 << 20;
 
-/// A request for a handler.
+/// An HTTP request as a handler receives it, with the server's backend and the request's deadline.
 pub struct Call {
     pub(crate) backend: Arc<dyn Backend>,
     method: Method,
@@ -46,7 +47,7 @@ pub struct Call {
     pub(crate) lacks: Lacks,
 }
 
-/// The query parameters that a route accepts. It is the state of the route's handler.
+/// The query parameters that a route accepts. The rule is passed to the route's handler as axum state.
 #[derive(Clone)]
 pub(crate) enum QueryRule {
     Any,
@@ -75,33 +76,29 @@ impl FromRequest<QueryRule> for Call {
 }
 
 impl Call {
-    /// A request whose query is not checked. Its deadline starts now.
+    /// Wraps a request without validating its query parameters. The time until the deadline starts now.
     pub fn new(backend: Arc<dyn Backend>, request: Request) -> Self {
         let (mut head, body) = request.into_parts();
         let parse = |query: &str| form_urlencoded::parse(query.as_bytes()).into_owned().collect();
         let mut query: Vec<_> = head.uri.query().map(parse).unwrap_or_default();
-        // Replicas have always used the last value of a repeated parameter.
+        // For compatibility, replicas use the last value of a repeated parameter.
         if backend.server() == Server::Replica {
             query.reverse();
         }
-        let body = Mutex::new(body);
-        let deadline = backend.deadline();
-        let author = head.extensions.remove().unwrap_or_default();
-        let lacks = head.extensions.get().copied().unwrap_or_default();
         Self {
+            deadline: backend.deadline(),
             backend,
+            author: head.extensions.remove().unwrap_or_default(),
+            lacks: head.extensions.get().copied().unwrap_or_default(),
             method: head.method,
             uri: head.uri,
             headers: head.headers,
-            body,
-            deadline,
+            body: Mutex::new(body),
             query,
-            author,
-            lacks,
         }
     }
 
-    /// Refuses query parameters that the route does not declare, and repeated ones.
+    /// Rejects query parameters that the route does not declare, and parameters that are repeated but must not be.
     fn check_query(&self, known: &[String]) -> Result<(), Problem> {
         let Some(query) = self.uri.query() else { return Ok(()) };
         let server = self.backend.server();
@@ -114,7 +111,7 @@ impl Call {
             }
             let may_repeat = server == Server::Replica || ["sku", "product", "column"].contains(&name.as_str());
             if !may_repeat && self.query[..index].iter().any(|(earlier, _)| earlier == name) {
-                return Err(bad_request(format!("duplicate parameter {name}")));
+                return Err(bad_request(format!("duplicate parameter {name}: give it only once")));
             }
         }
         Ok(())
@@ -124,7 +121,8 @@ impl Call {
         self.author.clone()
     }
 
-    /// Refuses what needs the right `edit` or `price` because of its body, which the gate has not seen.
+    /// Rejects an action that needs the right `edit` or `price` if the sender lacks that right. The check depends on
+    /// the request body, which the authentication layer does not see.
     pub(crate) fn check_right(&self, action: &Action) -> Result<(), Refused> {
         let (why, right) = match action {
             Action::ChangeItem(patch) if self.lacks.edit && !changes_only_stock(patch) => {
@@ -153,27 +151,28 @@ impl Call {
         self.uri.path()
     }
 
-    /// The `{n}` of `/v1/items/{n}`. An invalid one is 404.
+    /// Parses the `{n}` of `/v1/items/{n}`. An invalid segment gives 404.
     pub(crate) fn item(&self) -> Result<ItemName, Problem> {
         ItemName::parse(self.resource())
     }
 
-    /// The `{id}` of `/v1/orders/{id}` and `/v1/holds/{id}`.
+    /// Parses the `{id}` of `/v1/orders/{id}` or `/v1/holds/{id}`.
     pub(crate) fn id(&self) -> Result<CommandId, Problem> {
         parse_id(self.resource())
     }
 
-    /// axum's `Path` would let malformed percent-encoding pass.
+    /// The third segment of the path, such as the `{id}` of `/v1/orders/{id}`, still percent-encoded. axum's `Path` is
+    /// not used because it accepts malformed percent-encoding.
     pub(crate) fn resource(&self) -> &str {
         self.path().split('/').nth(3).unwrap_or_default()
     }
 
-    /// The time by which it must be answered.
+    /// The time by which the request must be answered.
     pub fn deadline(&self) -> Instant {
         self.deadline
     }
 
-    /// Moves the deadline, for a body that is too large to arrive within the usual one.
+    /// Changes the request's deadline, for an upload that is too large to arrive within the default deadline.
     pub fn set_deadline(&mut self, deadline: Instant) {
         self.deadline = deadline;
     }
@@ -187,7 +186,7 @@ impl Call {
         &self.query
     }
 
-    /// Refuses methods that are not in the list.
+    /// Returns 405 unless the request's method is in `methods`.
     pub fn allow(&self, methods: &[&str]) -> Result<(), Refused> {
         if methods.contains(&self.method().as_str()) {
             return Ok(());
@@ -200,8 +199,8 @@ impl Call {
         self.headers.get(name)?.to_str().ok()
     }
 
-    /// The text of a header that changes what is done. Refuses a header that cannot be read: to ignore it would do
-    /// something else than the client wants.
+    /// The value of a header that affects what the request does. Returns 400 if the header is repeated or is not plain
+    /// text, because ignoring the header would do something that the client did not ask for.
     pub fn one_header(&self, name: HeaderName) -> Result<Option<&str>, Refused> {
         let mut values = self.headers.get_all(&name).iter();
         match (values.next().map(|value| value.to_str()), values.next()) {
@@ -211,24 +210,26 @@ impl Call {
         }
     }
 
-    /// The text of a header with a list. It may be spread over several lines (RFC 9110 section 5.3).
+    /// The value of a header that holds a comma-separated list. Repeated header lines are joined (RFC 9110 section
+    /// 5.3).
     fn list(&self, name: HeaderName) -> Result<Option<String>, Refused> {
         let lines: Result<Vec<&str>, _> = self.headers.get_all(&name).iter().map(|line| line.to_str()).collect();
         let lines = lines.map_err(|_| bad_request(format!("the header {name} must be plain text")))?;
         Ok((!lines.is_empty()).then(|| lines.join(", ")))
     }
 
-    /// The `If-None-Match` of a read. `None` if it cannot be read: then the whole answer is sent.
+    /// The `If-None-Match` header of a read. `None` if the header is absent or malformed, so the full response is sent.
     pub fn if_none_match(&self) -> Option<String> {
         self.list(IF_NONE_MATCH).ok().flatten()
     }
 
-    /// The conditions of a change: `If-Match` and `If-None-Match`.
+    /// Parses the preconditions of a write: `If-Match` and `If-None-Match`.
     pub fn conditions(&self) -> Result<Conditions, Refused> {
         Ok(Conditions::parse(self.list(IF_MATCH)?.as_deref(), self.list(IF_NONE_MATCH)?.as_deref())?)
     }
 
-    /// The conditions of a read: `If-Match`. Its `If-None-Match` only saves sending the body, see [`Call::if_none_match`].
+    /// Parses the precondition of a read: `If-Match`. For a read, `If-None-Match` only avoids sending the body, and is
+    /// handled by [`Call::if_none_match`].
     pub fn read_conditions(&self) -> Result<Conditions, Refused> {
         Ok(Conditions::parse(self.list(IF_MATCH)?.as_deref(), None)?)
     }
@@ -242,10 +243,9 @@ impl Call {
         self.header(CONTENT_TYPE)
     }
 
-    /// The idempotency key: that of the client, or a new one.
+    /// The client's `Idempotency-Key`, or a newly generated key if the request has none.
     pub fn key(&self) -> Result<Key, Refused> {
-        let header = self.one_header(IDEMPOTENCY_KEY)?;
-        let key = Key::of_header(header.map(str::as_bytes));
+        let key = Key::of_header(self.one_header(IDEMPOTENCY_KEY)?.map(str::as_bytes));
         key.map_err(|invalid| bad_request(invalid.to_string()).into())
     }
 
@@ -259,7 +259,7 @@ impl Call {
         self.query.iter().filter(|(known, _)| known == name).map(|(_, value)| value.as_str()).collect()
     }
 
-    /// A boolean query parameter; false if it is absent.
+    /// Parses a boolean query parameter. Returns false if the parameter is absent.
     pub(crate) fn flag(&self, name: &str) -> Result<bool, Problem> {
         let value = self.query(name).map_or(Ok(false), str::parse);
         value.map_err(|_| bad_request(format!("{name} must be true or false")))
@@ -274,9 +274,9 @@ impl Call {
         };
         let header = match self.backend.server() {
             Server::Frontend => self.one_header(MIN_REVISION)?,
-            // These have always been more lenient.
+            // For compatibility, order servers and replicas parse this header more leniently than front ends.
             Server::Order | Server::Replica => {
-                let first = self.headers.get(MIN_REVISION).filter(|_| !linearizable);
+                let first = if linearizable { None } else { self.headers.get(MIN_REVISION) };
                 first.map(|value| value.to_str().unwrap_or_default().trim_start_matches('+'))
             }
         };
@@ -284,12 +284,12 @@ impl Call {
         Ok(ReadOptions { linearizable, min_revision })
     }
 
-    /// The whole body, of at most [`MAX_BODY`] bytes.
+    /// Reads the whole body. Returns 413 if the body exceeds [`MAX_BODY`] bytes.
     pub async fn body(&mut self) -> Result<Bytes, Refused> {
         self.body_within(MAX_BODY).await
     }
 
-    /// The whole body, of at most `most` bytes.
+    /// Reads the whole body. Returns 413 if the body exceeds `most` bytes.
     pub async fn body_within(&mut self, most: usize) -> Result<Bytes, Refused> {
         if self.body_mut().size_hint().lower() > most as u64 {
             // A client that sent `Expect: 100-continue` has not sent the body yet.
@@ -313,8 +313,9 @@ impl Call {
         self.body.get_mut().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Reads the rest of a refused body, up to `left` bytes and until the deadline. If the connection were closed while the
-    /// client sends, it would report a broken connection instead of the error.
+    /// Reads and discards the rest of a rejected body, up to `left` bytes and until the deadline. If the server closed
+    /// the connection while the client was still sending, the client would see a broken connection instead of the
+    /// error.
     async fn discard(&mut self, mut left: usize) {
         let deadline = self.deadline;
         let rest = async {
@@ -333,7 +334,8 @@ fn has_total_or_discount(action: &Action) -> bool {
     purchase.discount.is_some() || purchase.line_terms.iter().any(|terms| terms.total.is_some())
 }
 
-/// It lists what is allowed, so that a new field needs `edit`.
+/// Whether a patch changes nothing but the stock. The function clears the allowed fields and compares the rest, so a
+/// field that is added to `ItemPatch` later needs the right `edit` by default.
 fn changes_only_stock(patch: &ItemPatch) -> bool {
     let mut rest = patch.clone();
     (rest.add_quantity, rest.location, rest.reason, rest.sku, rest.if_match) = Default::default();
@@ -341,9 +343,7 @@ fn changes_only_stock(patch: &ItemPatch) -> bool {
     rest == ItemPatch::new(patch.item_number)
 }
 
-/// Parses a revision from a client.
+/// Parses a revision that a client sent. `name` is the header or parameter to name in the error.
 pub fn revision(text: &str, name: &str) -> Result<Revision, Refused> {
-    let digits = !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
-    let revision = text.parse().ok().filter(|_| digits);
-    revision.ok_or_else(|| bad_request(format!("{name} must be a revision, a decimal number")).into())
+    digits(text).ok_or_else(|| bad_request(format!("{name} must be a revision, a decimal number")).into())
 }

@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 const HEX: &[u8; 16] = b"0123456789abcdef";
 
-/// JSON text under construction. The caller adds the punctuation.
+/// A buffer for JSON text. The caller writes brackets, commas and colons with `raw`.
 #[derive(Debug, Default)]
 pub(super) struct Writer(Vec<u8>);
 

@@ -1,4 +1,4 @@
-//! Parses and checks requests of the interface for existing clients.
+//! Parses and validates requests to the compatible routes (`/lookup/1`, `/buy/1`, …).
 
 use std::{borrow::Cow, str::FromStr};
 
@@ -15,7 +15,7 @@ use crate::{access::Access, body::MAX_BODY, number::whole, path};
 /// The maximum length of an error about a body, in characters.
 const MAX_MESSAGE: usize = 300;
 
-/// The operations, by the first segment of their path.
+/// The compatible routes, identified by the first segment of the path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Endpoint {
     List,
@@ -43,12 +43,12 @@ pub fn methods_of(path: &str) -> Option<&'static [&'static str]> {
     })
 }
 
-/// Whether requests to a path change something, with any method; `None` if the path does not exist.
+/// Whether `path` is a compatible route that changes state, whatever the HTTP method. `None` if there is no such route.
 pub fn path_writes(path: &str) -> Option<bool> {
     split(path).map(|(endpoint, _)| is_write(endpoint))
 }
 
-/// The label of a path for metrics, and who may use it; `None` if the path does not exist.
+/// The metrics label and the required rights of a compatible route. `None` if there is no such route.
 pub(crate) fn route_of(path: &str) -> Option<(&'static str, Access)> {
     Some(match split(path)?.0 {
         Endpoint::List => ("/list", Access::Browse),
@@ -69,14 +69,14 @@ pub fn parse_get(path: &str) -> Option<Result<Operation, BadRequest>> {
     Some(get(endpoint, rest))
 }
 
-/// Parses a POST. The path may end in a slash. `None` if the path does not accept POST: [`methods_of`] tells whether it
-/// exists.
+/// Parses a POST. The path may end in a slash. Returns `None` if the path does not accept POST; use [`methods_of`] to
+/// check whether the path exists.
 pub fn parse_post(path: &str, content_type: Option<&str>, body: &[u8]) -> Option<Result<Operation, BadRequest>> {
     let (endpoint, rest) = split(path)?;
     (accepts_post(endpoint) && is_post_shape(rest)).then(|| post(endpoint, content_type, body))
 }
 
-/// Splits a path into its operation and the rest, which is `None` without a slash after the operation.
+/// Splits a path into its endpoint and the text after the next slash. That text is `None` if no slash follows.
 fn split(path: &str) -> Option<(Endpoint, Option<&str>)> {
     let path = path.strip_prefix('/')?;
     let (endpoint, rest) = match path.split_once('/') {
@@ -208,14 +208,14 @@ fn object<T: DeserializeOwned>(body: &[u8]) -> Result<T, BadRequest> {
         .map_err(|e| bad(format!("the body is not the operation's: {e}").chars().take(MAX_MESSAGE).collect()))
 }
 
-/// An integer. [`Integer::OutOfRange`] is outside `i64`, and every range check refuses it.
+/// An integer in a request. [`Integer::OutOfRange`] stands for any value outside `i64`, and fails every range check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Integer {
     Value(i64),
     OutOfRange,
 }
 
-/// The text is not digits with an optional `-`.
+/// The error for text that is not a sequence of digits with an optional leading `-`.
 struct NotAnInteger;
 
 impl From<NotAnInteger> for BadRequest {

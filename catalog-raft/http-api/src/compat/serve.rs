@@ -1,4 +1,4 @@
-//! The parts of serving the compatible surface that front ends and order servers share.
+//! The code for serving the compatible routes (`/buy/1`, …) that front ends and order servers share.
 
 use axum::{
     http::{Method, StatusCode},
@@ -14,7 +14,7 @@ use crate::{
     response::{self, IDEMPOTENCY_KEY, Refused},
 };
 
-/// The operation that a request asks for.
+/// Parses a request to a compatible route, reading the body if the method is POST.
 pub async fn operation_of(call: &mut Call) -> Result<Operation, Refused> {
     call.allow(methods_of(call.path()).ok_or_else(Refused::not_found)?)?;
     let operation = if call.method() == Method::POST {
@@ -33,7 +33,7 @@ pub async fn write(call: &Call, operation: &Operation) -> Result<Response, Refus
     let decided = call.backend.write(action.into(), &key, call.author(), call.deadline()).await;
     let placed = decided.map_err(|why| Refused::from(not_placed(&why, &key)).with(IDEMPOTENCY_KEY, &key.text))?;
     let (status, body) = match placed.answer.outcome.plain() {
-        // The frozen outcomes cannot say that the item is a kit.
+        // `write_body` takes the legacy `Outcome` type, which has no variant for a refusal about a kit.
         Outcome::BasketRefused(refusal) => (422, error_body(&basket_problems::problem_of(refusal).detail)),
         Outcome::Blocked(_) => (422, error_body(BLOCKED)),
         _ => write_body(operation, &placed.answer.outcome.into_legacy(OrderForm::Plain)),

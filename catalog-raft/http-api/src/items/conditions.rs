@@ -1,5 +1,5 @@
-//! The conditions `If-Match` and `If-None-Match` (RFC 9110 section 13). A change is bound to one version of the item,
-//! so that all conditions still hold when it is applied.
+//! The preconditions `If-Match` and `If-None-Match` (RFC 9110 section 13). A conditional write requires one exact
+//! version of the item, so that all preconditions still hold when the write is applied.
 
 use catalog_model::Version;
 
@@ -9,7 +9,7 @@ use crate::problem::{Problem, bad_request};
 /// A version that no item has.
 const NEVER: Version = Version { revision: 0, n: 0 };
 
-/// The conditions of a request.
+/// The parsed `If-Match` and `If-None-Match` headers of a request.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Conditions {
     /// `If-Match`: the item must have one of these tags.
@@ -26,13 +26,13 @@ enum Tags {
 }
 
 impl Conditions {
-    /// Parses both headers. Several lines of one header must be joined to one list.
+    /// Parses `If-Match` and `If-None-Match`. The caller must join repeated lines of a header into one list.
     ///
     /// # Errors
     /// 400 if a header is neither `*` nor a list of entity tags.
     pub fn parse(if_match: Option<&str>, if_none_match: Option<&str>) -> Result<Self, Problem> {
         // `If-Match` uses strong comparison, so weak tags never match. `If-None-Match` ignores whether a tag is weak.
-        let one_of = if_match.map(|text| tags("If-Match", text, as_it_is)).transpose()?;
+        let one_of = if_match.map(|text| tags("If-Match", text, |tag| tag)).transpose()?;
         let none_of = if_none_match.map(|text| tags("If-None-Match", text, as_strong)).transpose()?;
         Ok(Self { one_of, none_of })
     }
@@ -43,8 +43,8 @@ impl Conditions {
             && !self.none_of.as_ref().is_some_and(|tags| tags.have(version))
     }
 
-    /// The version to which a change is bound at first. If the item has another one, the refusal names it; retry with
-    /// that version if [`Conditions::hold_for`] accepts it.
+    /// The item version that the first attempt of a conditional write requires. If the item has a different version,
+    /// the refusal reports it, and the caller retries with that version if [`Conditions::hold_for`] accepts it.
     pub fn first(&self) -> Option<Version> {
         match (&self.one_of, &self.none_of) {
             (None | Some(Tags::Any), None) => None,
@@ -64,10 +64,6 @@ impl Tags {
             Self::These(versions) => versions.contains(&version),
         }
     }
-}
-
-fn as_it_is(tag: &str) -> &str {
-    tag
 }
 
 fn as_strong(tag: &str) -> &str {

@@ -22,37 +22,23 @@ use crate::{
 /// # Errors
 /// 413 or 400 if the body is malformed, 422 if a value is out of range.
 pub fn parse_count(item_number: ItemNumber, body: &[u8]) -> Result<Action, Problem> {
-    let json::StockCount {
-        on_hand,
-        on_shelf,
-        if_on_hand,
-        if_on_shelf,
-        location,
-        end_holds,
-        reason,
-        without_committed,
-        accept_shortage,
-    } = parse("a stock count", MAX_BODY, body)?;
+    let body: json::StockCount = parse("a stock count", MAX_BODY, body)?;
     let count = json::StockRow {
-        item_number: None,
-        sku: None,
-        add_quantity: None,
-        promised: None,
-        arrived: None,
-        on_hand,
-        on_shelf,
-        if_on_hand,
-        if_on_shelf,
-        location,
-        without_committed,
+        on_hand: body.on_hand,
+        on_shelf: body.on_shelf,
+        if_on_hand: body.if_on_hand,
+        if_on_shelf: body.if_on_shelf,
+        location: body.location,
+        without_committed: body.without_committed,
+        ..json::StockRow::default()
     };
     check_shape(&count)?;
-    action(vec![row(item_number, count)?], [end_holds, accept_shortage], reason)
+    action(vec![row(item_number, count)?], [body.end_holds, body.accept_shortage], body.reason)
 }
 
 fn check_shape(count: &json::StockRow) -> Result<(), Problem> {
     if count.without_committed == Some(true) && count.on_hand.is_none() {
-        Err(bad_request("without_committed belongs to on_hand: leave it out"))
+        Err(bad_request("without_committed needs on_hand: add on_hand, or leave without_committed out"))
     } else if count.add_quantity.is_some() {
         let is_count =
             [&count.on_hand, &count.on_shelf, &count.if_on_hand, &count.if_on_shelf].iter().any(|it| it.is_some());
@@ -67,7 +53,7 @@ fn check_shape(count: &json::StockRow) -> Result<(), Problem> {
 /// Parses a [`json::StockBatch`].
 ///
 /// # Errors
-/// As [`parse_import`](super::parse_import).
+/// 413 or 400 if the body is malformed. 422 if rows are invalid, with a list of those rows.
 pub fn parse_counts(body: &[u8]) -> Result<Action, Problem> {
     let json::StockBatch { counts, end_holds, reason, accept_shortage } =
         parse("a batch of stock counts", MAX_BATCH_BODY, body)?;
@@ -82,8 +68,9 @@ pub fn parse_counts(body: &[u8]) -> Result<Action, Problem> {
         let item_number = count.item_number.as_ref().map(|number| in_range("item_number", number, 1)).transpose()?;
         row(item_number.unwrap_or(0), count)
     };
-    // An item may come once for each location. The store finds a pair that repeats.
-    let unique = |count: &json::StockRow| count.item_number.clone().filter(|_| count.location.is_none());
+    // An item may appear once per location, so rows with a location are not checked here. The replicas reject a
+    // repeated pair of item and location.
+    let unique = |count: &json::StockRow| if count.location.is_none() { count.item_number.clone() } else { None };
     action(check_rows(counts, MAX_COUNT_ROWS, unique, check)?, [end_holds, accept_shortage], reason)
 }
 

@@ -1,5 +1,4 @@
-//! Imports of many items: the body of `POST /v1/items:batch` at a front end, and its answers. An import applies all
-//! rows or none.
+//! Parses the body of `POST /v1/items:batch`, and builds its errors. An import applies all rows or none.
 
 use std::collections::HashMap;
 
@@ -65,7 +64,7 @@ fn item_of(item_number: Option<ItemNumber>, row: ImportRow) -> Result<NewItem, P
     Ok(item)
 }
 
-/// Checks that a batch has 1 to `max` rows and no number twice, and converts each with `check`.
+/// Checks that a batch has 1 to `max` rows and no repeated item number, and converts each row with `check`.
 pub(super) fn check_rows<R, T>(
     rows: Vec<R>,
     max: usize,
@@ -108,7 +107,7 @@ pub(super) fn check_rows<R, T>(
     }
 }
 
-/// The problem for rows whose numbers are taken.
+/// The error for import rows whose item numbers are already in use.
 pub(crate) fn rows_taken(count: u64, rows: &[TakenRow]) -> Problem {
     let named = |row: &TakenRow| ProblemRow {
         index: row.index as usize,
@@ -125,7 +124,7 @@ pub(crate) fn rows_taken(count: u64, rows: &[TakenRow]) -> Problem {
                 if count > 1 { format!(" ({} more rows have this problem)", count - 1) } else { String::new() };
             format!("row {index}: the number {item_number} {is}{others}; nothing was done: {then}")
         }
-        None => "the numbers belong to other items; nothing was done".to_owned(),
+        None => "the numbers belong to other items; nothing was done: choose other item numbers".to_owned(),
     };
     naming(
         Problem::of(&Outcome::RowsTaken { count, rows: Vec::new() }, detail),
@@ -134,7 +133,8 @@ pub(crate) fn rows_taken(count: u64, rows: &[TakenRow]) -> Problem {
     )
 }
 
-/// As [`rows_taken`]. If the first of them has a SKU or a source id as its key, another number would not help.
+/// The error for import rows whose keys are already in use. If the first such row is identified by a SKU or a source
+/// id, the message names that key, because the advice of [`rows_taken`] to choose another number would not help.
 pub(crate) fn keys_taken(count: u64, taken: &[TakenRow], rows: &[NewItem]) -> Problem {
     let problem = rows_taken(count, taken);
     let Some(first) = taken.first() else { return problem };
@@ -153,12 +153,12 @@ pub(crate) fn keys_taken(count: u64, taken: &[TakenRow], rows: &[NewItem]) -> Pr
     if name == "sku" { problem.with("sku", &**key) } else { problem }
 }
 
-/// The problem of a batch with a row that does not fit the catalogue.
+/// The error for a batch whose row `index` conflicts with the catalogue or with another row.
 pub(crate) fn row_refused(index: u32, fault: RowFault) -> Problem {
     of_row(index as usize, row_fault(fault))
 }
 
-/// The same for a single item.
+/// The error for a [`RowFault`], without a row index. Also used for requests about a single item.
 #[deny(clippy::wildcard_enum_match_arm)]
 pub(crate) fn row_fault(fault: RowFault) -> Problem {
     let problem = |detail: String| Problem::of(&Outcome::RowRefused { index: 0, fault }, detail);
@@ -169,13 +169,17 @@ pub(crate) fn row_fault(fault: RowFault) -> Problem {
     match fault {
         RowFault::SkuTaken(owner) => taken("sku", owner),
         RowFault::SourceIdTaken(owner) => taken("source_id", owner),
-        RowFault::Repeats(row) => problem(format!("row {row} has the same item, sku or source_id")),
-        RowFault::UnknownKey => problem("no item has this key, and a new one needs a title".to_owned()),
+        RowFault::Repeats(row) => {
+            problem(format!("row {row} has the same item, sku or source_id: list each item only once"))
+        }
+        RowFault::UnknownKey => {
+            problem("no item has this key, and a new item needs a title: correct the key, or add a title".to_owned())
+        }
         RowFault::AttributesTooLong => problem(format!(
             "with its current attributes, the item would have more than {MAX_NAMED_TEXTS} attributes or \
              {MAX_ATTRIBUTE_BYTES} bytes of them: remove some with null"
         )),
-        _ => problem("the item does not fit the catalogue".to_owned()),
+        _ => problem("the item conflicts with the catalogue: check its sku, source_id and attributes".to_owned()),
     }
 }
 

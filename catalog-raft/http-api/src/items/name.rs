@@ -1,4 +1,4 @@
-//! The item in a path: its number, or `sku:` and its SKU.
+//! Identifies an item in a URL path, either by its number or by `sku:` followed by its SKU.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ pub enum ItemName {
 }
 
 impl ItemName {
-    /// An invalid segment is 404.
+    /// Parses a path segment: an item number, or `sku:` followed by a SKU. An invalid segment gives 404.
     pub fn parse(segment: &str) -> Result<Self, Problem> {
         let name = path::decode(segment).and_then(|text| match text.strip_prefix("sku:") {
             Some(sku) => check_identifier("sku", sku).ok().map(|()| Self::Sku(sku.into())),
@@ -26,13 +26,13 @@ impl ItemName {
         name.ok_or_else(|| Problem::new(404, "no-such-item", format!("there is no item {segment:?}")))
     }
 
-    /// The number for a command, which is 0 beside a SKU.
+    /// The item number to put into a command. Returns 0 if the item is named by its SKU.
     pub fn number(&self) -> ItemNumber {
         if let Self::Number(number) = self { *number } else { 0 }
     }
 
-    /// Adds the SKU to an action with [`ItemName::number`]. The store resolves it, so a retry finds its first outcome even if the
-    /// SKU has gone.
+    /// If the item is named by its SKU, adds the SKU to an action that was built with [`ItemName::number`]. The
+    /// replicas resolve the SKU, so a retry gets the original outcome even if no item has that SKU any more.
     pub fn apply_to(&self, mut action: Action) -> Action {
         let Self::Sku(name) = self else { return action };
         match &mut action {
@@ -45,7 +45,7 @@ impl ItemName {
         action
     }
 
-    /// The list with only this item, on sale or not.
+    /// A list query that selects only this item, whether or not the item is on sale.
     pub fn query(&self) -> ItemQuery {
         let mut query = ItemQuery::new(None, None, None, Some(1));
         query.on_sale = SaleFilter::Any;
@@ -56,7 +56,7 @@ impl ItemName {
         query
     }
 
-    /// The 404 if there is no such item.
+    /// The 404 error to return if no item has this number or SKU.
     pub fn unknown(&self) -> Problem {
         match self {
             Self::Number(number) => no_such_item(*number),
@@ -65,7 +65,7 @@ impl ItemName {
     }
 }
 
-/// The problem for an unknown item number.
+/// The 404 error for an unknown item number.
 pub fn no_such_item(item_number: u64) -> Problem {
     Problem::of(&Outcome::NoSuchItem { item_number }, format!("there is no item {item_number}"))
         .with("item_number", item_number)

@@ -13,10 +13,10 @@ use crate::{
     problem::{Problem, bad_request},
 };
 
-/// Checks the content type of a body.
+/// Checks the content type of a request body.
 ///
 /// # Errors
-/// 415 unless it is JSON.
+/// 415 unless the content type is `application/json`.
 pub fn parse_content_type(content_type: Option<&str>) -> Result<(), Problem> {
     let essence = content_type.and_then(|text| text.split(';').next()).unwrap_or_default();
     if essence.trim().eq_ignore_ascii_case("application/json") {
@@ -70,13 +70,13 @@ pub fn parse_change(item_number: ItemNumber, if_match: Option<Version>, body: &[
     }
     patch.location = optional_code(body.location.as_deref())?;
     if patch.location.is_some() && patch.add_quantity.is_none() {
-        return Err(invalid("location says where add_quantity applies: give that too, or leave it out".to_owned()));
+        return Err(invalid("location needs add_quantity: add it, or leave location out".to_owned()));
     }
     (patch.promised, patch.arrived) = check_promise(patch.add_quantity, body.promised, body.arrived)?;
     patch.accept_shortage = body.accept_shortage == Some(true);
     if patch.accept_shortage && !patch.promised {
         return Err(invalid(
-            "accept_shortage takes a promise back: add promised, or count the shelf to record a shortage".to_owned(),
+            "accept_shortage needs promised: set promised to true, or record a shortage with a stock count".to_owned(),
         ));
     }
     patch.if_match = if_match;
@@ -85,7 +85,8 @@ pub fn parse_change(item_number: ItemNumber, if_match: Option<Version>, body: &[
     Ok(Action::ChangeItem(patch))
 }
 
-/// The fields `promised` and `arrived` beside `add_quantity`.
+/// Validates the fields `promised` and `arrived` against `change`, the request's `add_quantity`. Returns the values of
+/// `promised` and `arrived` for the command.
 pub(super) fn check_promise(
     change: Option<i64>,
     promised: Option<bool>,
@@ -94,11 +95,12 @@ pub(super) fn check_promise(
     let is_promised = promised == Some(true);
     let detail = match (change, arrived == Some(true)) {
         (None, has_arrived) if is_promised || has_arrived => {
-            "promised and arrived say what add_quantity is: give that too"
+            "promised and arrived need add_quantity: add it, or leave them out"
         }
-        (_, true) if is_promised => "units are promised or have arrived: give only one of the two",
+        (_, true) if is_promised => "promised and arrived cannot both be true: give only one of the two",
         (Some(..0), true) => "arrived needs a positive add_quantity: to take a promise back, send promised",
-        _ => return Ok((is_promised, arrived.filter(|_| !is_promised && change.is_some_and(|change| change > 0)))),
+        (Some(1..), _) if !is_promised => return Ok((false, arrived)),
+        _ => return Ok((is_promised, None)),
     };
     Err(invalid(detail.to_owned()))
 }
@@ -163,11 +165,11 @@ pub fn tags_match(header: &str, etag: &str) -> bool {
     header.split(',').map(str::trim).any(|tag| tag == "*" || tag.strip_prefix("W/").unwrap_or(tag) == etag)
 }
 
-/// Checks that a query is UTF-8.
+/// Checks that a query string decodes to valid UTF-8.
 ///
 /// # Errors
-/// 400 if it is not. Decoding it anyway would change its text.
+/// 400 for invalid UTF-8, because lossy decoding would change the values.
 pub fn check_encoding(query: &str) -> Result<(), Problem> {
     let text = percent_encoding::percent_decode_str(query).decode_utf8();
-    text.map(drop).map_err(|_| bad_request("the query is not UTF-8, percent-encoded"))
+    text.map(drop).map_err(|_| bad_request("the query string must be percent-encoded UTF-8"))
 }

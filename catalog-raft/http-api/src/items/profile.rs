@@ -13,7 +13,8 @@ use crate::{
     problem::{Problem, bad_request},
 };
 
-/// The patch, or `None` if it is empty: such a request also works before an upgrade is finished.
+/// Validates a patch of an item's profile (SKU, options, attributes and so on). Returns `None` for an empty patch, so
+/// that a request without profile fields also works while an upgrade is unfinished.
 pub(super) fn check_profile(patch: ProfilePatch) -> Result<Option<Box<ProfilePatch>>, Problem> {
     if patch == ProfilePatch::default() {
         return Ok(None);
@@ -27,7 +28,8 @@ pub(super) fn check_profile(patch: ProfilePatch) -> Result<Option<Box<ProfilePat
     if !profile.is_well_formed() {
         return Err(beyond_limits("options", MAX_OPTION_BYTES, &profile.options));
     }
-    // Removals go into the log too, so there may be no more than an item can have.
+    // Removals of attributes are written to the Raft log too, so the limits for an item's attributes also apply to
+    // them.
     let removed = patch.attributes.iter().filter(|(_, value)| value.is_none()).map(|(name, _)| name.len());
     if !profile.attributes_fit()
         || removed.clone().count() > MAX_NAMED_TEXTS
@@ -58,9 +60,11 @@ fn check_parts(parts: &[NewPart]) -> Result<(), Problem> {
 
 fn beyond_limits(name: &str, max_bytes: usize, texts: &NamedTexts) -> Problem {
     let sizes = texts.iter().map(|(name, value)| (name.len() + value.len(), name));
-    let longest = sizes.clone().max().filter(|_| sizes.map(|(bytes, _)| bytes).sum::<usize>() > max_bytes);
-    let advice =
-        longest.map(|(bytes, name)| format!(": shorten \"{name:.40}\", which has {bytes}")).unwrap_or_default();
+    let total: usize = sizes.clone().map(|(bytes, _)| bytes).sum();
+    let advice = match sizes.max() {
+        Some((bytes, name)) if total > max_bytes => format!(": shorten \"{name:.40}\", which has {bytes}"),
+        _ => String::new(),
+    };
     invalid(format!(
         "{name} must have at most {MAX_NAMED_TEXTS} distinct, non-empty names, and {max_bytes} bytes in all{advice}"
     ))

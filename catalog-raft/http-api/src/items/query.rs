@@ -17,9 +17,9 @@ use crate::{
     problem::{Problem, bad_request},
 };
 
-/// The most SKUs in one query.
+/// The maximum number of `sku` parameters in one query.
 pub const MAX_SKUS: usize = 200;
-/// The most products in one query.
+/// The maximum number of `product` parameters in one query.
 pub(crate) const MAX_PRODUCTS: usize = 200;
 
 /// The query parameters of `GET /v1/items`, as text.
@@ -31,7 +31,7 @@ pub struct ItemPage<'a> {
     pub q: Option<&'a str>,
     /// The maximum number of items.
     pub limit: Option<&'a str>,
-    /// `next` of the previous page.
+    /// The cursor to continue from: the `next` of the previous page.
     pub after: Option<&'a str>,
     /// Only the item with this SKU.
     pub sku: Option<&'a str>,
@@ -39,18 +39,19 @@ pub struct ItemPage<'a> {
     pub barcode: Option<&'a str>,
     /// Only the variants of this product.
     pub product: Option<&'a str>,
-    /// Only these numbers, separated by commas.
+    /// Selects only the items with these numbers, separated by commas.
     pub numbers: Option<&'a str>,
-    /// `true`, `false` or `any`.
+    /// Filters by whether items are on sale: `true`, `false` or `any`.
     pub on_sale: Option<&'a str>,
-    /// `prefix` or `fuzzy`.
+    /// How the search text `q` is matched: `prefix` or `fuzzy`.
     pub matching: Option<&'a str>,
-    /// `title`, `cost` or `quantity`, with `-` before it to reverse the order, or `relevance`.
+    /// The sort order: `relevance`, or `title`, `cost` or `quantity` with an optional `-` in front for descending
+    /// order.
     pub sort: Option<&'a str>,
 }
 
 impl<'a> ItemPage<'a> {
-    /// The names of the parameters.
+    /// The names of the query parameters, in the order in which [`ItemPage::new`] takes their values.
     pub const NAMES: [&'static str; 11] =
         ["topic", "q", "limit", "after", "sku", "barcode", "product", "numbers", "on_sale", "match", "sort"];
 
@@ -65,17 +66,17 @@ impl<'a> ItemPage<'a> {
 pub fn parse_page(page: ItemPage<'_>) -> Result<ItemQuery, Problem> {
     let numbers = page.numbers.map(parse_numbers).transpose()?;
     let limit = match (&numbers, page.limit) {
-        // One page, so that all are of one revision.
+        // Fit all requested numbers into one page, so that all items are read at the same revision.
         (Some(numbers), None) => DEFAULT_PAGE.max(numbers.len() as u32),
         (_, limit) => parse_limit(limit)?,
     };
     let by_relevance = page.sort == Some(RELEVANCE);
-    let sort = page.sort.filter(|_| !by_relevance).map(parse_sort).transpose()?;
+    let sort = page.sort.filter(|sort| *sort != RELEVANCE).map(parse_sort).transpose()?;
     let cursor = |text: &str| match sort {
         Some(sort) => parse_cursor(sort, text),
         None => digits(text).filter(|number| *number <= MAX_NUMBER).map(|number| (number, Vec::new())),
     };
-    let (after, after_key) = parse_after(page.after.filter(|_| !by_relevance), cursor)?.unzip();
+    let (after, after_key) = if by_relevance { (None, None) } else { parse_after(page.after, cursor)?.unzip() };
     if page.topic.is_some_and(|topic| topic.len() > MAX_TOPIC) {
         return Err(bad_request(format!("topic is longer than {MAX_TOPIC} bytes")));
     }
@@ -108,16 +109,17 @@ pub fn parse_page(page: ItemPage<'_>) -> Result<ItemQuery, Problem> {
     Ok(query)
 }
 
-/// As [`parse_page`], with all values of `sku` in place of that in `page`, and with the parameter `attributes`.
+/// Parses the query of `GET /v1/items` like [`parse_page`], but also handles a repeated `sku` and `attributes`. `skus`
+/// has all values of the parameter `sku`, and overrides `page.sku`.
 pub fn parse_list(page: ItemPage<'_>, skus: &[&str], attributes: Option<&str>) -> Result<ItemQuery, Problem> {
     if skus.len() > MAX_SKUS {
         return Err(bad_request(format!("sku can be given at most {MAX_SKUS} times: ask for the rest separately")));
     }
-    let mut query = parse_page(ItemPage { sku: skus.first().copied().filter(|_| skus.len() == 1), ..page })?;
+    let mut query = parse_page(ItemPage { sku: (skus.len() == 1).then(|| skus[0]), ..page })?;
     query.without_attributes = !parse_attributes(attributes)?;
     if skus.len() > 1 {
         skus.iter().try_for_each(|sku| check_identifier("sku", sku)).map_err(bad_request)?;
-        // Sorted, so that one cache entry serves every order of them.
+        // Sort the SKUs, so that requests that list them in a different order share one cache entry.
         let mut skus = skus.to_vec();
         skus.sort_unstable();
         skus.dedup();
@@ -129,7 +131,8 @@ pub fn parse_list(page: ItemPage<'_>, skus: &[&str], attributes: Option<&str>) -
     Ok(query)
 }
 
-/// Gives `query` all values of `product`. One stays the filter that replicas of every release know.
+/// Sets the product filter of `query` if the parameter `product` is repeated. A single product stays in
+/// `query.product`, which replicas of every release support.
 pub(crate) fn set_products(query: &mut ItemQuery, products: &[&str]) -> Result<(), Problem> {
     if products.len() > MAX_PRODUCTS {
         let detail = format!("product can be given at most {MAX_PRODUCTS} times: ask for the rest separately");
@@ -144,7 +147,7 @@ pub(crate) fn set_products(query: &mut ItemQuery, products: &[&str]) -> Result<(
     Ok(())
 }
 
-/// Whether items are to have their attributes.
+/// Parses the query parameter `attributes`: whether the listed items include their attributes. The default is true.
 pub(crate) fn parse_attributes(text: Option<&str>) -> Result<bool, Problem> {
     text.map_or(Ok(true), str::parse).map_err(|_| bad_request("attributes must be true or false"))
 }
@@ -160,7 +163,7 @@ fn identifier(name: &str, text: Option<&str>) -> Result<Option<String>, Problem>
 }
 
 fn parse_numbers(list: &str) -> Result<Vec<ItemNumber>, Problem> {
-    // Numbers beyond the limit stay in the last part, which then is no number.
+    // If the list has too many numbers, `splitn` leaves the excess in the last part, which then fails to parse.
     let numbers: Result<_, _> = list.splitn(MAX_PAGE as usize, ',').map(parse_number).collect();
     numbers.map_err(|_| bad_request(format!("numbers must be 1 to {MAX_PAGE} item numbers, separated by commas")))
 }

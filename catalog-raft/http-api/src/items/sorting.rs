@@ -24,13 +24,14 @@ pub(super) fn parse_sort(text: &str) -> Result<Sort, Problem> {
     Ok(Sort { field: *field, is_descending: name != text })
 }
 
-/// The start of a cursor. It names the order, because the same position means something else in another.
+/// The prefix of a page cursor. The prefix names the sort order, because a cursor is valid for only one order.
 fn prefix(sort: Sort) -> String {
     let name = FIELDS.iter().find(|(_, field)| *field == sort.field).map_or("", |(name, _)| name);
     format!("{}{name}.", if sort.is_descending { "-" } else { "" })
 }
 
-/// The `next` of a page that ends with `last`. It has the item's value, so it keeps its place when that item changes.
+/// The `next` cursor of a page that ends with `last`. The cursor contains the item's sort key, so it keeps its position
+/// even if that item changes.
 pub(crate) fn cursor(sort: Option<Sort>, last: &ItemDetails) -> String {
     let number = last.item.item_number;
     if let Some(rank) = last.rank {

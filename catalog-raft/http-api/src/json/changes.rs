@@ -9,35 +9,35 @@ use super::{Item, schema};
 /// A page of changed items.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ChangePage {
-    /// In the order of their last change.
+    /// The changed items, in the order of their last change.
     #[schema(max_items = 1000)]
     pub items: Vec<ChangedItem>,
-    /// The `after` of the next request. The last page has it too.
+    /// The value to send as `after` in the next request. Present even on the last page, so that you can poll for more.
     pub next: String,
-    /// Whether there is more to read now.
+    /// Whether another page is available now.
     pub more: bool,
-    /// The revision that was read.
+    /// The revision of the store at which the data was read.
     #[schema(value_type = schema::Revision)]
     pub revision: u64,
 }
 
-/// An item as it is now.
+/// The current state of an item that has changed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(untagged)]
 pub enum ChangedItem {
-    /// It exists, on sale or not.
+    /// The item exists, whether or not it is on sale.
     Live(Box<Item>),
-    /// It was withdrawn.
+    /// The item was withdrawn.
     Withdrawn(WithdrawnItem),
 }
 
 /// An item that was withdrawn.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WithdrawnItem {
-    /// Its number, which is never used again.
+    /// The item's number, which is never used again.
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: u64,
-    /// Always true.
+    /// Always true. This field distinguishes a withdrawn item from an existing item.
     pub withdrawn: bool,
 }
 

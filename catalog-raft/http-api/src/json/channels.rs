@@ -7,44 +7,47 @@ use utoipa::ToSchema;
 use super::{Integer, Time, schema};
 use crate::{object::objects, time::rfc3339};
 
-/// How an order looks now in its channel.
+/// The current state of an order in the sales channel that took it, such as a marketplace.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OrderReport {
-    /// Any integer that rises with each change, such as the channel's time of the last one.
+    /// Any integer that increases with each change of the order, such as the channel's timestamp of the last change.
     #[schema(value_type = schema::Number)]
     pub version: Integer,
-    /// All its lines, also if it is cancelled. Several can be for one item.
+    /// All lines of the order, even if the order is cancelled. Several lines may name the same item.
     #[serde(deserialize_with = "objects")]
     #[schema(max_items = 100)]
     pub lines: Vec<ReportLine>,
-    /// Frees the units that have not left.
+    /// True if the order is cancelled. The store then frees the units that have not been shipped.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(default = false)]
     pub cancelled: Option<bool>,
-    /// Your id for the customer. Without it, that of an earlier version stays.
+    /// Your id for the customer. If omitted, the customer from an earlier version of the order is kept.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::BuyerText>)]
     pub customer: Option<String>,
-    /// The locations that give its units, in order of preference. The first owes what is missing.
+    /// The locations that supply the order's units, in order of preference. Missing units are recorded as owed by the
+    /// first location.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Vec<schema::LocationCode>>, min_items = 1, max_items = 100)]
     pub locations: Option<Vec<String>>,
-    /// When the channel sold it. Sales count on the day on which they are recorded.
+    /// When the channel made the sale. Sales reports ignore this time, and count a sale on the day when the store
+    /// records it.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, format = DateTime)]
     pub sold_at: Option<Time>,
-    /// The ISO 4217 code of its costs; the shop's by default. Each line needs `unit_cost` or `total` then.
+    /// The ISO 4217 code of the order's prices. The default is the shop's currency. If you set this field, each line
+    /// needs `unit_cost` or `total`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(pattern = "^[A-Za-z]{3}$")]
     pub currency: Option<String>,
-    /// An amount off the whole order, which is spread in proportion over the lines that sell.
+    /// An amount off the whole order. It is spread proportionally over the lines that sell units.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub discount: Option<Integer>,
 }
 
-/// A line of a channel's order. Its item is the first that has its `source_id`, its `sku` or its `item_number`.
+/// A line of a channel's order. The store finds the line's item by `source_id`, then by `sku`, then by `item_number`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReportLine {
@@ -52,45 +55,47 @@ pub struct ReportLine {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::ItemNumber>)]
     pub item_number: Option<Integer>,
-    /// The item's SKU. An empty one counts as absent.
+    /// The item's SKU. An empty string counts as absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(max_length = 255)]
     pub sku: Option<String>,
-    /// The item's source id. An empty one counts as absent.
+    /// The item's source id. An empty string counts as absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(max_length = 255)]
     pub source_id: Option<String>,
-    /// What the channel calls it, for people who look at an unmatched line. Erasure removes it.
+    /// The channel's title for the line, which helps staff identify a line that matches no item. Erasing the customer's
+    /// data removes the title.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(max_length = 1024)]
     pub title: Option<String>,
-    /// All units that were ordered, including those that have left. A negative number takes units of another sale back
-    /// to the shelf, and pays their amount back.
+    /// All units that were ordered, including units that have been shipped. A negative number records a return from
+    /// another sale: the units go back on the shelf, and their amount is paid back.
     #[schema(value_type = schema::QuantityChange)]
     pub quantity: Integer,
-    /// The price of one unit. The default is the item's.
+    /// The price of one unit. The default is the item's price.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub unit_cost: Option<Integer>,
-    /// All units that have left. Leaving it out revokes no earlier figure. It is negative only if it repeats a
-    /// negative `quantity`.
+    /// The total number of units that have been shipped. Omitting this field does not undo shipments that were reported
+    /// earlier. The value can be negative only if it equals a negative `quantity`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::QuantityChange>)]
     pub shipped: Option<Integer>,
-    /// All units that are back on the shelf.
+    /// The total number of units that were returned and are back on the shelf.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub returned: Option<Integer>,
-    /// The channel's id for the line, unique in the order. With it, the line keeps its item when it loses its SKU.
-    /// The default is its position, from "1".
+    /// The channel's id for the line, unique within the order. A line with an id stays matched to its item even if a
+    /// later version lacks the SKU. The default is the line's position, starting at "1".
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Identifier>)]
     pub id: Option<String>,
-    /// The price of all its units, in place of `unit_cost`. Only with a negative `quantity` may it have either sign.
+    /// The price of all units of the line, instead of `unit_cost`. With a negative `quantity`, either sign is accepted.
+    /// Otherwise the total must not be negative.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::SignedAmount>)]
     pub total: Option<Integer>,
-    /// Where its units come from or go to, in place of the order's `locations`.
+    /// The location that supplies or takes back this line's units. Overrides the order's `locations`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::LocationCode>)]
     pub location: Option<String>,
@@ -99,47 +104,48 @@ pub struct ReportLine {
 /// The newest version of a channel's order.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ReportedOrder {
-    /// As it was reported.
+    /// The `version` of the channel's latest report.
     #[schema(value_type = schema::Number)]
     pub version: u64,
-    /// In the order of the report.
+    /// The order's lines, in the same order as in the report.
     #[schema(max_items = 100)]
     pub lines: Vec<ReportedLine>,
-    /// Whether a line is unmatched. Add its item, and send the same version again.
+    /// Whether any line matches no item. To fix that, add the item, and send the same version of the report again.
     pub unmatched: bool,
-    /// As they were reported.
+    /// The `locations` in the channel's report.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub locations: Vec<String>,
-    /// As it was reported.
+    /// When the channel made the sale, according to its report.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime, nullable = false)]
     pub sold_at: Option<String>,
-    /// As it was reported.
+    /// The amount off the whole order, according to the channel's report.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub discount: Option<u64>,
-    /// Units of earlier versions that `lines` do not account for. They stay out of stock.
+    /// Units from earlier versions of the order that `lines` no longer accounts for. These units are not put back into
+    /// stock.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(max_items = 100)]
     pub kept: Vec<ReportedLine>,
 }
 
-/// A line as its channel has reported it.
+/// An order line as the sales channel reported it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ReportedLine {
-    /// Its item, or else the number that was reported.
+    /// The number of the matched item or, if no item matched, the number that the channel reported.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: Option<u64>,
-    /// As it was reported.
+    /// The SKU that the channel reported for the line.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub sku: Option<String>,
-    /// As it was reported.
+    /// The source id that the channel reported for the line.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub source_id: Option<String>,
-    /// As it was reported.
+    /// The title that the channel reported for the line.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub title: Option<String>,
@@ -149,25 +155,25 @@ pub struct ReportedLine {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub unit_cost: Option<u64>,
-    /// The units that the channel says have left.
+    /// The number of units that the channel reports as shipped.
     pub shipped: u64,
-    /// The units that are back on the shelf.
+    /// The number of units that were returned and are back on the shelf.
     pub returned: u64,
-    /// Whether it has units and no item, so that it has taken no stock.
+    /// True if the line has units but matches no item. An unmatched line has taken no stock.
     pub unmatched: bool,
-    /// As it was reported.
+    /// The id that the channel reported for the line.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Identifier)]
     pub id: Option<String>,
-    /// The price of all its units, if it has no `unit_cost`.
+    /// The price of all units of the line, if the line has no `unit_cost`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub total: Option<u64>,
-    /// As it was reported.
+    /// The location that the channel reported for the line.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::LocationCode)]
     pub location: Option<String>,
-    /// The units of a line that was reported with a negative quantity. Its `quantity` is 0 here.
+    /// For a line that was reported with a negative quantity: the number of units taken back. `quantity` is then 0.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Quantity)]
     pub taken_back: Option<u64>,
@@ -183,7 +189,7 @@ impl From<&v2::MatchedLine> for ReportedLine {
             source_id: reported.source_id.as_deref().map(Into::into),
             title: reported.title.as_deref().map(Into::into),
             quantity: reported.quantity,
-            unit_cost: unit_cost.filter(|_| reported.total.is_none()),
+            unit_cost: if reported.total.is_none() { unit_cost } else { None },
             shipped: reported.shipped,
             returned: reported.returned,
             unmatched: line.is_unmatched(),

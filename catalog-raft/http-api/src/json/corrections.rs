@@ -1,4 +1,4 @@
-//! Requests that correct a shipment, or the location that is to ship.
+//! Requests that correct a shipment, or change the location that will ship an order's units.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -6,55 +6,55 @@ use utoipa::ToSchema;
 use super::{ReturnLine, schema};
 use crate::object::optional_objects;
 
-/// Another reference for a shipment.
+/// A change of a shipment's reference.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ShipmentChange {
-    /// A tracking number or the like. Null removes it.
+    /// The shipment's new reference, such as a tracking number. Null removes the reference.
     #[serde(deserialize_with = "Option::deserialize")]
     #[schema(value_type = Option<schema::Reference>, required = true)]
     pub reference: Option<String>,
-    /// Why, for the journal.
+    /// The reason for the request, which is recorded in the journal.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Reason>)]
     pub reason: Option<String>,
 }
 
-/// Options of the cancellation of a shipment.
+/// Options for cancelling a shipment.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ShipmentCancellation {
-    /// Why, for the journal.
+    /// The reason for the request, which is recorded in the journal.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Reason>)]
     pub reason: Option<String>,
 }
 
-/// Units of an order that another location is to ship.
+/// A request to ship units of an order from a different location.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewReallocation {
-    /// That location. It must have as many free units.
+    /// The location that will ship the units. It must have enough free units.
     #[schema(value_type = schema::LocationCode)]
     pub to: String,
-    /// Only units that are committed here.
+    /// Moves only units that are currently committed (sold and not shipped) at this location.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::LocationCode>)]
     pub from: Option<String>,
-    /// The default is all that is left to ship elsewhere.
+    /// The units to move. The default is all unshipped units of the order that are not already at `to`.
     #[serde(default, deserialize_with = "optional_objects", skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 100)]
     pub lines: Option<Vec<ReturnLine>>,
-    /// Whether the units that were committed until now can be sold again. Send false if they are missing or damaged.
+    /// Whether the units at the old location can be sold again. Send false if they are missing or damaged.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(default = true)]
     pub restock: Option<bool>,
-    /// Why, for the journal.
+    /// The reason for the request, which is recorded in the journal.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Reason>)]
     pub reason: Option<String>,
-    /// With `"restock": false`, if their location owes units: true if these were not found, false if
-    /// they are damaged and leave the shelf. Without it they are presumed to be missing.
+    /// With `"restock": false`, if the old location owes units: true if the units were not found, and false if they are
+    /// damaged and must be removed from the shelf. If omitted, the units are assumed to be missing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub missing: Option<bool>,
 }

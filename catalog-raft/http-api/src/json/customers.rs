@@ -5,7 +5,7 @@ use utoipa::ToSchema;
 
 use super::schema;
 
-/// Whom to erase.
+/// A request to erase a customer's personal data.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Erasure {
@@ -14,15 +14,16 @@ pub struct Erasure {
     pub customer: String,
 }
 
-/// What one round of an erasure did.
+/// The result of one erasure request.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Erased {
-    /// The number of orders that lost their customer and note.
+    /// The number of orders whose customer and note were erased.
     pub orders: u64,
-    /// The same for holds and places in waiting lists.
+    /// The number of holds and waiting-list entries whose customer and note were erased.
     pub holds: u64,
     /// Whether the request must be repeated to erase the rest.
     pub more: bool,
-    /// The revision of the erasure. A replica's files are clean once its `catalog_scrubbed_index` has reached it.
+    /// The revision of the erasure. The data is gone from a replica's files once the replica's metric
+    /// `catalog_scrubbed_index` reaches this revision.
     pub revision: u64,
 }

@@ -17,16 +17,17 @@ use crate::{
     time::rfc3339,
 };
 
-/// What is stocked and sold: a product, or one variant of it. Optional fields are left out at their defaults.
+/// Something that the shop stocks and sells: a product, or one variant of a product. Optional fields are omitted when
+/// they have their default value.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Item {
-    /// Its number.
+    /// The item's number.
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: u64,
-    /// Its title.
+    /// The item's title.
     #[schema(value_type = schema::Title)]
     pub title: String,
-    /// Its topic.
+    /// The item's topic (category).
     #[schema(value_type = schema::Topic)]
     pub topic: String,
     /// The price of one unit.
@@ -35,14 +36,14 @@ pub struct Item {
     /// Units that can be bought now.
     #[schema(value_type = schema::Number)]
     pub quantity: u64,
-    /// The revision of its last change.
+    /// The revision of the item's last change.
     #[schema(value_type = schema::Revision)]
     pub revision: u64,
-    /// The stock keeping unit. No two items have the same.
+    /// The stock keeping unit (SKU): your own code for the item. It is unique among all items.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Identifier)]
     pub sku: Option<String>,
-    /// A barcode, such as an EAN or ISBN. It may repeat.
+    /// A barcode, such as an EAN or ISBN. Several items may have the same barcode.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Identifier)]
     pub barcode: Option<String>,
@@ -50,34 +51,34 @@ pub struct Item {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Identifier)]
     pub product: Option<String>,
-    /// The item's id in the system that it came from. No two items have the same.
+    /// The item's id in the system from which it was imported. It is unique among all items.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Identifier)]
     pub source_id: Option<String>,
-    /// What tells this variant from the others.
+    /// The options that distinguish this variant from the product's other variants, such as size.
     #[serde(default, skip_serializing_if = "Options::is_empty")]
     #[schema(value_type = schema::Options)]
     pub options: Options,
-    /// The shop's own texts, by name.
+    /// Custom text fields, such as a description, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub attributes: BTreeMap<String, String>,
-    /// If false, sales, holds and returns leave `quantity` alone, and it never runs out.
+    /// If false, the item never runs out: sales, holds and returns do not change its `quantity`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, default = true)]
     pub tracked: Option<bool>,
-    /// If false, its units count as shipped when they are sold, as those of a gift card do.
+    /// If false, the item's units count as shipped as soon as they are sold, as for a gift card.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub requires_shipping: Option<bool>,
-    /// If false, it cannot be ordered or held, and lists leave it out.
+    /// If false, the item cannot be ordered or held, and lists omit it by default.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, default = true)]
     pub on_sale: Option<bool>,
-    /// When its sale opens. It cannot be ordered until the opening removes this field.
+    /// When the item's sale opens. The item cannot be ordered until the sale opens, which removes this field.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime, nullable = false)]
     pub opens_at: Option<String>,
-    /// With `stock=true`: units in holds.
+    /// With `stock=true`: the number of units that are reserved in holds.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub held: Option<u64>,
@@ -85,46 +86,50 @@ pub struct Item {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub on_hand: Option<u64>,
-    /// With `stock=true`: the limit for each customer, if there is one.
+    /// With `stock=true`: the maximum number of units per customer, if the item has a limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Quantity)]
     pub per_customer: Option<u64>,
-    /// With `stock=true`: units that are sold and not shipped, if the shop has shipments.
+    /// With `stock=true`: the units that are sold but not yet shipped, if the shop has shipments turned on.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub committed: Option<u64>,
-    /// With `stock=true`: `on_hand` plus `committed`, without `promised` and `owed`.
+    /// With `stock=true`: the units physically in stock, which is `on_hand` plus `committed`, minus `promised` and
+    /// `owed`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub on_shelf: Option<u64>,
-    /// With `stock=true`: free units at locations that do not sell always, if the shop has locations.
+    /// With `stock=true`: the free units at locations that are not set to `sells: always`, if the shop has locations.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub set_aside: Option<u64>,
-    /// With `stock=true`: the stock at each of them.
+    /// With `stock=true`: the item's stock at each location.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub locations: Vec<LocationStock>,
-    /// With `stock=true`: units that are sold and not there, if there are any.
+    /// With `stock=true`: the units that are sold or held but missing from stock. Absent if there are none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub owed: Option<u64>,
-    /// With `stock=true`: those of the free, held and committed units that have not arrived, if there are any.
+    /// With `stock=true`: how many of the free, held and committed units have not arrived yet. Absent if there are
+    /// none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub promised: Option<u64>,
-    /// With `stock=true`, in the feed and in webhooks: what a stranger could buy now, or null if it never runs out.
+    /// The number of units that a new customer could buy now, or null if the item never runs out. Present with
+    /// `stock=true`, in the feed of changed items, and in webhook events.
     #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub sellable: Option<Option<u64>>,
-    /// In the response to a write: what the request left open, and the store presumed.
+    /// In the response to a write: the assumptions that the store made because the request was ambiguous.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<StockWarning>,
-    /// For a kit: what one consists of. Its stock is what the parts allow, and no units of its own.
+    /// For a kit: the parts of one kit. A kit has no units of its own, and its stock is derived from the stock of its
+    /// parts.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(max_items = 30)]
     pub parts: Vec<KitPart>,
-    /// With `stock=true`, for an untracked item whose sales or returns the store has followed: the units on its shelves
-    /// that are not sold.
+    /// With `stock=true`: the unsold units on the shelves of an untracked item. Present only if the store has recorded
+    /// sales or returns of the item while it was untracked.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub unsold: Option<u64>,
@@ -133,13 +138,13 @@ pub struct Item {
 /// A page of items.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ItemPage {
-    /// Sorted by number, or as `sort` says.
+    /// The items, sorted by number unless the request has `sort`.
     #[schema(max_items = 1000)]
     pub items: Vec<Item>,
-    /// The `after` of the next page; null on the last page.
+    /// The value to send as `after` to get the next page. Null on the last page.
     #[schema(required)]
     pub next: Option<String>,
-    /// The revision that was read.
+    /// The revision of the store at which the data was read.
     #[schema(value_type = schema::Revision)]
     pub revision: u64,
 }
@@ -149,28 +154,28 @@ with_profile! {
     #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     #[serde(deny_unknown_fields)]
     pub struct NewItem {
-        /// Its number. The default is the next free one.
+        /// The item's number. The default is the next unused number.
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<schema::ItemNumber>)]
         pub item_number: Option<Integer>,
-        /// The title.
+        /// The item's title.
         #[schema(value_type = schema::Title)]
         pub title: String,
-        /// The topic.
+        /// The item's topic (category).
         #[schema(value_type = schema::Topic)]
         pub topic: String,
         /// The price of one unit.
         #[schema(value_type = schema::Number)]
         pub cost: Integer,
-        /// Units in stock. Only a kit may leave it out.
+        /// The initial stock, in units. Required unless the item is a kit.
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(value_type = schema::Number)]
         pub quantity: Option<Integer>,
-        /// The most units that one customer can have.
+        /// The maximum number of units that one customer can hold and buy in total.
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<schema::Quantity>)]
         pub per_customer: Option<Integer>,
-        /// The units of a new item at other locations than `main`, which gets `quantity`.
+        /// The initial stock of a new item at locations other than `main`. The stock at `main` is `quantity`.
         #[serde(default, deserialize_with = "optional_objects", skip_serializing_if = "Option::is_none")]
         #[schema(max_items = 99)]
         pub locations: Option<Vec<UnitsAt>>,
@@ -178,51 +183,57 @@ with_profile! {
 }
 
 with_profile! {
-    /// A change of an item, with at least one field. Null removes what an item can do without, and otherwise counts
-    /// as absent.
+    /// A change of an item, with at least one field. Null removes an optional field of the item. For any other field,
+    /// null is the same as omitting the field.
     #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     #[serde(deny_unknown_fields)]
     #[schema(min_properties = 1)]
     pub struct ItemChange {
-        /// The new title.
+        /// The item's new title.
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<schema::Title>)]
         pub title: Option<String>,
-        /// The new topic.
+        /// The item's new topic (category).
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<schema::Topic>)]
         pub topic: Option<String>,
-        /// The new price.
+        /// The new price of one unit.
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<schema::Number>)]
         pub cost: Option<Integer>,
-        /// Added to the stock.
+        /// The number of units to add to the stock, or to remove if negative.
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<schema::QuantityChange>)]
         pub add_quantity: Option<Integer>,
-        /// The most units that one customer can have: held, or bought since there is a limit. Orders and holds must then
-        /// name the `customer`. Null removes the limit.
+        /// The maximum number of units per customer, counting held units and the units bought since the item got a
+        /// limit. Orders and holds for the item must then name the `customer`. Null removes the limit.
         #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<schema::Quantity>)]
         pub per_customer: Option<Option<Integer>>,
-        /// Why, for the journal.
+        /// The reason for the request, which is recorded in the journal.
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<schema::Reason>)]
         pub reason: Option<String>,
-        /// Applies the change only if the item still has these values. Unlike `If-Match`, it ignores sales.
+        /// Applies the change only if the item still has these values. Unlike `If-Match`, this condition is not
+        /// affected by sales.
         #[serde(default, deserialize_with = "optional_object", skip_serializing_if = "Option::is_none")]
         pub if_unchanged: Option<Box<ItemValues>>,
-        /// Where `add_quantity` applies. Without it, units come to `main`, and go as they would for an order.
+        /// The location to which `add_quantity` applies. By default, added units go to `main`, and removed units are
+        /// taken from locations in the same order as for a sale.
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<schema::LocationCode>)]
         pub location: Option<String>,
-        /// The units of `add_quantity` will arrive later, and can be sold now. A negative number takes unsold ones back.
+        /// If true, the units of `add_quantity` will arrive later, but can be sold now as preorders. A negative
+        /// `add_quantity` then takes back promised units that are still unsold.
         #[serde(skip_serializing_if = "Option::is_none")]
         pub promised: Option<bool>,
-        /// Whether the units of `add_quantity` are promised ones. Without it they are presumed to be, or with `strict_stock` it is refused.
+        /// Whether the units of `add_quantity` are a delivery of units that were promised earlier. If the item has
+        /// promised units and this field is omitted, the store assumes true, or refuses the request if the shop has
+        /// `strict_stock`.
         #[serde(skip_serializing_if = "Option::is_none")]
         pub arrived: Option<bool>,
-        /// With `promised` and a negative `add_quantity`: takes sold and held units back too. They are `owed` then.
+        /// With `promised` and a negative `add_quantity`: also takes back promised units that are already sold or held.
+        /// Those units become `owed`.
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(default = false)]
         pub accept_shortage: Option<bool>,
@@ -230,24 +241,24 @@ with_profile! {
 }
 
 with_profile! {
-    /// What an editor has seen of an item. Only the given fields and attributes are compared. Null stands for an
-    /// absent one, where a change can remove it with null.
+    /// The values that a client last read from an item, for `if_unchanged`. Only the given fields and attributes are
+    /// compared. For an optional field, null means that the item must not have the field.
     #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     #[serde(deny_unknown_fields)]
     pub struct ItemValues {
-        /// The title.
+        /// The title that the item must still have.
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<schema::Title>)]
         pub title: Option<String>,
-        /// The topic.
+        /// The topic that the item must still have.
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<schema::Topic>)]
         pub topic: Option<String>,
-        /// The price.
+        /// The price that the item must still have.
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<schema::Number>)]
         pub cost: Option<Integer>,
-        /// The limit for each customer.
+        /// The limit per customer that the item must still have. Null means no limit.
         #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<schema::Quantity>)]
         pub per_customer: Option<Option<Integer>>,
@@ -255,58 +266,43 @@ with_profile! {
 }
 
 impl Item {
-    /// Whether its stock is tracked.
+    /// Whether the store tracks the item's stock. An untracked item never runs out.
     pub fn is_tracked(&self) -> bool {
         self.tracked.unwrap_or(true)
     }
 
-    /// Whether it is sold as its parts.
+    /// Whether the item is a kit, which is sold as its parts.
     pub fn is_kit(&self) -> bool {
         !self.parts.is_empty()
     }
 
-    /// Whether it is on sale.
+    /// Whether the item is on sale.
     pub fn is_on_sale(&self) -> bool {
         self.on_sale.unwrap_or(true)
     }
 
-    /// The item with this stock. Its quantity is replaced too, so that all units are from one moment.
+    /// Returns the item with its stock fields taken from `stock`. `quantity` is replaced too, so that all figures are
+    /// from the same revision.
     #[must_use]
     pub fn with_stock(self, stock: Stock) -> Self {
-        let Stock {
-            available,
-            held,
-            on_hand,
-            committed,
-            on_shelf,
-            set_aside,
-            locations,
-            per_customer,
-            owed,
-            promised,
-            sellable,
-            unsold,
-            ..
-        } = stock;
-        let (held, on_hand) = (Some(held), on_hand.or(Some(available + held)));
         Self {
-            quantity: available,
-            held,
-            on_hand,
-            committed,
-            on_shelf,
-            set_aside,
-            locations,
-            per_customer,
-            owed,
-            promised,
-            sellable,
-            unsold,
+            quantity: stock.available,
+            held: Some(stock.held),
+            on_hand: stock.on_hand.or(Some(stock.available + stock.held)),
+            committed: stock.committed,
+            on_shelf: stock.on_shelf,
+            set_aside: stock.set_aside,
+            locations: stock.locations,
+            per_customer: stock.per_customer,
+            owed: stock.owed,
+            promised: stock.promised,
+            sellable: stock.sellable,
+            unsold: stock.unsold,
             ..self
         }
     }
 
-    /// Its profile, as the store has it.
+    /// Converts the item's profile fields (SKU, options, attributes and so on) to the model's `Profile`.
     pub fn profile(&self) -> Profile {
         let mut profile = Profile::default();
         profile.sku = self.sku.as_deref().map(Into::into);

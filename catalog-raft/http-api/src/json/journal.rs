@@ -10,15 +10,15 @@ use crate::{order_warnings, time::rfc3339};
 /// A page of the journal.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct JournalPage {
-    /// In the requested order. With a filter there may be none although `more` is true.
+    /// The entries, in the requested order. With a filter, the list may be empty even though `more` is true.
     #[schema(max_items = 1000)]
     pub entries: Vec<JournalEntry>,
-    /// The `after` of the next request. The last page has it too.
+    /// The value to send as `after` in the next request. Present even on the last page, so that you can poll for more.
     #[schema(value_type = schema::Cursor)]
     pub next: String,
-    /// Whether there is more to read now.
+    /// Whether another page is available now.
     pub more: bool,
-    /// The revision that was read.
+    /// The revision of the store at which the data was read.
     #[schema(value_type = schema::Revision)]
     pub revision: u64,
 }
@@ -26,20 +26,20 @@ pub struct JournalPage {
 /// A movement of stock, or a change of a price.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct JournalEntry {
-    /// Its position.
+    /// The entry's position in the journal.
     #[schema(value_type = schema::Cursor)]
     pub cursor: String,
-    /// By the leader's clock, so a later entry can have an earlier time.
+    /// When the entry was written, by the leader's clock. Clocks differ, so a later entry can have an earlier time.
     #[schema(format = DateTime)]
     pub time: String,
-    /// What it records.
+    /// The kind of event that the entry records.
     #[schema(value_type = schema::EntryKind)]
     pub kind: String,
-    /// The order that it is about.
+    /// The id of the order that the entry is about, if any.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = "uuid", nullable = false)]
     pub order: Option<String>,
-    /// The name of the request's token or certificate, if the store has tokens.
+    /// The name of the token or certificate that sent the request, if the store uses tokens.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub by: Option<String>,
@@ -47,14 +47,14 @@ pub struct JournalEntry {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub reason: Option<String>,
-    /// Sorted by item number. An entry without an `order` has one, unless it is a transfer. An item of an order
-    /// can stand on several.
+    /// The entry's lines, sorted by item number. An entry without an `order` has one line, unless it is a transfer. In
+    /// the entry of an order, an item can appear on several lines.
     pub lines: Vec<JournalLine>,
-    /// The currency in whose minor units its prices are. Absent until the shop has one.
+    /// The currency of the prices, which are in its minor units. Absent if the shop had not set a currency.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub currency: Option<String>,
-    /// The reference of a shipment, or else that of the order.
+    /// The shipment's reference if the entry is about a shipment, and otherwise the order's reference.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub reference: Option<String>,
@@ -62,111 +62,116 @@ pub struct JournalEntry {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub shipment: Option<u64>,
-    /// The reference of the order, also in the entries of its shipments.
+    /// The order's reference. Unlike `reference`, this is the order's even in an entry about a shipment.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub order_reference: Option<String>,
-    /// With this as `X-Min-Revision`, a read includes the entry's change. Absent from servers before version 1.2.
+    /// The revision of the entry. A read with this value as `X-Min-Revision` includes the entry's change. Servers
+    /// before version 1.2 omit this field.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Revision)]
     pub revision: Option<u64>,
-    /// The channel of the order, if it has one.
+    /// The sales channel of the entry's order, if the order has one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Channel)]
     pub channel: Option<String>,
-    /// For `refund`: the money that was paid back.
+    /// In a `refund` entry: the amount that was paid back.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub amount: Option<u64>,
 }
 
-/// What an entry says of one item.
+/// The part of a journal entry that concerns one item.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct JournalLine {
-    /// The item.
+    /// The item's number.
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: u64,
-    /// The units that were sold, returned, shipped, moved, adjusted, owed, promised, withdrawn or warned about.
-    /// For other kinds, the units on hand afterwards.
+    /// The number of units that were sold, returned, shipped, moved, adjusted, owed, promised, withdrawn or warned
+    /// about. For other kinds of entries, the units on hand afterwards.
     pub quantity: u64,
-    /// The change of the units on hand, at all locations.
+    /// The change of the units on hand, summed over all locations.
     pub on_hand_change: i64,
-    /// The price in the order, or else the item's.
+    /// The unit price in the order or, if the entry has no order, the item's price.
     #[schema(value_type = schema::Number)]
     pub unit_cost: u64,
-    /// For `price`: the price before.
+    /// In a `price` entry: the item's previous price.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub previous_unit_cost: Option<u64>,
-    /// The item's SKU at the time, if it had one.
+    /// The item's SKU when the entry was written, if the item had one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Identifier)]
     pub sku: Option<String>,
-    /// The locations concerned. Absent for a price, and before the shop had locations, which means `main`.
+    /// The change at each location. Absent in `price` entries, and in entries from before the shop had locations, when
+    /// all stock was at `main`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub locations: Vec<ChangeAt>,
-    /// In an order: the price that the item had, if the line was given its own `unit_cost`.
+    /// In the entry of an order: the item's regular price, if the order line had its own `unit_cost`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub list_cost: Option<u64>,
-    /// For `item-shipping`: the new setting.
+    /// In an `item-shipping` entry: the item's new value of `requires_shipping`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub requires_shipping: Option<bool>,
-    /// The change of the units that are sold and not shipped, unless that is 0. Absent in entries from below level 9.
+    /// The change of the units that are sold but not yet shipped. Absent if the change is 0, and in entries written
+    /// below feature level 9.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub committed_change: Option<i64>,
-    /// For `owed`: the change of the units that are sold and not there.
+    /// In an `owed` entry: the change of the units that are sold or held but missing from stock.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub owed_change: Option<i64>,
-    /// For `promised`: the change of the units that have not arrived.
+    /// In a `promised` entry: the change of the units that are on sale but have not arrived yet.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub promised_change: Option<i64>,
-    /// The `id` of its line in the order's `basket`, if there is one.
+    /// The `id` of the corresponding line in the order's `basket`, if the order has a basket.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Identifier)]
     pub line: Option<String>,
-    /// The kit that its units were sold in.
+    /// The item number of the kit, if these units were sold as part of a kit.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::ItemNumber)]
     pub kit: Option<u64>,
-    /// The complete kits that were sold or taken back. Of the lines with the same `line`, at most one has it.
+    /// The number of complete kits that were sold or returned. Among journal lines with the same `line`, at most one
+    /// has this field.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Quantity)]
     pub kit_quantity: Option<u64>,
-    /// For `refund`: this item's share of the `amount`. Its `quantity` is 0.
+    /// In a `refund` entry: this item's share of the entry's `amount`. The line's `quantity` is 0.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub refunded: Option<u64>,
-    /// For `correction`: the change of the amount that this item was sold for. Its `quantity` is 0.
+    /// In a `correction` entry: the change of the amount for which this item was sold. The line's `quantity` is 0.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::SignedAmount)]
     pub corrected: Option<i64>,
-    /// For `warning`: its `code` and `detail`.
+    /// In a `warning` entry: the warning's `code` and `detail`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub warning: Option<StockWarning>,
-    /// For a `count` of the shelf: the units that it found at its location. Absent in entries from below level 10.
+    /// In a `count` entry for a count of the shelf: the units that were counted at the location. Absent in entries
+    /// written below feature level 10.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub on_shelf: Option<u64>,
-    /// With `on_shelf`: the units that the store had on that shelf before.
+    /// Present with `on_shelf`: the units that the store had recorded on that shelf before the count.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub previous_on_shelf: Option<u64>,
-    /// How the whole request has changed this item at each location. If it wrote several lines or entries for the item,
-    /// only the first line has this. Absent in entries from below level 11.
+    /// The effect of the whole request on this item at each location. If the request wrote several lines or entries for
+    /// the item, only the first line has this field. Absent in entries written below feature level 11.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub shelves: Vec<ShelfChange>,
 }
 
-/// How far a stream of the journal has come.
+/// The position that a stream of the journal has reached.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct JournalBookmark {
-    /// All matching entries up to here have been sent.
+    /// The stream has sent all matching entries up to this cursor.
     #[schema(value_type = schema::Cursor)]
     pub cursor: String,
 }

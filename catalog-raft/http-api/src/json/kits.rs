@@ -6,11 +6,11 @@ use utoipa::ToSchema;
 
 use super::{Integer, schema};
 
-/// A part to give to a kit. Several for one item are added up.
+/// A part of a kit, in a request. The quantities of several parts for the same item are added up.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewPart {
-    /// The item's number. Give either this or `sku`.
+    /// The item's number. Give either `item_number` or `sku`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: Option<Integer>,
@@ -18,7 +18,7 @@ pub struct NewPart {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Identifier)]
     pub sku: Option<String>,
-    /// Its units in one kit.
+    /// The number of units of this part in one kit.
     #[schema(value_type = schema::Quantity)]
     pub quantity: Integer,
 }
@@ -26,17 +26,17 @@ pub struct NewPart {
 /// A part of a kit.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct KitPart {
-    /// The item.
+    /// The item's number.
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: u64,
-    /// Its units in one kit.
+    /// The number of units of this part in one kit.
     #[schema(value_type = schema::Quantity)]
     pub quantity: u64,
-    /// Its title. Absent if it was withdrawn.
+    /// The title of the part's item. Absent if the item was withdrawn.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Title)]
     pub title: Option<String>,
-    /// Its SKU, if it has one.
+    /// The SKU of the part's item, if it has one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Identifier)]
     pub sku: Option<String>,
@@ -63,7 +63,8 @@ impl From<&v2::NewPart> for NewPart {
     }
 }
 
-/// A number out of range becomes `u64::MAX`, which the validation of a profile refuses.
+/// Converts a part in a request to the model's type. A number that is out of range becomes `u64::MAX`, which
+/// `check_profile` later rejects.
 impl From<&NewPart> for v2::NewPart {
     fn from(given: &NewPart) -> Self {
         let value = |number: &Integer| number.at_least(1).unwrap_or(u64::MAX);

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use utoipa::ToSchema;
 
-/// CSV, .xlsx, .xls, .ods or an XML product feed, of at most 32 MiB.
+/// A file of items: CSV, .xlsx, .xls, .ods or an XML product feed, of at most 32 MiB.
 #[derive(Debug, ToSchema)]
 #[schema(value_type = String, format = Binary)]
 pub struct ItemFile(pub Vec<u8>);
@@ -14,129 +14,133 @@ pub struct ItemFile(pub Vec<u8>);
 /// How a file was read, and what importing it would do.
 #[derive(Debug, Clone, Default, Serialize, Deserialize, ToSchema)]
 pub struct ImportPreview {
-    /// What kind of file it is, such as `a Shopify export`. Absent if its columns were not understood.
+    /// The detected kind of file, such as `a Shopify export`. Absent if the file's columns were not recognised.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub format: Option<String>,
-    /// Its columns.
+    /// The columns of the file.
     pub columns: Vec<PreviewColumn>,
-    /// The position of the column, from 1, for each field or `attribute:NAME` that has one.
+    /// Maps each field or `attribute:NAME` that the file provides to the position of its column, starting at 1.
     pub meanings: BTreeMap<String, u64>,
-    /// The first 20 errors. With any, nothing can be imported.
+    /// The first 20 errors in the file. If there is any error, nothing can be imported.
     pub errors: Vec<PreviewError>,
-    /// How many errors there are.
+    /// The total number of errors in the file.
     pub error_count: u64,
-    /// If the file can be read in several ways: these. Beside `requests`, they ask what a count includes.
+    /// The possible ways to read the file, if it is ambiguous. If the preview also has `requests`, the choices ask
+    /// which units the file's stock figures include.
     pub choices: Vec<PreviewChoice>,
-    /// What is open, in order. An answer may raise further questions.
+    /// The questions to answer before the file can be imported, in order. An answer may lead to further questions.
     #[serde(default)]
     pub questions: Vec<PreviewQuestion>,
-    /// Whether its headers were translated. If so, send `headers=translated` with any choice.
+    /// Whether the file's column headings were translated. If true, send `headers=translated` together with any choice.
     #[serde(default)]
     pub translated: bool,
-    /// The sheets of a workbook.
+    /// The names of the sheets, if the file is a workbook.
     #[serde(default)]
     pub sheets: Vec<String>,
-    /// The locations that it names.
+    /// The locations that the file names.
     #[serde(default)]
     pub locations: Vec<String>,
-    /// A CSV file that lists the rows which `bad_rows=skip` leaves out.
+    /// The text of a CSV file that lists the rows that `bad_rows=skip` leaves out.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub skipped_rows: Option<String>,
-    /// The columns of the price, the stock and the barcode with their sums, and the skipped ones that could be one of them.
+    /// Lines of text that name the columns used for price, stock and barcode, with their sums, and any skipped columns
+    /// that might contain these values.
     #[serde(default)]
     pub summary: Vec<String>,
-    /// What was decided about prices, stock and what is on sale.
+    /// Assumptions that the import makes about prices, stock, and which items are on sale.
     pub warnings: Vec<String>,
-    /// What else was decided or skipped.
+    /// Less important assumptions of the import, and the parts of the file that it skips.
     pub notes: Vec<String>,
-    /// The origins of its pictures.
+    /// The origins (scheme and host) of the image URLs in the file.
     pub image_origins: Vec<String>,
-    /// Items that would be new.
+    /// The number of items that the import would add.
     pub added: u64,
-    /// Items that would change.
+    /// The number of items that the import would change.
     pub updated: u64,
-    /// Items that would stay as they are.
+    /// The number of items that the import would leave unchanged.
     pub kept: u64,
-    /// The first 200 additions, the first 200 changes and the first 200 counts or receipts.
+    /// Examples of what the import would do: the first 200 additions, the first 200 changes, and the first 200 stock
+    /// counts or receipts.
     pub rows: Vec<PreviewRow>,
     /// The HTTP requests that perform the import, in order.
     pub requests: Vec<PreviewRequest>,
 }
 
-/// A column of a file.
+/// A column of an item file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PreviewColumn {
-    /// Its heading.
+    /// The column's heading.
     pub name: String,
-    /// The start of its first value.
+    /// The start of the column's first value.
     pub example: String,
 }
 
-/// What is wrong in a file.
+/// An error in an item file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PreviewError {
-    /// The line.
+    /// The line of the file that has the error.
     pub line: u64,
-    /// The cause, and what to do.
+    /// The cause of the error, and how to fix it.
     pub detail: String,
 }
 
-/// Something that keeps a file from being imported.
+/// A problem that must be resolved before a file can be imported.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PreviewQuestion {
-    /// Its first 20 errors.
+    /// The first 20 errors that this problem causes.
     pub errors: Vec<PreviewError>,
-    /// How many there are.
+    /// The total number of errors that this problem causes.
     pub error_count: u64,
-    /// The answers. Without any, the file or the shop must be corrected.
+    /// The possible answers. If there are none, you must correct the file or the shop's settings.
     pub choices: Vec<PreviewChoice>,
 }
 
 /// One way to read a file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PreviewChoice {
-    /// When it is the right one.
+    /// Describes when this choice is the right one.
     pub condition: String,
-    /// The parameter to add to the query.
+    /// The name of the query parameter that selects this choice.
     pub parameter: String,
-    /// Its value.
+    /// The value to send for `parameter`.
     pub value: String,
-    /// Up to three values of the column that it names.
+    /// Up to three values from the column that this choice refers to.
     #[serde(default)]
     pub examples: Vec<String>,
-    /// Whether the file supports it. Any other choice must be made by a person.
+    /// Whether the file's contents suggest this choice. A choice that is not suggested must be made by a person.
     #[serde(default)]
     pub suggested: bool,
 }
 
-/// What a row of a file would do.
+/// What importing one row of a file would do.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PreviewRow {
-    /// Its line.
+    /// The row's line number in the file.
     pub line: u64,
-    /// `add`, `update`, `count` or `receive`.
+    /// What the row would do: `add`, `update`, `count` or `receive`.
     pub action: String,
-    /// The title of its item.
+    /// The title of the row's item.
     pub title: String,
-    /// The values, in words.
+    /// A readable description of the values that the row would set.
     pub detail: String,
 }
 
-/// A request to this API.
+/// An HTTP request to this API that performs part of an import.
 #[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 pub struct PreviewRequest {
-    /// Its method.
+    /// The request's HTTP method.
     pub method: String,
-    /// Its path.
+    /// The request's path.
     pub path: String,
-    /// Its body.
+    /// The request's JSON body.
     #[schema(value_type = Object)]
     pub body: Box<RawValue>,
-    /// The line of each row in the body.
+    /// For each row in `body`, the row's line number in the file.
     pub lines: Vec<u64>,
-    /// The `Idempotency-Key` to send, if it must be a certain one. It keeps a delivery from being added twice.
+    /// The `Idempotency-Key` to send, if the request needs a specific key. The key prevents a delivery from being added
+    /// twice.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub key: Option<String>,

@@ -1,4 +1,4 @@
-//! The fields that identify and describe an item, which all requests that write items share.
+//! An item's profile: the fields that identify and describe the item, shared by all requests that write items.
 
 use std::fmt;
 
@@ -8,17 +8,18 @@ use serde::{
     de::{MapAccess, Visitor},
 };
 
-/// Declares a request with the fields of a profile. `#[serde(flatten)]` would let unknown fields pass.
+/// Declares a request struct, and appends the profile fields (SKU, options, attributes and so on). This is a macro
+/// because `#[serde(flatten)]` would accept unknown fields.
 macro_rules! with_profile {
     ($(#[$($attribute:tt)*])* pub struct $name:ident { $($fields:tt)* }) => {
         $(#[$($attribute)*])*
         pub struct $name {
             $($fields)*
-            /// The stock keeping unit. No two items have the same.
+            /// The stock keeping unit (SKU): your own code for the item. It is unique among all items.
             #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
             #[schema(value_type = Option<schema::Identifier>)]
             pub sku: Option<Option<String>>,
-            /// A barcode, such as an EAN or ISBN. It may repeat.
+            /// A barcode, such as an EAN or ISBN. Several items may have the same barcode.
             #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
             #[schema(value_type = Option<schema::Identifier>)]
             pub barcode: Option<Option<String>>,
@@ -26,32 +27,36 @@ macro_rules! with_profile {
             #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
             #[schema(value_type = Option<schema::Identifier>)]
             pub product: Option<Option<String>>,
-            /// The item's id in the system that it came from. No two items have the same.
+            /// The item's id in the system from which it was imported. It is unique among all items.
             #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
             #[schema(value_type = Option<schema::Identifier>)]
             pub source_id: Option<Option<String>>,
-            /// What tells this variant from the others. Replaces all options.
+            /// The options that distinguish this variant from the product's other variants, such as size. Replaces all
+            /// of the item's options.
             #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
             #[schema(value_type = Option<schema::Options>)]
             pub options: Option<Option<Options>>,
-            /// The shop's own texts, merged by name: null removes one. An item has at most 100, of 4 KiB in all.
+            /// Custom text fields, merged by name with the item's existing attributes. Null removes an attribute. An
+            /// item has at most 100 attributes, of 4 KiB in total.
             #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
             #[schema(value_type = Option<BTreeMap<String, Option<String>>>)]
             pub attributes: Option<Option<BTreeMap<String, Option<String>>>>,
-            /// If false, sales, holds and returns leave `quantity` alone, and it never runs out.
+            /// If false, the item never runs out: sales, holds and returns do not change its `quantity`.
             #[serde(skip_serializing_if = "Option::is_none")]
             pub tracked: Option<bool>,
-            /// If false, it cannot be ordered or held, and lists leave it out.
+            /// If false, the item cannot be ordered or held, and lists omit it by default.
             #[serde(skip_serializing_if = "Option::is_none")]
             pub on_sale: Option<bool>,
-            /// If false, its units count as shipped when they are sold, as those of a gift card do.
+            /// If false, the item's units count as shipped as soon as they are sold, as for a gift card.
             #[serde(skip_serializing_if = "Option::is_none")]
             pub requires_shipping: Option<bool>,
-            /// When its sale opens. Until then customers can only join its waiting list. Null opens it now.
+            /// When the item's sale opens. Until then, customers can only join its waiting list. Null opens the sale
+            /// now.
             #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
             #[schema(value_type = Option<String>, format = DateTime)]
             pub opens_at: Option<Option<Time>>,
-            /// Makes it a kit, and replaces all parts. With none, or null, a kit becomes an item without units.
+            /// Makes the item a kit, and replaces all of its parts. An empty list or null turns a kit into an ordinary
+            /// item with no stock.
             #[serde(default, deserialize_with = "crate::object::objects_or_empty")]
             #[serde(skip_serializing_if = "Option::is_none")]
             #[schema(max_items = 30)]
@@ -59,7 +64,8 @@ macro_rules! with_profile {
         }
 
         impl $name {
-            /// Sets the fields of the profile. One request cannot both clear attributes and name some: then it only names them.
+            /// Sets the profile fields from `patch`. A request cannot both clear all attributes and set some, so if
+            /// `patch` does both, the attributes are only set.
             #[must_use]
             pub fn with_profile(self, patch: &ProfilePatch) -> Self {
                 let text = |text: &Option<Arc<str>>| text.as_deref().map(String::from);
@@ -80,7 +86,7 @@ macro_rules! with_profile {
                 }
             }
 
-            /// What it says of the profile, without validation.
+            /// Converts the request's profile fields to a `ProfilePatch`, without validating them.
             pub fn profile(&self) -> ProfilePatch {
                 let text = |text: &Option<String>| text.as_deref().map(Arc::from);
                 let attributes = self.attributes.iter().flatten().flatten();
@@ -109,12 +115,12 @@ pub(super) use with_profile;
 pub struct Options(pub Vec<(String, String)>);
 
 impl Options {
-    /// Whether there are none.
+    /// Whether there are no options.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// A title with the values that it does not end in already: `Shirt - Blue / M`.
+    /// Appends the option values to `title`, as in `Shirt - Blue / M`, unless the title already ends with them.
     pub fn added_to(&self, title: &str) -> String {
         let values: Vec<&str> = self.0.iter().map(|(_, value)| value.as_str()).collect();
         let ends_with_them = |separator| title.ends_with(&format!(" {}", values.join(separator)));

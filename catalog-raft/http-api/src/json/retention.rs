@@ -9,64 +9,67 @@ use crate::time::rfc3339;
 /// What a value of `erase_after_days` would erase if it were set now.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ErasurePreview {
-    /// The orders that would lose their personal data.
+    /// The number of orders whose personal data would be erased.
     pub orders: u64,
-    /// Further old orders, which keep it while they have units left to ship.
+    /// The number of additional old orders that would keep their personal data until all of their units are shipped.
     pub waiting: u64,
-    /// Orders from before this time are old. It comes from the store's clock, so check it.
+    /// Orders placed before this time would be erased. The time is computed from the store's clock, so check that it is
+    /// right.
     #[schema(format = DateTime)]
     pub before: String,
-    /// How many orders were looked at.
+    /// The number of orders that were examined.
     pub scanned: u64,
-    /// Null if the count is complete. Otherwise the figures are lower bounds, and this is the `after` that continues it.
+    /// Null if the count is complete. Otherwise the figures are lower bounds; send this value as `after` to continue
+    /// counting.
     #[schema(required)]
     pub next: Option<String>,
 }
 
-/// How far erasure by age has come. It is empty while that is off.
+/// The progress of the automatic erasure of old orders. The object is empty while `erase_after_days` is not set.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Retention {
-    /// The shop's setting.
+    /// The age, in days, at which the personal data of orders is erased.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub erase_after_days: Option<u32>,
-    /// The current or the last run since that was set.
+    /// The current or most recent erasure run since `erase_after_days` was set.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = ErasureRun)]
     pub run: Option<ErasureRun>,
-    /// When the next run starts, once the last has finished.
+    /// When the next erasure run starts. Absent while a run is in progress.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime, nullable = false)]
     pub next_run_at: Option<String>,
-    /// Present if the clock has jumped ahead, so that orders are erased this much later. Check the clock, then set
-    /// `erase_after_days` again.
+    /// Present if the store's clock has jumped ahead: orders are erased this many seconds later than the clock
+    /// suggests. Check the clock, then set `erase_after_days` again.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub behind_seconds: Option<u64>,
 }
 
-/// One run of erasure by age.
+/// One run of the automatic erasure of old orders.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ErasureRun {
-    /// When it started.
+    /// When the run started.
     #[schema(format = DateTime)]
     pub started_at: String,
-    /// Absent while it runs.
+    /// When the run finished. Absent while the run is in progress.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime, nullable = false)]
     pub finished_at: Option<String>,
-    /// It erases orders from before this time.
+    /// The run erases the personal data of orders that were placed before this time.
     #[schema(format = DateTime)]
     pub before: String,
-    /// The orders that it has found to erase.
+    /// The number of orders that the run has found to be due for erasure.
     pub due: u64,
-    /// The orders that it has erased.
+    /// The number of orders that the run has erased.
     pub orders: u64,
-    /// The ended holds and places that it has erased.
+    /// The number of ended holds and waiting-list entries that the run has erased.
     pub holds: u64,
-    /// The old orders that it leaves to a later run, because they have units left to ship.
+    /// The number of old orders that are left for a later run, because they have units left to ship.
     pub waiting: u64,
-    /// The revision at which it finished, to compare with `catalog_scrubbed_index`.
+    /// The revision at which the run finished. The data is gone from a replica's files once the replica's metric
+    /// `catalog_scrubbed_index` reaches this revision.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub revision: Option<u64>,

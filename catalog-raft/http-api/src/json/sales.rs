@@ -12,54 +12,56 @@ pub struct SalesReport {
     /// The start of the period, inclusive.
     #[schema(format = DateTime)]
     pub from: String,
-    /// Its end, exclusive.
+    /// The end of the period, exclusive.
     #[schema(format = DateTime)]
     pub to: String,
-    /// The time zone of its days.
+    /// The time zone that defines the report's days.
     pub zone: String,
-    /// What a row stands for.
+    /// Whether each row is a day or an item.
     pub by: SalesGrouping,
-    /// Every day, oldest first; or the items with sales or returns, by net units, the most first.
+    /// With `by=day`: one row for every day, oldest first. With `by=item`: the items that have sales or returns, sorted
+    /// by net units, highest first.
     #[schema(max_items = 1000)]
     pub rows: Vec<SalesRow>,
-    /// The whole period, whatever `limit` and `offset` are.
+    /// The totals for the whole period, regardless of `limit` and `offset`.
     pub total: SalesTotals,
-    /// Whether `limit` left out items.
+    /// Whether more items follow beyond `limit`.
     pub more: bool,
-    /// The revision that was read.
+    /// The revision of the store at which the data was read.
     #[schema(value_type = schema::Revision)]
     pub revision: u64,
-    /// The currency in whose minor units all amounts are. Absent until the shop has one.
+    /// The currency of all amounts in the report, which are in its minor units. Absent if the shop has not set a
+    /// currency.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub currency: Option<String>,
-    /// Other currencies with sales or returns in the period. Each has a report of its own.
+    /// Other currencies that have sales or returns in the period. Request a separate report for each with `currency`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub other_currencies: Vec<String>,
 }
 
-/// What a row of a report stands for.
+/// Whether each row of a sales report is a day or an item.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum SalesGrouping {
-    /// A day.
+    /// One row per day.
     Day,
-    /// An item.
+    /// One row per item.
     Item,
 }
 
 /// The sales of a day or of an item.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SalesRow {
-    /// With `by=day`.
+    /// The row's date. Present with `by=day`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = Date, nullable = false)]
     pub day: Option<String>,
-    /// With `by=item`.
+    /// The number of the row's item. Present with `by=item`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: Option<u64>,
-    /// The item's last title.
+    /// The item's most recent title.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub title: Option<String>,
@@ -71,72 +73,73 @@ pub struct SalesRow {
     #[serde(default, skip_serializing_if = "Options::is_empty")]
     #[schema(value_type = schema::Options)]
     pub options: Options,
-    /// Orders.
+    /// The units and the amount that were sold.
     pub sold: SalesSum,
-    /// Returns and cancellations.
+    /// The units and the amount that were returned or cancelled.
     pub returned: SalesSum,
-    /// `sold` minus `returned` and `refunded`, plus `corrected`.
+    /// The net sales: `sold` minus `returned` and `refunded`, plus `corrected`.
     pub net: SalesSum,
-    /// Money that was paid back without goods. Present if the period has any refund.
+    /// The money that was paid back without a return of goods. Present if the period has any refund.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub refunded: Option<SalesRefunds>,
-    /// What channels have changed about their amounts afterwards, and the shares of refunds that returns have moved
-    /// between items. Present if the period has any such amount.
+    /// Later corrections of amounts: changes that sales channels reported for their orders, and shares of refunds that
+    /// a return moved from one item to another. Present if the period has any correction.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub corrected: Option<SalesCorrections>,
 }
 
-/// The sales of all rows.
+/// The totals of a sales report over its whole period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SalesTotals {
-    /// Orders.
+    /// The units and the amount that were sold.
     pub sold: SalesSum,
-    /// Returns and cancellations.
+    /// The units and the amount that were returned or cancelled.
     pub returned: SalesSum,
-    /// `sold` minus `returned` and `refunded`, plus `corrected`.
+    /// The net sales: `sold` minus `returned` and `refunded`, plus `corrected`.
     pub net: SalesSum,
-    /// Money that was paid back without goods. Present if the period has any refund.
+    /// The money that was paid back without a return of goods. Present if the period has any refund.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub refunded: Option<SalesRefunds>,
-    /// What channels have changed about their amounts afterwards, and the shares of refunds that returns have moved
-    /// between items. Present if the period has any such amount.
+    /// Later corrections of amounts: changes that sales channels reported for their orders, and shares of refunds that
+    /// a return moved from one item to another. Present if the period has any correction.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub corrected: Option<SalesCorrections>,
 }
 
-/// Units and money. Net values can be negative.
+/// A number of units and their value. Net values can be negative.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SalesSum {
     /// The number of units.
     #[schema(value_type = i64)]
     pub units: i128,
-    /// Their price in the orders, in minor units of the currency.
+    /// The value of the units at the prices in their orders, in minor units of the currency.
     #[schema(value_type = i64)]
     pub amount: i128,
 }
 
-/// The sum of refunds, which have no units.
+/// The sum of refunds. Refunds have an amount, but no units.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SalesRefunds {
-    /// In minor units of the currency.
+    /// The refunded amount, in minor units of the currency.
     #[schema(value_type = i64)]
     pub amount: i128,
 }
 
-/// The sum of corrections, which have no units.
+/// The sum of later corrections to the amounts of orders. Corrections have an amount, but no units.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SalesCorrections {
-    /// In minor units of the currency; negative if the amounts were lowered.
+    /// The sum of the corrections, in minor units of the currency. Negative if the amounts were lowered.
     #[schema(value_type = i64)]
     pub amount: i128,
 }
 
 impl SalesTotals {
-    /// `refunded` is `None` in a report without any refund, and `corrected` in one without any correction.
+    /// Computes the net sales. `refunded` is `None` if the report has no refunds, and `corrected` is `None` if it has
+    /// no corrections.
     pub(crate) fn new(totals: Totals, refunded: Option<u128>, corrected: Option<i128>) -> Self {
         let refunded = refunded.map(|amount| SalesRefunds { amount: amount as i128 });
         let signed = |sum: Sum| SalesSum { units: sum.units as i128, amount: sum.amount as i128 };

@@ -7,22 +7,23 @@ use utoipa::ToSchema;
 use super::{UnitsToShip, schema};
 use crate::time::rfc3339;
 
-/// Units of an order that left together.
+/// Units of an order that were shipped together.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Shipment {
-    /// Its number in the order, from 1.
+    /// The shipment's number within its order, starting at 1.
     pub id: u64,
-    /// The units, and where they left from.
+    /// The shipped units, with the locations that they were shipped from.
     pub lines: Vec<UnitsToShip>,
-    /// When it was recorded. The one record of all that left before level 8 has no time.
+    /// When the shipment was recorded. Absent on the single record that combines all units shipped before feature level
+    /// 8.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime, nullable = false)]
     pub time: Option<String>,
-    /// A tracking number or the like.
+    /// The shipment's reference, such as a tracking number.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub reference: Option<String>,
-    /// True if it was cancelled.
+    /// True if the shipment was cancelled.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub cancelled: Option<bool>,
@@ -31,9 +32,9 @@ pub struct Shipment {
 /// The shipments of an order.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ShipmentList {
-    /// The last 100, oldest first.
+    /// The order's last 100 shipments, oldest first.
     pub shipments: Vec<Shipment>,
-    /// The revision that was read.
+    /// The revision of the store at which the data was read.
     #[schema(value_type = schema::Revision)]
     pub revision: u64,
 }

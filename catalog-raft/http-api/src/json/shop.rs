@@ -10,40 +10,43 @@ use utoipa::ToSchema;
 use super::{Integer, schema};
 use crate::object::nullable;
 
-/// The settings of the shop. Those that are not set are left out.
+/// The settings of the shop. Settings that have no value are omitted.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Shop {
-    /// Its name.
+    /// The shop's name.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Identifier)]
     pub name: Option<String>,
-    /// The ISO 4217 code of the currency. All costs are in its minor unit.
+    /// The ISO 4217 code of the shop's currency. All prices are in its minor unit, such as cents.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub currency: Option<String>,
-    /// The decimals of the currency: with 2, a `cost` of 1250 is 12.50.
+    /// The number of decimal places of the currency. With 2, a `cost` of 1250 means 12.50.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub decimals: Option<u32>,
-    /// The decimals of each currency that the shop had before, by its code. Older orders are in these.
+    /// The number of decimal places of each currency that the shop used earlier, by currency code. Older orders are in
+    /// these currencies.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub former_currencies: BTreeMap<String, u32>,
-    /// True if the units of new orders stay committed until they are shipped.
+    /// True if the shop tracks shipments: the units of new orders stay committed until they are shipped.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub shipments: Option<bool>,
-    /// The available units at which the page calls an item low. Without it, that is 5.
+    /// The web page marks an item as low on stock if it has at most this many available units. The default is 5.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub low_stock: Option<u64>,
-    /// The origins from which the page loads pictures. They are set in the layout of this front end.
+    /// The origins from which the web page may load images. They are set in this front end's layout (configuration
+    /// file).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub image_origins: Vec<String>,
-    /// True if requests that leave open where sold units are, or which price a returned unit had, get 409.
+    /// True if ambiguous requests get 409 instead of a warning. A request is ambiguous if it does not say where sold
+    /// units are, or at which price a returned unit was sold.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub strict_stock: Option<bool>,
-    /// The store erases the personal data of orders that are older than this.
+    /// The store erases the personal data of orders that are older than this many days.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub erase_after_days: Option<u32>,
@@ -54,30 +57,33 @@ pub struct Shop {
 #[serde(deny_unknown_fields)]
 #[schema(min_properties = 1)]
 pub struct ShopChange {
-    /// The new name.
+    /// The shop's new name.
     #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Identifier>)]
     pub name: Option<Option<String>>,
-    /// An ISO 4217 code. No cost is converted.
+    /// The ISO 4217 code of the new currency. Existing prices are not converted.
     #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, pattern = "^[A-Za-z]{3}$")]
     pub currency: Option<Option<String>>,
-    /// Turns shipments on or off. They cannot be turned off while units are committed.
+    /// Turns the tracking of shipments on or off. It cannot be turned off while units are sold but not yet shipped.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shipments: Option<bool>,
-    /// The available units at which the page calls an item low. With 0, only what is sold out is.
+    /// The web page marks an item as low on stock if it has at most this many available units. With 0, only sold-out
+    /// items are marked.
     #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub low_stock: Option<Option<Integer>>,
-    /// Refuses requests that leave open where sold units are, or which price a returned unit had.
-    /// Turn it on together with `shipments`.
+    /// If true, the store refuses requests that do not say where sold units are, or at which price a returned unit was
+    /// sold. Turn this on together with `shipments`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub strict_stock: Option<bool>,
-    /// Erases the personal data of older orders, now and then daily. A number needs `confirm_erasure`.
+    /// Erases the personal data of orders older than this many days: immediately, and again every day. Setting a number
+    /// needs `confirm_erasure`.
     #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<u32>, minimum = 1, maximum = 36500)]
     pub erase_after_days: Option<Option<Integer>>,
-    /// Unless this is true, a number in `erase_after_days` gets 409 with a `preview`, and nothing is changed.
+    /// Confirms a number in `erase_after_days`. Unless this is true, such a request changes nothing, and gets 409 with
+    /// a `preview` of what would be erased.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub confirm_erasure: Option<bool>,
 }

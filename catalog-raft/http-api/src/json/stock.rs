@@ -10,69 +10,72 @@ use crate::object::{nullable, objects};
 /// The stock of an item.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Stock {
-    /// Free units at the locations that sell always. To publish a stock, use `sellable`.
+    /// The free units at locations with `sells: always`. To show customers what they can buy, use `sellable` instead.
     #[schema(value_type = schema::Number)]
     pub available: u64,
-    /// Units in holds.
+    /// The number of units that are reserved in holds.
     #[schema(value_type = schema::Number)]
     pub held: u64,
     /// `available` plus `held` plus `set_aside`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(required = true, nullable = false)]
     pub on_hand: Option<u64>,
-    /// Units that are sold and not shipped, if the shop has shipments.
+    /// The units that are sold but not yet shipped, if the shop has shipments turned on.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub committed: Option<u64>,
-    /// `on_hand` plus `committed`, without `promised` and `owed`.
+    /// The units physically in stock: `on_hand` plus `committed`, minus `promised` and `owed`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub on_shelf: Option<u64>,
-    /// Free units at locations that do not sell always, if the shop has locations.
+    /// The free units at locations that are not set to `sells: always`, if the shop has locations.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub set_aside: Option<u64>,
-    /// The stock at each of them.
+    /// The item's stock at each location.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub locations: Vec<LocationStock>,
-    /// The limit for each customer, if there is one.
+    /// The maximum number of units per customer, if the item has a limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Quantity)]
     pub per_customer: Option<u64>,
-    /// After a count: how many holds it ended.
+    /// In the response to a stock count: the number of holds that the count ended.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub ended_holds: Option<u64>,
     /// The revision that was read or written.
     #[schema(value_type = schema::Revision)]
     pub revision: u64,
-    /// What the request left open, and the store presumed.
+    /// The assumptions that the store made because the request was ambiguous.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<StockWarning>,
-    /// Units that are sold and not there, if there are any.
+    /// The units that are sold or held but missing from stock. Absent if there are none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub owed: Option<u64>,
-    /// Those of the free, held and committed units that have not arrived, if there are any.
+    /// How many of the free, held and committed units have not arrived yet. Absent if there are none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub promised: Option<u64>,
-    /// What a stranger could buy now: 0 while the item is off sale, not open or waited for, and null if it never runs out.
+    /// The number of units that a new customer could buy now. It is 0 while the item is not on sale, its sale has not
+    /// opened, or customers are in its waiting list. Null if the item never runs out.
     #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub sellable: Option<Option<u64>>,
-    /// For an untracked item whose sales or returns the store has followed: the units on its shelves that are not sold.
+    /// The unsold units on the shelves of an untracked item. Present only if the store has recorded sales or returns of
+    /// the item while it was untracked.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub unsold: Option<u64>,
 }
 
 impl Stock {
-    /// The document for `stock` at `revision`.
+    /// Builds the JSON document for `stock` and `warehouse`, which were read at `revision`.
     pub fn new(stock: catalog_model::Stock, warehouse: &WarehouseStock, revision: u64) -> Self {
         let catalog_model::Stock { available, held, per_customer } = stock;
         let on_hand = available + held + warehouse.set_aside;
-        // A location that owes more than it has takes nothing from the shelves of the others.
+        // Sum per location, so that a location that owes more units than it has does not reduce the other locations'
+        // stock.
         let on_shelf = |committed| match &warehouse.locations[..] {
             [] => u64::saturating_sub(on_hand + committed, warehouse.owed + warehouse.promised),
             all => all.iter().map(v2::LocationStock::on_shelf).sum(),
@@ -97,31 +100,31 @@ impl Stock {
     }
 }
 
-/// A count of one item.
+/// A stock count of one item.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StockCount {
-    /// The units that were counted, including those in holds. Give either this or `on_shelf`.
+    /// The number of units counted, including held units. Give either `on_hand` or `on_shelf`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub on_hand: Option<Integer>,
-    /// The same, including those that are sold and not shipped.
+    /// The number of units counted, including held units and units that are sold but not yet shipped.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub on_shelf: Option<Integer>,
-    /// Applies the count only if the store still has this many on the shelf.
+    /// Applies the count only if the item's current `on_shelf` equals this number.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub if_on_shelf: Option<Integer>,
-    /// Where they were counted. Needed if the item has units outside `main`.
+    /// The location that was counted. Required if the item has units outside `main`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::LocationCode>)]
     pub location: Option<String>,
-    /// Applies the count only if the store still has this many on hand.
+    /// Applies the count only if the item's current `on_hand` equals this number.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub if_on_hand: Option<Integer>,
-    /// If more units are held than were counted, ends the newest holds until the rest fit.
+    /// If more units are held than were counted, ends the newest holds until the count covers the remaining holds.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(default = false)]
     pub end_holds: Option<bool>,
@@ -132,21 +135,22 @@ pub struct StockCount {
     /// Confirms that `on_hand` leaves out the units that are sold and not shipped.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub without_committed: Option<bool>,
-    /// Records sold or held units that are not there as `owed`, instead of refusing the request.
+    /// If the count is lower than the sold and held units, records the shortage as `owed` instead of refusing the
+    /// request.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(default = false)]
     pub accept_shortage: Option<bool>,
 }
 
-/// Counts of many items.
+/// Stock counts or adjustments for many items.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StockBatch {
-    /// Each row is for another item or location.
+    /// The counts. Each combination of item and location may appear only once.
     #[serde(deserialize_with = "objects")]
     #[schema(min_items = 1, max_items = 1000)]
     pub counts: Vec<StockRow>,
-    /// If more units are held than were counted, ends the newest holds until the rest fit.
+    /// If more units are held than were counted, ends the newest holds until the count covers the remaining holds.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(default = false)]
     pub end_holds: Option<bool>,
@@ -154,17 +158,18 @@ pub struct StockBatch {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::BuyerText>)]
     pub reason: Option<String>,
-    /// Records sold or held units that are not there as `owed`, instead of refusing the request.
+    /// If the count is lower than the sold and held units, records the shortage as `owed` instead of refusing the
+    /// request.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(default = false)]
     pub accept_shortage: Option<bool>,
 }
 
-/// A row of a batch of counts.
+/// A row in a batch of stock counts.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StockRow {
-    /// The item's number. Give either this or `sku`.
+    /// The item's number. Give either `item_number` or `sku`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: Option<Integer>,
@@ -172,54 +177,56 @@ pub struct StockRow {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Identifier)]
     pub sku: Option<String>,
-    /// The units that were counted, including those in holds. Give either this or `on_shelf`.
+    /// The number of units counted, including held units. Give either `on_hand` or `on_shelf`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub on_hand: Option<Integer>,
-    /// The same, including those that are sold and not shipped.
+    /// The number of units counted, including held units and units that are sold but not yet shipped.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub on_shelf: Option<Integer>,
-    /// Applies the count only if the store still has this many on the shelf.
+    /// Applies the count only if the item's current `on_shelf` equals this number.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub if_on_shelf: Option<Integer>,
-    /// Where they were counted. Needed if the item has units outside `main`.
+    /// The location that was counted. Required if the item has units outside `main`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::LocationCode>)]
     pub location: Option<String>,
-    /// Applies the count only if the store still has this many on hand.
+    /// Applies the count only if the item's current `on_hand` equals this number.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub if_on_hand: Option<Integer>,
-    /// In place of a count: units that have arrived, or that have gone if it is negative.
+    /// Adjusts the stock instead of counting it: the number of units to add, or to remove if negative.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::QuantityChange>)]
     pub add_quantity: Option<Integer>,
     /// Confirms that `on_hand` leaves out the units that are sold and not shipped.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub without_committed: Option<bool>,
-    /// The units of `add_quantity` will arrive later, and can be sold now. A negative number takes unsold ones back.
+    /// If true, the units of `add_quantity` will arrive later, but can be sold now as preorders. A negative
+    /// `add_quantity` then takes back promised units that are still unsold.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub promised: Option<bool>,
-    /// Whether the units of `add_quantity` are promised ones. Without it they are presumed to be, or with `strict_stock` it is refused.
+    /// Whether the units of `add_quantity` are a delivery of units that were promised earlier. If the item has promised
+    /// units and this field is omitted, the store assumes true, or refuses the request if the shop has `strict_stock`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub arrived: Option<bool>,
 }
 
-/// The result of a batch of counts.
+/// The result of a batch of stock counts.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Counted {
-    /// Rows in the batch.
+    /// The number of rows in the batch.
     pub counted: u64,
-    /// Items whose stock changed.
+    /// The number of items whose stock changed.
     pub changed: u64,
-    /// Holds that were ended.
+    /// The number of holds that the counts ended.
     pub ended_holds: u64,
     /// The revision of the count.
     #[schema(value_type = schema::Revision)]
     pub revision: u64,
-    /// What the request left open, and the store presumed.
+    /// The assumptions that the store made because the request was ambiguous.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<StockWarning>,
 }

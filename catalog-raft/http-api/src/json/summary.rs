@@ -6,26 +6,26 @@ use utoipa::ToSchema;
 
 use super::schema;
 
-/// How many items match.
+/// The number of items that match the request's filters.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ItemSummary {
-    /// In all.
+    /// The total number of matching items.
     pub total: u64,
-    /// The 1,000 topics with the most of them, sorted by name.
+    /// The 1,000 topics with the most matching items, sorted by name.
     #[schema(max_items = 1000)]
     pub topics: Vec<TopicCount>,
-    /// The revision that was read.
+    /// The revision of the store at which the data was read.
     #[schema(value_type = schema::Revision)]
     pub revision: u64,
 }
 
-/// How many items of one topic match.
+/// The number of matching items in one topic.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct TopicCount {
-    /// The topic.
+    /// The name of the topic (category).
     #[schema(value_type = schema::Topic)]
     pub topic: String,
-    /// The number.
+    /// The number of matching items in the topic.
     pub total: u64,
 }
 

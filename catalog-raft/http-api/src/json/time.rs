@@ -7,7 +7,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
 
 use crate::time::{rfc3339, to_millis};
 
-/// Milliseconds since the Unix epoch. Its text is RFC 3339.
+/// A time in milliseconds since the Unix epoch. In JSON and as text, the time has the format of RFC 3339.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Time(pub u64);
 

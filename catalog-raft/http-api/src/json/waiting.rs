@@ -5,49 +5,51 @@ use utoipa::ToSchema;
 
 use super::schema;
 
-/// How far the waiting list of an item has come. It is the same for all customers.
+/// The progress of an item's waiting list. The response is the same for all customers.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WaitingList {
-    /// The item.
+    /// The item's number.
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: u64,
-    /// How far the sale is.
+    /// Whether the sale is scheduled, drawing tickets, or open.
     pub state: SaleState,
     /// When the sale will open.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime, nullable = false)]
     pub opens_at: Option<String>,
-    /// When it was last opened.
+    /// When the sale was last opened.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime, nullable = false)]
     pub opened_at: Option<String>,
-    /// The places that wait.
+    /// The number of entries that are still waiting.
     pub waiting: u64,
-    /// No `ticket` up to this one waits any more.
+    /// No entry whose `ticket` is at most this number is still waiting.
     pub called: u64,
-    /// No place for more units than this waits any more.
+    /// No entry that wants more units than this number is still waiting.
     pub max_quantity: u64,
-    /// The places that ever joined.
+    /// The total number of entries that have ever joined the list.
     pub joined: u64,
-    /// Those that became holds.
+    /// The number of entries that became holds.
     pub served: u64,
-    /// Those that ended as `sold-out`.
+    /// The number of entries that ended as `sold-out`.
     pub sold_out: u64,
-    /// True while the item is not on sale. Then the opening waits, and no place is served or sold out.
+    /// True while the item is not on sale. While paused, the sale does not open, and no entry is served or ends as
+    /// `sold-out`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub paused: Option<bool>,
 }
 
-/// `scheduled` before the opening, `drawing` while early places get their tickets, and otherwise `open`.
+/// The state of a sale: `scheduled` before it opens, `drawing` while customers who joined early get their tickets in
+/// random order, and otherwise `open`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum SaleState {
-    /// Nothing is sold yet.
+    /// The sale has not opened yet.
     Scheduled,
-    /// Some early places have no ticket yet.
+    /// The sale has opened, but some customers who joined the waiting list early have no ticket yet.
     Drawing,
-    /// Every place has a ticket.
+    /// The sale is open, and every waiting-list entry has a ticket.
     Open,
 }
 

@@ -1,4 +1,4 @@
-//! Documents of locations, and what they and shipments add to stock and orders.
+//! Documents of locations, and the parts of stock and order documents that describe locations and shipments.
 
 use catalog_model::v2;
 use serde::{Deserialize, Serialize};
@@ -6,32 +6,33 @@ use utoipa::ToSchema;
 
 use super::{Integer, schema};
 
-/// To which orders a location sells. Only the units of those that sell `always` are in an item's `quantity`.
+/// Which orders a location supplies. An item's `quantity` includes only the units at locations that sell `always`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Sells {
-    /// To all.
+    /// The location supplies any order.
     Always,
-    /// To those that name it in `locations`.
+    /// The location supplies only orders that name it in `locations`.
     WhenNamed,
-    /// To none.
+    /// The location supplies no orders.
     Never,
 }
 
 /// A place where stock is kept.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Location {
-    /// Never changed or reused.
+    /// The location's code, which is never changed or reused.
     #[schema(value_type = schema::LocationCode)]
     pub code: String,
-    /// For people.
+    /// The location's display name.
     #[schema(value_type = schema::Identifier)]
     pub name: String,
-    /// Orders ask the lowest first.
+    /// Orders take units from the location with the lowest priority number first.
     pub priority: u32,
-    /// To which orders it sells.
+    /// Which orders the location supplies.
     pub sells: Sells,
-    /// True while the `quantity` of some items does not reflect a change of `sells` yet. Orders already do.
+    /// True while the `quantity` of some items does not yet reflect a change of `sells`. New orders follow the change
+    /// immediately.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub updating: Option<bool>,
@@ -40,27 +41,28 @@ pub struct Location {
 /// All locations.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LocationList {
-    /// By priority, then by code.
+    /// The locations, sorted by priority and then by code.
     #[schema(min_items = 1, max_items = 100)]
     pub locations: Vec<Location>,
-    /// The revision that was read.
+    /// The revision of the store at which the data was read.
     #[schema(value_type = schema::Revision)]
     pub revision: u64,
 }
 
-/// The settings of a location. Absent fields stay as they are.
+/// The settings of a location. Omitted fields are left unchanged.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LocationChange {
-    /// For people. That of a new location is its code by default.
+    /// The location's display name. The default for a new location is its code.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Identifier>)]
     pub name: Option<String>,
-    /// Orders ask the lowest first. `main` begins with 1, and a new location with 2.
+    /// Orders take units from the location with the lowest priority number first. The default is 1 for `main`, and 2
+    /// for a new location.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<u32>, minimum = 0, maximum = 1000000)]
     pub priority: Option<Integer>,
-    /// A new location sells `always` by default.
+    /// Which orders the location supplies. The default for a new location is `always`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sells: Option<Sells>,
 }
@@ -69,10 +71,10 @@ pub struct LocationChange {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct UnitsAt {
-    /// The location.
+    /// The location's code.
     #[schema(value_type = schema::LocationCode)]
     pub location: String,
-    /// How many units.
+    /// The number of units.
     #[schema(value_type = schema::Number)]
     pub quantity: u64,
 }
@@ -80,46 +82,48 @@ pub struct UnitsAt {
 /// The stock of an item at one location.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct LocationStock {
-    /// The location.
+    /// The location's code.
     #[schema(value_type = schema::LocationCode)]
     pub location: String,
-    /// Free units, whether the location sells them or not.
+    /// The free units at the location, whether or not the location sells them.
     pub available: u64,
-    /// Units in holds.
+    /// The number of units that are reserved in holds.
     pub held: u64,
     /// `available` plus `held`.
     pub on_hand: u64,
-    /// With shipments: units that are sold and not shipped.
+    /// The units that are sold but not yet shipped, if the shop has shipments turned on.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub committed: Option<u64>,
-    /// With shipments: `on_hand` plus `committed`, without `promised` and `owed`.
+    /// The units physically at the location: `on_hand` plus `committed`, minus `promised` and `owed`. Present if the
+    /// shop has shipments turned on.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub on_shelf: Option<u64>,
-    /// Units that are sold and not there, if there are any.
+    /// The units that are sold or held but missing from stock. Absent if there are none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub owed: Option<u64>,
-    /// Those of the free, held and committed units that have not arrived, if there are any.
+    /// How many of the free, held and committed units have not arrived yet. Absent if there are none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub promised: Option<u64>,
-    /// If the item has `unsold`: this location's part.
+    /// This location's share of the item's `unsold` units. Present only if the item has `unsold`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub unsold: Option<u64>,
 }
 
-/// The part of a change that concerns one location.
+/// The part of a stock movement that concerns one location.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ChangeAt {
-    /// The location.
+    /// The location's code.
     #[schema(value_type = schema::LocationCode)]
     pub location: String,
-    /// The change of its units on hand.
+    /// The change of the units on hand at the location.
     pub on_hand_change: i64,
-    /// The units that this location ships, in a shipment, its corrections and a reallocation.
+    /// The number of units that this location ships. Present in entries for a shipment, a correction of a shipment, or
+    /// a reallocation.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub quantity: Option<u64>,
@@ -128,10 +132,10 @@ pub struct ChangeAt {
 /// How the units of an item have changed at one location.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ShelfChange {
-    /// The location.
+    /// The location's code.
     #[schema(value_type = schema::LocationCode)]
     pub location: String,
-    /// The change of the units that are physically there.
+    /// The change of the units that are physically at the location.
     pub shelf_change: i64,
     /// The change of the units that are sold and not shipped.
     pub committed_change: i64,
@@ -140,13 +144,13 @@ pub struct ShelfChange {
 /// Units of an order at one location.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct UnitsToShip {
-    /// The item.
+    /// The item's number.
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: u64,
-    /// How many units.
+    /// The number of units.
     #[schema(value_type = schema::Quantity)]
     pub quantity: u64,
-    /// Where they are, or left from.
+    /// The location that has the units, or that shipped them.
     #[schema(value_type = schema::LocationCode)]
     pub location: String,
 }
@@ -155,11 +159,11 @@ pub struct UnitsToShip {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Fulfilment {
-    /// Nothing.
+    /// No units were shipped.
     Unshipped,
-    /// Some units, and others are left to ship.
+    /// Some units were shipped, and others are left to ship.
     PartlyShipped,
-    /// Some units, and none are left to ship.
+    /// Units were shipped, and none are left to ship.
     Shipped,
 }
 
@@ -218,7 +222,7 @@ impl From<&v2::ShelfChange> for ShelfChange {
 }
 
 impl LocationStock {
-    /// The documents of all locations.
+    /// Builds one document for each location in `stock`.
     pub(super) fn all(stock: &v2::WarehouseStock) -> Vec<Self> {
         let document = |there @ &v2::LocationStock { ref location, available, held, committed, .. }| {
             let on_hand = available + held;

@@ -5,30 +5,30 @@ use utoipa::{PartialSchema, ToSchema};
 
 use super::schema;
 
-/// The changes of one revision.
+/// The changes of items in one revision.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WatchChange {
-    /// The revision.
+    /// The revision in which the items changed.
     #[schema(value_type = schema::Revision)]
     pub revision: u64,
-    /// At most one for each item.
+    /// The changes, at most one for each item.
     #[schema(inline, min_items = 1)]
     pub changes: Vec<Change>,
 }
 
-/// An item that was added or changed, as it is now.
+/// The new state of an item that was added or changed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ItemPut {
     /// The kind of change.
     #[schema(schema_with = PutTag::schema)]
     pub r#type: PutTag,
-    /// Its number.
+    /// The item's number.
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: u64,
-    /// Its title.
+    /// The item's title.
     #[schema(value_type = schema::Title)]
     pub title: String,
-    /// Its topic.
+    /// The item's topic (category).
     #[schema(value_type = schema::Topic)]
     pub topic: String,
     /// The price of one unit.
@@ -37,10 +37,10 @@ pub struct ItemPut {
     /// Units that can be bought now.
     #[schema(value_type = schema::Number)]
     pub quantity: u64,
-    /// The revision of its last change.
+    /// The revision of the item's last change.
     #[schema(value_type = schema::Revision)]
     pub revision: u64,
-    /// The second half of its `ETag`.
+    /// The number of the change within its revision. The item's `ETag` is `"<revision>.<n>"`.
     #[schema(format = Int64)]
     pub n: u32,
 }
@@ -51,10 +51,10 @@ pub struct ItemWithdrawn {
     /// The kind of change.
     #[schema(schema_with = WithdrawnTag::schema)]
     pub r#type: WithdrawnTag,
-    /// Its number.
+    /// The item's number.
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: u64,
-    /// Its last topic.
+    /// The topic that the item had when it was withdrawn.
     #[schema(value_type = schema::Topic)]
     pub topic: String,
     /// The number of the change within its revision.
@@ -62,46 +62,47 @@ pub struct ItemWithdrawn {
     pub n: u32,
 }
 
-/// Nothing else has changed up to a revision.
+/// Confirms that the stream has sent all changes up to a revision.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WatchBookmark {
-    /// The revision.
+    /// The stream has sent all changes up to this revision.
     #[schema(value_type = schema::Revision)]
     pub revision: u64,
 }
 
-/// The client's position is no longer kept.
+/// The store no longer keeps the changes after the client's position, so the client must reload the items.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WatchCompacted {
-    /// The oldest revision that is kept.
+    /// The oldest revision from which a watch can still start.
     #[schema(value_type = schema::Revision)]
     pub oldest: u64,
 }
 
 /// A change of an item.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-// With `tag`, the variants would have no schemas of their own, and generated clients no names for them.
+// With `#[serde(tag)]`, the variants would have no schemas of their own, so generated clients would have no names for
+// them.
 #[serde(untagged)]
 pub enum Change {
-    /// Added or changed.
+    /// An item was added or changed.
     Put(ItemPut),
-    /// Withdrawn.
+    /// An item was withdrawn.
     Withdrawn(ItemWithdrawn),
 }
 
-/// Always `put`.
+/// The `type` of a change that adds or updates an item. Always `put`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum PutTag {
-    /// The only value.
+    /// Serialized as `put`.
     Put,
 }
 
-/// Always `withdrawn`.
+/// The `type` of a change that withdraws an item. Always `withdrawn`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum WithdrawnTag {
-    /// The only value.
+    /// Serialized as `withdrawn`.
     Withdrawn,
 }
 

@@ -9,24 +9,27 @@ use utoipa::{ToSchema, openapi::ObjectBuilder};
 use super::schema;
 use crate::time::rfc3339;
 
-/// A subscription to add.
+/// A request to add a webhook subscription.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewWebhook {
-    /// Where events go. The layout must allow it.
+    /// The URL to which events are sent. The layout (the store's configuration) must allow this address.
     #[schema(min_length = 1, max_length = 2048)]
     pub url: String,
-    /// Types of the journal's events, such as `order.placed`, `order.*` or `*`; or `item.changed` alone.
+    /// The event types to send: either journal event types, such as `order.placed`, `order.*` or `*`, or only
+    /// `item.changed`.
     #[schema(min_items = 1)]
     pub types: Vec<String>,
-    /// Where it begins: `now`, which is the default, `start`, or a cursor of the journal or of changed items.
+    /// Where delivery starts: `now` (the default), `start`, or a cursor of the journal or of the feed of changed items.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub after: Option<String>,
-    /// The most events in one request. The default is 1. Above that, each body has the type `batch`.
+    /// The maximum number of events per request. The default is 1. With a higher value, every request body has the type
+    /// `batch`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1, maximum = 1000)]
     pub batch: Option<u32>,
-    /// Sent with each request, such as `Authorization`: at most 16, with 8 KiB in all. No response shows them.
+    /// HTTP headers to send with each request, such as `Authorization`: at most 16, of 8 KiB in total. The API never
+    /// returns these headers.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub headers: Option<BTreeMap<String, String>>,
 }
@@ -36,82 +39,82 @@ pub struct NewWebhook {
 #[serde(deny_unknown_fields)]
 #[schema(min_properties = 1)]
 pub struct WebhookChange {
-    /// Where events go.
+    /// The new URL to which events are sent.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 2048)]
     pub url: Option<String>,
-    /// The types of its events. They cannot change between `item.changed` and those of the journal.
+    /// The new event types. A subscription cannot switch between `item.changed` and the journal's event types.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1)]
     pub types: Option<Vec<String>>,
-    /// The most events in one request.
+    /// The maximum number of events per request to the receiver.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1, maximum = 1000)]
     pub batch: Option<u32>,
-    /// True pauses it. False resumes it where it stopped, or ends its wait after a failure.
+    /// True pauses delivery. False resumes delivery where it stopped, or retries at once after a failure.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub paused: Option<bool>,
-    /// Replaces all its headers. An empty object removes them.
+    /// Replaces all of the subscription's custom HTTP headers. An empty object removes them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub headers: Option<BTreeMap<String, String>>,
 }
 
-/// Where a subscription is to continue.
+/// The position from which a subscription continues to deliver events.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct WebhookSeek {
-    /// `now` skips all that is not delivered, `start` replays everything, and a cursor continues behind it.
+    /// `now` skips all undelivered events, `start` replays all events, and a cursor continues after that position.
     pub after: String,
 }
 
-/// A subscription.
+/// A webhook subscription.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Webhook {
-    /// Its id.
+    /// The subscription's id.
     #[schema(format = "uuid")]
     pub id: String,
-    /// Where events go.
+    /// The URL to which events are sent.
     pub url: String,
-    /// The types of its events.
+    /// The event types that the subscription receives.
     pub types: Vec<String>,
-    /// The most events in one request.
+    /// The maximum number of events per request to the receiver.
     pub batch: u32,
-    /// `active`, `failing` or `paused`.
+    /// The delivery state: `active`, `failing` or `paused`.
     #[schema(schema_with = state)]
     pub state: String,
-    /// Who has paused it.
+    /// Who paused the subscription: `operator`, `receiver` or `restore`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(schema_with = paused_by)]
     pub paused_by: Option<String>,
-    /// All events up to here are delivered. It is stored about once a second.
+    /// All events up to this cursor have been delivered. The cursor is saved about once a second.
     pub cursor: String,
-    /// The age of the oldest event that is not delivered; 0 if there is none.
+    /// The age of the oldest undelivered event, in seconds. 0 if all events have been delivered.
     pub lag_seconds: u64,
-    /// Since when all attempts have failed.
+    /// The time since which every delivery attempt has failed.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime, nullable = false)]
     pub failing_since: Option<String>,
-    /// The last attempt that failed. It stays after a success.
+    /// The most recent failed delivery attempt. It is kept after later attempts succeed.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub last_failure: Option<WebhookAttempt>,
-    /// The key for signatures. Only the response that made it has it.
+    /// The key with which events are signed. It appears only in the response to the request that generated it.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub secret: Option<String>,
 }
 
-/// One request to a receiver.
+/// One attempt to deliver events to a webhook's receiver.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WebhookAttempt {
-    /// When it ended.
+    /// When the attempt ended.
     #[schema(format = DateTime)]
     pub time: String,
-    /// The status of the response, if there was one.
+    /// The HTTP status of the receiver's response. Absent if no response arrived.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub status: Option<u16>,
-    /// Why it failed. Absent if it succeeded.
+    /// Why the attempt failed. Absent if the attempt succeeded.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub error: Option<String>,
@@ -120,26 +123,26 @@ pub struct WebhookAttempt {
 /// All subscriptions.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WebhookList {
-    /// Sorted by id.
+    /// The subscriptions, sorted by id.
     #[schema(max_items = 32)]
     pub webhooks: Vec<Webhook>,
-    /// The revision that was read.
+    /// The revision of the store at which the data was read.
     #[schema(value_type = schema::Revision)]
     pub revision: u64,
 }
 
 fn state() -> ObjectBuilder {
     schema::one_of(&["active", "failing", "paused"])
-        .description(Some("`failing` once all attempts have failed for five minutes. It is still retried."))
+        .description(Some("The delivery state. It is `failing` after five minutes of failures; retries continue."))
 }
 
 fn paused_by() -> ObjectBuilder {
     schema::one_of(&["operator", "receiver", "restore"])
-        .description(Some("Who has paused it: a request, the receiver with status 410, or a restore."))
+        .description(Some("Who paused the subscription: an API request, the receiver (status 410), or a restore."))
 }
 
 impl Webhook {
-    /// The document at a time in milliseconds since the Unix epoch.
+    /// Builds the document of a subscription. `now_ms`, in Unix milliseconds, determines its state and its lag.
     pub fn at(webhook: &v2::Webhook, now_ms: u64) -> Self {
         let paused_by = webhook.paused_by.map(|by| match by {
             PausedBy::Operator => "operator",

@@ -1,4 +1,4 @@
-//! The section `webhooks`: what a receiver gets.
+//! The `webhooks` section of the OpenAPI document, which describes the requests that a webhook's receiver gets.
 
 use catalog_model::v2::{EVENT_TYPES, ITEM_CHANGED};
 use utoipa::openapi::{
@@ -32,7 +32,8 @@ pub(super) fn add(document: &mut OpenApi) {
     schemas.insert("WebhookProbe".into(), object([("webhook", string().into())]).into());
     let (orders, others): (Vec<_>, _) =
         EVENT_TYPES.iter().map(|(_, name)| *name).partition(|name| name.starts_with("order."));
-    let mut event = OneOfBuilder::new().description(Some("Later versions add types, which a receiver must accept."));
+    let mut event = OneOfBuilder::new()
+        .description(Some("An event. Later versions add event types, which a receiver must accept."));
     for (name, types, data) in [
         ("OrderEvent", orders, "OrderEntry"),
         ("JournalEvent", others, "JournalEntry"),
@@ -52,18 +53,23 @@ pub(super) fn add(document: &mut OpenApi) {
         let parameter = ParameterBuilder::new().name(name).parameter_in(ParameterIn::Header);
         parameter.required(Required::True).schema(Some(string())).build()
     };
-    for (name, body, summary) in
-        [("event", "Event", "One event"), ("batch", "EventBatch", "Events, if `batch` is above 1")]
-    {
+    for (name, body, summary) in [
+        ("event", "Event", "One event"),
+        ("batch", "EventBatch", "Several events, if the subscription's `batch` is above 1"),
+    ] {
         let body = RequestBodyBuilder::new().content("application/json", Content::new(Some(named(body))));
         let operation = OperationBuilder::new()
             .summary(Some(summary))
-            // Generators name a file after the tag, so with `webhooks` these would replace the calls that manage subscriptions.
+            // Client generators name a file after the tag. With the tag `webhooks`, the file for these operations would
+            // overwrite the file with the calls that manage subscriptions.
             .tag("events")
             .parameters(Some(["webhook-id", "webhook-timestamp", "webhook-signature"].map(header)))
             .request_body(Some(body.required(Some(Required::True)).build()))
-            .response("2XX", Response::new("Delivered."))
-            .response("410", Response::new("Pauses the subscription. Any other status is retried."));
+            .response("2XX", Response::new("Confirms the delivery."))
+            .response(
+                "410",
+                Response::new("Pauses the subscription. After any other status except 2XX, the store retries."),
+            );
         document.webhooks.get_or_insert_default().add_path_operation(name, vec![HttpMethod::Post], operation);
     }
 }

@@ -8,39 +8,46 @@ use crate::{
     routes::Route,
 };
 
-/// Headers that an error has only if the request got far enough. Each has a second component, `Optional-…`.
+/// Headers that an error response has only if the request reached the store. The document has a second, optional
+/// component for each of these headers, named `Optional-…`.
 const OPTIONAL_IN_ERRORS: [&str; 4] = ["X-Revision", "X-Served-By", "Cache-Status", "Idempotency-Key"];
 
 pub(super) fn components() -> Vec<(String, RefOr<Header>)> {
     let mut components = Vec::new();
     for (name, schema, description) in [
         ("X-Revision", integer(0), "The revision that was read, or at which the write was committed."),
-        ("X-Served-By", string(), "The replica that gave the data, or the leader that committed the write."),
-        ("Cache-Status", string(), "RFC 9211: `hit`, `fwd=uri-miss`, `fwd=stale` or `fwd=bypass`."),
-        ("Idempotency-Key", string(), "The key of the write: the client's own, or one that the server made."),
-        ("ETag", string(), "For an item, `\"<revision>.<n>\"` of its last change. No tag of another store matches."),
-        ("Location", string(), "The path of what was created."),
+        ("X-Served-By", string(), "The replica that served the read, or the leader that committed the write."),
+        (
+            "Cache-Status",
+            string(),
+            "How the cache was used (RFC 9211): `hit`, `fwd=uri-miss`, `fwd=stale` or `fwd=bypass`.",
+        ),
+        ("Idempotency-Key", string(), "The write's idempotency key: the client's own, or a generated key."),
+        ("ETag", string(), "The entity tag, valid only in this store. An item's is `\"<revision>.<n>\"`."),
+        ("Location", string(), "The path of the created resource."),
         ("Retry-After", integer(0), "Seconds to wait before a retry."),
-        ("WWW-Authenticate", string(), "`Bearer`"),
-        ("Vary", string(), "`accept`"),
-        ("X-Accel-Buffering", string(), "`no`, so that nginx passes events on at once."),
+        ("WWW-Authenticate", string(), "Always `Bearer`."),
+        ("Vary", string(), "Always `accept`, because that header selects JSON or an event stream."),
+        ("X-Accel-Buffering", string(), "Always `no`, so that nginx forwards events without buffering."),
     ] {
         let mut header = Header::new(schema);
         header.description = Some(description.to_owned());
         if OPTIONAL_IN_ERRORS.contains(&name) {
             components.push((format!("Optional-{name}"), RefOr::T(header.clone())));
         }
-        // utoipa's `Header` lacks this field of the specification.
+        // utoipa's `Header` has no field for OpenAPI's `required`, so set it as an extension.
         header.extensions.get_or_insert_default().insert("required".to_owned(), true.into());
         components.push((name.to_owned(), RefOr::T(header)));
     }
     let mut replayed = Header::new(string());
-    replayed.description = Some("`true` if an earlier attempt had this outcome, and this one did nothing.".to_owned());
+    replayed.description =
+        Some("`true` if this retry did nothing, and returns an earlier attempt's result.".to_owned());
     components.push(("Idempotent-Replayed".to_owned(), RefOr::T(replayed)));
     components
 }
 
-/// Adds the common headers. One that a handler declares by name alone refers to the component of that name.
+/// Adds the common headers to a response of `route`. A header that the handler declares without a description becomes a
+/// reference to the component of the same name.
 pub(super) fn complete(route: &Route, status: &str, response: &mut Response) {
     let reference = |name: &str| RefOr::Ref(Ref::new(format!("#/components/headers/{name}")));
     for (name, header) in &mut response.headers {

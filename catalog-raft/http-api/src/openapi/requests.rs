@@ -1,10 +1,10 @@
-//! What the schemas of requests say beyond their types: which values and which combinations of fields are accepted.
+//! Adds constraints to the OpenAPI request schemas: the allowed enum values, and the allowed combinations of fields.
 
 use serde_json::{Value, json};
 use utoipa::openapi::{OpenApi, RefOr, Schema, schema::AdditionalProperties};
 
 const ITEM: &[&str] = &["item_number", "sku"];
-/// Of each group of fields, a request has exactly one.
+/// Groups of mutually exclusive fields, by schema name. A request must have exactly one field of each group.
 const EITHER: [(&str, &[&[&str]]); 4] = [
     ("NewLine", &[ITEM]),
     ("NewPart", &[ITEM]),
@@ -15,7 +15,8 @@ const EITHER: [(&str, &[&[&str]]); 4] = [
 pub(super) fn tighten(document: &mut OpenApi) {
     let schemas = &mut document.components.get_or_insert_default().schemas;
     let shared = schemas.clone();
-    // A request gets a closed copy of an enum that is open in responses.
+    // Responses use extensible enums. In a request, replace the reference with a copy that allows only the known
+    // values.
     let close = |schema: &mut RefOr<Schema>| {
         if let RefOr::Ref(reference) = schema
             && let Some(RefOr::T(Schema::Object(open))) =
@@ -36,7 +37,7 @@ pub(super) fn tighten(document: &mut OpenApi) {
     }
     for (name, schema) in schemas {
         let RefOr::T(Schema::Object(object)) = schema else { continue };
-        // Only requests refuse unknown fields.
+        // Only request schemas forbid unknown fields, so `additionalProperties: false` identifies a request schema.
         if matches!(object.additional_properties.as_deref(), Some(AdditionalProperties::FreeForm(false))) {
             for field in object.properties.values_mut() {
                 match field {
@@ -47,7 +48,8 @@ pub(super) fn tighten(document: &mut OpenApi) {
         }
         let rules = rules_of(name);
         if !rules.is_empty() {
-            // A `oneOf` at the top would make generators split the model.
+            // Wrap the rules in `if`/`then`, because a top-level `oneOf` makes client generators split the model into
+            // several types.
             let keywords = object.extensions.get_or_insert_default();
             keywords.insert("if".to_owned(), json!({"type": "object"}));
             keywords.insert("then".to_owned(), json!({"allOf": rules}));
@@ -55,7 +57,7 @@ pub(super) fn tighten(document: &mut OpenApi) {
     }
 }
 
-/// What the model with this name demands of its fields together.
+/// The JSON Schema rules for the combinations of fields that the request schema `model` allows.
 fn rules_of(model: &str) -> Vec<Value> {
     let groups = EITHER.iter().filter(|(known, _)| *known == model).flat_map(|(_, groups)| *groups);
     let mut rules = Vec::from_iter(groups.map(|fields| json!({"oneOf": presence_of(fields)})));
@@ -70,7 +72,7 @@ fn rules_of(model: &str) -> Vec<Value> {
     rules
 }
 
-/// For each field, the schema of an object that has it. A null counts as absent.
+/// For each field, a JSON Schema that matches objects in which the field is present and not null.
 fn presence_of(fields: &[&str]) -> Vec<Value> {
     let has = |name: &&str| json!({"required": [name], "properties": {*name: {"not": {"type": "null"}}}, "additionalProperties": true});
     fields.iter().map(has).collect()

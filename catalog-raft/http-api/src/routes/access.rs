@@ -1,4 +1,4 @@
-//! `/v1/access`: what the sender may do.
+//! `/v1/access`: reports the rights of the request's sender.
 
 use axum::{Extension, response::Response};
 use utoipa_axum::routes;
@@ -14,12 +14,12 @@ pub(super) fn routes() -> Vec<Route> {
 #[utoipa::path(
     get, path = "/v1/access", operation_id = "getAccess", tag = "server",
     responses(
-        (status = 200, description = "What the sender may do.", body = Permissions),
+        (status = 200, description = "The sender's name and rights.", body = Permissions),
         (status = 401, description = "`token-needed`: the token is unknown or has expired."),
     ),
 )]
 async fn get(checked: Option<Extension<Permissions>>) -> Response {
-    // The gate adds the extension if the store has tokens.
+    // If the store uses tokens, the authentication layer adds `Permissions` to the request.
     match checked {
         Some(Extension(permissions)) => ok(&permissions),
         None => ok(&Permissions { tokens_required: false, name: None, rights: RIGHTS.map(String::from).into() }),

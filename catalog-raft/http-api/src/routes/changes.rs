@@ -1,4 +1,4 @@
-//! `/v1/items:changes`: the feed from which a program keeps a copy of the items.
+//! `/v1/items:changes`: the feed of changed items, with which a client keeps a copy of the catalogue up to date.
 
 use catalog_model::v2::{self, ChangeQuery, Data, ReadScope};
 use utoipa_axum::routes;
@@ -20,15 +20,15 @@ pub(super) fn routes() -> Vec<Route> {
 
 /// Lists the items that have changed, each once, in the order of their last change
 ///
-/// It includes those that are not on sale, and those that were withdrawn. A consumer that reads until `more` is false has
-/// the items as they are at `revision`. A cursor works at any front end, and for ever unless the store is restored.
+/// The list includes items that are not on sale, and withdrawn items. A client that reads until `more` is false has all
+/// items as they are at `revision`. A cursor works at any front end, and stays valid unless the store is restored.
 #[utoipa::path(
     get, path = "/v1/items:changes", operation_id = "listChangedItems", tag = "items",
     params(AfterChange, Limit, WithAttributes, Consistency, MinRevision),
     responses(
         (status = 200, description = "The page.", body = ChangePage),
         (status = 409, description = UPGRADE_REQUIRED),
-        (status = 410, description = "`cursor-gone`: the store was restored. Drop the copy, and read without `after`."),
+        (status = 410, description = "`cursor-gone`: the store was restored. Discard your copy of the items, and read again without `after`."),
     ),
 )]
 async fn changes(call: Call) -> Handled {

@@ -19,11 +19,12 @@ pub(super) fn routes() -> Vec<Route> {
     vec![Route::new(Access::Report, FRONTEND, routes!(report)), Route::new(Access::ReadById, FRONTEND, routes!(get))]
 }
 
-/// Records how a channel's order looks now
+/// Reports the current state of an order that a sales channel has taken
 ///
-/// The store makes up the difference to the version that it has. It takes the free units and owes the rest, whatever the limits and
-/// waiting lists. A lower `version` changes nothing, so reports can come in any order and any number of times.
-/// A unit that has left comes back only if a report says so. Where the store has to guess, the order gets `warnings`.
+/// The store applies the difference from the version that it already has. It takes the free units and records the rest
+/// as owed, ignoring purchase limits and waiting lists. A report with a lower `version` changes nothing, so reports can
+/// be sent in any order and any number of times. A shipped unit returns to stock only if a report says so. If the store
+/// has to make an assumption, the order gets `warnings`.
 #[utoipa::path(
     put, path = "/v1/channels/{channel}/orders/{number}", operation_id = "reportOrder", tag = "orders",
     params(ChannelCode, OrderNumber),
@@ -52,7 +53,7 @@ async fn report(mut call: Call) -> Handled {
     .await
 }
 
-/// Returns a channel's order
+/// Returns an order that a sales channel has reported
 #[utoipa::path(
     get, path = "/v1/channels/{channel}/orders/{number}", operation_id = "getChannelOrder", tag = "orders",
     params(ChannelCode, OrderNumber, Consistency, MinRevision),

@@ -1,4 +1,4 @@
-//! `/v1/customers:erase`: finds a customer's holds and orders, and erases them by id. Or erases one order.
+//! Erases personal data: from all holds and orders of a customer (`/v1/customers:erase`), or from a single order.
 
 use catalog_model::{
     MAX_BUYER_TEXT, OrderId,
@@ -17,7 +17,7 @@ use crate::{
     response::{Handled, Refused},
 };
 
-/// The most holds in one round, and the most orders.
+/// One erasure request handles at most this many holds, and at most this many orders.
 const PAGE: u32 = (MAX_ERASED_IDS / 2) as u32;
 
 pub(super) fn routes() -> Vec<Route> {
@@ -27,20 +27,20 @@ pub(super) fn routes() -> Vec<Route> {
 /// Erases a customer from orders, holds and waiting lists
 ///
 /// Removes `customer`, `note` and the titles of reported lines from up to 500 orders and 500 holds. Items and amounts
-/// stay, and places that still wait end. Repeat the request while `more`
-/// is true; it is always safe to retry. Replicas then rewrite their files, even if nothing was found.
+/// are kept, and the customer's waiting-list entries end. Repeat the request while `more` is true; retrying is always
+/// safe. The replicas then rewrite their files, even if nothing was found.
 #[utoipa::path(
     post, path = "/v1/customers:erase", operation_id = "eraseCustomer", tag = "orders",
     request_body(content = json::Erasure, example = json!({"customer": "c-1042"})),
     responses(
-        (status = 200, description = "What this round erased.", body = Erased),
+        (status = 200, description = "What this request erased.", body = Erased),
         (status = 409, description = UPGRADE_REQUIRED),
         (status = 503, description = INDEX_NOT_READY),
     ),
 )]
 async fn erase(mut call: Call) -> Handled {
     let customer = parse_customer(&call.json_body(MAX_BODY).await?)?;
-    // Holds first: one that is bought between the two reads is then found twice rather than never.
+    // Read the holds before the orders, so that a hold that is bought between the two reads is found twice, not missed.
     let (mut ids, more_holds) = find_holds(&call, &customer).await?;
     let (orders, more_orders) = find_orders(&call, &customer).await?;
     ids.extend(orders);
@@ -49,9 +49,9 @@ async fn erase(mut call: Call) -> Handled {
     submit(&call, ids, more_holds || more_orders).await
 }
 
-/// Erases the customer and the note of one order, or of the hold with its id
+/// Erases the customer and the note of one order or hold
 ///
-/// This reaches a note, or the titles of reported lines, on an order without a `customer`. It is safe to retry.
+/// Use this to erase the note, or the titles of reported lines, from an order that has no `customer`. Retrying is safe.
 #[utoipa::path(
     post, path = "/v1/orders/{id}/erase", operation_id = "eraseOrder", tag = "orders",
     params(parameters::OrderId),
@@ -64,7 +64,8 @@ async fn erase(mut call: Call) -> Handled {
 async fn erase_order(mut call: Call) -> Handled {
     let id = call.id()?;
     check_no_body(&call.body().await?)?;
-    // A mistyped id must not look like an erasure. The hold comes first, because it may be bought meanwhile.
+    // Return 404 for an unknown id, so that a typo does not look like a successful erasure. Read the hold first,
+    // because the hold may become an order between the two reads.
     if matches!(read_latest(&call, ReadScope::Hold(id)).await?, Data::Hold(Err(_)))
         && let Data::Order(Err(absence)) = read_latest(&call, ReadScope::Order(id)).await?
     {
@@ -89,7 +90,8 @@ fn parse_customer(body: &[u8]) -> Result<String, Problem> {
     Ok(customer)
 }
 
-/// The first page with any holds, and whether more may follow. Every round starts over, so it must get past empty pages.
+/// The ids in the first non-empty page of a customer's holds, and whether more may follow. Empty pages are skipped
+/// here, because every erasure request starts again from the first page.
 async fn find_holds(call: &Call, customer: &str) -> Result<(Vec<OrderId>, bool), Refused> {
     let mut query = HoldQuery::new(None, PAGE);
     query.customer = Some(customer.to_owned());
@@ -103,7 +105,7 @@ async fn find_holds(call: &Call, customer: &str) -> Result<(Vec<OrderId>, bool),
     }
 }
 
-/// As [`find_holds`], for orders.
+/// The ids in the first non-empty page of a customer's orders, and whether more may follow.
 async fn find_orders(call: &Call, customer: &str) -> Result<(Vec<OrderId>, bool), Refused> {
     let mut query = OrderQuery::new(None, PAGE, false);
     query.customer = Some(customer.to_owned());

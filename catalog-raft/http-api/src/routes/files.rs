@@ -1,4 +1,4 @@
-//! `/v1/items:preview` and `/v1/items:export`: item files. They are declared here, and answered by the front end.
+//! Declares `/v1/items:preview` and `/v1/items:export`, which read and write item files. The front end implements them.
 
 use utoipa_axum::routes;
 
@@ -14,10 +14,11 @@ pub(super) fn routes() -> Vec<Route> {
     vec![Route::new(Access::Stock, FRONTEND, routes!(preview)), Route::new(Access::Read, FRONTEND, routes!(export))]
 }
 
-/// Reads an item file, and says what importing it would do
+/// Previews the import of an item file
 ///
-/// It changes nothing. To import the file, send the `requests` of the response in their order, each with an `Idempotency-Key`.
-/// The file is read as by `catalogctl import`, and the parameters are that command's options.
+/// This request changes nothing. To import the file, send the `requests` of the response in order, each with an
+/// `Idempotency-Key`. The file is read in the same way as by `catalogctl import`, and the parameters match that
+/// command's options.
 #[utoipa::path(
     post, path = "/v1/items:preview", operation_id = "previewImport", tag = "items",
     params(FileColumn, FileEncoding, FileDecimal, FileLocation, FileLocations, FileInto, FileCount, FileSheet,
@@ -26,7 +27,7 @@ pub(super) fn routes() -> Vec<Route> {
         FileExtraCells, FileSeparateRows, FileZeroPrice),
     request_body(content = ItemFile, content_type = "application/octet-stream"),
     responses(
-        (status = 200, description = "What was read. A file with `errors` has no `requests`.", body = ImportPreview),
+        (status = 200, description = "The preview. A file with `errors` has no `requests`.", body = ImportPreview),
         (status = 409, description = UPGRADE_REQUIRED),
         (status = 413, description = "`content-too-large`: the file has more than 32 MiB, or needs too much memory or time."),
     ),
@@ -35,15 +36,16 @@ async fn preview(call: Call) -> Handled {
     delegate(LocalEndpoint::Preview, call).await
 }
 
-/// Returns all items as a CSV file that an import reads
+/// Exports all items as a CSV file that can be imported again
 ///
-/// It has all columns, and each item once that exists during the whole download. If the store fails meanwhile, the connection is cut.
+/// The file has all columns. Each item that exists throughout the download appears exactly once. If the store fails
+/// during the download, the connection is closed before the file is complete.
 #[utoipa::path(
     get, path = "/v1/items:export", operation_id = "exportItems", tag = "items",
     params(ExportFor, ExportPrices, CountSheetOf, Consistency),
     responses(
         (status = 200, description = "The file.", body = String, content_type = "text/csv; charset=utf-8",
-            headers(("Content-Disposition" = String, description = "Has a browser save it."))),
+            headers(("Content-Disposition" = String, description = "Makes a browser save the file."))),
         (status = 404, description = NO_SUCH_LOCATION),
         (status = 409, description = UPGRADE_REQUIRED),
     ),

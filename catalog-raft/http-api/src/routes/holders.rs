@@ -1,4 +1,4 @@
-//! The holds of whole tokens: who holds most, and releasing all that one holds.
+//! Counts the holds of each API token, and releases all holds of one token.
 
 use catalog_model::{
     OrderId,
@@ -19,11 +19,11 @@ use crate::{
 };
 
 pub(super) fn routes() -> Vec<Route> {
-    // With `buy`, one storefront could end the checkouts of all others.
+    // Releasing needs `edit`. If `buy` were enough, one storefront could end the checkouts of all other storefronts.
     vec![Route::new(Access::Read, FRONTEND, routes!(summary)), Route::new(Access::Edit, FRONTEND, routes!(release))]
 }
 
-/// Counts the holds, held units and waiting places of each token
+/// Counts the holds, held units and waiting-list entries of each token
 #[utoipa::path(
     get, path = "/v1/holds:summary", operation_id = "countHolds", tag = "holds",
     params(Consistency, MinRevision),
@@ -46,10 +46,10 @@ async fn summary(call: Call) -> Handled {
     Ok(call.read_response(origin, Ok(ok(&summary))))
 }
 
-/// Releases the holds and the waiting places of one token
+/// Releases the holds and waiting-list entries of one token
 ///
-/// One request does a bounded part. Repeat it with `after` and a new key until `next` is null, even if both counts
-/// are 0. The token can make new holds until it is removed.
+/// Each request does a limited amount of work. Repeat the request with `after` and a new `Idempotency-Key` until `next`
+/// is null, even if both counts are 0. The token can make new holds until it is removed.
 #[utoipa::path(
     post, path = "/v1/holds:release", operation_id = "releaseHolds", tag = "holds",
     params(IdempotencyKey),

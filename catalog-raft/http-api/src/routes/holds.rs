@@ -1,4 +1,4 @@
-//! `/v1/holds`: keeps units for a customer who is about to pay.
+//! `/v1/holds`: reserves units for a customer who is about to pay.
 
 use axum::{http::StatusCode, response::IntoResponse};
 use catalog_model::v2::{self, Absence, Action, Data, HoldFilter, HoldQuery, Outcome, ReadScope};
@@ -32,7 +32,7 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-/// Lists holds or waiting places, sorted by id
+/// Lists holds or waiting-list entries, sorted by id
 ///
 /// A filtered page may be short or empty and still have a `next`.
 #[utoipa::path(
@@ -70,14 +70,14 @@ fn query_of(call: &Call) -> Result<HoldQuery, Problem> {
     Ok(query)
 }
 
-/// The names of tokens need the right `read`, as in the journal.
+/// Removes the token name (`by`) from a hold unless the sender has the right `read`, which the journal also requires.
 fn visible(call: &Call, hold: Hold) -> Hold {
     if call.lacks.read { Hold { by: None, ..hold } } else { hold }
 }
 
-/// Returns a hold, or a place in a waiting list
+/// Returns a hold, or a waiting-list entry
 ///
-/// One that has ended has 0 `seconds_left` until its grace period is over.
+/// A hold that has ended is still returned, with `seconds_left` 0, until its grace period is over.
 #[utoipa::path(
     get, path = "/v1/holds/{id}", operation_id = "getHold", tag = "holds",
     params(HoldId, Consistency, MinRevision),
@@ -96,13 +96,13 @@ async fn get(call: Call) -> Handled {
     Ok(call.read_response(origin, draft))
 }
 
-/// Holds units for a while: all lines or none
+/// Reserves units for a limited time: all lines or none
 ///
-/// Nobody else can buy them until the hold ends, and their prices stay. The hold's id comes from the `Idempotency-Key`
-/// like that of an order, and becomes the id of its order.
+/// Until the hold ends, nobody else can buy the units, and their prices are fixed. The hold's id is derived from the
+/// `Idempotency-Key` in the same way as an order's id. Buying the hold creates an order with the same id.
 ///
-/// With `wait`, a customer who cannot have the units now gets a place in the item's waiting list. When its turn comes it
-/// becomes a hold with the same id. A retry returns the current `state`.
+/// With `wait`, a customer who cannot get the units now joins the item's waiting list. When the customer's turn comes,
+/// the waiting-list entry becomes a hold with the same id. A retry returns the current `state`.
 #[utoipa::path(
     post, path = "/v1/holds", operation_id = "holdUnits", tag = "holds",
     params(IdempotencyKey),
@@ -112,11 +112,11 @@ async fn get(call: Call) -> Handled {
         "wait": false, "claim_seconds": 60, "wait_seconds": 3600, "locations": ["main"], "split": true, "reference": "SO-1042", "channel": "web",
     })),
     responses(
-        (status = 200, description = "For a retry with `wait`: the place has ended without units.", body = Hold),
+        (status = 200, description = "For a retry with `wait`: the waiting-list entry has ended without units.", body = Hold),
         (status = 201, description = "The hold.", body = Hold),
-        (status = 202, description = "With `wait`: the place in the waiting list.", body = Hold),
+        (status = 202, description = "With `wait`: the new waiting-list entry.", body = Hold),
         (status = 404, description = "`no-such-item`. For a retry, `no-such-hold` if the hold is gone."),
-        (status = 409, description = format!("{NOT_SOLD} `already-waiting`: the customer has another place. \
+        (status = 409, description = format!("{NOT_SOLD} `already-waiting`: the customer is already in this waiting list. \
             `item-is-kit`: a kit has no waiting list.")),
         (status = 429, description = format!("`too-many-holds`, `too-many-places`: the store is at its limit. {OVERLOADED}")),
     ),
@@ -136,9 +136,10 @@ async fn create(mut call: Call) -> Handled {
     .await
 }
 
-/// Moves the end of a hold
+/// Changes when a hold ends
 ///
-/// The first extension claims a hold from a waiting list. From then on it lasts at most the `seconds` asked for on joining.
+/// For a hold that came from a waiting list, the first extension claims the hold. From then on, the hold lasts at most
+/// the `seconds` that were requested when joining the list.
 #[utoipa::path(
     patch, path = "/v1/holds/{id}", operation_id = "extendHold", tag = "holds",
     params(HoldId, IdempotencyKey),
@@ -162,7 +163,7 @@ async fn extend(mut call: Call) -> Handled {
     delete, path = "/v1/holds/{id}", operation_id = "releaseHold", tag = "holds",
     params(HoldId),
     responses(
-        (status = 204, description = "Released."),
+        (status = 204, description = "The hold was released."),
         (status = 404, description = NO_SUCH_HOLD),
         (status = 409, description = ALREADY_BOUGHT),
     ),
@@ -176,12 +177,12 @@ async fn release(call: Call) -> Handled {
     .await
 }
 
-/// Buys a hold, at its prices
+/// Buys a hold, at the prices that it has fixed
 ///
-/// Safe to retry: there is only one order. A hold that has ended can be bought during its grace period. It then takes
-/// its units from stock again, or gets 409 `out-of-stock`.
+/// Retrying is safe, because a hold becomes only one order. A hold that has ended can still be bought during its grace
+/// period. The order then takes the units from stock again, or gets 409 `out-of-stock`.
 ///
-/// With `ahead`, a place in a waiting list can be bought too, at the price of joining.
+/// With `ahead`, a waiting-list entry can be bought too, at the price when the customer joined the list.
 #[utoipa::path(
     post, path = "/v1/holds/{id}/order", operation_id = "buyHold", tag = "holds",
     params(HoldId, Ahead),

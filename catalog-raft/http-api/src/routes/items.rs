@@ -40,7 +40,8 @@ pub(super) fn routes() -> Vec<Route> {
 
 /// Lists or searches items
 ///
-/// They are sorted by number, or as `sort` says. Paging neither repeats nor skips an item whose sorted value stays the same.
+/// Items are sorted by number unless `sort` is given. Paging neither repeats nor skips an item, as long as the value by
+/// which the item is sorted does not change.
 #[utoipa::path(
     get, path = "/v1/items", operation_id = "listItems", tag = "items",
     params(
@@ -86,14 +87,14 @@ fn parse_query(call: &Call) -> Result<ItemQuery, Problem> {
     Ok(query)
 }
 
-/// Counts the items that a list would have, in all and by topic
+/// Counts the items that match the filters, in total and by topic
 ///
-/// It reads every item that matches, and is not cached.
+/// The request reads every matching item, and is not cached.
 #[utoipa::path(
     get, path = "/v1/items:summary", operation_id = "countItems", tag = "items",
     params(Topic, Search, Matching, Product, OnSale, MaxQuantity, InStock, Owing, Promising, StockAt, Consistency, MinRevision),
     responses(
-        (status = 200, description = "The numbers.", body = ItemSummary),
+        (status = 200, description = "The counts.", body = ItemSummary),
         (status = 404, description = NO_SUCH_LOCATION),
         (status = 409, description = UPGRADE_REQUIRED),
     ),
@@ -115,7 +116,7 @@ async fn summary(call: Call) -> Handled {
     params(ItemNumber, CachedTags, IfMatch, Consistency, MinRevision),
     responses(
         (status = 200, description = "The item.", body = Item, headers(("ETag"))),
-        (status = 304, description = "The client has it already.", headers(("ETag"))),
+        (status = 304, description = "The client's cached copy is current.", headers(("ETag"))),
         (status = 404, description = NO_SUCH_ITEM),
         (status = 412, description = CHANGED_SINCE),
     ),
@@ -233,9 +234,9 @@ async fn change(mut call: Call) -> Handled {
     delete, path = "/v1/items/{n}", operation_id = "withdrawItem", tag = "items",
     params(ItemNumber, IfMatch, IfNoneMatch, IdempotencyKey, EndHolds),
     responses(
-        (status = 204, description = "Withdrawn.", headers(
-            ("Live-Holds" = u64, description = "Holds with the item that can still be bought, if there are any."),
-            ("Ended-Holds" = u64, description = "Holds that `end_holds` ended, if there were any."),
+        (status = 204, description = "The item was withdrawn.", headers(
+            ("Live-Holds" = u64, description = "The number of holds with the item that can still be bought, if any."),
+            ("Ended-Holds" = u64, description = "The number of holds that `end_holds` ended, if any."),
             ("Committed-Units" = u64, description = "Sold units of the item that are still left to ship, if there are any."),
             ("Absent-Units" = u64, description = "Sold or held units of the item that are on no shelf, if there are any. \
                 Their orders keep waiting: `ready=false` lists them."),

@@ -1,5 +1,5 @@
-//! Routes that a server answers from its own state: health, metrics, streams. They are declared here, and answered by
-//! [`Backend::local`](crate::backend::Backend::local).
+//! Declares the routes that a server answers from its own state: health, metrics and event streams. Each server
+//! implements them in [`Backend::local`](crate::backend::Backend::local).
 
 use serde_json::{Map, json};
 use utoipa::openapi::{Content, Ref, RefOr};
@@ -26,7 +26,8 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-/// Describes a stream by the names and schemas of its events, for which OpenAPI 3.1 has no field.
+/// Adds the names and schemas of a route's Server-Sent Events to its OpenAPI response. They go into the extension
+/// `x-event-data`, because OpenAPI 3.1 has no field for them.
 pub(super) fn with_events(mut route: Route, events: &[(&str, &str)]) -> Route {
     let events: Map<_, _> =
         events.iter().map(|&(name, schema)| (name.to_owned(), json!(Ref::from_schema_name(schema)))).collect();
@@ -44,14 +45,14 @@ pub(super) async fn delegate(endpoint: LocalEndpoint, call: Call) -> Handled {
 
 /// Streams every change of an item, in order and once, as Server-Sent Events
 ///
-/// Starts now, or after the revision `after`. A client that reconnects sends the last `id` as `Last-Event-ID`, which
-/// overrides `after`, and misses nothing.
+/// The stream starts now, or after the revision `after`. A client that reconnects sends the last `id` as
+/// `Last-Event-ID`, which overrides `after`, and misses nothing.
 ///
-/// Events cover items that are not on sale too, and have none of an item's optional fields. To mirror a list, read the
-/// changed items with `GET /v1/items?numbers=` and `X-Min-Revision`, and drop those that it leaves out.
+/// Events also cover items that are not on sale, and omit an item's optional fields. To mirror a list, read the changed
+/// items with `GET /v1/items?numbers=` and `X-Min-Revision`, and drop the items that are missing from the response.
 ///
-/// With `Accept: text/event-stream`, which every `EventSource` sends, the status is always 200: the stream waits instead
-/// of answering 429 or 503, and sends the event `compacted` instead of 410.
+/// With `Accept: text/event-stream`, which every `EventSource` sends, the status is always 200: the stream waits
+/// instead of returning 429 or 503, and sends the event `compacted` instead of 410.
 #[utoipa::path(
     get, path = "/v1/watch", operation_id = "watchItems", tag = "changes",
     params(AfterRevision, LastEventId),
@@ -59,7 +60,7 @@ pub(super) async fn delegate(endpoint: LocalEndpoint, call: Call) -> Handled {
         (status = 200, headers(("X-Accel-Buffering")), description = "The `id` of each event is its revision. \
             `change`: the changes of one revision. `bookmark`: nothing else has changed; once a second when idle. \
             `compacted`: the client's position is no longer kept, and the stream ends; its `id` is the oldest revision \
-            that is. Lines that begin with a colon are comments."),
+        that is kept. Lines that begin with a colon are comments."),
         (status = 410, description = "`compacted`: this revision is older than the `oldest` that is kept, or the store \
             has not reached it. Reload, then watch from the revision that was loaded."),
     ),
@@ -70,8 +71,8 @@ async fn watch(call: Call) -> Handled {
 
 /// Shows the cluster as this front end sees it
 ///
-/// With `Accept: text/event-stream` it sends the event `cluster` five times a second. The first has the samples and
-/// events of the last five minutes, the others only new ones.
+/// With `Accept: text/event-stream`, the response is a stream that sends the event `cluster` five times a second. The
+/// first message has the samples and events of the last five minutes. Later messages have only new samples and events.
 #[utoipa::path(
     get, path = "/v1/cluster", operation_id = "getCluster", tag = "server",
     responses((
@@ -89,21 +90,21 @@ async fn status(call: Call) -> Handled {
     delegate(LocalEndpoint::Status, call).await
 }
 
-/// Says whether the process runs
+/// Checks that the server process is running
 #[utoipa::path(
     get, path = "/livez", operation_id = "isAlive", tag = "server",
-    responses((status = 200, description = "It does.", body = ref("#/components/schemas/Alive"))),
+    responses((status = 200, description = "The process is running.", body = ref("#/components/schemas/Alive"))),
 )]
 async fn alive(call: Call) -> Handled {
     delegate(LocalEndpoint::Alive, call).await
 }
 
-/// Says whether the server can serve requests
+/// Checks that the server can serve requests
 #[utoipa::path(
     get, path = "/readyz", operation_id = "isReady", tag = "server",
     responses(
-        (status = 200, description = "It can.", body = ref("#/components/schemas/Ready")),
-        (status = 503, description = "It cannot, and why.", body = ref("#/components/schemas/NotReady")),
+        (status = 200, description = "The server is ready.", body = ref("#/components/schemas/Ready")),
+        (status = 503, description = "The server is not ready. `why` gives the reason.", body = ref("#/components/schemas/NotReady")),
     ),
 )]
 async fn ready(call: Call) -> Handled {
@@ -112,7 +113,7 @@ async fn ready(call: Call) -> Handled {
 
 /// Returns metrics for Prometheus
 ///
-/// docs/metrics.md says what each means.
+/// docs/metrics.md explains each metric.
 #[utoipa::path(
     get, path = "/metrics", operation_id = "getMetrics", tag = "server",
     responses((
@@ -124,13 +125,13 @@ async fn metrics(call: Call) -> Handled {
     delegate(LocalEndpoint::Metrics, call).await
 }
 
-/// Returns this document
+/// Returns this OpenAPI document
 #[utoipa::path(
     get, path = "/openapi.json", operation_id = "getDescription", tag = "server",
     params(CachedTags),
     responses(
-        (status = 200, description = "OpenAPI 3.1.", body = Object, headers(("ETag"))),
-        (status = 304, description = "The client has it already.", headers(("ETag"))),
+        (status = 200, description = "The document, in OpenAPI 3.1.", body = Object, headers(("ETag"))),
+        (status = 304, description = "The client's cached copy is current.", headers(("ETag"))),
     ),
 )]
 async fn description(call: Call) -> Handled {

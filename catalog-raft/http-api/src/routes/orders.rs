@@ -27,7 +27,8 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         Route::new(Access::Read, FRONTEND_AND_ORDER, routes!(list)),
         Route::new(Access::Buy, FRONTEND_AND_ORDER, routes!(place)),
-        // At an order server this path takes the binary batches of front ends.
+        // Only front ends mount this route, because order servers use the same path for the binary batches from front
+        // ends.
         Route::new(Access::Buy, FRONTEND, routes!(place_many)),
         Route::new(Access::ReadById, FRONTEND_AND_ORDER, routes!(get)),
         Route::new(Access::UndoSale, FRONTEND_AND_ORDER, routes!(return_units)),
@@ -80,8 +81,8 @@ async fn get(call: Call) -> Handled {
 
 /// Places an order: all lines or none
 ///
-/// The order's id is the `Idempotency-Key` if that is a UUID, and is derived from it otherwise. To sell one order to
-/// each customer, derive the key from the sale and the customer by a keyed hash.
+/// If the `Idempotency-Key` is a UUID, it becomes the order's id. Otherwise the id is derived from the key. To allow
+/// only one order per customer, derive the key from the sale and the customer with a keyed hash.
 #[utoipa::path(
     post, path = "/v1/orders", operation_id = "placeOrder", tag = "orders",
     params(IdempotencyKey, Ahead),
@@ -113,8 +114,9 @@ pub(super) fn placed(answer: &Answer) -> Draft {
 
 /// Places many independent orders
 ///
-/// The status is 200 whatever became of them. A malformed order refuses the whole request, and `order` names its
-/// position, from 0. `Idempotency-Key` applies only to orders without a key of their own.
+/// The status is 200 even if some orders are refused, so check the result of each order. If one order is malformed, the
+/// whole request is rejected, and the error's `order` is that order's position, from 0. `Idempotency-Key` applies only
+/// to orders without a key of their own.
 #[utoipa::path(
     post, path = "/v1/orders:batch", operation_id = "placeOrders", tag = "orders",
     params(IdempotencyKey),
@@ -124,8 +126,8 @@ pub(super) fn placed(answer: &Answer) -> Draft {
     }]})),
     responses((status = 200, description = "The result of each order.", body = OrderBatchAnswer, headers(
         ("X-Revision" = u64, description = "The newest revision of an outcome, if there is one."),
-        ("X-Served-By" = String, description = "The leader that committed, if one did."),
-        ("Idempotency-Key" = String, description = "That of the request, if it had one."),
+        ("X-Served-By" = String, description = "The leader that committed the orders, if any did."),
+        ("Idempotency-Key" = String, description = "The request's key, if the request had one."),
         ("Retry-After" = u32, description = "If an order has no outcome: seconds until it can be retried with its key."),
     ))),
 )]
@@ -152,9 +154,9 @@ async fn place_many(mut call: Call) -> Handled {
     Ok(response)
 }
 
-/// Takes back units of an order: all that are named or none
+/// Returns units of an order to the shop: all listed units or none
 ///
-/// Without `lines`, or without a body, all that are left.
+/// Without `lines`, or without a body, the request returns all units that have not been returned yet.
 #[utoipa::path(
     post, path = "/v1/orders/{id}/returns", operation_id = "returnUnits", tag = "orders",
     params(OrderId, IdempotencyKey),
@@ -167,7 +169,8 @@ async fn place_many(mut call: Call) -> Handled {
         (status = 404, description = "`no-such-order`, `no-such-line`, `no-such-location`, or `no-such-item` \
             for an unknown `sku`."),
         (status = 409, description = "`not-bought`: only so many units of `item_number` are `left` of the order. \
-            `returns-changed`: the order has `returned` another number than `if_returned`. `order-of-channel`: report it instead. \
+            `returns-changed`: the order's returned quantity differs from `if_returned`. \
+        `order-of-channel`: a sales channel reports this order, so send the return in a channel report. \
             `price-unclear`: with `strict_stock`, name the `line` of an item that was sold at different prices. \
             `upgrade-required`: `line`, `sku`, `reason` and `missing` need `catalogctl upgrade finish` first."),
     ),
@@ -186,9 +189,9 @@ async fn return_units(mut call: Call) -> Handled {
     .await
 }
 
-/// Records money that was paid back without goods
+/// Records a refund: money that was paid back without a return of goods
 ///
-/// Returns and refunds together never exceed what was paid, so a later return is worth only what is left.
+/// Returns and refunds together never exceed the amount paid, so a later return is worth at most the remaining amount.
 #[utoipa::path(
     post, path = "/v1/orders/{id}/refunds", operation_id = "refundOrder", tag = "orders",
     params(OrderId, IdempotencyKey),
@@ -210,15 +213,16 @@ async fn refund(mut call: Call) -> Handled {
 
 /// Cancels an order or a hold
 ///
-/// If the order was placed, all that is left of it is taken back. If not, it never will be: a request that comes late
-/// gets 409 `cancelled`. Safe to retry.
+/// If the order was placed, all of its remaining units are taken back. If the order has not been placed yet, it never
+/// will be: a late request to place it gets 409 `cancelled`. Retrying is safe.
 #[utoipa::path(
     post, path = "/v1/orders/{id}/cancel", operation_id = "cancelOrder", tag = "orders",
     params(OrderId),
     request_body(content = Option<Cancellation>, example = json!({"unless_bought": false, "reason": "Ordered twice", "restock_shipped": true})),
     responses(
-        (status = 200, description = "Cancelled.", body = Cancelled),
-        (status = 409, description = "`already-bought`: with `unless_bought`, the `order` stands. `order-of-channel`: report it instead. \
+        (status = 200, description = "The order is cancelled.", body = Cancelled),
+        (status = 409, description = "`already-bought`: `unless_bought` is set, and the `order` was placed. \
+        `order-of-channel`: a sales channel reports this order, so cancel it in a channel report. \
             `cancellation-unclear`: with `strict_stock`, say in `restock_shipped` whether the `shipped` units are back. `upgrade-required`: \
             the options need `catalogctl upgrade finish` first."),
     ),

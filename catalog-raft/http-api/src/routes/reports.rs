@@ -26,13 +26,14 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-/// Lists or follows every movement of stock and change of a price, in commit order
+/// Lists or streams every stock movement and price change, in commit order
 ///
-/// A consumer that stores `next` together with what it did with a page sees each entry once.
+/// A client sees each entry exactly once if it saves `next` atomically with the results of processing the page.
 ///
-/// With `Accept: text/event-stream` the entries come as Server-Sent Events, and new ones follow as they are committed.
-/// The stream ignores `limit`, and waits instead of answering 503. The `id` of an event is its cursor. `bookmark` comes
-/// about once a second when there is no `entry`. `problem` ends the stream, in place of a 409 or 410 that came too late.
+/// With `Accept: text/event-stream`, the entries are sent as Server-Sent Events, and new entries follow as they are
+/// committed. The stream ignores `limit`, and waits instead of returning 503. The `id` of an event is its cursor. While
+/// there is no `entry` event, a `bookmark` event is sent about once a second. If a 409 or 410 error occurs after the
+/// stream has started, a `problem` event reports the error and ends the stream.
 #[utoipa::path(
     get, path = "/v1/journal", operation_id = "readJournal", tag = "reports",
     params(AfterCursor, Limit, WithItem, EntryKinds, SortOrder, Consistency, MinRevision, LastCursor, FromTime, ToTime, Zone, AtLocation, OfChannel),
@@ -40,8 +41,8 @@ pub(super) fn routes() -> Vec<Route> {
         (status = 200, description = "The page, or the stream.", body = JournalPage, headers(
             ("Vary"),
             ("X-Revision" = u64, description = "For a page: the revision that was read."),
-            ("X-Served-By" = String, description = "For a page: the replica that gave it."),
-            ("Cache-Status" = String, description = "For a page, which is never cached."),
+            ("X-Served-By" = String, description = "For a page: the replica that served it."),
+            ("Cache-Status" = String, description = "For a page: how the cache was used. Pages are never cached."),
             ("X-Accel-Buffering" = String, description = "`no`, for the stream."),
         )),
         (status = 409, description = UPGRADE_REQUIRED),
@@ -71,8 +72,9 @@ async fn journal(call: Call) -> Handled {
 
 /// Sums the units and money that were sold, returned, refunded and corrected
 ///
-/// The period has at most 1,000 days. By default it ends today and has 30. Times must be whole quarter hours. A return
-/// or cancellation counts on its own day, at the prices of its order. A report is of one currency.
+/// The period can have at most 1,000 days. The default is the 30 days that end today. Times must fall on quarter hours.
+/// A return or cancellation counts on the day on which it happened, at the prices of its order. A report covers one
+/// currency.
 #[utoipa::path(
     get, path = "/v1/sales", operation_id = "getSales", tag = "reports",
     params(FromTime, ToTime, Zone, GroupBy, Limit, Offset, Consistency, MinRevision, SalesCurrency, OfChannel, KitsAs),

@@ -23,7 +23,7 @@ pub(super) fn routes() -> Vec<Route> {
     vec![Route::new(Access::Read, FRONTEND, routes!(get)), Route::new(Access::Edit, FRONTEND, routes!(preview))]
 }
 
-/// Shows how far erasure by age has come
+/// Shows the progress of the automatic erasure of personal data from old orders
 #[utoipa::path(
     get, path = "/v1/retention", operation_id = "getRetention", tag = "orders",
     params(Consistency, MinRevision),
@@ -39,10 +39,10 @@ async fn get(call: Call) -> Handled {
     Ok(call.read_response(origin, Ok(ok(&Retention::from(&*status)))))
 }
 
-/// Counts the orders that a value of `erase_after_days` would erase
+/// Counts the orders whose personal data a value of `erase_after_days` would erase
 ///
-/// It changes nothing. In a large store, repeat the request with `after` until `next` is null. The figures of each
-/// response include those of the earlier ones.
+/// This request changes nothing. In a large store, repeat the request with `after` until `next` is null. The counts are
+/// cumulative: each response includes the counts of the earlier responses.
 #[utoipa::path(
     get, path = "/v1/retention/{days}/preview", operation_id = "previewErasure", tag = "orders",
     params(RetentionDays, AfterPreview, Consistency, MinRevision),
@@ -64,7 +64,7 @@ pub(super) fn check_days(days: Option<u64>) -> Result<u32, String> {
     days.ok_or_else(|| format!("erase_after_days must be an integer from 1 to {MAX_ERASE_AFTER_DAYS}"))
 }
 
-/// The refusal that shows what `days` would erase.
+/// The 409 error for setting `erase_after_days` without confirmation, with a preview of what `days` would erase.
 pub(super) async fn unconfirmed(call: &Call, days: u32) -> Result<Problem, Refused> {
     let latest = ReadOptions { linearizable: true, min_revision: 0 };
     let (preview, _) = count(call, ErasurePreviewQuery::new(days), latest).await?;
@@ -78,7 +78,8 @@ pub(super) async fn unconfirmed(call: &Call, days: u32) -> Result<Problem, Refus
     Ok(Problem::new(409, "erasure-unconfirmed", detail).with("preview", json!(preview)))
 }
 
-/// Begins no read after a quarter of the request's time, so that the last one has time to finish.
+/// Counts the orders that would be erased, in as many reads as time allows. No new read starts after a quarter of the
+/// time until the deadline has passed, so that the last read can finish.
 async fn count(
     call: &Call,
     mut query: ErasurePreviewQuery,
@@ -108,7 +109,8 @@ fn document(days: u32, survey: &ErasureSurvey) -> ErasurePreview {
     }
 }
 
-/// A cursor names its days, because it would give a wrong count for any others.
+/// Parses the cursor of an erasure preview. The cursor starts with its number of days, and is rejected for any other
+/// `days`, because the count would be wrong.
 fn parse_cursor(days: u32, cursor: &str) -> Option<Box<ErasureSurvey>> {
     let bytes = hex::decode(cursor.strip_prefix(&format!("{days}."))?).ok()?;
     decode(&bytes).ok().map(Box::new)

@@ -44,16 +44,16 @@ fn order_with(answer: &Answer, warnings: Vec<StockWarning>) -> Draft {
     }
 }
 
-/// An empty change of the shipment in the path.
+/// Creates a `ShipmentChange`, with no fields set, for the order and the shipment that the request's path names.
 fn named(call: &Call) -> Result<v2::ShipmentChange, Problem> {
     let unknown = || problem_of(&WarehouseRefusal::new(WarehouseFault::NoSuchShipment));
     Ok(v2::ShipmentChange::new(call.id()?, call.path().split('/').nth(5).and_then(digits).ok_or_else(unknown)?))
 }
 
-/// Ships units of an order: all that are named or none
+/// Ships units of an order: all listed units or none
 ///
-/// Without `lines`, or without a body, all that are left to ship. The warning `shipped-ahead` says that an older order
-/// now waits for units that this one took.
+/// Without `lines`, or without a body, the request ships all units that are left to ship. The warning `shipped-ahead`
+/// means that an older order is now waiting for units that this shipment took.
 #[utoipa::path(
     post, path = "/v1/orders/{id}/shipments", operation_id = "shipUnits", tag = "warehouse",
     params(OrderId, IdempotencyKey),
@@ -65,9 +65,9 @@ fn named(call: &Call) -> Result<v2::ShipmentChange, Problem> {
         (status = 200, description = "The order as it is now.", body = Order),
         (status = 404, description = "`no-such-order`, `no-such-location`, or `no-such-item` for an unknown `sku`."),
         (status = 409, description = format!("`not-bought`: only so many units of `item_number` are `left` to ship. \
-            `below-zero`: the `location` has too few free ones. `not-on-shelf`: the others are promised or owed. \
-            `shipments-changed`: the order has `shipped` another number than `if_shipped`. \
-            `shipments-off`: the shop has no shipments. {UPGRADE_REQUIRED}")),
+            `below-zero`: the `location` has too few free units. `not-on-shelf`: some units are promised or owed. \
+            `shipments-changed`: the order's shipped quantity differs from `if_shipped`. \
+            `shipments-off`: the shop has shipments turned off. {UPGRADE_REQUIRED}")),
     ),
 )]
 async fn ship(mut call: Call) -> Handled {
@@ -80,7 +80,7 @@ async fn ship(mut call: Call) -> Handled {
     Ok(call.write_response(decided, Some(&key), |answer| order_with(answer, warnings)))
 }
 
-/// Lists the shipments of an order, with those that were cancelled
+/// Lists the shipments of an order, including cancelled shipments
 #[utoipa::path(
     get, path = "/v1/orders/{id}/shipments", operation_id = "listShipments", tag = "warehouse",
     params(OrderId, Consistency, MinRevision),
@@ -113,8 +113,8 @@ async fn change(mut call: Call) -> Handled {
 
 /// Cancels a shipment
 ///
-/// Its units are on the shelf that they left, and are left to ship again. Nothing goes on sale. The warning `counted-since` says that
-/// a count has included them already.
+/// The shipment's units return to the location that they left, and must be shipped again. They do not go on sale. The
+/// warning `counted-since` means that a stock count since the shipment may already have included these units.
 #[utoipa::path(
     post, path = "/v1/orders/{id}/shipments/{shipment}/cancel", operation_id = "cancelShipment", tag = "warehouse",
     params(OrderId, ShipmentId, IdempotencyKey),
@@ -123,7 +123,7 @@ async fn change(mut call: Call) -> Handled {
         (status = 200, description = "The order as it is now.", body = Order),
         (status = 404, description = "`no-such-order` or `no-such-shipment`."),
         (status = 409, description = format!("`shipment-returned`: only so many units of `item_number` are `left` with the \
-            customer. `shipments-off`: the shop has no shipments. {UPGRADE_REQUIRED}")),
+            customer. `shipments-off`: the shop has shipments turned off. {UPGRADE_REQUIRED}")),
     ),
 )]
 async fn cancel(mut call: Call) -> Handled {
@@ -144,7 +144,8 @@ async fn cancel(mut call: Call) -> Handled {
     Ok(call.write_response(decided, Some(&key), |answer| order_with(answer, warnings)))
 }
 
-/// A warning for each shelf that was counted after a shipment, as far as the journal can be read.
+/// Returns a warning for each line of a shipment whose item was counted at that location after the shipment was made. A
+/// line gets no warning if the journal cannot be read.
 async fn counted_since(call: &Call, record: &v2::ShipmentRecord, min_revision: u64) -> Vec<StockWarning> {
     let warning = async |units: &v2::Allocation| {
         let mut query = v2::JournalQuery::new(None, 1, true);
@@ -162,7 +163,7 @@ async fn counted_since(call: &Call, record: &v2::ShipmentRecord, min_revision: u
     warnings
 }
 
-/// Moves unshipped units of an order to another location: all that are named or none
+/// Moves unshipped units of an order to another location: all listed units or none
 #[utoipa::path(
     post, path = "/v1/orders/{id}/reallocations", operation_id = "reallocateUnits", tag = "warehouse",
     params(OrderId, IdempotencyKey),
@@ -174,7 +175,7 @@ async fn counted_since(call: &Call, record: &v2::ShipmentRecord, min_revision: u
         (status = 200, description = "The order as it is now.", body = Order),
         (status = 404, description = "`no-such-order`, `no-such-location`, or `no-such-item` for an unknown `sku`."),
         (status = 409, description = format!("`not-bought`: only so many units of `item_number` are `left` to move. \
-            `below-zero`: the `location` has too few free ones. `never-sells`. `shipments-off`. {UPGRADE_REQUIRED}")),
+            `below-zero`: the `location` has too few free units. `never-sells`. `shipments-off`. {UPGRADE_REQUIRED}")),
     ),
 )]
 async fn reallocate(mut call: Call) -> Handled {

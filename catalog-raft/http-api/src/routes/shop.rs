@@ -39,8 +39,8 @@ async fn get(call: Call) -> Handled {
 
 /// Changes the settings of the shop
 ///
-/// No cost is converted: 1250 reads as 12.50 in EUR, and as 1250 in JPY. Orders and holds keep the currency in which they
-/// were made.
+/// Changing the currency converts no prices: a `cost` of 1250 means 12.50 in EUR, and 1250 in JPY. Orders and holds
+/// keep the currency in which they were made.
 #[utoipa::path(
     patch, path = "/v1/shop", operation_id = "changeShop", tag = "items",
     params(IdempotencyKey),

@@ -19,7 +19,7 @@ use crate::{
     response::{Handled, Refused},
 };
 
-/// The most orders that `below-committed` names.
+/// The maximum number of orders that a `below-committed` error lists.
 const MAX_NAMED_ORDERS: u32 = 20;
 
 pub(super) fn routes() -> Vec<Route> {
@@ -32,7 +32,8 @@ pub(super) fn routes() -> Vec<Route> {
 
 /// Returns the stock of an item
 ///
-/// It is cached like the item. With `read=linearizable` it shows every write that was acknowledged anywhere before the read began.
+/// The stock is cached like the item. With `read=linearizable`, the response includes every write that was acknowledged
+/// anywhere before the read began.
 #[utoipa::path(
     get, path = "/v1/items/{n}/stock", operation_id = "getStock", tag = "items",
     params(ItemNumber, Consistency, MinRevision),
@@ -53,7 +54,7 @@ async fn get(call: Call) -> Handled {
     };
     let (mut stock, warehouse, sellable) =
         items.pop().map(|item| (item.stock, item.warehouse, item.sellable)).unwrap_or_default();
-    // A replica below level 6 has no stock in its lists.
+    // A replica below feature level 6 omits the stock from item lists, so read the stock separately.
     if let (None, ItemName::Number(number)) = (stock, &name) {
         let Read { data: Data::Stock(found), origin: later } = read(ReadScope::Stock(*number)).await? else {
             return Err(Refused::unexpected_data());
@@ -66,10 +67,10 @@ async fn get(call: Call) -> Handled {
     Ok(call.read_response(origin, document.as_ref().map(ok).ok_or_else(|| name.unknown())))
 }
 
-/// See [`Stock::sellable`].
+/// The value of [`Stock::sellable`]: `None` if unknown, and `Some(None)` if the item never runs out.
 type Sellable = Option<Option<u64>>;
 
-/// Submits a count. `document` is its response.
+/// Submits a stock count. If the count succeeds, `document` builds the response.
 async fn submit(
     call: &Call,
     action: Action,
@@ -94,7 +95,8 @@ async fn submit(
         let count = match answer.outcome {
             Outcome::WarehouseCounted(ref count) => (**count).clone(),
             Outcome::Counted { counted, changed, ended_holds, stock } => {
-                // This outcome lacks the free units of a `main` that does not sell always. They are the rest of the count.
+                // `Outcome::Counted` omits the free units at `main` if `main` is not set to `sells: always`. Those
+                // units are the counted total minus the available and held units.
                 let mut warehouse = WarehouseStock::default();
                 warehouse.set_aside = on_hand.saturating_sub(stock.available + stock.held);
                 if let Some(noted) = noted.filter(|noted| noted.owed + noted.promised > 0) {
@@ -110,7 +112,8 @@ async fn submit(
     }))
 }
 
-/// The ids of the oldest orders that have the units of a refusal left to ship, if they can be read.
+/// The ids of the oldest orders that still have to ship the item in `refusal` from its location. `None` if the orders
+/// cannot be read.
 async fn committed_orders(call: &Call, refusal: &WarehouseRefusal, min_revision: u64) -> Option<Vec<String>> {
     let mut query = OrderQuery::new(None, MAX_NAMED_ORDERS, false);
     query.fulfilment = Some(Fulfilment::Unshipped);
@@ -130,9 +133,10 @@ async fn committed_orders(call: &Call, refusal: &WarehouseRefusal, min_revision:
     }
 }
 
-/// Sets the units on hand of an item
+/// Sets the stock of an item to a counted number
 ///
-/// Held units are part of the count, and the rest becomes available. `on_shelf` includes units that are sold and not shipped too.
+/// The count includes held units, and the remaining units become available. `on_shelf` also includes units that are
+/// sold but not yet shipped.
 #[utoipa::path(
     put, path = "/v1/items/{n}/stock", operation_id = "countStock", tag = "items",
     params(ItemNumber, IdempotencyKey),

@@ -1,4 +1,4 @@
-//! What handlers share: calling the backend, and adding the headers of reads and writes.
+//! Helpers for route handlers: they call the backend, and add the common response headers of reads and writes.
 
 use axum::{
     http::{
@@ -44,7 +44,7 @@ impl Call {
         self.body_within(limit).await
     }
 
-    /// Submits a command and builds the response. `key` is `None` for commands that are idempotent by themselves.
+    /// Submits a command and builds the response. `key` is `None` for commands that are idempotent without a key.
     pub(super) async fn write(
         &self,
         action: Action,
@@ -86,12 +86,13 @@ impl Call {
                 reported.erase_titles();
             }
         }
-        // Under a key that this server has just made, only the store itself can have retried.
+        // If this server generated the key, a replay comes from an internal retry, and is not reported to the client.
         let is_replayed = notes.replayed && key.is_none_or(|key| key.origin == KeyOrigin::Client);
         let draft = match &decided {
             Ok(Placed { answer, .. }) => draft(answer).map_err(|problem| {
                 let problem = with_notes(problem, &answer.outcome, &notes);
-                // A hold is reported as it is now.
+                // An error about a hold describes the hold's current state even on a retry, so it is not marked as
+                // stored.
                 let is_stored = is_replayed
                     && key.is_some()
                     && !matches!(answer.outcome, Outcome::NoSuchHold(_) | Outcome::AlreadyBought);
@@ -107,17 +108,14 @@ impl Call {
             response::put(&mut response, REPLAYED, "true");
         }
         if let Ok(placed) = decided {
-            response::from_state(
-                &mut response,
-                placed.answer.version.revision,
-                self.backend.replica_name(placed.leader),
-            );
+            let leader = self.backend.replica_name(placed.leader);
+            response::from_state(&mut response, placed.answer.version.revision, leader);
         }
         response.headers_mut().insert(CACHE_CONTROL, NO_STORE);
         response
     }
 
-    /// The item with this name, if there is one.
+    /// Reads the item with the given number or SKU. The item is `None` if it does not exist.
     pub(super) async fn find(&self, name: &ItemName) -> Result<(Option<ItemDetails>, Origin), Refused> {
         let Read { data: Data::Items { mut items, .. }, origin } = self.read(ReadScope::Items(name.query())).await?
         else {
@@ -126,13 +124,13 @@ impl Call {
         Ok((items.pop(), origin))
     }
 
-    /// Reads a state as recent as the request asks for.
+    /// Reads `scope` with the consistency that the request's `read` parameter and `X-Min-Revision` header require.
     pub(super) async fn read(&self, scope: ReadScope) -> Result<Read, Refused> {
         Ok(self.backend.read(scope, self.read_options()?, self.deadline()).await?.ready()?)
     }
 
-    /// Reads an order or a hold. The caller may have its id from an event or from another front end, so a front end says that it is
-    /// unknown only once the leader has confirmed that.
+    /// Reads an order or a hold. If the id is unknown, a front end repeats the read as a linearizable read, because the
+    /// client may have the id from an event or from another front end that is further ahead.
     pub(super) async fn read_by_id(&self, scope: ReadScope) -> Result<Read, Refused> {
         let options = self.read_options()?;
         let read = self.read(scope.clone()).await?;

@@ -26,16 +26,17 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-/// Returns how far the waiting list of an item has come
+/// Returns the progress of an item's waiting list
 ///
-/// It is cached, so all waiting customers can poll it. A client reads its own hold only when its `ticket` is at most
-/// `called`, when it wants more than `max_quantity`, or when it has no ticket and the `state` is `open`.
+/// The response is cached, so all waiting customers can poll it. A client needs to read its own hold only when its
+/// `ticket` is at most `called`, when it wants more units than `max_quantity`, or when it has no ticket and the `state`
+/// is `open`.
 #[utoipa::path(
     get, path = "/v1/items/{n}/waiting-list", operation_id = "getWaitingList", tag = "holds",
     params(ItemNumber, CachedTags, Consistency, MinRevision),
     responses(
         (status = 200, description = "The list, which may be empty.", body = WaitingList, headers(("ETag"))),
-        (status = 304, description = "The client has it already.", headers(("ETag"))),
+        (status = 304, description = "The client's cached copy is current.", headers(("ETag"))),
         (status = 404, description = NO_SUCH_ITEM),
     ),
 )]
@@ -68,8 +69,8 @@ fn with_etag(list: &v2::WaitingList) -> Response {
 
 /// Opens the sale of an item now
 ///
-/// Removes its `opens_at`, and draws the order of the places that joined early. It does nothing to an item that is open.
-/// The request has no body, or `{}`.
+/// Removes the item's `opens_at`, and puts the customers who joined the waiting list early into a random order. The
+/// request does nothing if the sale is already open. Send no body, or `{}`.
 #[utoipa::path(
     post, path = "/v1/items/{n}/open", operation_id = "openSale", tag = "holds",
     params(ItemNumber),

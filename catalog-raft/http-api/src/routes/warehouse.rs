@@ -29,7 +29,7 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-/// All locations, by priority.
+/// Reads all locations of the shop, sorted by priority.
 pub(super) async fn read_locations(call: &Call) -> Result<(Vec<v2::Location>, Origin), Refused> {
     let Read { data: Data::Shop(shop), origin } = call.read(ReadScope::Shop).await? else {
         return Err(Refused::unexpected_data());
@@ -37,7 +37,7 @@ pub(super) async fn read_locations(call: &Call) -> Result<(Vec<v2::Location>, Or
     Ok((of_shop(&shop), origin))
 }
 
-/// Lists the locations, in the order in which an order asks them
+/// Lists the locations, in the priority order in which they supply orders
 #[utoipa::path(
     get, path = "/v1/locations", operation_id = "listLocations", tag = "warehouse",
     params(Consistency, MinRevision),
@@ -56,7 +56,7 @@ async fn list(call: Call) -> Handled {
     request_body(content = LocationChange, example = json!({"name": "Berlin shop", "priority": 2, "sells": "when-named"})),
     responses(
         (status = 200, description = "The location as it is now.", body = Location),
-        (status = 409, description = format!("`location-in-use`: no other location sells `always`, or this one is still \
+        (status = 409, description = format!("`location-in-use`: no other location sells `always`, or this location is still \
             `updating`. `code-used`: a removed location had the code. `too-many-locations`. {UPGRADE_REQUIRED}")),
     ),
 )]
@@ -76,9 +76,10 @@ async fn put(mut call: Call) -> Handled {
     delete, path = "/v1/locations/{code}", operation_id = "removeLocation", tag = "warehouse",
     params(LocationCode, IdempotencyKey),
     responses(
-        (status = 204, description = "Removed."),
+        (status = 204, description = "The location was removed."),
         (status = 404, description = NO_SUCH_LOCATION),
-        (status = 409, description = format!("`location-in-use`: it has free, held or committed units, or is `main`. {UPGRADE_REQUIRED}")),
+        (status = 409, description = format!("`location-in-use`: the location has free, held or committed units, or \
+        is `main`. {UPGRADE_REQUIRED}")),
     ),
 )]
 async fn remove(call: Call) -> Handled {

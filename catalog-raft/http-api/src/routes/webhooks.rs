@@ -1,4 +1,4 @@
-//! `/v1/webhooks`: subscriptions. The leader sends their events.
+//! `/v1/webhooks`: manages webhook subscriptions. The Raft leader delivers their events.
 
 use std::time::Duration;
 
@@ -34,7 +34,8 @@ use crate::{
 };
 
 const LATEST: ReadOptions = ReadOptions { linearizable: true, min_revision: 0 };
-/// A test event may have to wait for a delivery that hangs, and may hang itself.
+/// How long to wait for the result of a test event. The event may be queued behind a delivery that runs into its
+/// timeout, and may then time out itself.
 const TEST_TIMEOUT: Duration = Duration::from_secs(35);
 const TEST_POLL: Duration = Duration::from_millis(50);
 
@@ -76,7 +77,8 @@ fn find(webhooks: Vec<v2::Webhook>, id: CommandId) -> Result<v2::Webhook, Proble
     webhooks.into_iter().find(|webhook| webhook.id == id).ok_or_else(|| problem_of(WebhookFault::NoSuchWebhook))
 }
 
-/// The subscription after a command, with the secret that this made.
+/// The response to a change of a subscription: the subscription, including its secret if the command generated a new
+/// secret, or 204 if the subscription was removed.
 fn changed(answer: &Answer) -> Draft {
     let Outcome::WebhookChanged(changed) = &answer.outcome else { return Err(refusal(&answer.outcome)) };
     let Some(webhook) = &changed.webhook else { return Ok(response::empty(StatusCode::NO_CONTENT)) };
@@ -93,7 +95,8 @@ async fn submit(call: &Call, change: v2::WebhookChange) -> Handled {
     call.write(Action::ChangeWebhook(Box::new(change)), Some(&call.key()?), changed).await
 }
 
-/// Gives a command the position that `after` names, once that is known to exist.
+/// Resolves `after` (`now`, `start` or a cursor) to a position, checks that the position exists, and stores it in
+/// `change`.
 async fn locate(call: &Call, change: &mut v2::WebhookChange, after: &str, start: Position) -> Result<(), Refused> {
     let named = parse_position(after, start)?;
     let end = match named.unwrap_or(start) {
@@ -115,7 +118,7 @@ async fn locate(call: &Call, change: &mut v2::WebhookChange, after: &str, start:
 #[utoipa::path(
     get, path = "/v1/webhooks", operation_id = "listWebhooks", tag = "webhooks",
     params(Consistency, MinRevision),
-    responses((status = 200, description = "All of them.", body = WebhookList), (status = 409, description = UPGRADE_REQUIRED)),
+    responses((status = 200, description = "All subscriptions.", body = WebhookList), (status = 409, description = UPGRADE_REQUIRED)),
 )]
 async fn list(call: Call) -> Handled {
     let (webhooks, origin) = read_all(&call, call.read_options()?, call.deadline()).await?;
@@ -141,7 +144,8 @@ async fn get(call: Call) -> Handled {
 
 /// Subscribes a URL to events
 ///
-/// They are sent at least once, in commit order, and signed as Standard Webhooks describes.
+/// Events are delivered at least once, in commit order, and are signed according to the Standard Webhooks
+/// specification.
 #[utoipa::path(
     post, path = "/v1/webhooks", operation_id = "addWebhook", tag = "webhooks",
     params(IdempotencyKey),
@@ -201,7 +205,7 @@ async fn change(mut call: Call) -> Handled {
     delete, path = "/v1/webhooks/{id}", operation_id = "removeWebhook", tag = "webhooks",
     params(WebhookId, IdempotencyKey),
     responses(
-        (status = 204, description = "Removed."),
+        (status = 204, description = "The subscription was removed."),
         (status = 404, description = NO_SUCH_WEBHOOK),
         (status = 409, description = UPGRADE_REQUIRED),
     ),
@@ -234,7 +238,7 @@ async fn seek(mut call: Call) -> Handled {
     call.write(Action::ChangeWebhook(Box::new(change)), Some(&key), changed).await
 }
 
-/// Makes a new secret. The old one signs too, for a day
+/// Generates a new signing secret. For one day, events are also signed with the old secret
 #[utoipa::path(
     post, path = "/v1/webhooks/{id}/rotate", operation_id = "rotateWebhookSecret", tag = "webhooks",
     params(WebhookId, IdempotencyKey),
@@ -253,13 +257,13 @@ async fn rotate(mut call: Call) -> Handled {
 
 /// Sends one event of the type `webhook.test`, even if the subscription is paused
 ///
-/// It takes up to 35 seconds. The response has the receiver's status, never its body. A retry with the same key sends no
-/// second event.
+/// The request takes up to 35 seconds. The response has the receiver's HTTP status, but never the receiver's body. A
+/// retry with the same key does not send a second event.
 #[utoipa::path(
     post, path = "/v1/webhooks/{id}/test", operation_id = "testWebhook", tag = "webhooks",
     params(WebhookId, IdempotencyKey),
     responses(
-        (status = 200, description = "What became of the event. It has an `error` if it failed.", body = WebhookAttempt),
+        (status = 200, description = "The delivery attempt, with an `error` if it failed.", body = WebhookAttempt),
         (status = 404, description = NO_SUCH_WEBHOOK),
         (status = 409, description = UPGRADE_REQUIRED),
     ),
@@ -280,7 +284,8 @@ async fn test(mut call: Call) -> Handled {
         .write_response(decided, Some(&key), |answer| attempt.as_ref().map(ok).ok_or_else(|| refusal(&answer.outcome))))
 }
 
-/// Only replicas have the secret, so the leader sends the event and reports through the log.
+/// Polls the subscription until it has the result of the test event. Only replicas have the signing secret, so the
+/// leader sends the event and records the result in the Raft log.
 async fn test_result(call: &Call, id: CommandId, asked: Revision) -> Result<WebhookAttempt, Refused> {
     let options = ReadOptions { linearizable: false, min_revision: asked };
     let until = Instant::now() + TEST_TIMEOUT;

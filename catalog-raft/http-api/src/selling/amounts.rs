@@ -1,4 +1,4 @@
-//! Validates what a shop says about the lines of a purchase: their ids and their own prices.
+//! Validates the ids and the custom prices that a request gives to the lines of a purchase.
 
 use catalog_model::{MAX_NUMBER, v2::LineTerms};
 
@@ -8,13 +8,13 @@ use crate::{
     problem::{Problem, bad_request},
 };
 
-/// An amount of money that may be left out.
+/// Validates an optional amount of money. `name` is the field to name in the error.
 pub(super) fn optional_amount(name: &str, amount: Option<&Integer>) -> Result<Option<u64>, Problem> {
     let out_of_range = || invalid(format!("{name} must be an integer from 0 to {MAX_NUMBER}"));
     amount.map(|amount| amount.at_least(0).ok_or_else(out_of_range)).transpose()
 }
 
-/// The lines' own prices, if any has one.
+/// The `unit_cost` of each line. Empty if no line has a `unit_cost`.
 pub(super) fn unit_costs(lines: &[NewLine]) -> Result<Vec<Option<u64>>, Problem> {
     if lines.iter().all(|line| line.unit_cost.is_none()) {
         return Ok(Vec::new());
@@ -22,7 +22,8 @@ pub(super) fn unit_costs(lines: &[NewLine]) -> Result<Vec<Option<u64>>, Problem>
     lines.iter().map(|line| optional_amount("unit_cost", line.unit_cost.as_ref())).collect()
 }
 
-/// Empty unless the lines need a basket, so that other purchases also work before an upgrade is finished.
+/// The id and the total of each line. Empty unless a line has an id or a total, or one item has several prices, so that
+/// simple purchases also work while an upgrade is unfinished.
 pub(super) fn line_terms(lines: &[NewLine]) -> Result<Vec<LineTerms>, Problem> {
     let needs_basket = |line: &NewLine| line.id.is_some() || line.total.is_some() || has_other_price(line, lines);
     if !lines.iter().any(needs_basket) {
@@ -31,7 +32,7 @@ pub(super) fn line_terms(lines: &[NewLine]) -> Result<Vec<LineTerms>, Problem> {
     lines.iter().map(terms_of).collect()
 }
 
-/// Whether `line` has a price of its own that another line of its item lacks.
+/// Whether `line` has a `unit_cost`, and another line for the same item has a different `unit_cost` or none.
 fn has_other_price(line: &NewLine, lines: &[NewLine]) -> bool {
     let mut of_item = lines.iter().filter(|other| other.item_number == line.item_number && other.sku == line.sku);
     line.unit_cost.is_some() && of_item.any(|other| other.unit_cost != line.unit_cost)

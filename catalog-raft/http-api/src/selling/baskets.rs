@@ -1,4 +1,4 @@
-//! Converts the basket of an order or a hold to its document.
+//! Converts the basket of an order or a hold (its lines as requested, with their totals) to JSON documents.
 
 use catalog_model::{
     OrderLine,
@@ -7,7 +7,8 @@ use catalog_model::{
 
 use crate::json;
 
-/// Empty without a basket. `skus` are those of the rows, which include the parts of kits.
+/// Converts a basket's lines to JSON documents. Empty if there is no basket. `skus` has the SKUs of the order's stock
+/// rows, which include the parts of kits.
 pub(super) fn basket_of(basket: Option<&Basket>, skus: &LineSkus, credits: Option<&Credits>) -> Vec<json::BasketLine> {
     let Some(basket) = basket else { return Vec::new() };
     let nothing = LineCredit::default();

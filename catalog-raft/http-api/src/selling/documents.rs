@@ -21,7 +21,7 @@ use crate::{
     time::rfc3339,
 };
 
-/// The order that a command placed or changed, or why it was refused.
+/// The order that a command placed or changed, or the error if the command was refused.
 pub fn order_of(outcome: &Outcome) -> Result<json::Order, Problem> {
     let (Outcome::Placed(order) | Outcome::Returned(order) | Outcome::Refunded(order)) = outcome else {
         return Err(refusal(outcome));
@@ -29,16 +29,17 @@ pub fn order_of(outcome: &Outcome) -> Result<json::Order, Problem> {
     Ok(order.into())
 }
 
-/// The order after a return, or why that was refused.
+/// The order after a return, or the error if the return was refused.
 pub fn return_of(outcome: &Outcome) -> Result<json::Order, Problem> {
     if *outcome == Outcome::TooLarge {
-        let detail = format!("the stock of an item would exceed {MAX_NUMBER}, and nothing was taken back");
+        let detail =
+            format!("the stock of an item would exceed {MAX_NUMBER}, and nothing was taken back: lower its stock");
         return Err(Problem::of(outcome, detail));
     }
     order_of(outcome)
 }
 
-/// The result of cancelling `id`, or why that was refused.
+/// The response to cancelling the order `id`, or the error if the cancellation was refused.
 pub fn cancellation_of(id: OrderId, outcome: &Outcome) -> Result<json::Cancelled, Problem> {
     let order = if *outcome == Outcome::Voided { None } else { Some(return_of(outcome)?) };
     let stored = order.iter().flat_map(|order| order.warnings.iter().cloned());
@@ -46,38 +47,38 @@ pub fn cancellation_of(id: OrderId, outcome: &Outcome) -> Result<json::Cancelled
     Ok(json::Cancelled { id: id.to_string(), cancelled: true, order, warnings })
 }
 
-/// The hold `id` after a command, or why that was refused.
+/// The hold `id` after a command, or the error if the command was refused.
 pub fn hold_of(id: OrderId, outcome: &Outcome) -> Result<json::Hold, Problem> {
     if let Outcome::Held(hold) = outcome { Ok((&**hold).into()) } else { Err(hold_refusal(id, outcome)) }
 }
 
-/// As [`refusal`], for a command about the hold `id`.
+/// The error for a refused command about the hold `id`. If the hold was already bought, the error names the order.
 pub fn hold_refusal(id: OrderId, outcome: &Outcome) -> Problem {
     if *outcome == Outcome::AlreadyBought { already_bought().with("order", id.to_string()) } else { refusal(outcome) }
 }
 
-/// The problem for an outcome that is not what a command about orders asked for.
+/// The error for a refused command about an order or a hold.
 pub fn refusal(outcome: &Outcome) -> Problem {
     if *outcome == Outcome::TooLarge {
-        return Problem::of(outcome, format!("the order's total would exceed {MAX_NUMBER}"));
+        return Problem::of(outcome, format!("the order's total would exceed {MAX_NUMBER}: split the order"));
     }
-    let problem = refusal_of(outcome).filter(|_| *outcome != Outcome::Invalid);
+    let problem = if *outcome == Outcome::Invalid { None } else { refusal_of(outcome) };
     problem.unwrap_or_else(|| invalid("the order cannot be carried out as it stands, and nothing was done"))
 }
 
-/// A page of orders. `more` says whether another follows.
+/// Builds a page of orders. `more` says whether another page follows.
 pub fn order_page(orders: &[OrderDetails], more: bool, revision: Revision) -> json::OrderPage {
-    let next = orders.last().filter(|_| more).map(|last| last.order.version.to_string());
+    let next = if more { orders.last().map(|last| last.order.version.to_string()) } else { None };
     json::OrderPage { orders: orders.iter().map(Into::into).collect(), next, revision }
 }
 
-/// A page of holds. `more` says whether another follows.
+/// Builds a page of holds. `more` says whether another page follows.
 pub fn hold_page(holds: &[HoldDetails], more: bool, revision: Revision) -> json::HoldPage {
-    let next = holds.last().filter(|_| more).map(|last| last.id.to_string());
+    let next = if more { holds.last().map(|last| last.id.to_string()) } else { None };
     json::HoldPage { holds: holds.iter().map(Into::into).collect(), next, revision }
 }
 
-/// The results of a batch of orders.
+/// Builds the response to a batch of orders from the result of each order.
 pub fn batch_answer(results: Vec<(Key, Decided)>) -> json::OrderBatchAnswer {
     let answers = results.iter().filter_map(|(_, decided)| decided.as_ref().ok());
     let revision = answers.map(|placed| placed.answer.version.revision).max().unwrap_or(0);
@@ -152,7 +153,7 @@ impl From<&HoldDetails> for json::Hold {
             channel: channel_of(hold.terms.as_deref()),
             currency: hold.currency.as_deref().map(Into::into),
             total: hold.total(),
-            // Rounded up, because 0 says that the time is over.
+            // Round up, because 0 means that the hold has expired.
             seconds_left: hold.left_ms.div_ceil(1000),
             revision: hold.version.revision,
             time: rfc3339(hold.time_ms),
@@ -202,14 +203,14 @@ fn lines_of(
         let options = options.iter().find(|(number, _)| *number == item_number).map(|(_, texts)| texts.into());
         let title = (*line.title).to_owned();
         let options = options.unwrap_or_default();
-        // The rows of one item share its allocations.
+        // Allocations to locations are recorded per item. Skip the units that earlier rows of the same item have used.
         let earlier = lines[..at].iter().rev().take_while(|other| other.item_number == item_number);
         let mut skipped = earlier.map(|other| other.quantity).sum::<u64>();
         let mut left = quantity;
         let from = from.iter().filter(|units| units.item_number == item_number).filter_map(|units| {
             let quantity = units.quantity.saturating_sub(skipped).min(left);
             skipped = skipped.saturating_sub(units.quantity);
-            left = left - quantity;
+            left -= quantity;
             (quantity > 0).then(|| json::UnitsAt { location: units.location.to_string(), quantity })
         });
         let from = from.collect();

@@ -1,4 +1,4 @@
-//! Lines of orders, holds and returns as clients send them, and who buys.
+//! Validates the lines of orders, holds and returns, and the customer fields of a purchase.
 
 use catalog_model::{
     Buyer, GuardedLine, Line, MAX_BUYER_TEXT, MAX_LINES, MAX_NUMBER,
@@ -18,7 +18,8 @@ use crate::{
     problem::{Problem, bad_request},
 };
 
-/// Checks what is bought or held, and for whom. `what` it is, is named when the number of lines is wrong.
+/// Validates an order or a hold, and converts it to a `Purchase`. `what` ("an order" or "a hold") appears in the error
+/// for a wrong number of lines.
 pub(super) fn purchase(what: &str, order: NewOrder) -> Result<Purchase, Problem> {
     let NewOrder { mut lines, customer, note, locations, split, shipped, reference, channel, discount } = order;
     check_count(what, lines.len())?;
@@ -42,7 +43,8 @@ pub(super) fn purchase(what: &str, order: NewOrder) -> Result<Purchase, Problem>
     Ok(purchase)
 }
 
-/// Sorts lines as a command has them. Returns the positions that they had, or none if no line has moved.
+/// Moves lines that name an item number before lines that name a SKU, as commands require. Returns the original
+/// position of each line, or an empty list if no line moved.
 fn put_numbers_first(lines: &mut [NewLine]) -> Vec<u8> {
     if lines.is_sorted_by_key(|line| line.sku.is_some()) {
         return Vec::new();
@@ -53,9 +55,9 @@ fn put_numbers_first(lines: &mut [NewLine]) -> Vec<u8> {
     positions
 }
 
-/// Checks the lines of a return, and puts them into its command.
+/// Validates the lines of a return, and stores them in `units`.
 pub(super) fn set_returned_lines(units: &mut Return, lines: Vec<ReturnLine>) -> Result<(), Problem> {
-    // A client that has chosen nothing must not return everything.
+    // A command without lines returns the whole order, so an empty selection from the client must be rejected.
     if lines.is_empty() {
         return Err(invalid(
             "lines is empty, and nothing was done: leave it out to take back all that is left of the order",
@@ -89,7 +91,8 @@ fn line_return(id: &str, line: &ReturnLine) -> Result<LineReturn, Problem> {
     Ok(units)
 }
 
-/// As [`check_lines`], for lines that name items and have no prices.
+/// Validates lines that have only an item and a quantity, as in a shipment. Returns the lines that name an item number,
+/// and the lines that name a SKU.
 pub(crate) fn unpriced_lines(what: &str, lines: Vec<ReturnLine>) -> Result<(Vec<Line>, Vec<SkuLine>), Problem> {
     if lines.iter().any(|line| line.line.is_some()) {
         return Err(bad_request(format!("{what} names items, not lines of a basket: give only item_number or sku")));
@@ -117,7 +120,8 @@ fn out_of_range() -> Problem {
     invalid(format!("item_number and quantity must be integers from 1 to {MAX_NUMBER}"))
 }
 
-/// Checks the numbers of at most [`MAX_LINES`] lines. Returns the lines by number and those by SKU.
+/// Validates the items, quantities and price limits of at most [`MAX_LINES`] lines. Returns the lines that name an item
+/// number, and the lines that name a SKU.
 fn check_lines(raw: impl ExactSizeIterator<Item = NewLine>) -> Result<(Vec<GuardedLine>, Vec<SkuLine>), Problem> {
     let mut lines: Vec<GuardedLine> = Vec::with_capacity(raw.len());
     let mut sku_lines = Vec::new();
@@ -141,7 +145,7 @@ fn check_lines(raw: impl ExactSizeIterator<Item = NewLine>) -> Result<(Vec<Guard
         }
         let item_number = line.item_number.and_then(|number| number.at_least(1)).ok_or_else(out_of_range)?;
         lines.push(GuardedLine { item_number, quantity, max_unit_cost });
-        // At most MAX_LINES * MAX_NUMBER: far from overflow.
+        // The sum cannot overflow, because it is at most MAX_LINES * MAX_NUMBER.
         let of_item = lines.iter().filter(|line| line.item_number == item_number);
         if of_item.map(|line| line.quantity).sum::<u64>() > MAX_NUMBER {
             return Err(invalid(format!("the lines of item {item_number} add up to more than {MAX_NUMBER}")));

@@ -5,7 +5,8 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::{json, time::rfc3339};
 
-/// The body of a list, and its entity tag. The tag is a hash of the body, so all servers have the same.
+/// Serializes a waiting list, and returns the body and its entity tag. The tag is a hash of the body, so all servers
+/// compute the same tag.
 pub fn waiting_list_json(list: &WaitingList) -> (Vec<u8>, String) {
     let body = json::to_vec(&json::WaitingList::from(list));
     let etag = format!("\"{:016x}\"", xxh3_64(&body));

@@ -13,19 +13,16 @@ use crate::{
     warehouse::no_such_location,
 };
 
-/// Checks a location, and makes the filters of `query` about it.
+/// Checks that the location `code` exists, and restricts the stock filters of `query` to that location.
 pub(super) async fn narrow(call: &Call, query: &mut ItemQuery, code: &str) -> Result<LocationCode, Refused> {
     let code = parse_code(code).map_err(bad_request)?;
     if query.sort.is_some_and(|sort| sort.field == SortField::Quantity) {
-        return Err(bad_request(
-            "sort=quantity is about all locations that sell always: leave it out, or leave out location",
-        )
-        .into());
+        return Err(bad_request("sort=quantity cannot be combined with location: leave out one of the two").into());
     }
     if !read_locations(call).await?.0.iter().any(|location| location.code == code) {
         return Err(no_such_location(&code).into());
     }
-    // Replicas of release 1.1.0 can answer a query without it.
+    // Set `location` only if a filter needs it, so that replicas of release 1.1.0 can answer the other queries.
     query.location =
         (query.max_quantity.is_some() || query.in_stock || query.owed || query.promised).then(|| code.clone());
     Ok(code)
@@ -55,8 +52,10 @@ pub(super) async fn list(call: &Call, mut query: ItemQuery, code: &str) -> Handl
             warehouse.set_aside = 0;
             warehouse.committed = warehouse.committed.map(|_| committed);
         }
-        details.stock = details.stock.filter(|_| with_stock);
-        details.sellable = details.sellable.filter(|_| with_stock);
+        if !with_stock {
+            details.stock = None;
+            details.sellable = None;
+        }
         details
     };
     call.page_response(origin, items.len(), move |revision| {

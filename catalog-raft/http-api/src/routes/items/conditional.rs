@@ -20,7 +20,8 @@ use crate::{
     routes::submit::Draft,
 };
 
-/// Turns the response for an item into 412 or 304 if the request's conditions say so. A 404 stays as it is.
+/// Applies `If-Match` and `If-None-Match` to the response for an item, which may turn it into 412 or 304. A 404 is
+/// returned unchanged.
 pub(super) fn read(call: &Call, conditions: &Conditions, mut response: Response) -> Handled {
     let Some(etag) = response.headers().get(ETAG).and_then(|etag| etag.to_str().ok()) else { return Ok(response) };
     if let Some(version) = parse_if_match(Some(etag))?.filter(|version| !conditions.hold_for(*version)) {
@@ -33,11 +34,11 @@ pub(super) fn read(call: &Call, conditions: &Conditions, mut response: Response)
     Ok(or_not_modified(response, call.if_none_match().as_deref()))
 }
 
-/// Submits the command that `action` builds for a version, and builds the response.
+/// Submits a conditional write, and builds the response. `action` builds the command for a required item version.
 ///
-/// The catalogue accepts only one version as a condition. If the item has another version that the client accepts too,
-/// the change is sent again with that version. It is then a new command, whose key is derived from the client's key. So
-/// a repeated request gets the same outcomes in the same order, and the change takes effect once.
+/// A command can require only one version. If the item has a different version that the request's preconditions also
+/// accept, the write is sent again with that version, as a new command whose key is derived from the client's key. A
+/// retried request therefore gets the same outcomes in the same order, and the write takes effect only once.
 pub(super) async fn write(
     call: &Call,
     conditions: &Conditions,
