@@ -1,11 +1,12 @@
-//! Dispatches requests: cache hits first, then the compatible surface, then the shared routes.
+//! Dispatches requests: cache hits first, then the compatible routes (`/lookup/1`, …), then the shared axum routes.
 //!
-//! Cache hits bypass axum. A cached response needs only the head of a request, so [`cached_reply`] finds it without a
-//! router, a body or an `.await`. The compatible surface parses its own paths, and bypasses axum too.
+//! Cache hits bypass axum. A cached response needs only the head of a request, so [`cached_reply`] finds the response
+//! without a router, a body or an `.await`. The compatible routes parse their own paths, and bypass axum too.
 //!
 //! # Invariants
 //!
-//! - The shortcut takes only plain requests that the cache can answer. All others, invalid ones too, go to [`answer`].
+//! - [`cached_reply`] handles only simple, valid requests that the cache can answer. Every other request, including an
+//!   invalid one, goes to [`answer`].
 
 mod backend;
 mod cluster;
@@ -56,15 +57,15 @@ static ROUTER: LazyLock<Router> = LazyLock::new(|| {
     routes::router(Server::Frontend).route("/", any(page_file)).route("/page/{*file}", any(page_file))
 });
 
-/// A request as hyper passes it.
+/// An HTTP request as hyper delivers it.
 pub type Request = hyper::Request<hyper::body::Incoming>;
 
-/// An answer on its way.
+/// A boxed future that produces the response to a request.
 pub type Answering = Pin<Box<dyn Future<Output = Reply> + Send>>;
 
-/// Answers a plain GET of `/v1/items`, `/v1/items/{n}`, its stock or waiting list, `/lookup/{n}` or `/get_quantity/{n}` from the
-/// cache, without routing and without an `.await`. `None` if the request is another one, or the cache has no fresh entry:
-/// [`answer`] handles it.
+/// The fast path: answers a simple GET of `/v1/items`, `/v1/items/{n}`, an item's stock or waiting list, `/lookup/{n}`
+/// or `/get_quantity/{n}` from the cache, without routing and without an `.await`. Returns `None` for any other
+/// request, or if the cache has no fresh entry. The caller then uses [`answer`].
 pub fn cached_reply(front: &Front, request: &Request) -> Option<Reply> {
     let path = request.uri().path();
     let headers = request.headers();
@@ -77,7 +78,8 @@ pub fn cached_reply(front: &Front, request: &Request) -> Option<Reply> {
         return None;
     } else if let Some(number) = path.strip_prefix("/v1/items/") {
         if let Some(number) = number.strip_suffix("/waiting-list") {
-            // Browsers and proxies revalidate at every poll.
+            // Handle `If-None-Match` on the fast path, because browsers and proxies send it every time they poll the
+            // list.
             let known = headers.get(IF_NONE_MATCH).and_then(|tags| tags.to_str().ok());
             return Some(or_not_modified(hit(front, &CacheKey::WaitingList(plain_number(number)?))?, known));
         }
@@ -106,7 +108,8 @@ fn hit(front: &Front, key: &CacheKey) -> Option<Reply> {
     }
 }
 
-/// The key of a valid query that only selects a page. Others take the general way.
+/// The cache key for a query of `GET /v1/items`. Returns `None` if the query is invalid, or has a parameter that the
+/// fast path does not handle.
 fn plain_page(query: &str) -> Option<CacheKey> {
     check_encoding(query).ok()?;
     let mut values = [const { None }; ItemPage::NAMES.len()];
@@ -134,7 +137,8 @@ fn plain_page(query: &str) -> Option<CacheKey> {
     page_key(query)
 }
 
-/// Parses a number of at most 15 digits without leading zeros. Others take the general way.
+/// Parses a number of at most 15 digits without leading zeros. Returns `None` for any other text, which is left to the
+/// full router.
 fn plain_number(text: &str) -> Option<u64> {
     let plain = (1..=15).contains(&text.len()) && !text.starts_with('0') && text.bytes().all(|b| b.is_ascii_digit());
     if plain { text.parse().ok() } else { None }
@@ -145,7 +149,7 @@ pub fn answer(front: Arc<Front>, request: Request) -> Answering {
 }
 
 fn route(front: Arc<Front>, mut request: Request) -> Answering {
-    // The compatible surface has its own parser of paths, so it need not pay for the router.
+    // The compatible routes parse their own paths, so they skip the cost of the axum router.
     if methods_of(request.uri().path()).is_some() {
         return Box::pin(async move {
             let answered = compat::answer(&front, &mut Call::new(front.clone(), request.map(Body::new))).await;
@@ -168,25 +172,23 @@ fn finish(front: &Front, mut reply: Reply) -> Reply {
     reply
 }
 
-/// Answers any request, and logs it.
-pub async fn answer_and_log(front: Arc<Front>, request: hyper::Request<hyper::body::Incoming>) -> Reply {
+/// Answers a request, and logs its method, path, status and duration.
+pub async fn answer_and_log(front: Arc<Front>, request: Request) -> Reply {
     let begun = Instant::now();
     let line = format!("{} {}", request.method(), http_api::redact::target(request.uri()));
     let reply = match cached_reply(&front, &request) {
         Some(reply) => reply,
         None => answer(front, request).await,
     };
-    let ms = begun.elapsed().as_millis();
-    tracing::info!(status = reply.status().as_u16(), ms, "{line}");
+    tracing::info!(status = reply.status().as_u16(), ms = begun.elapsed().as_millis(), "{line}");
     reply
 }
 
 async fn page_file(call: Call) -> Reply {
     let name = call.path().strip_prefix("/page/");
-    let known = call.if_none_match();
     let allowed = if name.is_none_or(page::has) { call.allow(&["GET", "HEAD"]) } else { Err(Refused::not_found()) };
     match allowed {
         Err(refused) => refused.into_reply(Surface::Compatible),
-        Ok(()) => page::file(name.unwrap_or("index.html"), known.as_deref(), call.image_origins()),
+        Ok(()) => page::file(name.unwrap_or("index.html"), call.if_none_match().as_deref(), call.image_origins()),
     }
 }

@@ -1,8 +1,8 @@
-//! The latest changes, encoded once for all clients that watch.
+//! A buffer of the latest changes, encoded once and shared by all clients of `/v1/watch`.
 //!
-//! The front end follows the catalog with one stream. A watching client is only a position in the messages from it. The
-//! broadcast keeps at most [`MAX_BYTES`] of them, and none while nobody watches. A client that is further behind has to ask
-//! a replica.
+//! The front end follows the catalog with one stream, and each watching client is only a position in that stream's
+//! messages. The buffer keeps at most [`MAX_BYTES`] of messages, and none while no client is watching. A client that is
+//! further behind needs its own stream from a replica.
 
 use std::{
     collections::VecDeque,
@@ -15,16 +15,17 @@ use catalog_model::{Event, Revision};
 use http_api::items;
 use tokio::sync::watch;
 
-/// The most that is kept, in bytes: some seconds of the highest load that was measured, or hours of an ordinary shop.
+/// The maximum size of the buffered messages, in bytes. This holds several seconds of changes at the highest measured
+/// load, or hours for an ordinary shop.
 const MAX_BYTES: usize = 16 << 20;
-/// Memory for a message beside its text, in bytes.
+/// The memory that each buffered message uses in addition to its text, in bytes.
 const MESSAGE_OVERHEAD: usize = 64;
-/// The most messages that a client takes at once. It stops earlier when it has [`ENOUGH_BYTES`]. That limits the memory
-/// for a client that does not read.
+/// The maximum number of messages that a client takes from the buffer at once. A client takes fewer once it has
+/// [`ENOUGH_BYTES`]. Both limits bound the memory used for a client that has stopped reading.
 const MAX_MESSAGES: usize = 256;
 const ENOUGH_BYTES: usize = 64 << 10;
 
-/// The latest changes. One for each process.
+/// The latest changes of the catalog, encoded as Server-Sent Events and shared by all watching clients.
 #[derive(Debug)]
 pub struct Broadcast {
     buffer: Mutex<Buffer>,
@@ -33,7 +34,7 @@ pub struct Broadcast {
 
 #[derive(Debug, Default)]
 struct Buffer {
-    /// In ascending order of revision. All are above `floor` and at most `upto`.
+    /// The messages, in ascending order of revision. Every revision is above `floor` and at most `upto`.
     messages: VecDeque<(Revision, Bytes)>,
     bytes: usize,
     floor: Revision,
@@ -41,12 +42,12 @@ struct Buffer {
     followers: usize,
 }
 
-/// The messages after a position.
+/// The buffered messages that follow a client's position.
 #[derive(Debug, PartialEq, Eq)]
 pub struct EventRange {
-    /// All changes up to this revision are in it.
+    /// `messages` covers all changes up to this revision.
     pub upto: Revision,
-    /// One message for each event.
+    /// One encoded message for each change event.
     pub messages: Vec<Bytes>,
 }
 
@@ -57,7 +58,8 @@ impl Default for Broadcast {
 }
 
 impl Broadcast {
-    /// Adds all events since the last call, up to `upto`. The cache must have applied them.
+    /// Appends `events`, which must be all events since the last call up to the revision `upto`. The cache must already
+    /// have applied them.
     pub fn publish(&self, events: &[Event], upto: Revision) {
         let is_followed = self.lock().followers > 0;
         let encoded: Vec<_> = if is_followed { events.iter().map(encode).collect() } else { Vec::new() };
@@ -71,20 +73,21 @@ impl Broadcast {
                 buffer.upto = buffer.upto.max(upto);
                 buffer.drop_oldest();
             } else {
-                // A follower that came in between notices that it is behind.
+                // Nothing was encoded. A follower that subscribed since the check above will find that it is behind the
+                // buffer.
                 buffer.restart(upto);
             }
         }
         self.move_to(upto);
     }
 
-    /// Drops all messages and continues at `at`, because the changes before it are unknown.
+    /// Drops all messages and continues at the revision `at`. Used when the changes before `at` are unknown.
     pub fn restart(&self, at: Revision) {
         self.lock().restart(at);
         self.move_to(at);
     }
 
-    /// Keeps messages from now on, until the returned follower is dropped.
+    /// Registers a reader. Messages are buffered only while at least one `Follower` exists.
     pub fn follow(self: &Arc<Self>) -> Follower {
         self.lock().followers += 1;
         Follower { broadcast: self.clone(), progress: self.progress.subscribe() }
@@ -99,7 +102,7 @@ impl Broadcast {
     }
 
     fn lock(&self) -> MutexGuard<'_, Buffer> {
-        // No change can panic half way, so a poisoned lock still protects valid data.
+        // No update of the buffer can panic halfway, so a poisoned lock still protects valid data.
         self.buffer.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -118,7 +121,7 @@ impl Buffer {
     }
 }
 
-/// A reader of the broadcast.
+/// One watching client's handle for reading the broadcast buffer.
 #[derive(Debug)]
 pub struct Follower {
     broadcast: Arc<Broadcast>,
@@ -126,19 +129,20 @@ pub struct Follower {
 }
 
 impl Follower {
-    /// The revision of the broadcast.
+    /// The latest revision that the broadcast buffer covers.
     pub fn upto(&self) -> Revision {
         self.broadcast.lock().upto
     }
 
-    /// Whether the broadcast can continue from `position`: it is neither too old nor in the future.
+    /// Whether a client can continue from `position` with the buffered messages: the position is neither too old nor in
+    /// the future.
     pub fn has(&self, position: Revision) -> bool {
         let buffer = self.broadcast.lock();
         (buffer.floor..=buffer.upto).contains(&position)
     }
 
-    /// The messages after `position`, at most [`MAX_MESSAGES`] and little more than [`ENOUGH_BYTES`]. None yet for a
-    /// position in the future. Returns `None` if some of them are no longer kept.
+    /// The messages after `position`: at most [`MAX_MESSAGES`], and little more than [`ENOUGH_BYTES`]. The list is
+    /// empty for a position in the future. Returns `None` if the buffer has already dropped some of these messages.
     pub fn since(&self, position: Revision) -> Option<EventRange> {
         let buffer = self.broadcast.lock();
         if position < buffer.floor {
@@ -158,10 +162,10 @@ impl Follower {
         Some(EventRange { upto: upto.max(position), messages })
     }
 
-    /// Waits until the broadcast is beyond `position`. Cancel safe.
+    /// Waits until the broadcast buffer has advanced past `position`. Cancel safe.
     pub async fn moved(&mut self, position: Revision) {
         if self.progress.wait_for(|upto| *upto > position).await.is_err() {
-            // The process is ending, so the broadcast will not move again.
+            // The sender is gone because the process is ending, so the buffer will never advance.
             std::future::pending().await
         }
     }
@@ -182,7 +186,7 @@ fn encode(event: &Event) -> (Revision, Bytes) {
     (event.revision, message("change", event.revision, &items::event_json(event)))
 }
 
-/// Encodes a Server-Sent Event. JSON has no line breaks, so the data is one line.
+/// Encodes a Server-Sent Event. `data` is compact JSON, which has no line breaks and so fits on one `data:` line.
 pub fn message(event: &str, id: impl Display, data: &[u8]) -> Bytes {
     let mut text = format!("id: {id}\nevent: {event}\ndata: ").into_bytes();
     text.extend_from_slice(data);

@@ -1,7 +1,7 @@
-//! The coherent cache of the front end.
+//! The front end's cache, which is kept coherent with the catalog.
 //!
-//! `entries`, `coherence` and `invalidation` are pure and decide what may be answered. `state` combines them, `follow`
-//! applies the changes of the catalog, and `fill` asks replicas for what is missing.
+//! `entries`, `coherence` and `invalidation` are pure, and decide which responses may be served. `state` combines those
+//! three, `follow` applies the catalog's changes, and `fill` reads from the replicas on a cache miss.
 
 pub mod coherence;
 pub mod entries;

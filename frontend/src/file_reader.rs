@@ -1,15 +1,16 @@
-//! Reads item files in a child process, so that no file can exhaust the front end's memory, stall it or crash it.
+//! Parses item files in a child process, so that no file can exhaust the front end's memory, stall it or crash it.
 //!
-//! A thread would be simpler, but only a process can be capped in memory and killed. It returns a preview with ordinary
-//! requests, which the page then sends. So front ends keep no state of an import.
+//! A thread would be simpler, but only a process can be limited in memory and killed. The child returns a preview that
+//! lists ordinary API requests, which the web page then sends. So front ends keep no state for an import.
 //!
-//! The process is this program again, with [`ARGUMENT`]. Its standard input has a line with the `Job`, the file, a line
-//! with each page of the store's items, and a line with `null`. Its standard output is the preview.
+//! The child is this same program, started with [`ARGUMENT`]. Its standard input has a line with the `Job`, then the
+//! file, then one line for each page of the store's items, and finally a line with `null`. Its standard output is the
+//! preview.
 //!
 //! # Invariants
 //!
-//! - The memory, time and output of the process are bounded, and it is killed when its request is dropped.
-//! - It changes nothing in the store.
+//! - The child's memory, time and output are limited, and the child is killed when its request is dropped.
+//! - The child changes nothing in the store.
 
 use std::{
     io::{self, BufRead, Read, Write},
@@ -33,17 +34,18 @@ use tokio::{
     time::timeout,
 };
 
-/// The first argument of the process.
+/// The command-line argument that makes this program run as the child process that parses an item file.
 pub const ARGUMENT: &str = "--read-item-file";
-/// The program to start. It is this one unless a test says otherwise.
+/// The program to start as the child process. The default is the running executable; tests can set another.
 pub static PROGRAM: OnceLock<PathBuf> = OnceLock::new();
 
-/// The most memory of the process. Under a memory limit it gets half of what is left.
+/// The maximum memory of the child process. If the front end runs under a memory limit, the child gets at most half of
+/// the remaining memory.
 const MAX_MEMORY: u64 = 1 << 30;
 const MAX_TIME: Duration = Duration::from_secs(60);
-/// The largest preview, in bytes.
+/// The maximum size of the preview that the child process returns, in bytes.
 const MAX_OUTPUT: usize = 96 << 20;
-/// The exit status of the process if its input does not fit into its memory.
+/// The exit status of the child process if its input does not fit into its memory limit.
 const OUT_OF_MEMORY: u8 = 3;
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -54,7 +56,8 @@ struct Job {
     memory_bytes: u64,
 }
 
-/// Runs the process, and returns the preview as JSON. `pages` has a JSON array for each page. Dropping this kills the process.
+/// Parses an item file in a child process, and returns the import preview as JSON. `pages` yields the store's items,
+/// one JSON array per page. Dropping the future kills the child.
 pub(crate) async fn read(
     (file, query): (Bytes, Vec<(String, String)>),
     store: StoreFacts,
@@ -62,7 +65,7 @@ pub(crate) async fn read(
 ) -> Result<Vec<u8>, Refused> {
     let memory_bytes = server_kit::memory::headroom().map_or(MAX_MEMORY, |left| MAX_MEMORY.min(left / 2));
     let job = Job { query, store, file_bytes: file.len() as u64, memory_bytes };
-    // The link works even after an upgrade has replaced the file.
+    // `/proc/self/exe` still refers to the running program after an upgrade has replaced its file.
     let mut command = Command::new(PROGRAM.get_or_init(|| "/proc/self/exe".into()));
     command.arg(ARGUMENT).env_clear().stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
     let mut child = command.kill_on_drop(true).spawn().map_err(unavailable)?;
@@ -71,17 +74,17 @@ pub(crate) async fn read(
         let ((), preview) = tokio::try_join!(send_input(input, &job, file, pages), collect(output))?;
         match child.wait().await.map_err(unavailable)? {
             status if status.success() => Ok(preview),
-            // A failed allocation aborts the process, unless it is that of a read.
+            // A failed allocation aborts the child with a signal, except while it reads input, when it exits with
+            // `OUT_OF_MEMORY`.
             status if status.signal().is_some() || status.code() == Some(OUT_OF_MEMORY.into()) => {
                 Err(too_large(&format!("needs more than {} MiB of memory", memory_bytes >> 20)))
             }
             status => {
-                tracing::warn!("the reader of an item file failed: {status}");
-                Err(Refused::new(
-                    422,
-                    "invalid",
-                    "the file cannot be read: save it again as CSV, or try catalogctl import",
-                ))
+                tracing::warn!(
+                    "the process that parses an uploaded item file failed ({status}): try catalogctl import"
+                );
+                let detail = "the file cannot be read: save it again as CSV, or try catalogctl import";
+                Err(Refused::new(422, "invalid", detail))
             }
         }
     };
@@ -89,7 +92,8 @@ pub(crate) async fn read(
     timeout(MAX_TIME, run).await.map_err(late)?
 }
 
-/// A write fails if the process has ended, which it does early for a file with errors. Its status tells the rest.
+/// Writes the job, the file and the store's items to the child process. Write errors are ignored: the child exits early
+/// if the file has errors, and its exit status reports any real failure.
 async fn send_input(
     mut input: ChildStdin,
     job: &Job,
@@ -126,14 +130,11 @@ fn too_large(what: &str) -> Refused {
 }
 
 fn unavailable(error: io::Error) -> Refused {
-    Refused::new(
-        503,
-        "unavailable",
-        format!("the reader of files cannot run: {error}; try again, or use catalogctl import"),
-    )
+    let detail = format!("the process that parses item files cannot run: {error}; try again, or use catalogctl import");
+    Refused::new(503, "unavailable", detail)
 }
 
-/// The `main` of the process.
+/// The entry point of the child process that parses an item file.
 pub fn main() -> ExitCode {
     match serve(io::stdin().lock()) {
         Ok(()) => ExitCode::SUCCESS,
@@ -149,7 +150,7 @@ pub fn main() -> ExitCode {
 
 fn serve(mut input: impl BufRead) -> anyhow::Result<()> {
     let job: Job = next_line(&mut input)?;
-    // The limit on CPU time ends the process even if the front end dies first.
+    // The limit on CPU time ends this child process even if the front end dies first.
     for (resource, most) in
         [(Resource::Data, job.memory_bytes), (Resource::Cpu, MAX_TIME.as_secs()), (Resource::Core, 0)]
     {
@@ -157,7 +158,7 @@ fn serve(mut input: impl BufRead) -> anyhow::Result<()> {
         setrlimit(resource, Rlimit { current: Some(most), maximum: Some(most) }).context("cannot set a limit")?;
     }
     server_kit::priority::lower();
-    // If the machine runs out of memory all the same, the kernel shall choose this process.
+    // If the machine still runs out of memory, make the kernel's OOM killer choose this process.
     let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
 
     let choices = Choices::parse(&job.query).map_err(anyhow::Error::msg)?;
@@ -168,7 +169,8 @@ fn serve(mut input: impl BufRead) -> anyhow::Result<()> {
     let pages = std::iter::from_fn(|| next_line(&mut input).map_err(|error| failure = Some(error)).ok()?);
     let preview = import_plan::preview(&file[..], &choices, &job.store, pages);
     failure.map_or(Ok(()), Err)?;
-    // The reader of tables makes a copy, and reports a lack of room for it as a fault of the file.
+    // The table reader copies the file, and reports a failed allocation as an error in the file. Turn that back into an
+    // out-of-memory error.
     let lack = io::Error::from(io::ErrorKind::OutOfMemory);
     if preview.errors.first().is_some_and(|error| error.detail == format!("the file cannot be read: {lack}")) {
         return Err(lack.into());

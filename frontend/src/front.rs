@@ -1,4 +1,4 @@
-//! The front end put together: what every request needs. Knows nothing of HTTP.
+//! [`Front`], the shared state that all of a front end's requests use. This module is independent of HTTP.
 
 use std::{
     sync::{Arc, OnceLock, Weak},
@@ -35,23 +35,27 @@ use crate::{
     writes::Writes,
 };
 
-/// Clients that may watch at a time. They share one stream from a replica, so each costs little more than its connection.
+/// The maximum number of concurrent `/v1/watch` clients. They share one stream from a replica, so each client costs
+/// little more than its connection.
 pub const MAX_WATCHERS: usize = 2048;
-/// Those of them that may have a stream of their own from a replica, because they are behind: replicas have 1,024
-/// connections each, for each other too.
+/// The maximum number of watch clients that have a dedicated stream from a replica because they are behind. Each
+/// replica accepts 1,024 connections, including those from other replicas.
 const MAX_BEHIND: usize = 256;
-/// Clients that may look at the cluster live at a time.
+/// The maximum number of clients that stream `/v1/cluster` at the same time.
 pub const MAX_LOOKERS: usize = 64;
-/// Clients that may follow the journal at a time. Each reads from replicas for itself.
+/// The maximum number of clients that stream the journal at the same time. Each stream makes its own reads from
+/// replicas.
 pub const MAX_JOURNAL_STREAMS: usize = 64;
-/// Item files that may arrive, wait or be read at a time. Each is kept in memory.
+/// The maximum number of item files that are being uploaded, queued or parsed at the same time. Each file is held in
+/// memory.
 const MAX_FILE_UPLOADS: usize = 4;
 
-/// A leader that has not proven for this long that a majority follows it does not count. It is asked five times a second.
+/// A replica is reported as the leader only if a ReadIndex has succeeded within this time. The front end requests a
+/// ReadIndex five times a second.
 const LEADS_FOR: Duration = Duration::from_secs(2);
 
-/// What every request needs. A process has one until the cluster is reset or restored: revisions start again then, and all that
-/// the front end knows of them is void. Another one takes its place, see [`Front::current`].
+/// The shared state that all of a front end's requests use. A reset or restore of the cluster invalidates all cached
+/// data and revisions, so a new `Front` then replaces this one. See [`Front::current`].
 #[derive(Debug)]
 pub struct Front {
     pub node: String,
@@ -63,33 +67,34 @@ pub struct Front {
     pub cache_status: CacheStatus,
     pub broadcast: Arc<Broadcast>,
     pub watchers: Arc<Semaphore>,
-    /// Places for those of them that are behind.
+    /// Permits for the watch clients that are behind, and need a dedicated stream from a replica.
     pub behind: Arc<Semaphore>,
-    /// What the page shows over time.
+    /// Collects the recent samples and events that the web page's Cluster view shows.
     pub observer: Arc<Observer>,
-    /// Places for those who look at the cluster live.
+    /// Permits for the clients that stream `/v1/cluster`.
     pub lookers: Arc<Semaphore>,
     /// Permits for streams of the journal.
     pub journal_streams: Arc<Semaphore>,
-    /// A permit for each item file in memory, from its first byte until it is read.
+    /// Permits for item files in memory. A request holds its permit from the start of the upload until the file is
+    /// parsed.
     pub file_uploads: Arc<Semaphore>,
-    /// Held while an item file is read: one at a time bounds the memory.
+    /// Locked while an item file is parsed. Parsing only one file at a time limits memory use.
     pub file_reading: Arc<Mutex<()>>,
-    /// What requests pass before they are answered.
+    /// The checks, such as authentication, that every request passes before it is handled.
     pub gate: Gate,
     pub connections: Gauge,
-    /// Refusals since the start, by reason.
+    /// Counts refused requests by error code, for metrics.
     pub refusals: Arc<Refusals>,
-    /// The responses that a dev store was asked to lose.
+    /// In a dev store: how many responses to writes a test has asked to drop, and how many were dropped.
     pub losses: Arc<std::sync::Mutex<Losses>>,
-    /// Cancelled when the process ends, or another has taken this one's place.
+    /// Cancelled when the process stops, or when a new `Front` replaces this one.
     pub stopping: CancellationToken,
     started: Instant,
     following: AbortHandle,
     next: OnceLock<Arc<Self>>,
 }
 
-/// What this front end knows of the catalog: all of it goes when that is reset or restored.
+/// The parts of a front end that depend on the catalog's data. They are replaced when the cluster is reset or restored.
 struct Known {
     upstream: Arc<Upstream>,
     writes: Writes,
@@ -98,7 +103,7 @@ struct Known {
 }
 
 impl Known {
-    /// Nothing yet; the catalog is followed from here on.
+    /// Creates an empty cache, and starts a background task that follows the catalog's changes.
     fn new(layout: &Layout, catalog: &CatalogClient, orders: Orders) -> Self {
         let state = Arc::new(State::new(layout.cache.then_some(layout.cache_entries), layout.freshness));
         let isolation = Arc::new(Isolation::new(catalog.clone(), layout.frontends.len()));
@@ -106,18 +111,14 @@ impl Known {
         let broadcast = Arc::<Broadcast>::default();
         let following = follow::run(catalog.clone(), upstream.clone(), broadcast.clone(), layout.freshness);
         let following = tokio::spawn(following).abort_handle();
-        Self {
-            upstream,
-            writes: Writes::new(catalog.clone(), orders, state, isolation, layout.queue),
-            broadcast,
-            following,
-        }
+        let writes = Writes::new(catalog.clone(), orders, state, isolation, layout.queue);
+        Self { upstream, writes, broadcast, following }
     }
 }
 
 impl Front {
-    /// Connects to the catalog and the order servers and begins to follow the catalog, in the background. Must be
-    /// called within a tokio runtime.
+    /// Creates the front end, and starts background tasks that connect to the replicas and order servers and follow the
+    /// catalog's changes. Must be called within a tokio runtime.
     pub fn start(layout: Layout, node: &str, security: Arc<Security>) -> Arc<Self> {
         let catalog = catalog_client(&layout, node, &security.transport);
         catalog.use_relays();
@@ -160,7 +161,8 @@ impl Front {
         front
     }
 
-    /// The one that requests go to: this one, unless the cluster was reset or restored since it was made.
+    /// The `Front` that handles new requests: `self`, or its latest replacement if the cluster has been reset or
+    /// restored.
     pub fn current(self: &Arc<Self>) -> &Arc<Self> {
         let mut front = self;
         while let Some(next) = front.next.get() {
@@ -169,13 +171,13 @@ impl Front {
         front
     }
 
-    /// Whether another has taken this one's place.
-    pub fn is_outlived(&self) -> bool {
+    /// Whether a new `Front` has replaced this one, because the cluster was reset or restored.
+    pub fn is_replaced(&self) -> bool {
         self.next.get().is_some()
     }
 
-    /// Has another take this one's place, which knows nothing of the catalog yet, and ends all streams of this one.
-    fn give_way(&self) {
+    /// Replaces this `Front` with a new one that has an empty cache, and ends all event streams of this `Front`.
+    fn replace(&self) {
         let Known { upstream, writes, broadcast, following } =
             Known::new(&self.layout, &self.catalog, self.writes.orders().clone());
         let next = Self {
@@ -205,29 +207,29 @@ impl Front {
         };
         if self.next.set(Arc::new(next)).is_ok() {
             self.following.abort();
-            // Connections of clients keep this one for as long as they live: what it holds goes now.
+            // Open client connections keep this `Front` alive, so free its cache now.
             self.state().restart(0);
             self.stopping.cancel();
         }
     }
 
-    /// What this front end holds.
+    /// The state of this front end's cache.
     pub fn state(&self) -> &State {
         self.upstream.state()
     }
 
-    /// The replica that leads: it answers, and a majority follows it.
+    /// The current leader. `None` unless the leader responds, and has recently confirmed that it has a majority.
     pub fn leader(&self) -> Option<NodeId> {
         let is_proven = self.state().led_age().is_some_and(|age| age < LEADS_FOR);
         self.catalog.leader().filter(|id| is_proven && self.catalog.is_live(*id))
     }
 
-    /// What the page shows over time, as it is now.
+    /// Takes a snapshot of the servers' states and of this front end's counters, for the observer.
     fn observe(&self) -> (Look, Totals) {
         let orders = self.writes.orders();
         let stream = self.state().stream();
         let replica = |node: &ReplicaAddress| {
-            (node.name.clone(), self.catalog.last_status(node.id).filter(|_| self.catalog.is_live(node.id)))
+            (node.name.clone(), if self.catalog.is_live(node.id) { self.catalog.last_status(node.id) } else { None })
         };
         let look = Look {
             replicas: self.catalog.replicas().map(replica).collect(),
@@ -249,11 +251,11 @@ impl Front {
     }
 }
 
-/// Starts over whenever the cluster is reset or restored.
+/// Replaces the `Front` each time the cluster is reset or restored.
 async fn follow_resets(front: Weak<Front>, mut groups: watch::Receiver<u64>) {
     while groups.changed().await.is_ok() {
         let Some(front) = front.upgrade() else { return };
-        tracing::warn!("dropped everything cached from the catalog");
-        front.current().give_way();
+        tracing::warn!("the store was reset or restored, so the cache was emptied; reads will refill it");
+        front.current().replace();
     }
 }

@@ -1,7 +1,8 @@
-//! A front end that has been cut off from the replicas for a while refuses at once, so that its clients go to another one.
+//! Detects that a front end has been cut off from the replicas for a while. The front end then rejects requests at
+//! once, so that its clients switch to another front end.
 //!
-//! Otherwise a request waits until its deadline, which carries it over an election or a restart. So does every request to a sole front
-//! end, whose clients have nowhere to go.
+//! Otherwise a request waits until its deadline, which lets it survive an election or a restart. If the store has only
+//! one front end, requests always wait, because clients have no alternative.
 
 use std::{
     sync::{Mutex, MutexGuard, PoisonError},
@@ -12,7 +13,7 @@ use catalog_model::protocol::Refusal;
 use catalog_net::client::CatalogClient;
 use tokio::time::Instant;
 
-/// For how long after the first failed request to the leader others still wait.
+/// How long after the first failed request to the leader new requests still wait instead of being rejected at once.
 const GRACE: Duration = Duration::from_secs(2);
 
 #[derive(Debug)]
@@ -27,7 +28,7 @@ impl Isolation {
         Self { catalog, is_sole: frontends <= 1, failing_since: Mutex::default() }
     }
 
-    /// Records whether a leader with a majority has responded.
+    /// Records whether the latest ReadIndex request was answered by a leader with a majority.
     pub fn note(&self, has_responded: bool) {
         let mut since = self.failing_since();
         *since = (!has_responded).then(|| since.unwrap_or_else(Instant::now));

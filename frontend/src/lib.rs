@@ -1,7 +1,7 @@
 //! The front end: the HTTP interface of the store, with a coherent cache.
 //!
-//! `api` answers requests, `cache` serves reads, and `writes` sends writes on. `page` serves the web page, and
-//! `observer` keeps five minutes of figures for it.
+//! `api` handles requests, `cache` serves reads, and `writes` forwards writes. `page` serves the web page, and
+//! `observer` keeps the last five minutes of statistics for that page.
 
 mod api;
 mod broadcast;

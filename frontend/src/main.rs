@@ -1,4 +1,4 @@
-//! The `frontend` program: reads arguments and layout, starts the log, and serves until it is stopped.
+//! The `frontend` program: reads its arguments and the layout, starts logging, and serves requests until it is stopped.
 
 use std::process::ExitCode;
 
@@ -12,8 +12,9 @@ use server_kit::{
     },
 };
 
-/// Threads often free memory that other threads have allocated. Under load, libc spent a tenth of the CPU time on that.
-/// jemalloc also reuses the memory that was freed last, which is still in the processor's cache.
+/// The server uses jemalloc because its threads often free memory that other threads allocated. Under load, libc's
+/// allocator spends a tenth of the CPU time on that. jemalloc also reuses the most recently freed memory, which is
+/// still in the CPU cache.
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 

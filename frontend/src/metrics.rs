@@ -1,4 +1,4 @@
-//! The front end's metrics at `/metrics`. docs/metrics.md says what each means.
+//! The front end's metrics at `/metrics`. docs/metrics.md explains each metric.
 
 use std::{sync::Arc, time::Duration};
 
@@ -10,7 +10,7 @@ use crate::front::{Front, MAX_WATCHERS};
 /// The content type of [`text`].
 pub const CONTENT_TYPE: HeaderValue = HeaderValue::from_static(metrics::CONTENT_TYPE);
 
-/// All metrics, as they are now.
+/// Renders the current values of all metrics as OpenMetrics text.
 pub fn text(front: &Arc<Front>) -> String {
     let front = front.clone();
     metrics::text(move |page| {
@@ -27,15 +27,15 @@ fn cache(front: &Front, page: &mut Exposition<'_>) {
     let counts = counters.counts;
     page.counter("frontend_cache_hits_total", "Reads answered from the cache.", counters.hits);
     page.counter("frontend_cache_misses_total", "Reads that had to ask a replica.", counters.misses);
-    page.counter("frontend_cache_fills_total", "Answers taken into the cache.", counts.fills);
-    let help = "Answers not taken into the cache, because of a later change or their size.";
+    page.counter("frontend_cache_fills_total", "Responses stored in the cache.", counts.fills);
+    let help = "Responses that were not cached, because they were outdated or too large.";
     page.counter("frontend_cache_fills_refused_total", help, counts.refused);
-    let help = "Entries dropped to make room for others.";
+    let help = "Cache entries evicted to make room for new entries.";
     page.counter("frontend_cache_evictions_total", help, counts.evictions);
-    let help = "Entries dropped because of a change.";
+    let help = "Cache entries dropped because their data changed.";
     page.counter("frontend_cache_invalidations_total", help, counts.invalidations);
     page.gauge("frontend_cache_entries", "Entries in the cache.", counters.entries as u64);
-    page.gauge("frontend_cache_bytes", "About what the entries take.", counters.weight as u64);
+    page.gauge("frontend_cache_bytes", "Approximate size of all cache entries.", counters.weight as u64);
 }
 
 fn stream(front: &Front, page: &mut Exposition<'_>) {
@@ -44,11 +44,11 @@ fn stream(front: &Front, page: &mut Exposition<'_>) {
     let help = "The revision up to which every change has been applied to the cache.";
     page.gauge("frontend_stream_position", help, stream.position);
     page.gauge("frontend_stream_live", "Whether a replica is sending changes.", u64::from(stream.live));
-    let age = stream.last_frame.elapsed();
-    page.seconds("frontend_stream_age_seconds", "Time since the last frame of the stream.", age);
+    let help = "Time since a replica last sent changes or a bookmark.";
+    page.seconds("frontend_stream_age_seconds", help, stream.last_frame.elapsed());
     page.gauge("frontend_fresh", "Whether default reads may be answered from the cache.", u64::from(state.is_fresh()));
     let age = state.coherence().proof_age(state.now()).map(Duration::from_micros);
-    let help = "Age of the last proof that the cache shows the present.";
+    let help = "Time since the cache was last confirmed to be up to date.";
     page.seconds("frontend_proof_age_seconds", help, age);
 }
 
@@ -58,33 +58,33 @@ fn writes(front: &Front, page: &mut Exposition<'_>) {
     let help = "Orders that wait to be sent to an order server.";
     page.gauge("frontend_orders_queued", help, front.writes.orders().queued() as u64);
     page.histogram("frontend_batch_orders", "Orders in each batch for an order server.", &orders.sizes);
-    let help = "Times that a batch was sent to an order server, retries among them.";
+    let help = "Batches sent to an order server, including retries.";
     page.counter("frontend_order_tries_total", help, orders.tries.get());
-    let help = "Time from sending a batch to an order server to its answer.";
+    let help = "Round-trip time of a batch sent to an order server.";
     page.histogram("frontend_order_round_trip_seconds", help, &orders.round_trips);
     let help = "Changes of items that wait to be sent to the catalog.";
     page.gauge("frontend_changes_queued", help, front.writes.changes_queued() as u64);
     page.histogram("frontend_batch_changes", "Changes in each batch for the catalog.", &changes.sizes);
-    let help = "Times that a batch of changes was sent to a replica, retries among them.";
+    let help = "Batches of changes sent to a replica, including retries.";
     page.counter("frontend_change_tries_total", help, changes.tries.get());
-    let help = "Time from sending a batch of changes to the leader to its answer.";
+    let help = "Round-trip time of a batch of changes sent to the leader.";
     page.histogram("frontend_change_round_trip_seconds", help, &changes.round_trips);
 }
 
 fn requests(front: &Front, page: &mut Exposition<'_>) {
     let refusals = front.refusals.all().chain(front.gate.refusals());
     page.counters("frontend_refusals_total", "Requests that were refused.", "reason", refusals);
-    page.gauge("frontend_connections", "Connections of clients.", front.connections.get() as u64);
+    page.gauge("frontend_connections", "Open client connections.", front.connections.get() as u64);
     let watchers = MAX_WATCHERS - front.watchers.available_permits();
-    page.gauge("frontend_watchers", "Clients that follow the changes.", watchers as u64);
-    let help = "Calls to replicas under way, for reads that missed.";
+    page.gauge("frontend_watchers", "Clients connected to /v1/watch.", watchers as u64);
+    let help = "Read requests to replicas that are in flight.";
     page.gauge("frontend_reads_under_way", help, front.upstream.calls() as u64);
-    let help = "Time from asking a replica for a view to its answer.";
+    let help = "Round-trip time of a read request to a replica.";
     page.histogram("frontend_read_seconds", help, &front.upstream.times);
     let orders = front.writes.orders().servers();
     let orders = orders.iter().map(|(server, live)| (server.name.as_str(), u64::from(*live)));
     let catalogs = front.catalog.replicas();
     let catalogs = catalogs.map(|node| (node.name.as_str(), u64::from(front.catalog.is_live(node.id))));
-    let help = "Whether the last exchange with a server went well.";
+    let help = "Whether the last request to the server succeeded.";
     page.gauges("frontend_server_live", help, "server", catalogs.chain(orders));
 }

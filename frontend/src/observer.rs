@@ -1,7 +1,9 @@
-//! What the page shows over time: a sample of the counts each second, and what happened to the servers.
+//! Collects the history that the web page's Cluster view shows: a sample of the counters each second, and events such
+//! as elections and servers going down.
 //!
-//! One task looks five times a second at what the front end has in memory anyway, whether or not somebody watches, so that the page
-//! also shows what happened before it was opened. It asks no server, and keeps a bounded number of samples and events.
+//! One task polls the front end's in-memory state five times a second, even if no client is watching, so that the page
+//! can show what happened before it was opened. The task sends no requests, and keeps a limited number of samples and
+//! events.
 
 mod samples;
 mod timeline;
@@ -24,15 +26,15 @@ pub use self::{
     timeline::{Event, Look},
 };
 
-/// Between two samples.
+/// The interval between two samples of the counters.
 const SAMPLE_EVERY: Duration = Duration::from_secs(1);
-/// Between two looks.
+/// The interval at which the observer polls the state of the servers.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
-/// Samples kept: the last five minutes.
+/// The number of samples to keep, which covers the last five minutes.
 const MAX_SAMPLES: usize = 300;
 const MAX_EVENTS: usize = 200;
 
-/// The recent samples and events, and a signal after each look. One for the process.
+/// Stores the recent samples and events of the cluster, and notifies subscribers after each poll.
 #[derive(Debug)]
 pub struct Observer {
     base: Instant,
@@ -46,45 +48,40 @@ struct Recent {
     events: Numbered<Event>,
 }
 
-/// How many samples and events a client has received.
+/// The number of samples and events that a client has already received.
 #[derive(Debug, Default)]
 pub struct Cursor {
     samples: u64,
     events: u64,
 }
 
-/// What is new since a cursor was last used.
+/// The samples and events that a client has not received yet.
 #[derive(Debug)]
-pub struct News {
-    /// Milliseconds since this front end began: the clock of samples and events.
+pub struct Updates {
+    /// Milliseconds since this front end started. The times of samples and events use the same clock.
     pub now_ms: u64,
-    /// Oldest first.
+    /// The new samples, oldest first.
     pub samples: Vec<Sample>,
-    /// Oldest first.
+    /// The new events, oldest first.
     pub events: Vec<Event>,
 }
 
 impl Observer {
-    pub fn new() -> Self {
-        let base = Instant::now();
-        Self { base, recent: Mutex::default(), looks: watch::Sender::new(()) }
-    }
-
-    /// Signals each look from now on.
+    /// Returns a receiver that is notified after each poll from now on.
     pub fn watch(&self) -> watch::Receiver<()> {
         self.looks.subscribe()
     }
 
-    /// What is new since `cursor`, which moves to the end.
-    pub fn news(&self, cursor: &mut Cursor) -> News {
+    /// Returns the samples and events after `cursor`, and advances `cursor` past them.
+    pub fn updates(&self, cursor: &mut Cursor) -> Updates {
         let recent = self.recent();
         let samples = recent.samples.after(&mut cursor.samples);
         let events = recent.events.after(&mut cursor.events);
-        News { now_ms: self.now_ms(), samples, events }
+        Updates { now_ms: self.now_ms(), samples, events }
     }
 
     fn now_ms(&self) -> u64 {
-        // Milliseconds since the start of the process fit.
+        // The cast is safe, because the uptime in milliseconds fits into 64 bits.
         self.base.elapsed().as_millis() as u64
     }
 
@@ -95,11 +92,12 @@ impl Observer {
 
 impl Default for Observer {
     fn default() -> Self {
-        Self::new()
+        Self { base: Instant::now(), recent: Mutex::default(), looks: watch::Sender::new(()) }
     }
 }
 
-/// Looks at what `observe` sees, until it sees nothing any more.
+/// Calls `observe` at every poll interval, and records the resulting samples and events. Stops when `observe` returns
+/// `None`.
 pub async fn run(observer: Arc<Observer>, observe: impl Fn() -> Option<(Look, Totals)>) {
     let mut timeline = Timeline::default();
     let mut last: Option<Totals> = None;
@@ -111,7 +109,7 @@ pub async fn run(observer: Arc<Observer>, observe: impl Fn() -> Option<(Look, To
         let now_ms = observer.now_ms();
         let events = timeline.observe(now_ms, &look);
         observer.recent().events.extend(events, MAX_EVENTS);
-        // Totals that began anew cannot be compared with those before.
+        // If the counters were reset (`since` differs), the earlier totals cannot be used to compute rates.
         let earlier = last.as_ref().filter(|earlier| earlier.since == totals.since);
         if earlier.is_none_or(|earlier| totals.at - earlier.at >= SAMPLE_EVERY) {
             let sample = earlier.map(|earlier| Sample::between(earlier, &totals, now_ms, &look));
@@ -122,16 +120,16 @@ pub async fn run(observer: Arc<Observer>, observe: impl Fn() -> Option<(Look, To
     }
 }
 
-/// Whether an order server runs, be it ready or not.
+/// Whether an order server responds, even if it is not ready to accept orders.
 pub fn answers(trouble: &Option<Trouble>) -> bool {
     trouble.as_ref().is_none_or(|trouble| trouble.answers)
 }
 
-/// The last of a sequence, each numbered from 1.
+/// The most recent elements of a sequence. The elements are numbered from 1.
 #[derive(Debug)]
 struct Numbered<T> {
     kept: VecDeque<T>,
-    /// How many there have been.
+    /// The total number of elements ever added, including elements that were dropped.
     count: u64,
 }
 
@@ -152,7 +150,7 @@ impl<T: Clone> Numbered<T> {
         }
     }
 
-    /// Those after number `last`, which becomes the number of the newest.
+    /// Returns the kept elements whose number is above `last`, and sets `last` to the number of the newest element.
     fn after(&self, last: &mut u64) -> Vec<T> {
         let new = usize::try_from(self.count - *last).unwrap_or(usize::MAX).min(self.kept.len());
         *last = self.count;

@@ -13,7 +13,8 @@ use hyper::{
 
 use crate::reply::{self, Reply};
 
-/// The page loads only its own files, runs no inline scripts, turns no text into markup, and cannot be framed.
+/// The Content Security Policy of the web page: it loads only its own files, runs no inline scripts, never turns text
+/// into markup, and cannot be framed.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
     base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
 const HEADERS: [(&str, &str); 4] = [
@@ -25,20 +26,20 @@ const HEADERS: [(&str, &str); 4] = [
 
 macro_rules! files {
     ($($name:literal),* $(,)?) => {
-        /// Name and content of each file.
+        /// The name and the content of each file of the web page.
         const FILES: &[(&str, &str)] = &[$(($name, include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/page/", $name)))),*];
     };
 }
 
 include!(concat!(env!("OUT_DIR"), "/page_files.rs"));
 
-/// Whether the page has a file of this name.
+/// Whether the web page has a file with this name.
 pub fn has(name: &str) -> bool {
     index_of(name).is_some()
 }
 
-/// A file of the page, or 304 if the client has it. `known`: the client's `If-None-Match`. `image_origins`: where else
-/// pictures may come from.
+/// The response for a file of the web page, or 304 if `known`, the client's `If-None-Match`, lists its entity tag.
+/// `image_origins` are additional origins from which the page may load images.
 pub fn file(name: &str, known: Option<&str>, image_origins: &[String]) -> Reply {
     let Some(index) = index_of(name) else { return reply::empty(StatusCode::NOT_FOUND) };
     let mut reply = built_in(FILES[index].1, content_type(name), &etags()[index], known);
@@ -52,8 +53,8 @@ pub fn file(name: &str, known: Option<&str>, image_origins: &[String]) -> Reply 
     reply
 }
 
-/// Content that is built into the program, or 304 if the client has it. `etag`: from [`etag_of`]. `known`: the client's
-/// `If-None-Match`.
+/// The response for content that is built into the program, or 304 if `known`, the client's `If-None-Match`, lists
+/// `etag`. `etag` must come from [`etag_of`].
 pub fn built_in(content: &'static str, kind: HeaderValue, etag: &HeaderValue, known: Option<&str>) -> Reply {
     let is_known = known.is_some_and(|known| etag.to_str().is_ok_and(|etag| tags_match(known, etag)));
     let mut reply = if is_known {
@@ -65,12 +66,12 @@ pub fn built_in(content: &'static str, kind: HeaderValue, etag: &HeaderValue, kn
     };
     let headers = reply.headers_mut();
     headers.insert(ETAG, etag.clone());
-    // The client must revalidate, so that the files of a page are always of the same build.
+    // Make the client revalidate, so that it never mixes files from different builds.
     headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
     reply
 }
 
-/// The entity tag of content. It depends on nothing else.
+/// An entity tag that is a hash of `content` alone.
 pub fn etag_of(content: &str) -> HeaderValue {
     let mut hasher = DefaultHasher::new();
     content.hash(&mut hasher);
@@ -91,7 +92,7 @@ fn content_type(name: &str) -> HeaderValue {
     })
 }
 
-/// The entity tag of each file.
+/// The entity tags of the web page's files, in the order of `FILES`.
 fn etags() -> &'static [HeaderValue] {
     static ETAGS: OnceLock<Vec<HeaderValue>> = OnceLock::new();
     ETAGS.get_or_init(|| FILES.iter().map(|(_, content)| etag_of(content)).collect())

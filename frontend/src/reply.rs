@@ -1,4 +1,4 @@
-//! The responses that only a front end has: cached ones and streams.
+//! The kinds of responses that only a front end sends: cached responses and streams.
 
 use axum::body::Body;
 use bytes::Bytes;
@@ -12,14 +12,15 @@ use hyper::{
 
 use crate::cache::{fill::Source, response::CachedResponse};
 
-/// Why a body is incomplete. The connection is then cut, so that the client notices.
+/// The error that aborts a streamed response body. The connection is then closed, so the client notices that the body
+/// is incomplete.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
 pub struct CutShort(pub String);
 
 pub type Reply = Response<Body>;
 
-/// The values of `Cache-Status` for this front end.
+/// The prebuilt values of the `Cache-Status` header for this front end.
 #[derive(Debug)]
 pub struct CacheStatus {
     hit: HeaderValue,
@@ -29,7 +30,7 @@ pub struct CacheStatus {
 }
 
 impl CacheStatus {
-    /// `node`: the name of this front end.
+    /// Builds the header values. `node` is the name of this front end.
     pub fn new(node: &str) -> Self {
         let value = |status: &str| {
             HeaderValue::from_str(&format!("{node}; {status}")).unwrap_or(HeaderValue::from_static("frontend"))
@@ -37,7 +38,7 @@ impl CacheStatus {
         Self { hit: value("hit"), miss: value("fwd=uri-miss"), bypass: value("fwd=bypass"), stale: value("fwd=stale") }
     }
 
-    /// The header's value.
+    /// The `Cache-Status` value for a response that came from `source`.
     pub fn of(&self, source: Source) -> HeaderValue {
         match source {
             Source::Hit => self.hit.clone(),
@@ -48,7 +49,8 @@ impl CacheStatus {
     }
 }
 
-/// An answer with Server-Sent Events. Without `X-Accel-Buffering`, nginx would hold them back until it has some kilobytes.
+/// A response that streams Server-Sent Events. It sets `X-Accel-Buffering: no`, because nginx would otherwise buffer
+/// several kilobytes of events.
 pub fn events<S>(events: S) -> Reply
 where
     S: Stream<Item = Result<Bytes, CutShort>> + Send + 'static,
@@ -61,7 +63,7 @@ where
     reply
 }
 
-/// An answer whose body comes in parts.
+/// A response whose body is streamed in parts.
 pub fn parts<S>(parts: S) -> Reply
 where
     S: Stream<Item = Result<Bytes, CutShort>> + Send + 'static,
@@ -69,7 +71,7 @@ where
     Response::new(Body::from_stream(parts))
 }
 
-/// An answer from a cached response.
+/// Builds the HTTP response for a cached entry.
 pub fn cached_response(response: &CachedResponse, cache_status: HeaderValue) -> Reply {
     let mut reply = Response::new(Body::from(response.body.clone()));
     *reply.status_mut() = response.status;

@@ -1,4 +1,4 @@
-//! Serves HTTP/1.1 connections, and closes them in order when the front end stops.
+//! Serves HTTP/1.1 connections, and shuts them down gracefully when the front end stops.
 
 use std::{
     convert::Infallible,
@@ -22,30 +22,30 @@ use crate::{
     reply::Reply,
 };
 
-/// Limits for the connections of clients.
+/// The maximum number of client connections, and the time limit for a request's head.
 const LIMITS: http::Limits = http::Limits { connections: 16_384, head: Duration::from_secs(75) };
 
-/// Serves until `stop`. Then accepts no more connections, and returns when all requests are answered or the deadline of
-/// a request has passed.
+/// Serves requests until `stop` completes. Then stops accepting connections, and returns once all open requests are
+/// answered or the request deadline has passed.
 pub async fn run(front: Arc<Front>, listener: TcpListener, stop: impl Future<Output = ()>) {
     front.gate.security().retired.follow(&front.catalog);
     let requests = Requests { front: front.clone() };
     let connections = front.connections.clone();
     let open = http::serve(listener, requests, LIMITS, &front.gate, connections, stop).await;
-    tracing::info!(open = open.count(), "no more connections are accepted");
+    tracing::info!(open = open.count(), "shutting down: no more connections are accepted");
     let front = front.current();
     front.stopping.cancel();
     let until = Instant::now() + front.layout.deadline;
     if timeout_at(until, open.finish()).await.is_err() {
-        tracing::warn!("some requests were not answered by the deadline");
+        tracing::warn!("shutting down with requests still unanswered at the deadline: their clients must retry");
     }
-    // Clients may have gone while their commands are still on the way.
+    // Also wait for writes that are still in flight although their clients have disconnected.
     if timeout(front.layout.deadline, front.writes.close()).await.is_err() {
-        tracing::warn!("some writes had no outcome by the deadline");
+        tracing::warn!("shutting down with writes whose outcome is unknown: clients must retry them with the same key");
     }
 }
 
-/// Answers the requests of a connection.
+/// The hyper service that handles the requests of a connection.
 #[derive(Clone)]
 struct Requests {
     front: Arc<Front>,
@@ -56,7 +56,7 @@ type Answer = Result<Reply, Infallible>;
 impl Service<Request> for Requests {
     type Response = Reply;
     type Error = Infallible;
-    /// Only answers that do not come from the cache need an allocation.
+    /// A cache hit is a ready future, so only responses that do not come from the cache allocate a boxed future.
     type Future = Either<Ready<Answer>, Map<api::Answering, fn(Reply) -> Answer>>;
 
     fn call(&self, request: Request) -> Self::Future {

@@ -1,5 +1,5 @@
-//! Sends writes to an order server or to the leader. Before an outcome is returned, it invalidates the cached items
-//! about which the outcome reveals something.
+//! Forwards writes to an order server or to the leader. Before the outcome of a write is returned, the cached items
+//! whose state the outcome reveals are invalidated.
 
 use std::{convert::Infallible, iter, mem::take, slice, sync::Arc};
 
@@ -29,16 +29,17 @@ use crate::{
     isolation::Isolation,
 };
 
-/// The weight of the commands in one request to the leader.
+/// The maximum total weight (`Action::weight`) of the commands in one request to the leader.
 const BATCH: usize = 1024;
-/// The changes in flight, in full batches.
+/// Limits the commands in flight to the leader, as a multiple of `BATCH`.
 const IN_FLIGHT: usize = 2;
 
-/// What the cache needs to know of a command, which is gone when its outcome arrives.
+/// The items and SKUs that a command names. They are saved for cache invalidation, because sending the command consumes
+/// it.
 struct Named {
     items: Vec<ItemNumber>,
     skus: Vec<Arc<str>>,
-    /// Whether it may change other items too.
+    /// Whether the command may also change items that are not in `items` or `skus`.
     is_incomplete: bool,
 }
 
@@ -48,7 +49,7 @@ impl Named {
     }
 }
 
-/// Sends writes. One for each process.
+/// Forwards a front end's writes: orders to the order servers, and all other commands to the leader.
 #[derive(Debug)]
 pub struct Writes {
     orders: Orders,
@@ -56,12 +57,12 @@ pub struct Writes {
     state: Arc<State>,
     isolation: Arc<Isolation>,
     catalog: CatalogClient,
-    /// The Raft group whose revisions `state` has.
+    /// The id of the Raft group to which the revisions in `state` belong. A reset or restore creates a new group.
     group: u64,
 }
 
 impl Writes {
-    /// `queue`: how many changes of items may wait. Must be called within a tokio runtime.
+    /// `queue` limits the commands that wait to be sent to the leader. Must be called within a tokio runtime.
     pub fn new(
         catalog: CatalogClient,
         orders: Orders,
@@ -88,7 +89,7 @@ impl Writes {
         Self { orders, changes, state, isolation, group: catalog.group(), catalog }
     }
 
-    /// Number of changes of items that wait.
+    /// The number of commands that are waiting to be sent to the leader.
     pub fn changes_queued(&self) -> usize {
         self.changes.queued()
     }
@@ -98,8 +99,8 @@ impl Writes {
         &self.orders
     }
 
-    /// Sends `action` with `key`, and returns its outcome. The cached items about which that reveals something are
-    /// invalidated by then.
+    /// Submits `action` with the idempotency key `key`, and returns its outcome. Before returning, invalidates the
+    /// cached items whose state the outcome reveals.
     ///
     /// # Errors
     /// [`NotPlaced`] says whether the write may have taken effect.
@@ -131,8 +132,8 @@ impl Writes {
         Ok(placed)
     }
 
-    /// Sends orders with their keys. Each is decided for itself. The cached items about which the outcomes reveal
-    /// something are invalidated when this returns.
+    /// Submits a batch of orders with their idempotency keys. Each order succeeds or fails independently. Before
+    /// returning, invalidates the cached items whose state the outcomes reveal.
     pub async fn decide_orders(
         &self,
         orders: Vec<(Key, Action)>,
@@ -167,12 +168,13 @@ impl Writes {
         keys.into_iter().zip(decided).collect()
     }
 
-    /// Accepts no more writes, and waits for the outcomes of all others.
+    /// Stops accepting writes, and waits for the outcomes of the writes in flight.
     pub async fn close(&self) {
         tokio::join!(self.orders.close(), self.changes.close());
     }
 
-    /// Waits until the cache follows the catalog, unless the write has no way to get there.
+    /// Waits until the front end is ready to forward writes. Fails at once if the front end is cut off from the
+    /// replicas, unless the write is an order and an order server is healthy.
     async fn admit(&self, is_order: bool, deadline: Instant) -> Result<(), NotPlaced> {
         if let Err(refusal) = self.isolation.check()
             && !(is_order && self.orders.health().iter().any(|(_, trouble)| trouble.is_none()))
@@ -185,8 +187,8 @@ impl Writes {
         Err(NotPlaced::Unavailable("the catalog has no quorum yet, or is still loading its first items".to_owned()))
     }
 
-    /// Keeps the cache from contradicting these outcomes. A batch waits for the stream once, and invalidates once for
-    /// each revision.
+    /// Invalidates the cache entries that would contradict the outcomes of `writes`. For the whole batch, waits for the
+    /// stream of changes at most once, and invalidates items once per revision.
     async fn invalidate(&self, writes: &mut [(Named, &Placed)], deadline: Instant) {
         let revision_of = |(_, placed): &(Named, &Placed)| placed.answer.version.revision;
         writes.sort_unstable_by_key(revision_of);
@@ -202,7 +204,8 @@ impl Writes {
             self.state.answer_skus(&revealed_skus(take(&mut named.skus), answer.outcome.plain()), revision);
             named.items = revealed_items(take(&mut named.items), &answer.outcome);
         }
-        // Which items have changed is not known here, so their changes have to arrive first.
+        // These writes changed items that their outcomes do not name, so wait until the cache has applied those
+        // changes.
         if let Some(revision) = last_unnamed {
             self.state.settle(revision, deadline).await;
         }
@@ -215,7 +218,8 @@ impl Writes {
         }
     }
 
-    /// Whether another group has taken the place of this one. An order server may have found it first, so the leader is asked.
+    /// Whether the cluster may have been reset or restored. An order server can discover the new Raft group before this
+    /// front end does, so this function asks the leader. It also returns true if that request fails.
     async fn was_reset(&self, deadline: Instant) -> bool {
         self.catalog.read_index(deadline).await.is_err() || self.catalog.group() != self.group
     }
@@ -237,7 +241,8 @@ fn note_not_admitted(why: &NotPlaced) {
     trace::end_write(&Timing::default(), &[Err(why.clone())]);
 }
 
-/// A second order server that gets a write just after an election knows nothing of it, and the first one would get the blame.
+/// If the leader changed during a write, counts the write's retry time as election time. A second order server that got
+/// the write just after the election never saw the election, so the delay would be blamed on the first order server.
 fn blame_election(timing: &mut Timing, leader_before: Option<NodeId>) {
     if timing.leader != 0 && leader_before != Some(timing.leader) {
         for retry in [Stage::OrderRetry, Stage::LeaderRetry] {

@@ -1,4 +1,4 @@
-//! The front end as the backend of the shared routes.
+//! Implements `http_api`'s [`Backend`] for the front end, so that it can serve the shared routes.
 
 use std::sync::Arc;
 

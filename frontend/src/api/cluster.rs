@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use catalog_model::{Revision, protocol::Status};
-use catalog_net::client::ReplicaAddress;
+
 use futures::stream;
 use http_api::{backend::request::Call, symptoms::HALTED_AT};
 use hyper::{
@@ -20,7 +20,7 @@ use utoipa::ToSchema;
 
 use crate::{
     front::{Front, MAX_LOOKERS},
-    observer::{Cursor, Event, News, Sample, answers},
+    observer::{Cursor, Event, Sample, Updates, answers},
     reply::{self, CutShort, Refused, Reply},
 };
 
@@ -30,7 +30,8 @@ struct ClusterView<'a> {
     frontend: FrontendView<'a>,
     catalogs: Vec<CatalogView<'a>>,
     orders: Vec<OrderView>,
-    /// The replica that leads: it answers, and a majority has followed it within two seconds.
+    /// The name of the leader. Null unless the leader responds, and a majority has confirmed it in the last two
+    /// seconds.
     #[schema(required)]
     leader: Option<&'a str>,
 }
@@ -39,14 +40,14 @@ struct ClusterView<'a> {
 #[schema(as = ClusterFrontend)]
 struct FrontendView<'a> {
     node: &'a str,
-    /// How far it has followed the catalogue's changes.
+    /// The revision up to which this front end has applied the catalogue's changes to its cache.
     #[schema(value_type = u64)]
     position: Revision,
     #[schema(schema_with = schema::stream_state)]
     stream: &'static str,
-    /// Time since the stream of changes last sent something.
+    /// Milliseconds since the last message on the stream of changes from the replicas.
     stream_age_ms: u64,
-    /// Time since a leader last proved its leadership. The data shown is at most this old.
+    /// Milliseconds since a leader last confirmed its leadership with a majority. The data shown is at most this old.
     #[schema(required)]
     led_age_ms: Option<u64>,
     cache: CacheView,
@@ -67,7 +68,7 @@ struct CacheView {
 struct CatalogView<'a> {
     node: &'a str,
     address: &'a str,
-    /// Whether it answers.
+    /// Whether the replica responds.
     active: bool,
     #[schema(required, schema_with = schema::role_or_null)]
     role: Option<String>,
@@ -75,19 +76,21 @@ struct CatalogView<'a> {
     term: Option<u64>,
     #[schema(required, value_type = Option<u64>)]
     applied: Option<Revision>,
-    /// Why it does not answer.
+    /// Why the replica does not respond.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = String)]
     why: Option<Arc<str>>,
-    /// Present if it has halted, because it cannot apply a log entry. `why` then names the entry and the next step.
+    /// Present if the replica has halted because it cannot apply a log entry. `why` then names the entry and the next
+    /// step.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     halted: Option<bool>,
-    /// What is wrong with its machine or its network, if the replicas find it sick.
+    /// What is wrong with the replica's machine or network, if the replicas have diagnosed it as sick (slow or
+    /// unreliable).
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     symptom: Option<String>,
-    /// Time since its last status, if it does not answer now.
+    /// Milliseconds since the replica last reported its status. Present only while the replica does not respond.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     silent_ms: Option<u64>,
@@ -98,19 +101,20 @@ struct CatalogView<'a> {
 struct OrderView {
     node: String,
     address: String,
-    /// Whether it answers.
+    /// Whether the order server responds.
     active: bool,
-    /// Why it takes no orders.
+    /// Why the order server cannot accept orders.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = String)]
     why: Option<String>,
 }
 
-/// A live message: the document, the last status of each replica, and new samples and events of the last five minutes.
+/// A message of the `/v1/cluster` stream: the cluster's state, the last status of each replica, and the samples and
+/// events of the last five minutes that this client has not received yet.
 #[derive(Serialize, ToSchema)]
 #[schema(as = ClusterLive)]
 pub(super) struct Live<'a> {
-    /// Milliseconds since the front end started: the clock of samples and events.
+    /// Milliseconds since the front end started. The times of samples and events use the same clock.
     now_ms: u64,
     cluster: ClusterView<'a>,
     #[schema(value_type = Vec<schema::ReplicaStatus>)]
@@ -120,14 +124,12 @@ pub(super) struct Live<'a> {
     events: Vec<Event>,
 }
 
-/// Answers with the document, or with a stream if the client accepts one.
+/// Handles `/v1/cluster`. Returns a JSON document, or an event stream if the client accepts `text/event-stream`.
 pub(super) fn answer(front: &Arc<Front>, request: &Call) -> Result<Reply, Refused> {
-    let wants_stream = request.accepts_events();
-    let mut reply = if wants_stream && request.method() == hyper::Method::GET {
+    let mut reply = if request.accepts_events() && request.method() == hyper::Method::GET {
         live(front)?
     } else {
-        let body = serde_json::to_vec(&view(front)).expect("structs of text and numbers are always JSON");
-        let mut reply = reply::json(StatusCode::OK, body);
+        let mut reply = reply::json(StatusCode::OK, http_api::json::to_vec(&view(front)));
         reply.headers_mut().insert(CACHE_CONTROL, reply::NO_CACHE);
         reply
     };
@@ -135,15 +137,12 @@ pub(super) fn answer(front: &Arc<Front>, request: &Call) -> Result<Reply, Refuse
     Ok(reply)
 }
 
-/// A stream. The first message comes at once and has everything of the last five minutes. Then there is one for each
-/// round of the observer.
+/// Starts the event stream of `/v1/cluster`. The first message is sent at once, and covers the last five minutes. A
+/// further message follows each time the observer polls.
 fn live(front: &Arc<Front>) -> Result<Reply, Refused> {
     let permit = front.lookers.clone().try_acquire_owned().map_err(|_| {
-        Refused::new(
-            429,
-            "overloaded",
-            format!("{MAX_LOOKERS} clients are watching the cluster already: try again later"),
-        )
+        let detail = format!("{MAX_LOOKERS} clients are watching the cluster already: try again later");
+        Refused::new(429, "overloaded", detail)
     })?;
     let mut rounds = front.observer.watch();
     rounds.mark_changed();
@@ -155,7 +154,7 @@ fn live(front: &Arc<Front>) -> Result<Reply, Refused> {
     Ok(reply::events(messages))
 }
 
-/// Waits for the next round of the observer. `None` if the front end stops.
+/// Waits until the observer has polled again. Returns `None` if the front end is stopping.
 async fn next_round(front: &Front, rounds: &mut watch::Receiver<()>) -> Option<()> {
     tokio::select! {
         () = front.stopping.cancelled() => None,
@@ -164,16 +163,14 @@ async fn next_round(front: &Front, rounds: &mut watch::Receiver<()>) -> Option<(
 }
 
 fn message(front: &Front, cursor: &mut Cursor) -> Bytes {
-    let News { now_ms, samples, events } = front.observer.news(cursor);
+    let Updates { now_ms, samples, events } = front.observer.updates(cursor);
     let statuses = front.catalog.replicas().filter_map(|node| front.catalog.last_status(node.id));
-    let cluster = view(front);
-    let status = statuses.collect();
-    let live = Live { now_ms, cluster, status, samples, events };
+    let live = Live { now_ms, cluster: view(front), status: statuses.collect(), samples, events };
     let data = serde_json::to_string(&live).expect("structs of text and numbers are always JSON");
     format!("event: cluster\ndata: {data}\n\n").into()
 }
 
-/// The document. For a server that does not answer, its last status is left out.
+/// Builds the `/v1/cluster` document. The last known status of a server that does not respond is omitted.
 fn view(front: &Front) -> ClusterView<'_> {
     let order = |(server, trouble): (order_link::Server, Option<Trouble>)| OrderView {
         node: server.name,
@@ -196,7 +193,7 @@ fn frontend(front: &Front) -> FrontendView<'_> {
         node: &front.node,
         position: stream.position,
         stream: if stream.live { "live" } else { "cut" },
-        // The uptime in milliseconds fits into 64 bits.
+        // The cast is safe, because the uptime in milliseconds fits into 64 bits.
         stream_age_ms: stream.last_frame.elapsed().as_millis() as u64,
         led_age_ms: front.state().led_age().map(|age| age.as_millis() as u64),
         cache: CacheView {
@@ -210,19 +207,16 @@ fn frontend(front: &Front) -> FrontendView<'_> {
 
 fn catalogs(front: &Front) -> Vec<CatalogView<'_>> {
     let catalog = &front.catalog;
-    let view = |replica: &'_ ReplicaAddress| {
-        let active = catalog.is_live(replica.id);
-        (active, catalog.last_status(replica.id).filter(|_| active))
-    };
     let mut views = Vec::new();
     for replica in catalog.replicas() {
-        let (active, status): (bool, Option<Status>) = view(replica);
+        let active = catalog.is_live(replica.id);
+        let status = if active { catalog.last_status(replica.id) } else { None };
         let in_layout =
             front.layout.catalogs.iter().find(|node| node.id == replica.id).map(|node| node.client.as_str());
         let why = catalog.why_down(replica.id);
         views.push(CatalogView {
             node: &replica.name,
-            // A replica that joined after the layout was read reports its own address.
+            // A replica that joined after the layout was read is not in the layout, so use the address that it reports.
             address: in_layout.or_else(|| catalog.client_address_of(replica.id)).unwrap_or_default(),
             active,
             term: status.as_ref().map(|status| status.term),
@@ -231,7 +225,7 @@ fn catalogs(front: &Front) -> Vec<CatalogView<'_>> {
             halted: why.as_ref().is_some_and(|why| why.starts_with(HALTED_AT)).then_some(true),
             why,
             symptom: front.symptoms.of(&replica.name),
-            silent_ms: catalog.status_age(replica.id).filter(|_| !active).map(|age| age.as_millis() as u64),
+            silent_ms: if active { None } else { catalog.status_age(replica.id).map(|age| age.as_millis() as u64) },
         });
     }
     views

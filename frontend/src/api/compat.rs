@@ -1,4 +1,4 @@
-//! The compatible surface: the paths that existing clients of the store use.
+//! Serves the compatible routes (`/lookup/1`, `/buy/1`, …), which clients that predate `/v1` use.
 
 use bytes::Bytes;
 use catalog_model::protocol::Data;
@@ -24,7 +24,7 @@ use crate::{
     reply::{self, CACHE_STATUS, CutShort, NO_CACHE, Refused, Reply},
 };
 
-/// Answers a request outside `/v1`.
+/// Handles a request to one of the compatible routes, such as `/lookup/1`.
 pub(super) async fn answer(front: &Front, request: &mut Call) -> Result<Reply, Refused> {
     // Only catalog replicas serve `/get_name`.
     if request.path().starts_with("/get_name") {
@@ -41,13 +41,13 @@ pub(super) async fn answer(front: &Front, request: &mut Call) -> Result<Reply, R
             return write(request, &operation).await;
         }
     };
-    // Boxed, so that the future of a buy stays small.
+    // Box the large future of a read, so that it does not enlarge this function's future for `/buy`.
     Box::pin(read(front, request, key)).await
 }
 
 fn invalidate(front: &Front, item: u64) -> Reply {
     front.state().drop_item(item);
-    tracing::info!(item, "invalidated at the request of a client");
+    tracing::info!(item, "dropped an item from the cache at the request of a client");
     let mut reply = reply::json(StatusCode::OK, format!("Invalidated entry for item {item}"));
     reply.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static("text/plain"));
     reply
@@ -79,7 +79,7 @@ async fn read_in_parts(front: &Front, request: &Call, key: CacheKey) -> Result<R
     Ok(reply)
 }
 
-/// What is left to send of a list.
+/// The state of a `/list` or `/search` response that is streamed in parts.
 struct List {
     writer: ListWriter,
     first: Option<Data>,
@@ -93,7 +93,7 @@ impl List {
         stream::unfold(Some(self), |list| async { Some(list?.next().await) })
     }
 
-    /// The next bytes, and the list unless they are its last.
+    /// Serializes the next part of the list. Also returns `self`, or `None` after the last part or an error.
     async fn next(mut self) -> (Result<Bytes, CutShort>, Option<Self>) {
         let part = match self.first.take() {
             Some(first) => Some(Ok(first)),
@@ -103,7 +103,7 @@ impl List {
             Some(Ok(Data::Items { items, .. })) => {
                 self.pool.clone().resume(move || (Ok(self.writer.part(&items)), Some(self))).await
             }
-            Some(Ok(_)) => (Err(CutShort("a part of something else".to_owned())), None),
+            Some(Ok(_)) => (Err(CutShort("a replica sent data of another kind within a list".to_owned())), None),
             Some(Err(error)) => (Err(CutShort(error.to_string())), None),
             None => (Ok(self.writer.end()), None),
         }

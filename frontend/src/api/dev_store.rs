@@ -1,4 +1,4 @@
-//! What the front end of a dev store adds for tests: the clock, and writes that lose their responses.
+//! The test features of a dev store's front end: advancing the clock, and dropping the responses to writes.
 
 use std::{
     io,
@@ -20,15 +20,14 @@ use hyper::{
 };
 use server_kit::http_client::{self, Answer};
 
+use super::{Answering, Request};
 use crate::{
     front::Front,
     reply::{self, Reply},
 };
 
-type Request = hyper::Request<hyper::body::Incoming>;
-type Answering = futures::future::BoxFuture<'static, Reply>;
-
-/// Answers the routes for tests, and passes all other requests to `route`.
+/// Handles the test routes of a dev store, and passes all other requests to `route`. Drops the response to a write if a
+/// test has asked for that.
 pub(super) fn answer(front: Arc<Front>, request: Request, route: fn(Arc<Front>, Request) -> Answering) -> Answering {
     if [CLOCK, LOSE_RESPONSE].contains(&request.uri().path()) {
         return Box::pin(async move {
@@ -62,7 +61,7 @@ async fn advance(front: &Front, mut call: Call) -> Handled {
     match clock {
         Ok(clock) => {
             dev_store::move_clock_to(clock.ahead_seconds * 1_000);
-            // The next read must not come from a cache that lacks these changes.
+            // Wait for the cache to apply the effects of the advance, so that the client's next read sees them.
             front.state().settle(clock.revision, front.deadline()).await;
             reply.headers_mut().insert(REVISION, clock.revision.into());
         }
@@ -71,7 +70,8 @@ async fn advance(front: &Front, mut call: Call) -> Handled {
     Ok(reply)
 }
 
-/// Has no timeout, because an advance takes as long as there are deadlines on its way.
+/// Forwards a request to advance the test clock to the replica. There is no timeout, because the replica must first
+/// process every deadline in the skipped time.
 async fn ask_replica(front: &Front, key: &str, body: Bytes) -> anyhow::Result<Answer> {
     let replica = &front.layout.catalogs[0];
     let (stream, _) = front.gate.security().transport.connect(&replica.name, &replica.client).await?;
@@ -93,7 +93,8 @@ fn losses(front: &Front) -> MutexGuard<'_, Losses> {
 
 fn is_write(request: &Request) -> bool {
     let path = request.uri().path();
-    // The compatible surface writes with GET and reads with POST too, and a preview changes nothing.
+    // The method alone does not identify a write: compatible routes write with GET and read with POST, and an import
+    // preview is a POST that changes nothing.
     path_writes(path).unwrap_or_else(|| !request.method().is_safe() && path != "/v1/items:preview")
 }
 
@@ -105,7 +106,8 @@ fn take_loss(front: &Front) -> bool {
     true
 }
 
-/// hyper closes the connection when a body fails. It has not sent the head by then, so the client gets no byte.
+/// A response that makes hyper close the connection. Its body fails before hyper has sent the head, so the client
+/// receives nothing.
 fn broken_reply() -> Reply {
     let failure = futures::future::ready(Err::<Bytes, _>(io::Error::other("a test has asked to lose this response")));
     Reply::new(Body::from_stream(futures::stream::once(failure)))

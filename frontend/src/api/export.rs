@@ -22,7 +22,7 @@ use crate::{
 };
 
 pub async fn download(front: Arc<Front>, call: &Call) -> Handled {
-    // An export is always linearizable, so `read` only has to be valid.
+    // An export is always linearizable, so the parameter `read` is only validated.
     if call.query("read").is_some_and(|read| read != "linearizable") {
         return Err(Refused::new(400, "bad-request", "read can only be linearizable"));
     }
@@ -59,9 +59,9 @@ pub async fn download(front: Arc<Front>, call: &Call) -> Handled {
         });
         rows
     }));
-    // Until the first page is there, a failure can still have its own status.
+    // Read the first page before sending the head, so that an early failure can still return an error status.
     let first = pages.try_next().await?.unwrap_or_default();
-    let rest = pages.map_err(|_| CutShort("the store did not give all items".to_owned()));
+    let rest = pages.map_err(|_| CutShort("the export could not read all items from the store".to_owned()));
     let mut response = reply::parts(stream::iter([Bytes::from(header), first].map(Ok)).chain(rest));
     reply::put(&mut response, CONTENT_TYPE, "text/csv; charset=utf-8");
     reply::put(&mut response, CONTENT_DISPOSITION, &format!("attachment; filename=\"{name}.csv\""));
@@ -69,7 +69,8 @@ pub async fn download(front: Arc<Front>, call: &Call) -> Handled {
     Ok(with_origin(&front, origin, response))
 }
 
-/// Whether any item passes a filter. The header is sent before the items are read.
+/// Whether any item matches `filter`. The export needs to know this in advance, because the CSV header, which depends
+/// on it, is sent before the items are read.
 async fn has_any(front: &Front, min_revision: u64, filter: fn(&mut ItemQuery)) -> Result<bool, Refused> {
     let mut query = ItemQuery::new(None, None, None, Some(1));
     query.on_sale = SaleFilter::Any;

@@ -47,12 +47,12 @@ fn not_ready_status() -> ObjectBuilder {
     one_of(&["not ready"])
 }
 
-/// `/livez`.
+/// Handles `/livez`, which succeeds as long as the process runs.
 pub(super) fn alive() -> Reply {
     reply::json(StatusCode::OK, to_vec(&Alive { status: "alive" }))
 }
 
-/// `/readyz`: the front end is ready if its cache is fresh or it reaches a quorum.
+/// Handles `/readyz`. The front end is ready if its cache is fresh, or if it can reach a quorum of replicas.
 pub(super) async fn ready(front: &Front, deadline: Instant) -> Reply {
     match not_ready(front, deadline).await {
         None => reply::json(StatusCode::OK, to_vec(&Ready { status: "ready" })),

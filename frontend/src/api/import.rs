@@ -1,4 +1,4 @@
-//! `POST /v1/items:preview`: receives an item file, and has it read.
+//! `POST /v1/items:preview`: receives an item file, and passes it to a child process that builds the preview.
 
 use std::{sync::Arc, time::Duration};
 
@@ -16,11 +16,12 @@ use tokio::time::{Instant, timeout};
 use super::item_pages::{pages, read_shop, with_origin};
 use crate::{file_reader, front::Front, reply};
 
-/// The largest file, in bytes.
+/// The maximum size of an uploaded item file, in bytes.
 const MAX_FILE: usize = 32 << 20;
-/// How long it may take to arrive.
+/// The time limit for uploading an item file.
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(120);
-/// How long it waits for other files: before it is received, and again before it is read.
+/// How long a preview request waits for other requests' files. The limit applies twice: before the upload, and before
+/// the file is parsed.
 const QUEUE_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub async fn preview(front: &Arc<Front>, mut call: Call) -> Handled {
@@ -31,7 +32,7 @@ pub async fn preview(front: &Arc<Front>, mut call: Call) -> Handled {
     let _room = room.map_err(|_| busy("too many files are being sent"))?.expect("the semaphore is never closed");
     call.set_deadline(Instant::now() + UPLOAD_TIMEOUT);
     let file = call.body_within(MAX_FILE).await?;
-    // Only now, so that a slow sender holds up nobody else.
+    // Take the lock only after the upload, so that a slow upload does not block other previews.
     let _turn =
         timeout(QUEUE_TIMEOUT, front.file_reading.lock()).await.map_err(|_| busy("another file is being read"))?;
     let (shop, origin) = read_shop(front).await?;

@@ -1,4 +1,4 @@
-//! Reads the shop and then all of its items with their stock, for an import or an export.
+//! Reads the shop's settings and then all items with their stock, for an import or an export.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use http_api::{
 
 use crate::{front::Front, reply};
 
-/// The shop after all acknowledged changes.
+/// Reads the shop's settings with a linearizable read.
 pub async fn read_shop(front: &Front) -> Result<(Shop, Origin), Refused> {
     let options = ReadOptions { linearizable: true, min_revision: 0 };
     let read = front.read(ReadScope::Shop, options, front.deadline()).await?;
@@ -25,13 +25,14 @@ pub async fn read_shop(front: &Front) -> Result<(Shop, Origin), Refused> {
     Ok((shop, read.origin))
 }
 
-/// Says in a response from which state it was read.
+/// Sets the headers `X-Revision` and `X-Served-By` of `response` from `origin`.
 pub fn with_origin(front: &Front, origin: Origin, mut response: reply::Reply) -> reply::Reply {
     reply::from_state(&mut response, origin.revision, front.replica_name(origin.replica));
     response
 }
 
-/// Each page, as `render` writes it. None is older than `min_revision`, and the first error ends them.
+/// A stream of all items in pages, each serialized by `render`. Every page is read at `min_revision` or later. The
+/// stream ends at the first error.
 pub fn pages(
     front: Arc<Front>,
     min_revision: u64,
@@ -48,7 +49,7 @@ pub fn pages(
             let Some(mut query) = query else { return Ok(None) };
             let options = ReadOptions { linearizable: false, min_revision };
             let read = front.read(ReadScope::Items(query.clone()), options, front.deadline()).await?;
-            if front.is_outlived() {
+            if front.is_replaced() {
                 return Err(Refused::new(503, "unavailable", "the store was restored meanwhile: try again"));
             }
             let Data::Items { items, more } = read.data else { return Err(Refused::unexpected_data()) };

@@ -1,14 +1,14 @@
-//! `/v1/journal` as Server-Sent Events.
+//! Serves `/v1/journal` as Server-Sent Events.
 //!
-//! A stream reads pages from replicas as any consumer would. It wakes at every new revision, not at changes of items:
-//! buying a hold makes an entry and changes no item.
+//! Each stream reads journal pages from the replicas, like any other client. The stream wakes at every new revision,
+//! not only when items change, because buying a hold writes a journal entry without changing an item.
 
 use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use catalog_model::{
     Revision,
-    v2::{JournalEntry, JournalQuery},
+    v2::{JournalEntry, JournalPage, JournalQuery},
 };
 use futures::{StreamExt, stream};
 use http_api::{
@@ -30,18 +30,21 @@ use crate::{
     reply::{self, Refused, Reply},
 };
 
-/// A silent stream gets a bookmark after this time. It is also the pause after a failed read.
+/// A stream that has had nothing to send for this long sends a bookmark. This is also the delay before a failed read is
+/// retried.
 const IDLE: Duration = Duration::from_secs(1);
-/// The shortest time between two reads at the end of the journal, which bounds the load on replicas.
+/// The minimum time between two reads of a stream that has reached the end of the journal. This limits the load on
+/// replicas.
 const PACE: Duration = Duration::from_millis(100);
 
-/// Starts a stream, unless waiting would not help: an `EventSource` gives up for good on any status but 200.
+/// Starts a journal stream. Returns an error only if retrying would not help, because an `EventSource` stops
+/// reconnecting after any status other than 200.
 pub(super) async fn stream(front: Arc<Front>, call: Call) -> Result<Reply, Refused> {
     let mut query = parse_query(|name| call.query(name))?;
     if query.newest_first {
         return Err(bad_request("a stream has the oldest entries first: leave out order").into());
     }
-    // A client that reconnects sends its old URL, so the header is newer.
+    // `Last-Event-ID` overrides `after`, because a client that reconnects sends its original URL.
     if let Some(id) = call.one_header(LAST_EVENT_ID)? {
         query.after = Some(id.parse().map_err(|_| bad_request("Last-Event-ID must be the id of an earlier event"))?);
     }
@@ -60,7 +63,7 @@ pub(super) async fn stream(front: Arc<Front>, call: Call) -> Result<Reply, Refus
     Ok(reply::events(stream::iter([first]).chain(rest).map(Ok).take_until(stopping.cancelled_owned())))
 }
 
-/// The stream of one client.
+/// The state of one client's journal stream.
 struct Follower {
     front: Arc<Front>,
     query: JournalQuery,
@@ -78,7 +81,8 @@ enum Next {
 }
 
 impl Follower {
-    /// Entries, a bookmark, or a comment that says why there are none.
+    /// Waits for the next bytes to send: journal entries, a bookmark, or a comment that explains why the stream is
+    /// waiting.
     async fn next_events(&mut self) -> Result<Bytes, Refused> {
         loop {
             self.wait().await;
@@ -111,7 +115,7 @@ impl Follower {
         }
     }
 
-    /// Reads and encodes a page. The position moves only if both succeed.
+    /// Reads and encodes the next journal page. The stream's cursor advances only if both steps succeed.
     async fn read(&mut self) -> Result<Option<Bytes>, Refused> {
         if self.permit.is_none() {
             self.permit = Some(self.front.journal_streams.clone().try_acquire_owned().map_err(|_| {
@@ -120,9 +124,7 @@ impl Follower {
         }
         let deadline = self.front.deadline();
         let (page, origin) = read_page(&*self.front, &self.query, self.options, deadline).await?;
-        let cursor = page.next;
-        let more = page.more;
-        let entries = page.entries;
+        let JournalPage { entries, next: cursor, more, .. } = page;
         let events = if entries.is_empty() {
             let bookmark =
                 || message("bookmark", cursor, &json::to_vec(&JournalBookmark { cursor: cursor.to_string() }));

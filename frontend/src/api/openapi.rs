@@ -1,6 +1,6 @@
-//! `/openapi.json`, the description of `/v1`, health and metrics.
+//! `/openapi.json`, the OpenAPI description of `/v1`, health and metrics.
 //!
-//! It is generated from the routes. `tests/http/openapi_responses.rs` compares it with real responses.
+//! The document is generated from the routes. `tests/http/openapi_responses.rs` checks it against real responses.
 
 use std::sync::LazyLock;
 
@@ -21,7 +21,7 @@ static DOCUMENT: LazyLock<String> = LazyLock::new(|| {
 });
 static ETAG: LazyLock<HeaderValue> = LazyLock::new(|| page::etag_of(&DOCUMENT));
 
-/// The document, or 304 if the client has it. `known`: the client's `If-None-Match`.
+/// The response for `/openapi.json`, or 304 if `known`, the client's `If-None-Match`, lists the current entity tag.
 pub(super) fn document(known: Option<&str>) -> Reply {
     page::built_in(&DOCUMENT, HeaderValue::from_static("application/json"), &ETAG, known)
 }

@@ -1,8 +1,8 @@
-//! `/v1/watch`: the changes of the catalog as Server-Sent Events.
+//! Serves `/v1/watch`: the changes of the catalog as Server-Sent Events.
 //!
-//! Clients that keep up share the stream that the front end itself follows. A client that starts further back, or has
-//! fallen behind, gets a stream of its own from a replica. It keeps that until it has caught up, or until the replica
-//! no longer has the changes after its position.
+//! Clients that keep up share the stream that the front end itself follows, through the broadcast buffer. A client that
+//! starts further back, or falls behind, gets a dedicated stream from a replica. The client uses that stream until it
+//! has caught up, or until the replica no longer has the changes after the client's position.
 
 mod event_source;
 
@@ -28,19 +28,21 @@ use crate::{
     reply::{self, CutShort, Refused, Reply},
 };
 
-/// A silent stream gets a bookmark after this time.
+/// A stream that has had nothing to send for this long sends a bookmark.
 const IDLE: Duration = Duration::from_secs(1);
-/// How long changes wait until the cache has them too.
+/// The maximum time for which changes from a replica are held back until the cache has applied them too.
 const HOLD: Duration = Duration::from_secs(1);
-/// How long to wait for a position that is ahead of this front end, before a replica is asked for it.
+/// If a client starts at a revision that this front end has not reached, how long to wait for that revision before
+/// opening a stream from a replica.
 const CATCH_UP: Duration = Duration::from_millis(200);
-/// The shortest time between two reads of the broadcast. It limits the work for thousands of clients when changes come fast.
+/// The minimum time between two reads of the broadcast buffer by one client. This limits the work for thousands of
+/// clients when changes are frequent.
 const PACE: Duration = Duration::from_millis(10);
 pub(super) const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 
-/// Starts a stream, or says why it cannot start.
+/// Handles `/v1/watch`: starts an event stream, or returns an error if the stream cannot start.
 pub(super) async fn stream(front: &Arc<Front>, request: Call) -> Result<Reply, Refused> {
-    // A client that reconnects sends its old URL, so the header is newer.
+    // `Last-Event-ID` overrides `after`, because a client that reconnects sends its original URL.
     let after = match (request.one_header(LAST_EVENT_ID)?, request.query("after")) {
         (Some(id), _) => Some(revision(id, "Last-Event-ID")?),
         (None, Some(after)) => Some(revision(after, "after")?),
@@ -53,7 +55,7 @@ pub(super) async fn stream(front: &Arc<Front>, request: Call) -> Result<Reply, R
         Refused::new(429, "overloaded", format!("{MAX_WATCHERS} clients are watching already: try again later"))
     })?;
     if let Some(after) = after {
-        // The client may have the revision from another front end, which was a moment faster.
+        // Wait briefly for `after`, because the client may have that revision from a front end that is slightly ahead.
         front.state().reaches(after, Instant::now() + CATCH_UP).await;
     }
     let mut changes = ChangeStream::new(front.clone(), after, permit);
@@ -61,11 +63,11 @@ pub(super) async fn stream(front: &Arc<Front>, request: Call) -> Result<Reply, R
     Ok(reply::events(changes.into_stream()))
 }
 
-/// Why a stream did not start.
+/// Why a watch stream could not start.
 enum NotBegun {
-    /// The changes after its position are no longer kept.
+    /// The changes after the client's position are no longer kept.
     Compacted { oldest: Revision },
-    /// No replica answered in time. The call may be repeated.
+    /// No replica responded in time. `ChangeStream::begin` may be called again.
     TimedOut,
 }
 
@@ -82,11 +84,11 @@ impl From<NotBegun> for Refused {
     }
 }
 
-/// The stream of one client.
+/// The state of one client's watch stream.
 struct ChangeStream {
     front: Arc<Front>,
     follower: Follower,
-    /// The client's own stream, while it is behind the broadcast.
+    /// A dedicated stream from a replica, used while the client is too far behind for the shared broadcast buffer.
     replica: Option<ReplicaStream>,
     ready: VecDeque<Bytes>,
     /// All changes up to this revision have been sent or are in `ready`.
@@ -97,10 +99,10 @@ struct ChangeStream {
     _permit: OwnedSemaphorePermit,
 }
 
-/// A stream from a replica.
+/// A stream of changes from a replica, dedicated to one client.
 struct ReplicaStream {
     watch: Watch,
-    /// Limits these streams, because replicas need their connections for each other too.
+    /// Limits the number of dedicated streams, because replicas also need their connections for Raft.
     permit: Option<OwnedSemaphorePermit>,
 }
 
@@ -109,7 +111,7 @@ impl ReplicaStream {
         Self { watch: Watch::new(front.catalog.clone(), after), permit: None }
     }
 
-    /// The next update. Cancel safe.
+    /// Waits for the next update from the replica. Cancel safe.
     async fn next(&mut self, front: &Front) -> Update {
         if self.permit.is_none() {
             self.permit = front.behind.clone().acquire_owned().await.ok();
@@ -118,13 +120,13 @@ impl ReplicaStream {
     }
 }
 
-/// The next event of a stream.
+/// The next input that a client's watch stream has to process.
 enum Step {
-    /// Encoded messages from the broadcast, and the revision up to which they go.
+    /// Encoded messages from the shared broadcast buffer, and the revision up to which they cover all changes.
     Broadcast(Vec<Bytes>, Revision),
-    /// An update from the client's own stream.
+    /// An update from the client's dedicated replica stream.
     Replica(Update),
-    /// The broadcast no longer has the changes after the position.
+    /// The broadcast buffer no longer has the changes after the client's position.
     Behind,
 }
 
@@ -132,20 +134,28 @@ impl ChangeStream {
     fn new(front: Arc<Front>, after: Option<Revision>, permit: OwnedSemaphorePermit) -> Self {
         let follower = front.broadcast.follow();
         let stream = front.state().stream();
-        // Without a live stream, the broadcast may be behind the catalog.
+        // If the front end's own stream is not live, the broadcast buffer may be out of date, so it is not used.
         let is_known = stream.live && stream.begun;
         let position = after.unwrap_or_else(|| follower.upto());
         let shares = is_known && follower.has(position);
         let replica = (!shares).then(|| ReplicaStream::new(&front, after));
-        let ready = VecDeque::new();
         let last_sent = Instant::now();
-        Self { front, follower, replica, ready, position, last_sent, has_ended: false, _permit: permit }
+        Self {
+            front,
+            follower,
+            replica,
+            ready: VecDeque::new(),
+            position,
+            last_sent,
+            has_ended: false,
+            _permit: permit,
+        }
     }
 
-    /// Waits for the first changes. If there are none, sends a bookmark.
+    /// Queues the first messages of the stream: the first changes, or a bookmark if there are none.
     async fn begin(&mut self, deadline: Instant) -> Result<(), NotBegun> {
         if self.replica.is_none() {
-            // The first changes are in the broadcast already.
+            // The client shares the broadcast buffer, so its first changes are available without waiting.
             if let Some(range) = self.follower.since(self.position) {
                 self.take_messages(range.messages, range.upto);
             }
@@ -171,13 +181,10 @@ impl ChangeStream {
     }
 
     fn into_stream(self) -> impl Stream<Item = Result<Bytes, CutShort>> {
-        stream::unfold(self, |mut changes| async {
-            let bytes = changes.next().await?;
-            Some((Ok(bytes), changes))
-        })
+        stream::unfold(self, |mut changes| async { Some((Ok(changes.next().await?), changes)) })
     }
 
-    /// The next bytes. `None` if the front end stops or the stream has ended.
+    /// Waits for the next bytes to send. Returns `None` if the front end is stopping or the stream has ended.
     async fn next(&mut self) -> Option<Bytes> {
         let stopping = self.front.stopping.clone();
         while self.ready.is_empty() {
@@ -187,7 +194,7 @@ impl ChangeStream {
             let idle = self.last_sent + IDLE;
             let step = tokio::select! {
                 () = stopping.cancelled() => {
-                    if self.front.is_outlived() {
+                    if self.front.is_replaced() {
                         self.end_compacted(0).await;
                         break;
                     }
@@ -206,7 +213,7 @@ impl ChangeStream {
         self.ready.pop_front()
     }
 
-    /// Waits for the next event. Cancel safe.
+    /// Waits for the next input from the replica stream or the broadcast buffer. Cancel safe.
     async fn step(&mut self) -> Step {
         if let Some(replica) = &mut self.replica {
             return Step::Replica(replica.next(&self.front).await);
@@ -229,21 +236,23 @@ impl ChangeStream {
         }
     }
 
-    /// Takes messages from the broadcast. The cache has their changes already, so no older answer can follow.
+    /// Queues messages from the broadcast buffer. The cache has already applied these changes, so no later read can
+    /// return older data.
     fn take_messages(&mut self, messages: Vec<Bytes>, upto: Revision) {
         self.ready.extend(messages);
         self.position = upto;
     }
 
-    /// Takes events from a replica. The client learns of them here, so they count as answered: no older answer may
-    /// follow from this front end.
+    /// Queues events from the client's dedicated replica stream. The events reveal changes to the client, so first make
+    /// sure that no later read from this front end can return older data.
     async fn take_events(&mut self, events: Vec<Event>, upto: Revision) {
         if let Some(last) = events.last() {
             self.front.state().settle(last.revision, Instant::now() + HOLD).await;
         }
         let messages = events.iter().map(|event| message("change", event.revision, &items::event_json(event)));
         self.ready.extend(messages);
-        // If a replica has not moved beyond the position, the position may not exist.
+        // The client may have asked for a revision that does not exist. Switch to the broadcast buffer only if the
+        // replica has advanced past that position, or the buffer contains the position.
         let is_known = upto > self.position || self.follower.has(upto);
         self.position = upto;
         if is_known && self.follower.since(upto).is_some() {
@@ -256,8 +265,8 @@ impl ChangeStream {
         self.ready.push_back(message("bookmark", self.position, data.as_bytes()));
     }
 
-    /// Tells the client that changes are missing, and ends the stream. An `EventSource` reconnects at the message's
-    /// `id`. What the client reloads now is at least as new as that.
+    /// Queues a `compacted` event, which tells the client that changes are missing, and ends the stream. An
+    /// `EventSource` reconnects from the event's `id`, so first make sure that a reload returns data at least that new.
     async fn end_compacted(&mut self, oldest: Revision) {
         self.front.state().settle(oldest, Instant::now() + HOLD).await;
         let data = format!("{{\"oldest\":{oldest}}}");

@@ -1,14 +1,14 @@
-//! The rules of coherence: whether a read may be answered from the cache, and how new the state of a replica must be.
+//! The rules of cache coherence: whether the cache may serve a read, and which revision a replica must have otherwise.
 //!
 //! PURE: no tokio, no clock, no I/O. Times are arguments. The entries are in `entries`.
 //!
-//! The promise, for each item and for reads through this front end: a default read is never older than
+//! The guarantee, for each item: a default (non-linearizable) read through this front end is never older than
 //!
-//! * a write of the item that was acknowledged here before the read began,
-//! * anything that was answered here about the item before the read began,
-//! * a write elsewhere that was acknowledged more than the freshness bound ago.
+//! * a write of the item that this front end acknowledged before the read began,
+//! * any response about the item that this front end sent before the read began,
+//! * a write that another server acknowledged more than the freshness bound ago.
 //!
-//! Why it holds:
+//! Why the guarantee holds:
 //!
 //! 1. *A hit.* An entry is valid at all revisions from its fill up to `position` (see `entries`).
 //!    * An earlier answer may come from a replica's state `r`. It was sent only after `position >= r`, or after
@@ -18,50 +18,52 @@
 //!    * An earlier outcome, an acknowledgement or a refusal, was decided at `w`, which may be beyond the position. It
 //!      reveals items as they are at `w`. Before it is sent, every key that shows such an item is invalidated at `w`. A
 //!      new entry of that key was read at `w` or later. A key that shows a kit also shows its parts.
-//!    * `proven` is a time `t` at which a ReadIndex was asked that returned `R <= position`. So the entry includes all
+//!    * `proven` is a time `t` at which a ReadIndex was sent that returned `R <= position`. So the entry includes all
 //!      writes that were acknowledged anywhere before `t`, and `t` is at most the freshness bound ago.
 //! 2. *A miss* asks a replica for at least `max(position, floor, X-Min-Revision)`. `floor` is at least every revision
 //!    at which anything was acknowledged or answered here, and is raised before the answer is sent. `position` covers
-//!    the hits and the proof. A read joins a call under way only if that asks for at least as much.
-//! 3. *Without a proof of freshness* a read also needs the result of a ReadIndex that was asked after the read began.
+//!    the hits and the proof. A read shares a request in flight only if that request's revision is high enough.
+//! 3. *Without a proof of freshness* a read also needs the result of a ReadIndex that was sent after the read began.
 //!
-//! All numbers only grow. Each is stored before the answer that depends on it is sent, so a read that begins after that
-//! answer sees it. `position` is stored after the cache has applied the changes up to it.
+//! All of these values only grow. Each value is stored before the response that depends on it is sent, so a read that
+//! begins after that response sees the value. `position` is stored after the cache has applied the changes up to it.
 
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 
 use catalog_model::Revision;
 
-/// Microseconds since the start of the front end.
+/// Microseconds since the front end started.
 pub type Micros = u64;
 
-/// Who answers a default read.
+/// How to serve a read that does not ask to be linearizable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Decision {
-    /// The cache, if it has the entry.
+    /// Serve the read from the cache, if the cache has the entry.
     Cache,
-    /// A replica, because the cache does not have all necessary changes yet.
+    /// Read from a replica, because the cache has not applied all required changes yet.
     Replica,
-    /// A replica, after a ReadIndex, because nothing proves that the cache is fresh.
+    /// Get a Raft ReadIndex and then read from a replica, because the cache has no recent proof of freshness.
     Linearizable,
 }
 
-/// The numbers of coherence. All requests share them, and none of them ever decreases.
+/// The revisions and times that decide whether the cache may serve a read. All requests share these values, and no
+/// value ever decreases.
 #[derive(Debug)]
 pub struct Coherence {
     /// All changes up to this revision have been applied to the cache.
     position: AtomicU64,
-    /// The highest revision that was acknowledged or answered here.
+    /// The highest revision of any write that this front end has acknowledged, or any read that it has answered.
     floor: AtomicU64,
-    /// No hits until the position has reached this revision.
+    /// The cache serves no hits until `position` has reached this revision.
     unused_until: AtomicU64,
-    /// The time for which the position is proven fresh, plus one. 0 before the first proof.
+    /// The latest time at which the cache is proven to have had all acknowledged writes, plus one. 0 before the first
+    /// proof.
     proven: AtomicU64,
     bound: Micros,
 }
 
 impl Coherence {
-    /// `bound`: how old a default read may be.
+    /// `bound` is the maximum staleness of a read that does not ask to be linearizable.
     pub fn new(bound: Micros) -> Self {
         Self {
             position: AtomicU64::new(0),
@@ -72,33 +74,33 @@ impl Coherence {
         }
     }
 
-    /// All changes up to this revision have been applied to the cache.
+    /// The revision up to which all changes have been applied to the cache.
     pub fn position(&self) -> Revision {
         self.position.load(SeqCst)
     }
 
-    /// The highest revision that was acknowledged or answered here.
+    /// The highest revision of any write that this front end has acknowledged, or any read that it has answered.
     pub fn floor(&self) -> Revision {
         self.floor.load(SeqCst)
     }
 
-    /// Decides who answers a read that begins at `now`.
+    /// Decides whether the cache or a replica serves a non-linearizable read that begins at `now`.
     pub fn decide(&self, now: Micros, min_revision: Revision) -> Decision {
         if !self.is_fresh(now) {
             return Decision::Linearizable;
         }
-        // `unused_until` is loaded before the position. If it is raised in between, the answer that raised it has not
-        // been sent yet.
+        // Load `unused_until` before the position. If `unused_until` is raised in between, the response that raised it
+        // had not been sent when this read began, so this read may ignore it.
         let required = self.unused_until.load(SeqCst).max(min_revision);
         if self.position() < required { Decision::Replica } else { Decision::Cache }
     }
 
-    /// The least revision for a read that begins now and asks a replica.
+    /// The minimum revision that a replica must have to serve a read that begins now.
     pub fn need(&self, min_revision: Revision) -> Revision {
         self.position().max(self.floor()).max(min_revision)
     }
 
-    /// Whether the position was proven fresh within the bound.
+    /// Whether the cache's last proof of freshness is at most `bound` old.
     pub fn is_fresh(&self, now: Micros) -> bool {
         match self.proven.load(SeqCst).checked_sub(1) {
             Some(proven) => now.saturating_sub(proven) <= self.bound,
@@ -111,22 +113,25 @@ impl Coherence {
         Some(now.saturating_sub(self.proven.load(SeqCst).checked_sub(1)?))
     }
 
-    /// Notes that the cache has applied all changes up to `upto`.
+    /// Records that the cache has applied all changes up to `upto`.
     pub fn advance(&self, upto: Revision) {
         self.position.fetch_max(upto, SeqCst);
     }
 
-    /// Call it before sending an answer that was decided or read at `revision`.
+    /// Makes later reads from replicas require at least `revision`. Call this before sending a response that was
+    /// decided or read at `revision`.
     pub fn raise_floor(&self, revision: Revision) {
         self.floor.fetch_max(revision, SeqCst);
     }
 
-    /// Call it before sending an answer that was read at `revision`, if the position has not reached that revision.
+    /// Disables cache hits until the cache has applied all changes up to `revision`. Call this before sending a
+    /// response that was read at `revision`, if the cache has not reached that revision.
     pub fn answer_beyond(&self, revision: Revision) {
         self.unused_until.fetch_max(revision, SeqCst);
     }
 
-    /// Notes that a ReadIndex asked at `asked` returned `index`. Returns whether that proves the position fresh at that time.
+    /// Records that a Raft ReadIndex requested at the time `asked` returned `index`. If the cache has reached `index`,
+    /// that proves the cache fresh as of `asked`, and the function returns true.
     pub fn prove(&self, asked: Micros, index: Revision) -> bool {
         let proves = self.position() >= index;
         if proves {

@@ -1,30 +1,33 @@
-//! The entries of the cache, their invalidation, and the rule that refuses outdated fills.
+//! The entries of the cache, their invalidation, and the rule that rejects outdated fills.
 //!
 //! PURE: no tokio, no clock, no I/O. The caller applies every change, in order.
 //!
-//! Why no entry is outdated:
+//! A *fill* inserts a value that was read from a replica. A *tag* names what an entry depends on, and a tag's
+//! *tombstone* is the revision of its last change. No entry is ever outdated, for these reasons:
 //!
-//! * Each key has one tag: its item, its topic, or the list. Applying a change at revision `c` drops all entries of its
-//!   tags that were filled below `c`, and notes `c` as the tombstone of these tags. Both happen in one step under the
-//!   caller's lock.
-//! * A fill that was read at `r` is accepted only if all changes up to `r` have been applied and the tombstone of its
-//!   tag is at most `r`. Several tags may share a tombstone, which then has the latest of their revisions. That refuses
-//!   more fills than necessary, never fewer.
-//! * So an entry filled at `r` is valid at every revision from `r` up to `applied`.
-//! * Before an outcome decided at `w > applied` is answered, the entries of its items and the list are dropped, as if
-//!   they had changed at `w`. The topics of these items at `w` are unknown. So all searches are hidden until `applied`
-//!   has reached `w`. By then the changed ones have been dropped.
-//! * A page has the tag of its topic, or else that of the list, and is hidden like a search. A tag may have many pages, so
-//!   a change does not drop them: each lookup compares the page with the tombstone.
-//! * The answer for a SKU has the tag of the item that it shows: no other item can get the SKU unless that one changes. An
-//!   empty answer has the tag of the list. Both are compared at each lookup, like pages, but not hidden, so they stay
-//!   cached while other items sell. Instead, an outcome beyond `applied` leaves a tombstone for each SKU that it names.
-//! * The answer for several SKUs has the tags of all their items, or that of the list if it lacks one.
-//! * An answer that shows a kit also has the tags of the kit's parts, and is compared with them at each lookup. An
-//!   outcome names only the parts that it has changed, and not the kits that follow from them.
-//! * An answer with stock has the tags of all items that it shows, and stock events invalidate it too.
-//! * Every stock event invalidates a list that is filtered by stock, even if it shows none. When a location begins or ceases
-//!   to sell, the filter follows at once, but the items' own changes come in later revisions.
+//! - Each key has one tag: its item, its topic, or the list of all items. Applying a change at revision `c` drops all
+//!   entries with the change's tags that were filled below `c`, and records `c` as the tombstone of these tags. Both
+//!   happen in one step under the caller's lock.
+//! - A fill that was read at `r` is accepted only if all changes up to `r` have been applied, and the tombstone of its
+//!   tag is at most `r`. Several tags may share a tombstone, which then has the latest of their revisions. Sharing
+//!   rejects more fills than necessary, never fewer.
+//! - So an entry filled at `r` is valid at every revision from `r` up to `applied`.
+//! - Before the outcome of a write at `w > applied` is sent, the entries of its items and the list are dropped, as if
+//!   they had changed at `w`. The topics of these items at `w` are unknown, so all searches are hidden until `applied`
+//!   has reached `w`. By then, the searches that changed have been dropped.
+//! - A page has the tag of its topic, or else the tag of the list, and is hidden like a search. A tag may have many
+//!   pages, so a change does not drop them. Instead, each lookup compares the page with the tombstone.
+//! - The response for a SKU has the tag of the item that it shows, because no other item can get the SKU unless the
+//!   shown item changes. An empty response has the tag of the list. Both kinds are compared with the tombstone at each
+//!   lookup, like pages, but are not hidden, so they stay cached while other items sell. Instead, an outcome at a
+//!   revision above `applied` leaves a tombstone for each SKU that it names.
+//! - The response for several SKUs has the tags of all their items, or the tag of the list if a SKU has no item.
+//! - A response that shows a kit also has the tags of the kit's parts, and is compared with their tombstones at each
+//!   lookup. An outcome names only the parts that it has changed, not the kits whose stock depends on those parts.
+//! - A response with stock has the tags of all items that it shows, and stock events invalidate it too.
+//! - Every stock event invalidates a list that is filtered by stock, even if the list shows no stock figures. When a
+//!   location starts or stops selling, the filter's result changes at once, but the items' own changes come in later
+//!   revisions.
 
 mod key;
 mod stock;
@@ -42,17 +45,18 @@ use self::{
     tombstones::{Tag, Tombstones},
 };
 
-/// The most pages in the cache. There is no end of possible searches, and they must not displace the items.
+/// The maximum number of cached pages. The number of possible searches is unlimited, and pages must not evict all
+/// single items.
 const MAX_PAGES: NonZeroUsize = NonZeroUsize::new(2048).unwrap();
 
 /// The limits of the cache.
 #[derive(Debug, Clone, Copy)]
 pub struct Bounds {
-    /// Entries, at least 1.
+    /// The maximum number of entries. A value of 0 is treated as 1.
     pub entries: usize,
-    /// Sum of all weights, in bytes. A heavier value is not cached.
+    /// The maximum total size of all entries, in bytes. A single value larger than this is not cached.
     pub weight: usize,
-    /// Tombstones, rounded up to a power of two.
+    /// The number of slots in the table of tombstones, rounded up to a power of two.
     pub tombstones: usize,
 }
 
@@ -64,23 +68,24 @@ struct Entry<V> {
     value: V,
 }
 
-/// The entries and their tombstones. The least recently used entries are evicted first.
+/// An LRU cache of responses, with the revisions of recent invalidations (tombstones) to reject outdated values.
 #[derive(Debug)]
 pub struct Cache<V> {
     entries: LruCache<CacheKey, Entry<V>>,
-    /// The keys of all pages among the entries, and of some that are gone.
+    /// The keys of all cached pages, in LRU order, to enforce `MAX_PAGES`. May also contain keys of pages that were
+    /// dropped.
     pages: LruCache<CacheKey, ()>,
     weight: usize,
     max_weight: usize,
     tombstones: Tombstones,
     stock: StockChanges,
-    /// The tombstone of the list.
+    /// The revision of the last change of any item, which invalidates lists of all items.
     list: Revision,
     /// All changes up to this revision have been applied.
     applied: Revision,
-    /// Searches are hidden until `applied` has reached this revision.
+    /// Cached searches and pages are not served until `applied` has reached this revision.
     searches_from: Revision,
-    /// Fills below this revision are refused, because the changes before it are unknown.
+    /// Values that were read below this revision are not cached, because the changes before this revision are unknown.
     known_from: Revision,
     counts: Counts,
 }
@@ -90,18 +95,19 @@ pub struct Counts {
     /// Entries dropped because of a change.
     pub invalidations: u64,
     pub fills: u64,
-    /// Refused fills: their item has changed since, or they were too heavy.
+    /// The number of values that were not cached, because their items may have changed since the read, or they were too
+    /// large.
     pub refused: u64,
     /// Entries dropped to make room for others.
     pub evictions: u64,
 }
 
 impl<V: Clone> Cache<V> {
-    /// An empty cache, to which changes after `applied` will be applied.
+    /// Creates an empty cache. The caller must apply every change after the revision `applied`.
     pub fn new(bounds: Bounds, applied: Revision) -> Self {
         let at_least_one = |n: usize| NonZeroUsize::new(n).unwrap_or(NonZeroUsize::MIN);
         Self {
-            // `sparse` does not allocate for all entries at once.
+            // `sparse` avoids allocating memory for the full capacity up front.
             entries: LruCache::sparse(at_least_one(bounds.entries)),
             pages: LruCache::sparse(MAX_PAGES),
             weight: 0,
@@ -116,7 +122,7 @@ impl<V: Clone> Cache<V> {
         }
     }
 
-    /// The entry of `key`, which becomes the most recently used.
+    /// Returns the value of `key` if it may be served, and marks the entry as the most recently used.
     pub fn get(&mut self, key: &CacheKey) -> Option<V> {
         if self.applied < self.searches_from && matches!(key, CacheKey::Search(_) | CacheKey::Page(_)) {
             return None;
@@ -131,23 +137,21 @@ impl<V: Clone> Cache<V> {
         let revision = entry.revision;
         let owners = entry.owners.clone();
         let value = entry.value.clone();
-        if (owners.is_some()
-            || matches!(key, CacheKey::Page(_) | CacheKey::Sku(_) | CacheKey::Skus(_) | CacheKey::Stock(_)))
-            && revision < self.last_invalidation(key, owners.as_deref())
-        {
+        if (owners.is_some() || key.is_page_or_stock()) && revision < self.last_invalidation(key, owners.as_deref()) {
             self.counts.invalidations += u64::from(self.drop_entry(key));
             return None;
         }
         Some(value)
     }
 
-    /// Caches `value`, which was read at `revision`. Returns whether it was accepted. It is refused if the key was
-    /// invalidated at a later revision, may have been, or may be by a change that has not been applied yet.
+    /// Caches `value`, which was read at `revision`, and returns whether it was accepted. The value is rejected if the
+    /// key may have been invalidated at a later revision, if the cache has not applied all changes up to `revision`, or
+    /// if the value is too large.
     pub fn fill(&mut self, key: CacheKey, revision: Revision, weight: usize, value: V) -> bool {
         self.fill_with_owners(key, None, revision, weight, value)
     }
 
-    /// As [`Cache::fill`], for a value that a change of one of its `owners` invalidates.
+    /// Caches a value like [`Cache::fill`]. A change of any item in `owners` also invalidates the value.
     pub fn fill_with_owners(
         &mut self,
         key: CacheKey,
@@ -183,7 +187,7 @@ impl<V: Clone> Cache<V> {
         true
     }
 
-    /// Applies all changes up to `upto`: `events`, in order.
+    /// Applies `events` in order. They must be all remaining changes up to the revision `upto`.
     pub fn apply(&mut self, events: &[Event], upto: Revision) {
         for event in events {
             for change in &event.changes {
@@ -193,22 +197,24 @@ impl<V: Clone> Cache<V> {
         self.applied = self.applied.max(upto);
     }
 
-    /// Applies the stock events up to `upto`, or `None` if they are unknown. Call it before [`Cache::apply`].
+    /// Applies the stock events up to `upto`. `None` means that the events are unknown, which invalidates all cached
+    /// stock. Call this before [`Cache::apply`].
     pub fn apply_stock(&mut self, events: Option<&[StockEvent]>, upto: Revision) {
         self.stock.apply(events, upto, &mut self.tombstones);
     }
 
-    /// Whether the stream has stock events.
+    /// Whether the stream of changes includes stock events, without which stock cannot be cached.
     pub fn follows_stock(&self) -> bool {
         self.stock.are_reported
     }
 
-    /// Serves no stock until the changes up to `revision` have been applied.
+    /// Stops serving cached stock until the changes up to `revision` have been applied.
     pub fn hide_stock(&mut self, revision: Revision) {
         self.stock.hidden_until = self.stock.hidden_until.max(revision);
     }
 
-    /// Invalidates what is older than an outcome of `revision` that reveals something about `items`.
+    /// Invalidates the entries for `items`, and all lists, that are older than `revision`. Call this before sending the
+    /// outcome of a write at `revision` that reveals the state of these items.
     pub fn answer(&mut self, items: &[ItemNumber], revision: Revision) {
         if revision <= self.applied {
             return;
@@ -220,21 +226,22 @@ impl<V: Clone> Cache<V> {
         self.searches_from = self.searches_from.max(revision);
     }
 
-    /// Invalidates what is older than an outcome of `revision` that reveals which items have these SKUs.
+    /// Invalidates the entries for `skus` that are older than `revision`. Call this before sending the outcome of a
+    /// write at `revision` that reveals which items have these SKUs.
     pub fn answer_skus(&mut self, skus: &[Arc<str>], revision: Revision) {
         if revision > self.applied {
             skus.iter().for_each(|sku| self.tombstones.note(Tag::Sku(sku), revision));
         }
     }
 
-    /// Drops all entries of one item, because a client asked for it.
+    /// Drops the entries of one item, for the `/invalidate/{n}` route.
     pub fn drop_item(&mut self, item: ItemNumber) {
         for key in views_of(item) {
             self.counts.invalidations += u64::from(self.drop_entry(&key));
         }
     }
 
-    /// Drops everything and continues at `applied`, because the changes before it are unknown.
+    /// Drops all entries and continues at the revision `applied`. Used when the changes before `applied` are unknown.
     pub fn clear(&mut self, applied: Revision) {
         self.counts.invalidations += self.entries.len() as u64;
         self.entries.clear();
@@ -247,7 +254,6 @@ impl<V: Clone> Cache<V> {
         self.entries.len()
     }
 
-    /// Whether there are no entries.
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
@@ -274,7 +280,7 @@ impl<V: Clone> Cache<V> {
         }
     }
 
-    /// Drops the entries of one item that were filled below `revision`, and refuses such fills from now on.
+    /// Drops the entries of `item` that were read below `revision`, and rejects such values from now on.
     fn invalidate_item(&mut self, item: ItemNumber, revision: Revision) {
         self.tombstones.note(Tag::Item(item), revision);
         for key in views_of(item) {

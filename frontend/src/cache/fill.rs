@@ -1,4 +1,5 @@
-//! Reads that ask a replica: which revision they need, and one shared call for reads of the same key.
+//! Reads from the replicas on a cache miss: determines the required revision, and shares one request among concurrent
+//! reads of the same key.
 
 mod flights;
 mod uncached;
@@ -21,7 +22,7 @@ use server_kit::{
     metrics::Histogram,
 };
 use tokio::{
-    sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit, mpsc},
+    sync::{OwnedSemaphorePermit, Semaphore, mpsc},
     time::Instant,
 };
 
@@ -35,34 +36,36 @@ use crate::{
     isolation::Isolation,
 };
 
-/// The most calls to replicas at the same time. A read beyond them is refused at once.
+/// The maximum number of concurrent read requests to replicas. Further reads are rejected at once.
 const MAX_CALLS: usize = 4096;
-/// The most searches, lists and long pages among them, so that they leave room for lookups.
+/// The maximum number of concurrent requests to replicas for searches, lists and long pages. The limit leaves capacity
+/// for lookups of single items.
 const MAX_BULK_CALLS: usize = 512;
-/// The most lists that are streamed at the same time. Each takes one of a replica's connections, which Raft needs too.
+/// The maximum number of lists that are streamed concurrently. Each uses one of a replica's connections, which Raft
+/// needs too.
 const MAX_STREAMS: usize = 128;
-/// Reads that may wait for a ReadIndex. A read beyond them is refused at once.
+/// The maximum number of reads that wait for a Raft ReadIndex. Further reads are rejected at once.
 const MAX_INDEX_WAITERS: usize = 16_384;
-/// The reads whose ReadIndex is in flight, in full batches.
+/// Limits the reads whose ReadIndex request is in flight, as a multiple of the maximum batch size.
 const IN_FLIGHT: usize = 2;
 
-/// How long a linearizable read of a cached key waits for the stream of changes before it asks a replica. Most of the
-/// time the stream is as far as the replicas.
+/// How long a linearizable read of a cached key waits for the cache to reach the ReadIndex before reading from a
+/// replica instead. The cache is usually as up to date as the replicas.
 const CATCH_UP: Duration = Duration::from_millis(20);
 
-/// Where an answer comes from, as `Cache-Status` reports it.
+/// Where a response came from, as reported in the `Cache-Status` header.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Source {
     Hit,
-    /// A replica, because the cache had no suitable entry.
+    /// The response came from a replica, because the cache had no usable entry.
     Miss,
-    /// A replica, because the cache is off or could not be used for this read.
+    /// The response came from a replica, because the cache is off or does not apply to this read.
     Bypass,
-    /// A replica, because nothing proves that the cache is fresh.
+    /// The response came from a replica, because the cache has no recent proof of freshness.
     Stale,
 }
 
-/// Reads from the cache and the replicas. One for each process.
+/// Serves the front end's reads, from the cache or from the replicas.
 #[derive(Debug)]
 pub struct Upstream {
     catalog: CatalogClient,
@@ -74,12 +77,12 @@ pub struct Upstream {
     streams: Arc<Semaphore>,
     pub bulk: BulkPool,
     indexes: Batcher<(), Revision, client::Error>,
-    /// Times of successful calls to replicas.
+    /// The latencies of successful read requests to replicas.
     pub times: Histogram,
 }
 
 impl Upstream {
-    /// Must be made within a tokio runtime.
+    /// Creates the reader and starts its background tasks. Must be called within a tokio runtime.
     pub fn new(catalog: CatalogClient, state: Arc<State>, isolation: Arc<Isolation>) -> Arc<Self> {
         let limits =
             Limits { queued: MAX_INDEX_WAITERS, batch: MAX_INDEX_WAITERS, in_flight: IN_FLIGHT, gather: true, few: 0 };
@@ -89,7 +92,8 @@ impl Upstream {
             let catalog = asked.clone();
             async move {
                 let index = catalog.read_index(deadline).await?;
-                // The index of another Raft group proves nothing about entries of this one.
+                // After a reset or restore, the index belongs to another Raft group, and proves nothing about the
+                // cached entries.
                 if catalog.group() != group {
                     let why = "the cluster was reset or restored";
                     return Err(client::Error::Refused(Refusal::Unavailable(why.to_owned())));
@@ -112,18 +116,18 @@ impl Upstream {
         })
     }
 
-    /// Number of calls to replicas under way.
+    /// The number of read requests to replicas that are in flight.
     pub fn calls(&self) -> usize {
         MAX_CALLS - self.calls.available_permits()
     }
 
-    /// The state of the cache.
     pub fn state(&self) -> &Arc<State> {
         &self.state
     }
 
-    /// A revision that includes every write that was acknowledged anywhere before the call. One question serves all
-    /// reads that wait for it when it is sent. A later read must not use it: the leader may have answered before that read began.
+    /// Gets a Raft ReadIndex: a revision that includes every write that was acknowledged anywhere before this call. One
+    /// request serves all reads that are waiting when it is sent. A read that begins later must not share that request,
+    /// because the leader may have responded before the later read began.
     pub async fn read_index(&self, deadline: Instant) -> Result<Revision, Refusal> {
         let asked = self.state.now();
         let index = self.indexes.run((), deadline).await.map_err(|failed| match failed {
@@ -136,7 +140,7 @@ impl Upstream {
         Ok(index)
     }
 
-    /// Reads a key from the cache, or else from a replica.
+    /// Reads `key` from the cache, or from a replica on a miss.
     pub async fn read_cached(
         self: &Arc<Self>,
         key: CacheKey,
@@ -156,8 +160,9 @@ impl Upstream {
             return Ok((value, Source::Hit));
         }
         self.state.count_miss();
-        // A client may ask for a revision that will never exist, so other reads do not join such a call. Without a
-        // cache every read makes its own call, so that the benefit of the cache can be measured.
+        // A read with a higher `X-Min-Revision` gets its own request, because that revision may never exist, and other
+        // reads must not wait for it. With the cache off, no requests are shared, so that the cache's benefit can be
+        // measured.
         let value = if self.state.has_cache() && options.min_revision <= required {
             let upstream = self.clone();
             let fetch = move |key| {
@@ -171,9 +176,9 @@ impl Upstream {
         Ok((value, source))
     }
 
-    /// The cached value of `key`, if it is valid at `known`. All changes up to `known` have been applied, so an entry
-    /// that is still there has not changed since its fill. As `known` comes from a ReadIndex, the answer is
-    /// linearizable.
+    /// The cached value of `key` for a linearizable read whose ReadIndex is `known`. Waits briefly until the cache has
+    /// applied all changes up to `known`. An entry that is still cached then has not changed since it was read, so
+    /// serving it is linearizable.
     async fn cached_at(&self, key: &CacheKey, known: Revision, deadline: Instant) -> Option<CachedValue> {
         if !self.state.holds(key) || !self.state.reaches(known, deadline.min(Instant::now() + CATCH_UP)).await {
             return None;
@@ -186,12 +191,13 @@ impl Upstream {
         }
     }
 
-    /// A permit to hold for as long as a list is streamed.
+    /// Acquires the permit that the caller must hold while it streams a list. Fails with `Overloaded` if none is free.
     pub fn stream_permit(&self) -> Result<OwnedSemaphorePermit, Refusal> {
         self.streams.clone().try_acquire_owned().map_err(|_| Refusal::Overloaded)
     }
 
-    /// Reads a whole list, in parts.
+    /// Reads a whole `/list` or `/search` result from a replica. Returns the first part, and a channel with the
+    /// remaining parts.
     pub async fn stream(
         &self,
         key: &CacheKey,
@@ -206,7 +212,8 @@ impl Upstream {
         Ok((first, rest, source))
     }
 
-    /// The least revision for a read that begins now, without its `min_revision`, and why it asks a replica.
+    /// The minimum revision for a read from a replica that begins now, ignoring `X-Min-Revision`. Also returns the
+    /// reason for not using the cache, for `Cache-Status`.
     async fn required_revision(&self, linearizable: bool, deadline: Instant) -> Result<(Revision, Source), Refusal> {
         let coherence = self.state.coherence();
         if !linearizable && self.state.is_fresh() {
@@ -219,7 +226,8 @@ impl Upstream {
         Ok((index.max(coherence.need(0)), source))
     }
 
-    /// Reads a key from a replica. Waits until the stream of changes is as far, and caches the value.
+    /// Reads `key` from a replica at revision `at` or later. Waits until the cache has reached the revision that was
+    /// read, and then caches the value.
     async fn fetch(&self, key: CacheKey, at: Revision, deadline: Instant) -> Result<CachedValue, Refusal> {
         let answer = self.call(&view_of(&key), at, deadline).await?;
         if answer.data == v2::Data::UpgradeRequired {
@@ -229,28 +237,24 @@ impl Upstream {
         let header = HeaderValue::from_str(served_by).unwrap_or(HeaderValue::from_static(""));
         let rows = if let v2::Data::Items { items, .. } = &answer.data { items.len() } else { 1 };
         let rendered = key.clone();
-        let data = answer.data;
-        let revision = answer.revision;
-        let render = move || CachedValue::of(&rendered, &data, revision, header);
+        let render = move || CachedValue::of(&rendered, &answer.data, answer.revision, header);
         let Some(value) = self.bulk.render(rows, deadline, render).await? else {
-            tracing::warn!("{served_by} answered with data of another kind");
+            tracing::warn!("{served_by} answered a read with data of another kind: if this repeats, report a bug");
             return Err(Refusal::Unavailable(format!("{served_by} answered with data of another kind")));
         };
         if self.state.settle(answer.revision, deadline).await {
-            // A replica selects the items of a list, and then reads their stock, maybe at a later revision. The selection is
-            // only known to be as new as `at`, so any change since then must refuse the fill.
+            // A replica first selects the items of a list, and then reads their stock, possibly at a later revision.
+            // The selection is only known to be as new as `at`, so any change after `at` must prevent caching the
+            // value.
             let read_from = if key.shows_stock() { at } else { answer.revision };
             self.state.fill(key, read_from, value.clone());
         }
         Ok(value)
     }
 
-    fn bulk_permit(&self, is_bulk: bool) -> Result<Option<SemaphorePermit<'_>>, Refusal> {
-        is_bulk.then(|| self.bulk_calls.try_acquire().map_err(|_| Refusal::Overloaded)).transpose()
-    }
-
     async fn call(&self, view: &ReadScope, at: Revision, deadline: Instant) -> Result<v2::ReadAnswer, Refusal> {
-        let _bulk_permit = self.bulk_permit(is_bulk(view))?;
+        let bulk_permit = is_bulk(view).then(|| self.bulk_calls.try_acquire());
+        let _bulk_permit = bulk_permit.transpose().map_err(|_| Refusal::Overloaded)?;
         let _permit = self.calls.try_acquire().map_err(|_| Refusal::Overloaded)?;
         let begun = Instant::now();
         let answer = self.catalog.read_v2(None, view, ReadAt::AtLeast(at), deadline).await.map_err(refusal_of)?;

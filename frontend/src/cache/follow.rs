@@ -1,4 +1,5 @@
-//! Follows the catalog: applies its changes to the cache and to the broadcast, and regularly proves that the cache is fresh.
+//! Follows the catalog's stream of changes: applies the changes to the cache and to the watch broadcast buffer, and
+//! periodically proves that the cache is fresh.
 
 use std::{sync::Arc, time::Duration};
 
@@ -14,16 +15,16 @@ use crate::{
     cache::{fill::Upstream, state::State},
 };
 
-/// How often freshness is proven.
+/// The interval between proofs that the cache is fresh.
 const PROOF_EVERY: Duration = Duration::from_millis(200);
-/// Time limit for one ReadIndex at the start, and the pause before the next.
+/// The timeout of each ReadIndex request while the front end starts. A failed request is retried after `FIRST_PAUSE`.
 const FIRST_TRY: Duration = Duration::from_secs(2);
 const FIRST_PAUSE: Duration = Duration::from_millis(100);
-/// The log has at most one line about dropped entries in this time.
+/// The minimum time between two log lines about invalidated cache entries.
 const LINE_EVERY: Duration = Duration::from_secs(1);
 
-/// Follows the catalog until the task is aborted. `freshness`: how old a default read may be. Changes go to the cache
-/// first, then to `broadcast`.
+/// Follows the catalog's changes until the task is aborted. Each change is applied to the cache first, and then to
+/// `broadcast`. `freshness` is the maximum staleness of a non-linearizable read.
 pub async fn run(catalog: CatalogClient, upstream: Arc<Upstream>, broadcast: Arc<Broadcast>, freshness: Duration) {
     let position = begin(&upstream).await;
     broadcast.restart(position);
@@ -33,7 +34,7 @@ pub async fn run(catalog: CatalogClient, upstream: Arc<Upstream>, broadcast: Arc
     tokio::join!(proofs, changes);
 }
 
-/// Waits for a quorum of the catalog, and starts at its revision.
+/// Retries a ReadIndex until a quorum of replicas responds, then starts the cache at that revision and returns it.
 async fn begin(upstream: &Upstream) -> Revision {
     let mut is_logged = false;
     loop {
@@ -46,7 +47,7 @@ async fn begin(upstream: &Upstream) -> Revision {
                 return index;
             }
             Err(refusal) if !std::mem::replace(&mut is_logged, true) => {
-                tracing::warn!(%refusal, "not ready: waiting for a quorum of the catalog");
+                tracing::warn!(%refusal, "not ready: waiting for a quorum of the catalog; check that the replicas run");
             }
             Err(_) => {}
         }
@@ -54,7 +55,7 @@ async fn begin(upstream: &Upstream) -> Revision {
     }
 }
 
-/// Regularly proves that the cache is fresh, and logs when that changes.
+/// Periodically proves with a ReadIndex that the cache is fresh. Logs when the cache stops or starts being fresh.
 async fn prove(upstream: &Upstream, freshness: Duration) {
     let state = upstream.state();
     let mut ticks = interval(PROOF_EVERY.min(freshness / 4).max(Duration::from_millis(1)));
@@ -72,7 +73,9 @@ async fn prove(upstream: &Upstream, freshness: Duration) {
         }
         let now_fresh = state.is_fresh();
         match (fresh, now_fresh) {
-            (true, false) => tracing::warn!("the cache is not fresh: each default read needs a ReadIndex"),
+            (true, false) => tracing::warn!(
+                "the cache is not fresh, so reads go to the replicas: if this lasts, see catalogctl status"
+            ),
             (false, true) => tracing::info!(position = state.stream().position, "the cache is fresh again"),
             _ => {}
         }
@@ -97,19 +100,16 @@ async fn follow(catalog: CatalogClient, state: &State, broadcast: &Broadcast, fr
             }
             Update::Compacted { oldest } => {
                 let position = oldest.max(state.coherence().need(0));
-                tracing::warn!(oldest, position, "changes are missing: the whole cache is dropped");
+                tracing::warn!(oldest, position, "the cache missed changes, so it was emptied; reads will refill it");
                 state.restart(position);
                 broadcast.restart(position);
                 watch.restart(Some(position));
             }
             Update::Disconnected { replica, reason } => {
                 if state.stream().live {
-                    tracing::warn!(
-                        position = watch.position(),
-                        reason,
-                        "lost the stream of changes from {}",
-                        catalog.name_of(replica)
-                    );
+                    let name = catalog.name_of(replica);
+                    let position = watch.position();
+                    tracing::warn!(position, reason, "lost the stream of changes from {name}; reconnecting");
                 }
                 state.disconnected();
             }
@@ -117,7 +117,7 @@ async fn follow(catalog: CatalogClient, state: &State, broadcast: &Broadcast, fr
     }
 }
 
-/// Logs dropped entries, but not each of them.
+/// Logs the number of invalidated cache entries, at most once per `LINE_EVERY`.
 struct DropLog {
     next: Instant,
     dropped: u64,
@@ -131,7 +131,7 @@ impl DropLog {
     fn add(&mut self, dropped: u64, position: Revision) {
         self.dropped += dropped;
         if self.dropped > 0 && Instant::now() >= self.next {
-            tracing::info!(entries = self.dropped, position, "invalidated");
+            tracing::info!(entries = self.dropped, position, "invalidated cache entries after changes");
             *self = Self { next: Instant::now() + LINE_EVERY, dropped: 0 };
         }
     }

@@ -1,4 +1,5 @@
-//! Finds the items about which an outcome reveals something. Older answers about them must not follow it. PURE.
+//! Finds the items whose state the outcome of a write reveals. After that outcome is sent, the cache must not serve
+//! older data about these items. PURE.
 
 use std::sync::Arc;
 
@@ -8,8 +9,8 @@ use catalog_model::{
     v2::{Action, Basket, BasketLine, NewHold, Outcome},
 };
 
-/// The items about which an outcome reveals something. `named`: the items in its command. A refusal counts too: it
-/// reveals that an item is sold out, withdrawn or changed.
+/// The items whose state an outcome reveals. `named` lists the items in the outcome's command. Refusals count too,
+/// because a refusal can reveal that an item is sold out, withdrawn or changed.
 pub fn revealed_items(named: Vec<ItemNumber>, outcome: &Outcome) -> Vec<ItemNumber> {
     let mut items = match facts(outcome).reveals {
         Reveals::Nothing => Vec::new(),
@@ -35,7 +36,8 @@ pub fn revealed_items(named: Vec<ItemNumber>, outcome: &Outcome) -> Vec<ItemNumb
     items
 }
 
-/// The kits of an order or a hold, whose rows name only their parts.
+/// The kits in the outcome's order or hold. They come from the basket, because the order's rows name only the kits'
+/// parts.
 fn sold_kits(outcome: &Outcome) -> impl Iterator<Item = &BasketLine> {
     let basket = match outcome {
         Outcome::Placed(order) | Outcome::Returned(order) | Outcome::Refunded(order) | Outcome::Shipped(order) => {
@@ -47,21 +49,21 @@ fn sold_kits(outcome: &Outcome) -> impl Iterator<Item = &BasketLine> {
     basket.into_iter().flat_map(Basket::kits)
 }
 
-/// Whether an outcome reveals a change of items that neither it nor its command names: the units of a hold are back in
-/// stock, or sold, or further lines are short.
+/// Whether an outcome reveals a change of items that neither the outcome nor its command names. This happens if the
+/// units of a hold were released or sold, or if further lines are out of stock.
 pub fn hides_items(outcome: &Outcome) -> bool {
     let has_short_lines = matches!(outcome, Outcome::Annotated(annotated) if !annotated.notes.short.is_empty());
     has_short_lines || matches!(facts(outcome).reveals, Reveals::Unnamed)
 }
 
-/// Whether an outcome may come with a change of stock that it does not name, as a new location does. Only the frequent outcomes
-/// are exempt, so a new one is safe.
+/// Whether an outcome may have changed the stock of items that it does not name, as adding a location does. Only orders
+/// and holds, which are frequent, are exempt, so a new kind of outcome is handled safely by default.
 pub fn hides_stock(outcome: &Outcome) -> bool {
     outcome.took_effect() && !matches!(outcome.plain(), Outcome::Placed(_) | Outcome::Held(_))
 }
 
-/// Whether a command may change items whose numbers or SKUs its outcome will not name: those of a hold that it replaces, of
-/// rows with a SKU or source id, or at a location.
+/// Whether a command may change items whose numbers or SKUs its outcome will not name: the items of a replaced hold,
+/// items identified by SKU or source id, or the items at a changed location.
 pub fn changes_unnamed(action: &Action) -> bool {
     match action {
         Action::Hold(hold) => hold.replaces.is_some(),
@@ -87,7 +89,8 @@ pub fn skus_in(action: &Action) -> Vec<Arc<str>> {
     lines.iter().map(|line| line.sku.clone()).collect()
 }
 
-/// The SKUs of which an outcome reveals which item has them, or that none has. `named`: those in its command.
+/// The SKUs for which an outcome reveals which item has the SKU, or that no item has it. `named` lists the SKUs in the
+/// outcome's command.
 pub fn revealed_skus(mut named: Vec<Arc<str>>, outcome: &Outcome) -> Vec<Arc<str>> {
     match outcome {
         Outcome::Added(item) | Outcome::Changed(item) => {
@@ -104,7 +107,7 @@ pub fn revealed_skus(mut named: Vec<Arc<str>>, outcome: &Outcome) -> Vec<Arc<str
     named
 }
 
-/// The items in a command.
+/// The item numbers that a command names.
 #[deny(clippy::wildcard_enum_match_arm)]
 pub fn items_in(action: &Action) -> Vec<ItemNumber> {
     match action {

@@ -1,4 +1,4 @@
-//! Cached values: HTTP answers that are ready to be sent, and how they are made from data of the catalog.
+//! Cached values, which are HTTP responses ready to send, and how they are built from the data that a replica returns.
 
 use std::sync::Arc;
 
@@ -16,41 +16,43 @@ use crate::cache::entries::{CacheKey, Owners};
 /// Lists of more items than this are streamed and not cached.
 pub const MAX_CACHED_ITEMS: usize = 10_000;
 
-/// An answer without the headers that depend on the request. Cheap to clone.
+/// A cached HTTP response, without the headers that depend on the request. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct CachedResponse {
     /// 200, or 404 for an unknown item on `/v1`.
     pub status: StatusCode,
     pub body: Bytes,
-    /// `X-Revision`.
+    /// The value of the `X-Revision` header.
     pub revision: HeaderValue,
-    /// `X-Served-By`.
+    /// The value of the `X-Served-By` header.
     pub served_by: HeaderValue,
-    /// `ETag`, of an item or its waiting list on `/v1`.
+    /// The value of the `ETag` header. Only an item or a waiting list on `/v1` has an entity tag.
     pub etag: Option<HeaderValue>,
     pub owners: Owners,
 }
 
-/// The value of a key.
+/// What the cache stores for a key.
 #[derive(Debug, Clone)]
 pub enum CachedValue {
     Response(Arc<CachedResponse>),
-    /// The list has more than [`MAX_CACHED_ITEMS`] items.
+    /// The list has more than [`MAX_CACHED_ITEMS`] items, so it must be streamed from a replica.
     TooLong,
 }
 
 impl CachedResponse {
-    /// The same answer, but known to be valid at `revision` too.
+    /// A copy of the response whose `X-Revision` is at least `revision`. The response must be valid at `revision`.
     #[must_use]
     pub fn valid_at(&self, revision: Revision) -> Self {
         let filled_at = self.revision.to_str().ok().and_then(|text| text.parse().ok()).unwrap_or(0);
         Self { revision: HeaderValue::from(revision.max(filled_at)), ..self.clone() }
     }
 
-    /// A page or a stock that is known to be valid at `revision`, with that revision in its body. Clients start to watch from there, and the
-    /// revision at which the page was read may have left the watch buffer long ago.
+    /// A page or stock response with `revision` in its header and its body. The response must be valid at `revision`.
+    /// Clients start to watch from the revision in the body, and the revision at which the page was read may be too old
+    /// for a watch.
     pub(super) fn page_at(self: Arc<Self>, revision: Revision) -> Arc<Self> {
-        // The page's own field comes after those of its items and their attributes.
+        // Search from the end: the page's own `revision` field comes after the `revision` fields of its items and
+        // attributes.
         const FIELD: &[u8] = br#""revision":"#;
         let revision = HeaderValue::from(revision);
         if revision == self.revision {
@@ -66,7 +68,7 @@ impl CachedResponse {
 impl CachedValue {
     /// Approximate size in bytes.
     pub fn weight(&self) -> usize {
-        /// Size of an entry without its body: headers, and its part of the maps.
+        /// The approximate size of an entry without its body: its headers, and its share of the cache's hash maps.
         const OVERHEAD: usize = 512;
         match self {
             Self::Response(response) => response.body.len() + OVERHEAD,
@@ -81,7 +83,8 @@ impl CachedValue {
         }
     }
 
-    /// Makes the value of `key` from the data of its view. `None` if this is data of another kind.
+    /// Builds the cached value of `key` from the data that a replica returned. `None` if the data is of the wrong kind
+    /// for `key`.
     pub fn of(key: &CacheKey, data: &Data, revision: Revision, served_by: HeaderValue) -> Option<Self> {
         let (body, etag, status) = match (key, data) {
             (CacheKey::Lookup(_), Data::Item(item)) => {
@@ -129,13 +132,14 @@ fn owners_of(key: &CacheKey, data: &Data) -> Owners {
     let numbers = |items: &[ItemDetails]| Vec::from_iter(items.iter().map(|details| details.item.item_number));
     let (items, mut owners) = match (key, data) {
         (CacheKey::Stock(_), Data::Items { items, .. }) => (&items[..], numbers(items)),
-        // The stock of an item that the page lacks may add it.
+        // A stock change of any item could add that item to an `in_stock` page, so the page depends on all items.
         (CacheKey::Page(query), _) if query.with_stock && query.in_stock => return None,
         (CacheKey::Page(query), Data::Items { items, .. }) if query.with_stock => (&items[..], numbers(items)),
         (_, Data::Item(item)) => (item.as_slice(), Vec::new()),
         (CacheKey::Page(query), Data::Items { items, .. }) if query.topic.is_some() => (&items[..], Vec::new()),
         (_, Data::Items { items, .. }) if items.len() == skus_in(key) => (&items[..], numbers(items)),
-        // Every change invalidates the other lists. `/search` and waiting lists show nothing that depends on a part.
+        // The remaining keys need no owners: other lists are invalidated by every change, and `/search` and waiting
+        // lists show nothing that depends on a kit's parts.
         _ => return None,
     };
     owners.extend(items.iter().flat_map(|details| &details.parts).map(|part| part.item_number));
@@ -151,7 +155,7 @@ fn skus_in(key: &CacheKey) -> usize {
     }
 }
 
-/// The bytes of a key that can be larger than its answer.
+/// The approximate memory used by a key with several SKUs, which can be larger than its response. 0 for other keys.
 pub fn key_weight(key: &CacheKey) -> usize {
     let CacheKey::Skus(query) = key else { return 0 };
     query.skus.iter().flatten().map(|sku| sku.len() + 32).sum()
@@ -161,7 +165,7 @@ fn row(details: &ItemDetails) -> &Item {
     &details.item
 }
 
-/// A body with its entity tag, or the 404 of the item.
+/// The body, entity tag and status for a resource of item `number`: 200 if `found` has the body, and otherwise 404.
 fn tagged(number: u64, found: Option<(impl Into<Bytes>, String)>) -> (Bytes, Option<HeaderValue>, StatusCode) {
     match found {
         Some((body, etag)) => (body.into(), HeaderValue::from_str(&etag).ok(), StatusCode::OK),
@@ -169,9 +173,10 @@ fn tagged(number: u64, found: Option<(impl Into<Bytes>, String)>) -> (Bytes, Opt
     }
 }
 
-/// The view that a replica is asked for.
+/// The read request to send to a replica to fill `key`.
 pub fn view_of(key: &CacheKey) -> ReadScope {
-    // One item more than the limit shows that the list is too long. The frozen scope leaves the profiles out.
+    // Request one item more than the limit, to detect a list that is too long. The legacy `protocol::ReadScope` omits
+    // item profiles, which these lists do not need.
     let list = |topic| {
         protocol::ReadScope::Items { topic, words: None, after: None, limit: Some(MAX_CACHED_ITEMS as u32 + 1) }.into()
     };
@@ -195,29 +200,30 @@ pub fn view_of(key: &CacheKey) -> ReadScope {
     }
 }
 
-/// The key of a page of `/v1/items`. Long pages have none: exports read each of them once.
+/// The cache key for a page of `/v1/items`, or `None` if the page is not cached. Long pages are not cached, because
+/// exports read each of them only once.
 pub fn page_key(mut page: ItemQuery) -> Option<CacheKey> {
     if let Some(sku) = page.sku.take() {
         if page == ItemQuery::new(None, None, None, page.limit) {
             return Some(CacheKey::Sku(sku.into()));
         }
         if page.with_stock {
-            // Unlike a page, this key stays cached while other items sell.
+            // Use the `Skus` key, which unlike a `Page` key stays cached while other items sell.
             page.skus = Some(vec![sku.into()]);
         } else {
             page.sku = Some(sku);
         }
     }
-    // Whether a word is corrected depends on all items.
+    // A fuzzy search cannot use the `Skus` key, because its spelling correction depends on all items.
     if page.skus.is_some() && !page.fuzzy && page.numbers.is_none() && page.max_quantity.is_none() {
         return Some(CacheKey::Skus(Arc::new(page)));
     }
     let rows = page.numbers.as_ref().map_or(0, Vec::len).max(page.limit? as usize);
-    // Any sale can add an item to a page with `max_quantity`.
+    // Pages with `max_quantity` are not cached, because any sale can add an item to them.
     (page.max_quantity.is_none() && rows <= SHORT_PAGE).then(|| CacheKey::Page(Arc::new(page)))
 }
 
-/// The view of `/list` or `/search` without a limit, for lists that are streamed.
+/// The read request for a whole `/list` or `/search` result, without a limit. Used for lists that are streamed.
 pub fn whole_view_of(key: &CacheKey) -> protocol::ReadScope {
     let topic = if let CacheKey::Search(topic) = key { Some(topic.to_string()) } else { None };
     protocol::ReadScope::Items { topic, words: None, after: None, limit: None }

@@ -1,5 +1,5 @@
-//! The state of the cache: its entries, the numbers that prove coherence, and the position of the stream of changes.
-//! All three change together, only here.
+//! The state of the cache: its entries, the revisions that prove coherence, and the position of the stream of changes.
+//! Only this module changes the three, so that they stay consistent.
 
 use std::{
     sync::{
@@ -22,64 +22,66 @@ use crate::cache::{
     response::{CachedValue, key_weight},
 };
 
-/// How long an answer waits for the stream to reach its revision. Bookmarks come five times as often, so a slower
-/// stream is as good as cut.
+/// How long a response is held back until the cache has reached the response's revision. Replicas send bookmarks five
+/// times in this period, so a slower stream of changes is treated as disconnected.
 const HOLD: Duration = Duration::from_millis(500);
-/// The most that all cached answers may weigh, in bytes.
+/// The maximum total size of all cached responses, in bytes.
 const CACHE_BYTES: usize = 256 << 20;
-/// Tombstones take half a megabyte. A fill that meets a change of some hundred items is refused once in some hundred times.
+/// The number of slots for the revisions of invalidations, which take half a megabyte. If a few hundred items change
+/// during a read, a hash collision keeps the result out of the cache about once in a few hundred times.
 const TOMBSTONES: usize = 65_536;
 
-/// The state of the stream of changes.
+/// The state of the stream of changes that the front end receives from a replica.
 #[derive(Debug, Clone, Copy)]
 pub struct Stream {
     /// All changes up to this revision have been applied to the cache.
     pub position: Revision,
-    /// Whether a replica is sending.
+    /// Whether a replica is currently sending changes.
     pub live: bool,
-    /// When the last frame arrived.
+    /// When the last message of the stream arrived.
     pub last_frame: Instant,
-    /// Whether the first ReadIndex has been answered. Nothing is served before.
+    /// Whether the first ReadIndex has succeeded. The front end serves nothing before then.
     pub begun: bool,
 }
 
-/// The result of a lookup.
+/// The result of a cache lookup.
 #[derive(Debug)]
 pub enum Lookup {
     Hit(CachedValue),
     Miss,
 }
 
-/// Counters of the cache since the start.
+/// The cache's current size, and its counters since it was created.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Counters {
     pub entries: usize,
-    /// Their weight in bytes.
+    /// The approximate total size of the entries, in bytes.
     pub weight: usize,
     pub hits: u64,
-    /// Reads that had to ask a replica.
+    /// The number of reads that had to go to a replica.
     pub misses: u64,
     pub counts: Counts,
 }
 
-/// The state. One for each process.
+/// The cache together with the state that keeps it coherent. All requests share one instance.
 #[derive(Debug)]
 pub struct State {
-    /// `None` if the layout switches the cache off.
+    /// The cached entries. `None` if the layout turns the cache off.
     cache: Option<Mutex<Cache<CachedValue>>>,
     coherence: Coherence,
     stream: watch::Sender<Stream>,
-    /// A clock that goes on while the machine sleeps.
+    /// A monotonic clock that keeps running while the machine is suspended.
     clock: fn() -> Duration,
     base: Duration,
-    /// When a leader that could prove its leadership was last asked, plus one. 0 before the first.
+    /// When the last successful ReadIndex was requested, in microseconds, plus one. 0 before the first success.
     led: AtomicU64,
     hits: Counter,
     misses: Counter,
 }
 
 impl State {
-    /// `entries`: the most entries, or `None` for no cache. `freshness`: how old a default read may be.
+    /// `entries` is the maximum number of cache entries, or `None` to turn the cache off. `freshness` is the maximum
+    /// staleness of a non-linearizable read.
     pub fn new(entries: Option<usize>, freshness: Duration) -> Self {
         Self::with_clock(entries, freshness, server::up_for)
     }
@@ -98,29 +100,29 @@ impl State {
         }
     }
 
-    /// Microseconds since the start of this front end. Freshness is measured in this time.
+    /// Microseconds since this front end started. The cache's freshness is measured with this clock.
     pub fn now(&self) -> Micros {
-        // 2^64 microseconds are half a million years.
+        // The cast is safe, because 2^64 microseconds are half a million years.
         (self.clock)().saturating_sub(self.base).as_micros() as Micros
     }
 
-    /// Notes that a leader that was asked at `asked` has proven its leadership.
+    /// Records that a ReadIndex requested at the time `asked` succeeded, which confirms that a leader had a majority.
     pub fn led(&self, asked: Micros) {
         self.led.fetch_max(asked + 1, Ordering::Relaxed);
     }
 
-    /// Time since a leader that could prove its leadership was last asked. `None` before the first.
+    /// The time since the last successful ReadIndex was requested. `None` if no ReadIndex has succeeded yet.
     pub fn led_age(&self) -> Option<Duration> {
         let asked = self.led.load(Ordering::Relaxed).checked_sub(1)?;
         Some(Duration::from_micros(self.now().saturating_sub(asked)))
     }
 
-    /// Reads answered from the cache since the start.
+    /// The number of reads that the cache has served.
     pub fn hits(&self) -> u64 {
         self.hits.get()
     }
 
-    /// Whether there is a cache.
+    /// Whether the cache is turned on.
     pub fn has_cache(&self) -> bool {
         self.cache.is_some()
     }
@@ -130,17 +132,16 @@ impl State {
         self.cache().is_some_and(|cache| cache.follows_stock())
     }
 
-    /// The rules of coherence, and their numbers.
     pub fn coherence(&self) -> &Coherence {
         &self.coherence
     }
 
-    /// Whether the position is proven fresh now.
+    /// Whether the cache's last proof of freshness is recent enough to serve reads.
     pub fn is_fresh(&self) -> bool {
         self.coherence.is_fresh(self.now())
     }
 
-    /// The state of the stream of changes.
+    /// The current state of the stream of changes from the replicas.
     pub fn stream(&self) -> Stream {
         *self.stream.borrow()
     }
@@ -151,12 +152,12 @@ impl State {
         Counters { entries, weight, counts, hits: self.hits.get(), misses: self.misses.get() }
     }
 
-    /// Looks up a key for a default read that needs at least `min_revision`. Counts hits only.
+    /// Looks up `key` for a non-linearizable read that needs at least `min_revision`. Counts a hit, but not a miss.
     pub fn lookup(&self, key: &CacheKey, min_revision: Revision) -> Lookup {
         if self.coherence.decide(self.now(), min_revision) == Decision::Cache
             && let Some(value) = self.entry(key)
         {
-            // A list that is too long for the cache still has to be read from a replica.
+            // `TooLong` does not count as a hit, because the list still has to be read from a replica.
             if matches!(value, CachedValue::Response(_)) {
                 self.hits.inc();
             }
@@ -166,25 +167,23 @@ impl State {
     }
 
     fn entry(&self, key: &CacheKey) -> Option<CachedValue> {
-        // The position is read under the lock, so the entry is valid there.
+        // Read the position while holding the cache's lock, so that the entry is valid at that position.
         let (value, position) =
             self.cache().and_then(|mut cache| Some((cache.get(key)?, self.coherence.position())))?;
-        Some(match (key, value) {
-            (
-                CacheKey::Page(_) | CacheKey::Sku(_) | CacheKey::Skus(_) | CacheKey::Stock(_),
-                CachedValue::Response(page),
-            ) => CachedValue::Response(page.page_at(position)),
-            (_, value) => value,
+        Some(match value {
+            CachedValue::Response(page) if key.is_page_or_stock() => CachedValue::Response(page.page_at(position)),
+            value => value,
         })
     }
 
-    /// Counts a read that asks a replica.
+    /// Counts a cache miss.
     pub fn count_miss(&self) {
         self.misses.inc();
     }
 
-    /// Call it before sending an answer read at `revision`. Waits until the stream has reached that revision. If the
-    /// stream is cut or too slow, the cache is not used until then. Returns whether the stream has reached it.
+    /// Waits briefly until the cache has reached `revision`, and returns whether it has. If the stream of changes is
+    /// disconnected or too slow, cache hits are disabled until the cache reaches `revision`. Call this before sending a
+    /// response that was read at `revision`.
     pub async fn settle(&self, revision: Revision, deadline: Instant) -> bool {
         let until = deadline.min(Instant::now() + HOLD);
         let settled = self.cache.is_none() || self.reaches(revision, until).await;
@@ -195,12 +194,13 @@ impl State {
         settled
     }
 
-    /// Whether there is an entry of `key`, fresh or not.
+    /// Whether the cache has an entry for `key`, regardless of whether the cache is proven fresh.
     pub fn holds(&self, key: &CacheKey) -> bool {
         self.cache().is_some_and(|mut cache| cache.get(key).is_some())
     }
 
-    /// Waits until the stream has reached `revision`, is cut, or `until` has passed. Returns whether it has reached it.
+    /// Waits until the cache has reached `revision`, the stream of changes is disconnected, or `until` has passed.
+    /// Returns whether the cache has reached `revision`.
     pub async fn reaches(&self, revision: Revision, until: Instant) -> bool {
         if self.coherence.position() >= revision {
             return true;
@@ -211,13 +211,13 @@ impl State {
         self.coherence.position() >= revision
     }
 
-    /// Waits until the stream has reached `revision`, or `until` has passed.
+    /// Waits until the cache has applied all changes up to `revision`, or `until` has passed.
     pub async fn wait_for_position(&self, revision: Revision, until: Instant) {
         let mut stream = self.stream.subscribe();
         let _ = timeout_at(until, stream.wait_for(|stream| stream.position >= revision)).await;
     }
 
-    /// Waits for the first answer to a ReadIndex. Returns whether it came before `deadline`.
+    /// Waits until the first ReadIndex has succeeded. Returns false if `deadline` passes first.
     pub async fn wait_for_beginning(&self, deadline: Instant) -> bool {
         if self.coherence.floor() > 0 {
             return true;
@@ -226,7 +226,7 @@ impl State {
         matches!(timeout_at(deadline, stream.wait_for(|stream| stream.begun)).await, Ok(Ok(_)))
     }
 
-    /// Caches a value that was read at `revision`, unless it has been invalidated since.
+    /// Caches a value that was read at `revision`, unless its key has been invalidated since.
     pub fn fill(&self, key: CacheKey, revision: Revision, value: CachedValue) {
         if let Some(mut cache) = self.cache() {
             let weight = value.weight() + key_weight(&key);
@@ -234,7 +234,8 @@ impl State {
         }
     }
 
-    /// Call it before sending an outcome of `revision` that reveals something about `items`. Invalidates what is older.
+    /// Invalidates the entries for `items` that are older than `revision`. Call this before sending the outcome of a
+    /// write at `revision` that reveals the state of these items.
     pub fn answer(&self, items: &[ItemNumber], revision: Revision) {
         if let Some(mut cache) = self.cache() {
             cache.answer(items, revision);
@@ -242,7 +243,8 @@ impl State {
         self.coherence.raise_floor(revision);
     }
 
-    /// Call it before [`State::answer`], with the SKUs that the outcome or its command names.
+    /// Invalidates the entries for `skus` that are older than `revision`. Call this before [`State::answer`], with the
+    /// SKUs that a write's outcome or command names.
     pub fn answer_skus(&self, skus: &[Arc<str>], revision: Revision) {
         if !skus.is_empty()
             && let Some(mut cache) = self.cache()
@@ -251,21 +253,23 @@ impl State {
         }
     }
 
-    /// Call it before sending an outcome of `revision` that may have changed the stock of items that it does not name.
+    /// Stops serving cached stock until the cache has reached `revision`. Call this before sending the outcome of a
+    /// write that may have changed the stock of items that it does not name.
     pub fn hide_stock(&self, revision: Revision) {
         if let Some(mut cache) = self.cache() {
             cache.hide_stock(revision);
         }
     }
 
-    /// Drops the entries of one item, because a client asked for it.
+    /// Drops the cache entries of one item, for the `/invalidate/{n}` route.
     pub fn drop_item(&self, item: ItemNumber) {
         if let Some(mut cache) = self.cache() {
             cache.drop_item(item);
         }
     }
 
-    /// Starts to serve, after the first ReadIndex, which was asked at `asked`. The stream starts at `index`.
+    /// Starts serving after the first ReadIndex, which was requested at the time `asked` and returned `index`. The
+    /// stream of changes starts at `index`.
     pub fn begin(&self, index: Revision, asked: Micros) {
         self.restart(index);
         self.coherence.raise_floor(index);
@@ -273,24 +277,26 @@ impl State {
         self.stream.send_modify(|stream| stream.begun = true);
     }
 
-    /// Notes that a replica has accepted the stream.
+    /// Records that the stream of changes has connected to a replica.
     pub fn connected(&self) {
-        self.stream.send_modify(|stream| (stream.live, stream.last_frame) = (true, Instant::now()));
+        self.stream.send_modify(|stream| *stream = Stream { live: true, last_frame: Instant::now(), ..*stream });
     }
 
-    /// Notes that the stream is cut.
+    /// Records that the stream of changes is disconnected.
     pub fn disconnected(&self) {
         self.stream.send_modify(|stream| stream.live = false);
     }
 
-    /// Call it before [`State::apply`], with the stock events of the same frame.
+    /// Applies the stock events of a message of the stream of changes. Call this before [`State::apply`] for the same
+    /// message.
     pub fn apply_stock(&self, events: Option<&[StockEvent]>, upto: Revision) {
         if let Some(mut cache) = self.cache() {
             cache.apply_stock(events, upto);
         }
     }
 
-    /// Applies all changes since the last position, up to `upto`. Returns how many entries that dropped.
+    /// Applies `events`, which must be all changes from the current position up to `upto`. Returns the number of cache
+    /// entries that were invalidated.
     pub fn apply(&self, events: &[Event], upto: Revision) -> u64 {
         let dropped = {
             let mut cache = self.cache();
@@ -298,7 +304,8 @@ impl State {
             if let Some(cache) = &mut cache {
                 cache.apply(events, upto);
             }
-            // Inside the lock, so that a fill that sees the new position also sees its changes.
+            // Advance the position while holding the lock, so that a fill that sees the new position also sees its
+            // invalidations.
             self.coherence.advance(upto);
             cache.map_or(0, |cache| cache.counts().invalidations - before)
         };
@@ -308,7 +315,7 @@ impl State {
         dropped
     }
 
-    /// Drops everything and continues at `position`, because the changes before it are unknown.
+    /// Empties the cache and continues at `position`. Used when the changes before `position` are unknown.
     pub fn restart(&self, position: Revision) {
         {
             let mut cache = self.cache();
@@ -323,7 +330,7 @@ impl State {
     }
 
     fn cache(&self) -> Option<MutexGuard<'_, Cache<CachedValue>>> {
-        // The cache does not panic in the middle of a change, so a poisoned lock still protects a valid cache.
+        // No update of the cache can panic halfway, so a poisoned lock still protects a valid cache.
         self.cache.as_ref().map(|cache| cache.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }

@@ -1,4 +1,4 @@
-//! What was counted within a second, as rates and times.
+//! Turns the front end's counters into one sample per second, with rates and latencies.
 
 use std::time::Duration;
 
@@ -10,63 +10,64 @@ use utoipa::ToSchema;
 
 use super::timeline::Look;
 
-/// A second of this front end.
+/// The activity of this front end during one second.
 #[derive(Debug, Clone, PartialEq, Serialize, ToSchema)]
 #[schema(as = ClusterSample)]
 pub struct Sample {
-    /// Milliseconds from the front end's beginning to the second's end.
+    /// The end of the sampled second, in milliseconds since the front end started.
     at_ms: u64,
-    /// Reads answered from the cache, a second.
+    /// Reads per second that the cache served.
     hits: f64,
-    /// Reads that a replica answered, a second.
+    /// Reads per second that a replica served.
     reads: f64,
-    /// Orders sent on, a second, refused ones among them.
+    /// Orders per second that were forwarded to order servers, including orders that were refused.
     orders: f64,
-    /// Changes of items sent on, a second.
+    /// Changes of items per second that were forwarded to the leader.
     changes: f64,
-    /// From sending a batch of orders to its answer.
+    /// The round-trip times of batches of orders. Null if there were none.
     #[schema(required)]
     order_ms: Option<Times>,
-    /// From asking a replica to its answer.
+    /// The round-trip times of reads from replicas. Null if there were none.
     #[schema(required)]
     read_ms: Option<Times>,
-    /// For each replica, in the layout's order: `L`eader, `F`ollower, `C`andidate or without a majority, `N`on-voter, `D`own.
+    /// One letter for each replica, in the layout's order: `L` for the leader, `F` for a follower, `C` for a candidate
+    /// or a leader without a majority, `N` for a non-voter, and `D` for a replica that is down.
     roles: String,
-    /// How far the stream of changes was.
+    /// The revision up to which the cache had applied all changes.
     position: u64,
 }
 
-/// Times within a second, in milliseconds.
+/// Latencies during one second, in milliseconds.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, ToSchema)]
 #[schema(as = SampleTimes)]
 struct Times {
     mean: f64,
-    /// Interpolated within a bucket of the histogram.
+    /// The 99th percentile, interpolated within a bucket of the histogram.
     p99: f64,
 }
 
-/// All that was counted up to a moment.
+/// The values of the front end's cumulative counters at one moment.
 #[derive(Debug)]
 pub struct Totals {
-    /// When counting began.
+    /// When the counters started at zero.
     pub since: Instant,
-    /// The moment.
+    /// When the counters were read.
     pub at: Instant,
-    /// Reads answered from the cache.
+    /// The number of reads that the cache served.
     pub hits: u64,
-    /// Orders sent on.
+    /// The number of orders that were forwarded to order servers.
     pub orders: f64,
-    /// Changes of items sent on.
+    /// The number of changes of items that were forwarded to the leader.
     pub changes: f64,
-    /// Reads that a replica answered.
+    /// The round-trip times of reads from replicas.
     pub reads: Counted,
-    /// Batches of orders that were answered.
+    /// The round-trip times of batches of orders.
     pub order_times: Counted,
-    /// How far the stream of changes was.
+    /// The revision up to which the cache had applied all changes.
     pub position: u64,
 }
 
-/// A histogram of times at a moment.
+/// A snapshot of a latency histogram.
 #[derive(Debug)]
 pub struct Counted {
     buckets: Vec<(f64, u64)>,
@@ -94,7 +95,7 @@ impl Sample {
 fn role(look: &Look, name: &String, status: Option<&Status>) -> char {
     match status.map(|status| status.role.as_str()) {
         Some("leader") if look.leader.as_ref() == Some(name) => 'L',
-        // It would lead, and no majority follows.
+        // The replica claims to be the leader, but no majority has confirmed that, so show it as a candidate.
         Some("leader") => 'C',
         Some("follower") => 'F',
         Some("candidate") => 'C',
@@ -104,7 +105,7 @@ fn role(look: &Look, name: &String, status: Option<&Status>) -> char {
 }
 
 impl Counted {
-    /// The histogram as it is now.
+    /// Takes a snapshot of `histogram`.
     pub fn of(histogram: &Histogram) -> Self {
         Self { buckets: histogram.buckets(), sum: histogram.sum() }
     }
@@ -113,7 +114,8 @@ impl Counted {
         self.buckets.iter().zip(&earlier.buckets).map(|((_, now), (_, before))| now - before).sum()
     }
 
-    /// The times since; `None` when there were none.
+    /// The mean and the 99th percentile of the latencies recorded since the snapshot `earlier`. `None` if there were
+    /// none.
     fn since(&self, earlier: &Self) -> Option<Times> {
         let count = self.count_since(earlier);
         if count == 0 {
@@ -124,18 +126,19 @@ impl Counted {
         Some(Times { mean, p99: round(self.quantile(earlier, 0.99 * count as f64)).max(mean) })
     }
 
-    /// The value below which `rank` of those since lie, as if they were spread evenly within each bucket.
+    /// Estimates the latency at position `rank` among the latencies recorded since `earlier`, assuming that values are
+    /// spread evenly within each bucket.
     fn quantile(&self, earlier: &Self, rank: f64) -> f64 {
         let mut below = 0.0;
         let mut from = 0.0;
         for ((bound, now), (_, before)) in self.buckets.iter().zip(&earlier.buckets) {
             let count = (now - before) as f64;
-            // The last bucket has no end.
+            // The last bucket has no upper bound, so use its lower bound.
             let upto = if *bound == f64::MAX { from } else { *bound };
             if count > 0.0 && below + count >= rank {
                 return from + (upto - from) * (rank - below) / count;
             }
-            below = below + count;
+            below += count;
             from = upto;
         }
         from

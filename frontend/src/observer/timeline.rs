@@ -1,35 +1,36 @@
-//! What became of the servers: each look is compared with the one before.
+//! Detects events such as elections and servers going down, by comparing each snapshot of the servers (a [`Look`]) with
+//! the previous snapshot.
 //!
-//! PURE: no clock, no I/O. A look sees what was true at its moment; what begins and ends between two is not seen.
+//! PURE: no clock, no I/O. A condition that begins and ends between two snapshots is not detected.
 
 use std::collections::BTreeMap;
 
 use catalog_model::{Revision, protocol::Status};
 use serde::Serialize;
 
-/// The servers at one moment.
+/// A snapshot of the state of all servers at one moment.
 #[derive(Debug, Clone, Default)]
 pub struct Look {
-    /// The replicas with what those that answer say of themselves.
+    /// The name of each replica, with its status if the replica responds.
     pub replicas: Vec<(String, Option<Status>)>,
-    /// The order servers and whether they answer.
+    /// The name of each order server, and whether the server responds.
     pub orders: Vec<(String, bool)>,
-    /// Who leads, if it answers.
+    /// The name of the leader, if the leader responds.
     pub leader: Option<String>,
-    /// Whether the stream of changes is live.
+    /// Whether the front end is receiving the stream of changes from a replica.
     pub stream: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Event {
-    /// When it was seen: milliseconds since the front end began.
+    /// When the event was detected, in milliseconds since the front end started.
     pub at_ms: u64,
     pub node: String,
     #[serde(flatten)]
     pub what: What,
 }
 
-/// What happened. Numbers are those of log entries and milliseconds.
+/// The kind of a cluster event, with its details.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(tag = "what", rename_all = "kebab-case")]
 pub enum What {
@@ -37,42 +38,42 @@ pub enum What {
         led: bool,
     },
     Up {
-        /// How long it did not.
+        /// How long the server did not respond, in milliseconds.
         after_ms: u64,
-        /// How many entries of the log it has still to apply.
+        /// The number of log entries that the replica still has to apply.
         behind: u64,
     },
-    /// It has applied what had been committed when it came back.
+    /// A replica that came back has applied all entries that were committed when it came back.
     CaughtUp {
-        /// How many entries those were.
+        /// The number of log entries that the replica applied to catch up.
         entries: u64,
-        /// How long that took.
+        /// How long the replica took to catch up, in milliseconds.
         after_ms: u64,
     },
     Elected {
         term: u64,
-        /// How long nobody had led, if that was seen.
+        /// How long the cluster had no leader, in milliseconds. `None` if no period without a leader was observed.
         after_ms: Option<u64>,
     },
-    /// It has a new snapshot.
+    /// The replica has a new snapshot.
     Snapshot {
-        /// Of the state at this revision.
+        /// The revision of the state in the snapshot.
         revision: Revision,
     },
-    /// The voters of the group are others than before.
+    /// The set of voters in the Raft group has changed.
     Voters {
         voters: Vec<u64>,
     },
-    /// The stream of changes broke.
+    /// The front end's stream of changes was disconnected.
     StreamCut,
-    /// The stream of changes goes on.
+    /// The front end's stream of changes was reconnected.
     StreamLive,
 }
 
-/// The name under which the front end's own stream is told.
+/// The `node` of events about the front end's own stream of changes.
 const STREAM: &str = "stream";
 
-/// What was seen so far.
+/// The last observed state of the cluster, with which the next snapshot is compared.
 #[derive(Debug, Default)]
 pub struct Timeline {
     replicas: BTreeMap<String, Replica>,
@@ -85,7 +86,7 @@ pub struct Timeline {
 
 #[derive(Debug, Default)]
 struct Seen {
-    /// Once it has answered for the first time.
+    /// Whether the server or stream is up. `None` until it has been up for the first time.
     live: Option<bool>,
     changed_ms: u64,
 }
@@ -106,7 +107,8 @@ struct CatchUp {
 }
 
 impl Seen {
-    /// For how long it was otherwise, if it has changed. The first time that it answers is no change.
+    /// Records whether the server or stream is up. If that changed, returns how long the previous state lasted, in
+    /// milliseconds. Coming up for the first time does not count as a change.
     fn change(&mut self, now_ms: u64, live: bool) -> Option<u64> {
         let before = self.live;
         if before == Some(live) || (before.is_none() && !live) {
@@ -119,7 +121,7 @@ impl Seen {
 }
 
 impl Timeline {
-    /// What has happened up to this look.
+    /// Compares `look` with the previous snapshot, and returns the events that happened in between.
     pub fn observe(&mut self, now_ms: u64, look: &Look) -> Vec<Event> {
         let mut events = Vec::new();
         let mut tell = |node: &str, what: What| events.push(Event { at_ms: now_ms, node: node.to_owned(), what });
@@ -143,9 +145,10 @@ impl Timeline {
 
     fn observe_leader(&mut self, now_ms: u64, look: &Look, tell: &mut impl FnMut(&str, What)) {
         let status_of = |name: &String| look.replicas.iter().find(|(node, _)| node == name)?.1.as_ref();
-        // Who is said to lead does so once it says so itself: its term is that of its election.
+        // Accept a leader only once its own status says `leader`, because only then is its term the term of its
+        // election.
         let leader = look.leader.as_ref().and_then(|name| Some((name, status_of(name)?)));
-        // A term has one leader, and terms only grow: who says that it leads in an older one has not heard yet.
+        // Terms only increase, so ignore a replica that claims to lead in an older term: that replica is outdated.
         let last = self.leader.as_ref().map_or(0, |(_, term)| *term);
         let Some((name, status)) = leader.filter(|(_, status)| status.role == "leader" && status.term >= last) else {
             if self.leader.is_some() {
@@ -157,7 +160,7 @@ impl Timeline {
         let after_ms = self.leaderless.take().map(|since| now_ms - since);
         match &self.leader {
             Some(before) if *before == now => {}
-            // A front end that has just begun has not seen an election.
+            // The first leader that a front end sees after starting is not reported as an election.
             None => self.leader = Some(now),
             Some(_) => {
                 tell(name, What::Elected { term: status.term, after_ms });

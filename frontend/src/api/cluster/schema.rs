@@ -1,4 +1,5 @@
-//! Schemas of the parts of `/v1/cluster` that cannot be derived. The tests check real messages against them.
+//! Hand-written OpenAPI schemas for the parts of `/v1/cluster` whose schemas cannot be derived. Tests check real
+//! messages against these schemas.
 
 use catalog_model::protocol::{DIFFERS, LEADER};
 use http_api::json::schema::one_of;
@@ -9,7 +10,7 @@ use utoipa::{
 
 const ROLES: [&str; 6] = [LEADER, "follower", "candidate", "learner", "shutdown", DIFFERS];
 
-/// What a replica reports about itself.
+/// The status that a replica reports about itself.
 #[derive(ToSchema)]
 #[allow(dead_code, reason = "describes `Status` of catalog-client, which does not depend on utoipa")]
 pub(super) struct ReplicaStatus {
@@ -25,7 +26,7 @@ pub(super) struct ReplicaStatus {
     applied: u64,
     snapshot: u64,
     purged: u64,
-    /// Replicas with the same `applied` must have the same hash.
+    /// A checksum of the replica's data. Replicas with the same `applied` must have the same hash.
     state_hash: String,
     items: u64,
     orders: u64,
@@ -35,7 +36,8 @@ pub(super) struct ReplicaStatus {
     version: String,
 }
 
-/// Something that happened to a server. Which optional fields it has depends on `what`.
+/// An event in the life of a server, such as going down or being elected. `what` determines which optional fields are
+/// present.
 #[derive(ToSchema)]
 #[allow(dead_code, reason = "describes `observer::Event`, whose enum would generate as eight unnamed models")]
 pub(super) struct ClusterEvent {

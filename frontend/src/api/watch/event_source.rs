@@ -1,6 +1,6 @@
-//! A stream of changes for `EventSource` clients, which give up for good on any status other than 200.
+//! The watch stream for `EventSource` clients, which stop reconnecting after any status other than 200.
 //!
-//! They get 200 at once. The stream then waits until it can start, and reports problems as events.
+//! These clients get 200 at once. The stream then waits until it can start, and reports errors as events.
 
 use std::{sync::Arc, time::Duration};
 
@@ -12,32 +12,30 @@ use tokio::time::{Instant, timeout_at};
 use super::{ChangeStream, NotBegun};
 use crate::{front::Front, reply::CutShort};
 
-/// How often a waiting stream sends a comment, so that proxies keep the connection open. Clients that treat five silent
-/// seconds as a cut try another front end meanwhile.
+/// How often a stream that cannot start yet sends a comment, so that proxies keep the connection open. The interval is
+/// long enough that clients with a five-second idle timeout try another front end first.
 const COMMENT_EVERY: Duration = Duration::from_secs(10);
-/// It has no empty line after it, because some clients would take that for the end of an event.
+/// The keep-alive comment. No empty line follows it, because some clients would treat an empty line as the end of an
+/// event.
 const COMMENT: Bytes = Bytes::from_static(b": waiting for the catalogue\n");
 
-/// The stream of one client.
+/// The state of one `EventSource` client's watch stream.
 struct EventSourceStream {
     front: Arc<Front>,
     after: Option<Revision>,
-    /// `None` while it waits for a permit.
+    /// The underlying stream of changes. `None` until a permit from `Front::watchers` is available.
     changes: Option<ChangeStream>,
     has_begun: bool,
 }
 
-/// The changes after `after`, or from now on.
+/// Streams the changes after the revision `after`, or from now on if `after` is `None`.
 pub(super) fn stream(front: Arc<Front>, after: Option<Revision>) -> impl Stream<Item = Result<Bytes, CutShort>> {
     let source = EventSourceStream { front, after, changes: None, has_begun: false };
-    stream::unfold(source, |mut source| async {
-        let bytes = source.next().await?;
-        Some((Ok(bytes), source))
-    })
+    stream::unfold(source, |mut source| async { Some((Ok(source.next().await?), source)) })
 }
 
 impl EventSourceStream {
-    /// The next bytes. `None` if the front end stops or the stream has ended.
+    /// Waits for the next bytes to send. Returns `None` if the front end is stopping or the stream has ended.
     async fn next(&mut self) -> Option<Bytes> {
         if !self.has_begun {
             let stopping = self.front.stopping.clone();

@@ -1,6 +1,6 @@
-//! What invalidates a response with stock, besides the changes of its items.
+//! Tracks stock events, which invalidate cached responses with stock even if their items do not change.
 //!
-//! Each lookup compares such a response with the tombstones, so a change costs no search among the entries.
+//! Each lookup compares such a response with the tombstones, so a stock event needs no search through the entries.
 
 use catalog_model::{ItemNumber, Revision, stock_events::StockEvent};
 
@@ -8,13 +8,13 @@ use super::tombstones::{Tag, Tombstones};
 
 #[derive(Debug, Default)]
 pub(super) struct StockChanges {
-    /// Whether the last frame of the stream had the list of stock events.
+    /// Whether the last message of the stream of changes included a list of stock events.
     pub are_reported: bool,
-    /// Stock is hidden until the changes up to this revision have been applied.
+    /// Cached stock is not served until the changes up to this revision have been applied.
     pub hidden_until: Revision,
-    /// The last revision that may have changed the stock of all items.
+    /// The last revision that may have changed the stock of every item.
     of_all: Revision,
-    /// The revision of the last stock event.
+    /// The revision of the last stock event for any item.
     of_any: Revision,
 }
 
@@ -34,7 +34,8 @@ impl StockChanges {
         self.are_reported && applied >= self.hidden_until
     }
 
-    /// At least the revision of the last event for one of `items`, or for any item.
+    /// An upper bound for the revision of the last stock event for one of `items`, or for any item if `items` is
+    /// `None`.
     pub fn last(&self, items: Option<&[ItemNumber]>, tombstones: &Tombstones) -> Revision {
         let Some(items) = items else { return self.of_any };
         items.iter().map(|item| tombstones.of(Tag::Stock(*item))).fold(self.of_all, u64::max)

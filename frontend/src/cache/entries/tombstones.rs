@@ -1,4 +1,4 @@
-//! When each item, topic and SKU was last invalidated.
+//! Records the revision at which each item, topic and SKU was last invalidated.
 
 use std::hash::BuildHasher;
 
@@ -13,8 +13,8 @@ pub(super) enum Tag<'a> {
     Stock(ItemNumber),
 }
 
-/// For each tag, at least the revision of its last change. The table has no keys, so it is small enough for the
-/// processor's cache.
+/// For each tag (an item, a topic or a SKU), an upper bound for the revision of its last change. Tags are hashed to
+/// slots and not stored, so the table fits into the CPU cache. Tags that collide share the higher revision.
 #[derive(Debug)]
 pub(super) struct Tombstones(Box<[Revision]>);
 
@@ -23,7 +23,7 @@ impl Tombstones {
         Self(vec![0; count.next_power_of_two()].into())
     }
 
-    /// Notes a change of `tag` at `revision`.
+    /// Records that `tag` changed at `revision`.
     pub fn note(&mut self, tag: Tag, revision: Revision) {
         let noted = &mut self.0[self.index(tag)];
         *noted = revision.max(*noted);
@@ -34,7 +34,7 @@ impl Tombstones {
     }
 
     fn index(&self, tag: Tag) -> usize {
-        // A fixed hasher, because a simulation must be repeatable.
+        // Use a fixed hash seed, so that simulation runs are repeatable.
         FixedState::default().hash_one(tag) as usize & (self.0.len() - 1)
     }
 }

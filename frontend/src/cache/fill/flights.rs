@@ -1,5 +1,5 @@
-//! Single flight: several reads that miss the same key share one call to a replica, if it asks for a state that is new
-//! enough for all of them.
+//! Single flight: concurrent reads that miss the same cache key share one request to a replica, provided that the
+//! request requires a revision high enough for each of them.
 
 use std::{
     collections::HashMap,
@@ -15,10 +15,10 @@ use tokio::{
 use crate::cache::{entries::CacheKey, response::CachedValue};
 
 type CallResult = Result<CachedValue, Refusal>;
-/// `None` until the call has ended.
+/// Receives the result of a shared request. The value is `None` until the request has finished.
 type ResultReceiver = watch::Receiver<Option<CallResult>>;
 
-/// The calls under way, at most one for each key. The caller bounds their number.
+/// The requests to replicas that are in flight, at most one for each cache key. The caller limits their number.
 #[derive(Debug, Default)]
 pub(super) struct Flights(Mutex<Table>);
 
@@ -30,15 +30,16 @@ struct Table {
 
 #[derive(Debug)]
 struct Flight {
-    /// Tells it from a later flight with the same key.
+    /// Distinguishes this flight from a later flight for the same key.
     id: u64,
-    /// The least revision that it asks for.
+    /// The minimum revision that this flight's request requires.
     asked: Revision,
     result: ResultReceiver,
 }
 
 impl Flights {
-    /// The value of `key` in a state at least as new as `need`, from a call under way or from a new one, which `fetch` makes.
+    /// The value of `key` at revision `need` or later. Joins a suitable request in flight, or starts a new request with
+    /// `fetch`.
     pub(super) async fn get<F>(
         self: &Arc<Self>,
         key: CacheKey,
@@ -53,14 +54,15 @@ impl Flights {
             let (result, is_own) = self.join_or_start(&key, need, &fetch);
             match wait_for(result, deadline).await {
                 Err(Refusal::Overloaded) => return Err(Refusal::Overloaded),
-                // The call of another read may have failed because of its earlier deadline.
+                // Retry, because a request that another read started may have failed only because of that read's
+                // earlier deadline.
                 Err(_) if !is_own && Instant::now() < deadline => {}
                 result => return result,
             }
         }
     }
 
-    /// The result of the flight to wait for, and whether it was started here.
+    /// Returns a receiver for the result of a suitable flight, and whether this call started that flight.
     fn join_or_start<F>(
         self: &Arc<Self>,
         key: &CacheKey,
@@ -81,10 +83,11 @@ impl Flights {
         drop(table);
         let entry = TableEntry { flights: self.clone(), key: key.clone(), id };
         let call = fetch(key.clone());
-        // The call has its own task, because other reads wait for it even if the client that started it goes away.
+        // Run the request in its own task, because other reads wait for it even if the client that started it
+        // disconnects.
         tokio::spawn(async move {
             let result = call.await;
-            // Remove the flight before its result is sent: nobody may join a flight that has ended.
+            // Remove the flight from the table before sending its result, so that no read joins a finished flight.
             drop(entry);
             sender.send_replace(Some(result));
         });
@@ -108,7 +111,7 @@ fn lost() -> CallResult {
     Err(Refusal::Unavailable("the call was lost".to_owned()))
 }
 
-/// Removes a flight from the table when it is dropped, so also if its task panics.
+/// A guard that removes a flight from the table when it is dropped, even if the flight's task panics.
 struct TableEntry {
     flights: Arc<Flights>,
     key: CacheKey,

@@ -10,7 +10,7 @@ use tokio::time::Instant;
 use super::{Source, Upstream};
 
 impl Upstream {
-    /// Reads from a replica, and makes sure that no older cached response follows.
+    /// Reads from a replica without caching the result. Makes sure that the cache serves no older data afterwards.
     pub async fn read_uncached(
         &self,
         scope: &ReadScope,
