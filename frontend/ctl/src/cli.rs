@@ -150,8 +150,8 @@ pub enum Command {
         /// The hold or waiting-list entry: its id, or the idempotency key (--key) with which it was created
         #[arg(value_parser = key::parse, required_unless_present = "by")]
         hold: Option<String>,
-        /// Release all holds and waiting-list entries that were created with the access token of this name. Needs the
-        /// permission edit
+        /// Release all holds and waiting-list entries that were created with the access token of this name. Needs a
+        /// token with the edit right
         #[arg(long, value_name = "NAME", conflicts_with = "hold", value_parser = values::identifier)]
         by: Option<String>,
     },

@@ -48,8 +48,8 @@ pub struct Buy {
     /// id=TEXT may follow the item
     #[arg(required_unless_present = "hold", value_name = "ITEM[xQUANTITY][@COST]")]
     pub lines: Vec<SaleWord>,
-    /// A discount on the whole order, in minor units: 500 for 5.00. It is spread over the lines. Needs the permission
-    /// price
+    /// A discount on the whole order, in minor units: 500 for 5.00. It is spread over the lines. Needs a token with the
+    /// price right
     #[arg(long, value_name = "AMOUNT", value_parser = amount)]
     pub discount: Option<u64>,
     /// Buy the units of this hold (its id or idempotency key) at the held prices. Safe to repeat: the units are bought
@@ -57,7 +57,8 @@ pub struct Buy {
     #[arg(long, value_name = "HOLD", value_parser = key::parse, conflicts_with_all = ["lines", "discount", "customer", "note", "reference", "channel", "key", "location", "no_split"])]
     pub hold: Option<String>,
     /// Skip the waiting list: buy available units even if other customers are waiting, or the item's sale is paused or
-    /// not open yet. With --hold, this also buys a waiting-list entry before its turn. Needs the permission edit
+    /// not open yet. With --hold, this also buys a waiting-list entry before its turn. Needs a token with the edit
+    /// right
     #[arg(long)]
     pub ahead: bool,
     /// Record the order as shipped immediately, as for a sale at a till
@@ -79,8 +80,8 @@ pub struct Hold {
     /// may follow the item
     #[arg(required = true, value_name = "ITEM[xQUANTITY][@COST]")]
     pub lines: Vec<SaleWord>,
-    /// A discount on the whole order, in minor units: 500 for 5.00. It is spread over the lines. Needs the permission
-    /// price
+    /// A discount on the whole order, in minor units: 500 for 5.00. It is spread over the lines. Needs a token with the
+    /// price right
     #[arg(long, value_name = "AMOUNT", value_parser = amount)]
     pub discount: Option<u64>,
     #[command(flatten)]
@@ -135,8 +136,8 @@ pub struct Return {
     /// The order: its id, or the idempotency key (--key) with which it was placed
     #[arg(value_parser = key::parse)]
     pub order: String,
-    /// An item and the quantity to return: 4x2 or 4:2 for two units of item 4, or sku:MUG x2. The quantity defaults to
-    /// 1. line:ID x2 names an order line, and line:ID part=ITEM x2 one part of that line's kit. Without any item,
+    /// An item and the quantity to return: 4x2 or 4:2 for two units of item 4, or sku:MUG x2. The default quantity is
+    /// one. line:ID x2 names an order line, and line:ID part=ITEM x2 one part of that line's kit. Without any item,
     /// everything not yet returned is returned
     #[arg(value_name = "ITEM[xQUANTITY]")]
     pub lines: Vec<ReturnWord>,

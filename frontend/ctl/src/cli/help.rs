@@ -23,7 +23,7 @@ Each item starts a new order line, and the same item may appear on several lines
   unit-cost=250   what one unit costs, in minor units
   id=TEXT         your own id for the line, which returns and refunds can name. By default its position, from 1
 
-A line without an amount is charged at the item's list price. Amounts need the permission price. Buying a kit reduces the stock of its parts.";
+A line without an amount is charged at the item's list price. Amounts need a token with the price right. Buying a kit reduces the stock of its parts.";
 
 pub(super) const REPORT: &str = "\
 Record a new or changed order from a sales channel. Units that are not in stock are recorded as owed (oversold). Safe to run again.
@@ -46,7 +46,7 @@ Record a refund: money that was paid back although no goods were returned.
 
 The store moves no money: pay it back with your payment provider. If goods come back, use only catalogctl return, \
 which records their value. Returns and refunds together never exceed what was paid, and a refund cannot be undone. \
-Needs the permissions buy and price.";
+Needs a token with the buy and price rights.";
 
 pub(super) const HOLD: &str = "\
 Reserve units while a customer pays. If any item is out of stock, nothing is reserved.

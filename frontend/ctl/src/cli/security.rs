@@ -53,8 +53,8 @@ pub enum TokenAction {
     Add {
         /// A name for the user of the token, such as till-3. The audit log shows this name
         name: String,
-        /// The token's permissions, separated by commas: browse (see items), read (also orders and reports), buy, price
-        /// (discounts and refunds), stock, edit (items and settings), operate (metrics and webhooks)
+        /// The token's rights (permissions), separated by commas: browse (see items), read (also orders and reports),
+        /// buy, price (discounts and refunds), stock, edit (items and settings), operate (metrics and webhooks)
         #[arg(long, required = true, value_name = "RIGHTS", value_delimiter = ',')]
         can: Vec<Right>,
         /// Rate limit: the most requests per second that each server accepts with this token. By default, there is no
@@ -79,7 +79,7 @@ pub enum TokenAction {
         #[arg(long, value_name = "WHEN", value_parser = parse_expiry)]
         expires: Option<SystemTime>,
     },
-    /// List all access tokens with their permissions, rate limits and expiry times
+    /// List all access tokens with their rights, rate limits and expiry times
     List,
     /// Revoke an access token permanently, and report which servers already refuse it
     Remove {

@@ -140,6 +140,9 @@ fn physical_units(order: &Order, units: &UnitsToReturn) -> Vec<(u64, u64)> {
 /// `None` without asking if the answer would make no difference.
 async fn ask_which_units(tools: &mut Tools, key: &str, lines: &[UnitsToReturn]) -> Result<Option<bool>, Failure> {
     let Some(order) = read_order(tools, key).await? else { return Ok(None) };
+    if order.reported.is_some() {
+        return Ok(None);
+    }
     let mut wanted = BTreeMap::<u64, u64>::new();
     for (item_number, quantity) in lines.iter().flat_map(|units| physical_units(&order, units)) {
         let sum = wanted.entry(item_number).or_default();
@@ -153,7 +156,7 @@ async fn ask_which_units(tools: &mut Tools, key: &str, lines: &[UnitsToReturn]) 
         let out = bought.saturating_sub(here + returned.map_or(0, |units| units.quantity));
         (out > 0 && here > 0 && quantity < out + here).then_some((item_number, out, here))
     });
-    let (Some((item_number, out, here)), None) = (unclear, &order.reported) else { return Ok(None) };
+    let Some((item_number, out, here)) = unclear else { return Ok(None) };
     let shipped = prompt::yes_or_no(format_args!(
         "item {item_number} has {out} shipped and {here} left to ship: is this a return of shipped units?"
     ))?;

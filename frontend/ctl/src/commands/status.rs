@@ -83,7 +83,9 @@ pub async fn status(tools: &mut Tools, watch: bool, only_verdict: bool) -> Resul
         if !watch {
             break outage.map_or(Ok(()), |why| Err(Failure::unavailable(why)));
         }
-        if let (Some(why), false) = (outage, tools.out.is_json()) {
+        if !tools.out.is_json()
+            && let Some(why) = outage
+        {
             tools.out.line(why)?;
         }
         if !is_terminal && !tools.out.is_json() {

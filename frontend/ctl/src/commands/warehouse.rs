@@ -68,7 +68,7 @@ async fn put(tools: &mut Tools, settings: LocationSettings, should_exist: bool) 
             )),
             false => warn(format_args!("the location {code} exists: this changes its settings")),
         }
-        prompt::confirm("go on?")?;
+        prompt::confirm("continue?")?;
     }
     let key = key.get();
     let change = LocationChange { name, priority: priority.map(Into::into), sells: sells.map(Into::into) };

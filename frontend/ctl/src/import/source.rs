@@ -158,7 +158,7 @@ impl Source {
         restart: bool,
         (existing, stock): (Existing, Stock),
     ) -> Result<Tracker, Failure> {
-        if let (true, Some(path)) = (restart, &self.progress) {
+        if restart && let Some(path) = &self.progress {
             progress::remove(path).map_err(|error| self.not_saved(&error))?;
         }
         let name = &self.name;

@@ -13,7 +13,7 @@ fn a_bad_import_is_undone_with_its_file_or_a_list() {
         .says("none")
         .prints("changed: 2");
     assert_eq!([3, 4, 5].map(|item| store.state().item(item).topic.to_string()), ["Wrong", "Wrong", "Other"]);
-    run(&store, "change 3 4 --sku X").expect(2).says("one by one");
+    run(&store, "change 3 4 --sku X").expect(2).says("one item at a time");
     with_file("withdraw --file - --preview", &file).expect(0).prints("would be withdrawn: 40");
     run(&store, "withdraw 3 sku:S2").expect(0).prints("withdrawn: 2");
     with_file("withdraw --file -", &file).expect(0).prints("withdrawn: 38");
@@ -36,7 +36,7 @@ fn places_and_holds_are_counted() {
     run(&store, "hold 1x100 --customer a").expect(0);
     ["b", "c"].iter().for_each(|name| drop(run(&store, &format!("hold 1 --wait --customer {name}")).expect(0)));
     for line in ["limit 1 1", "change 1 --limit 2", "change 1 --on-sale no"] {
-        run(&store, line).expect(0).says("places that wait: 2").says("can still be bought: 1");
+        run(&store, line).expect(0).says("waiting-list entries: 2").says("can still be bought: 1");
     }
     run(&store, "limit 1").expect(0).prints("at most 2");
     run(&store, "withdraw 1").expect(0).prints("can still be bought: 1").prints("waiting list ended: 2");
