@@ -1,4 +1,5 @@
-//! The removed tokens: a set that only grows. No rule reads it. It is here so that backups and the archive have it.
+//! The set of removed API tokens, which only grows. No rule reads it. It is in the state so that backups and the
+//! archive include it.
 
 use std::collections::BTreeSet;
 
@@ -22,7 +23,7 @@ pub(crate) fn remove(context: &mut Context<'_>, removal: &TokenRemoval) -> Outco
 }
 
 impl Catalogue {
-    /// All removed tokens, or none if the client has as many.
+    /// The hashes of all removed tokens, or an empty list if the client already has that many.
     pub fn removed_tokens(&self, query: &RemovedTokenQuery) -> Data {
         if !self.level.has(Feature::RemovedTokens) {
             return Data::UpgradeRequired;

@@ -1,4 +1,4 @@
-//! Units without prices: all that stock, locations and limits need to know of a sale.
+//! Quantities without prices, which is all that stock, locations and purchase limits need from a sale.
 
 use std::ops::Deref;
 
@@ -8,18 +8,18 @@ use catalog_model::{
 };
 use smallvec::SmallVec;
 
-/// One line for each item, sorted by item. An order can have an item on several rows, so a check of single rows would
-/// let them oversell together.
+/// Quantities with one line per item, sorted by item. An order can have an item on several rows, so checking each row
+/// separately could oversell.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Units(SmallVec<[Line; 4]>);
 
 impl Units {
-    /// What the rows of an order or a hold take out of stock.
+    /// The units that the rows of an order or a hold take out of stock.
     pub fn of_rows(rows: &[OrderLine]) -> Self {
         rows.iter().map(|row| Line { item_number: row.item_number, quantity: row.quantity }).collect()
     }
 
-    /// What was asked for: kits, and not their parts.
+    /// The units that the customer asked for. Kits are listed as kits, and not as their parts.
     pub fn bought(rows: &[OrderLine], terms: Option<&Terms>) -> Self {
         match terms.and_then(|terms| terms.basket.as_deref()) {
             Some(basket) => basket.lines.iter().map(units_of_line).collect(),
@@ -27,7 +27,7 @@ impl Units {
         }
     }
 
-    /// What counts towards a customer's limits: the kits as well as their parts.
+    /// The units that count towards a customer's purchase limits: both the kits and their parts.
     pub fn limited(rows: &[OrderLine], terms: Option<&Terms>) -> Self {
         let mut units = Self::of_rows(rows);
         kits_in(terms).for_each(|kit| units.add(units_of_line(kit)));
@@ -38,7 +38,8 @@ impl Units {
         self.iter().find(|line| line.item_number == item_number).map_or(0, |line| line.quantity)
     }
 
-    /// A sum beyond `u64` saturates, since every rule refuses it anyway.
+    /// Adds `line` to its item's total. A sum that overflows `u64` saturates, since every rule refuses such a quantity
+    /// anyway.
     pub fn add(&mut self, line: Line) {
         if self.0.last().is_none_or(|last| last.item_number < line.item_number) {
             return self.0.push(line);
@@ -59,7 +60,7 @@ pub(crate) fn take_units(lines: &mut Vec<Line>, item_number: ItemNumber, most: u
     units
 }
 
-/// The lines of kits in an order or a hold.
+/// The basket lines of an order or a hold that are kits.
 pub(crate) fn kits_in(terms: Option<&Terms>) -> impl Iterator<Item = &BasketLine> {
     let lines = terms.and_then(|terms| terms.basket.as_deref()).map_or(&[][..], |basket| &basket.lines);
     lines.iter().filter(|line| line.is_kit())

@@ -1,8 +1,8 @@
-//! Waiting lists: places that become holds, in order, as units become free.
+//! Waiting lists, whose entries ("places") become holds, in order, as units become free.
 //!
-//! Commands only join, leave and open (`rules`). The draw, promotions and the end of a list follow at the end of each log entry,
-//! in bounded steps (`advance`). That is safe because nothing else takes an item while anybody waits for it, except an order
-//! that the shop puts `ahead`.
+//! Commands only join, leave and open a list (`rules`). The draw, promotions to holds and the end of a list happen at
+//! the end of each log entry, in bounded steps (`advance`). That is safe because nothing else can take an item while
+//! anybody waits for it, except an order that the shop sends with `ahead`.
 
 pub(crate) mod advance;
 pub(crate) mod ahead;
@@ -11,18 +11,18 @@ mod queue;
 pub(crate) mod rules;
 pub(crate) mod set;
 
-/// What one entry did to places, for metrics.
+/// Counts of what happened to waiting-list entries in one log entry, for metrics.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct WaitingCounts {
     pub joined: u64,
     pub served: u64,
-    /// Places that were sold out.
+    /// The waiting-list entries that ended because the item sold out.
     pub sold_out: u64,
-    /// Places whose time was over.
+    /// The waiting-list entries that timed out.
     pub timed_out: u64,
-    /// Places whose item was withdrawn.
+    /// The waiting-list entries that ended because the item was withdrawn.
     pub withdrawn: u64,
-    /// Places that were released or cancelled.
+    /// The waiting-list entries that were released or cancelled.
     pub left: u64,
     pub openings: u64,
 }

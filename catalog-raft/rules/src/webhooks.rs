@@ -1,4 +1,4 @@
-//! The rules of subscriptions. The leader sends their events outside `apply`, and reports here how far it has come.
+//! The rules of webhooks. The leader delivers their events outside `apply`, and records its progress with a command.
 
 use catalog_model::{
     CommandId,
@@ -17,14 +17,13 @@ fn refusal(fault: WebhookFault) -> Outcome {
     Outcome::WebhookRefused(WebhookRefusal::new(fault))
 }
 
-/// Adds, changes or removes a subscription. A new one has the id of its command.
+/// Adds, changes or removes a webhook. A new webhook gets the id of its command.
 pub(crate) fn change(
     context: &mut Context<'_>,
     command: CommandId,
     change: &WebhookChange,
 ) -> Result<Outcome, Outcome> {
     let version = context.changes.version;
-    let time_ms = context.changes.time_ms;
     let mut stored = match change.id {
         Some(id) => context.selling.webhooks.get(&id).cloned().ok_or(refusal(WebhookFault::NoSuchWebhook))?,
         None => add(context, command, change)?,
@@ -64,8 +63,8 @@ pub(crate) fn change(
     } else {
         webhook.version = version;
     }
-    if let Some(secret) = change.secret.filter(|_| change.id.is_some()) {
-        stored.previous = Some((stored.secret, time_ms + SECRET_OVERLAP_MS));
+    if let (Some(secret), Some(_)) = (change.secret, change.id) {
+        stored.previous = Some((stored.secret, context.changes.time_ms + SECRET_OVERLAP_MS));
         stored.secret = secret;
     }
     changed.webhook = Some(Box::new(stored.webhook.clone()));
@@ -80,7 +79,7 @@ fn add(context: &Context<'_>, id: CommandId, change: &WebhookChange) -> Result<S
     else {
         return Err(Outcome::Invalid);
     };
-    // Its key is remembered for a day, and the subscription for longer.
+    // The command's idempotency record expires after a day, but the webhook with its id may still exist.
     if context.selling.webhooks.contains_key(&id) {
         return Err(Outcome::KeyReused);
     }
@@ -91,8 +90,8 @@ fn add(context: &Context<'_>, id: CommandId, change: &WebhookChange) -> Result<S
     Ok(StoredWebhook::new(Webhook::new(id, url, types, 1, position, version, version), secret))
 }
 
-/// Stores a leader's report, as far as no later request has outdated it. The position never goes back: the report may be a late one
-/// of an earlier leader.
+/// Stores the leader's report of delivery progress, except for parts that a later change of the webhook has made
+/// obsolete. The position never moves back, because the report may be a late one from an earlier leader.
 pub(crate) fn report(context: &mut Context<'_>, progress: &WebhookProgress) -> Result<Outcome, Outcome> {
     let mut stored = context.selling.webhooks.get(&progress.id).cloned().ok_or(refusal(WebhookFault::NoSuchWebhook))?;
     let webhook = &mut stored.webhook;
@@ -117,7 +116,8 @@ pub(crate) fn report(context: &mut Context<'_>, progress: &WebhookProgress) -> R
     Ok(Outcome::WebhookChanged(WebhookChanged::new()))
 }
 
-/// Pauses all subscriptions of a restored store. Their receivers may know changes that it has lost, so items are all sent again.
+/// Pauses all webhooks of a restored store. Their receivers may have seen changes that the restore lost, so item
+/// webhooks restart from the beginning and resend all items.
 pub(crate) fn pause_after_restore(context: &mut Context<'_>) {
     for (id, mut stored) in context.selling.webhooks.clone() {
         let webhook = &mut stored.webhook;

@@ -1,4 +1,5 @@
-//! The work that movements leave for the end of their command: debts, losses, and the check of the books.
+//! The work that stock movements defer to the end of their command: recording debts and losses, and checking the
+//! accounts.
 
 use std::collections::BTreeMap;
 
@@ -8,24 +9,24 @@ use super::Movement;
 
 #[derive(Default)]
 pub(crate) struct Unsettled {
-    /// Where units have become free while some are owed.
+    /// The items and locations at which units have become free while other units are owed.
     pub(super) payable: Vec<(ItemNumber, LocationCode)>,
     pub(super) debts: Vec<Debt>,
     pub(super) losses: Vec<Loss>,
     pub(super) observed: BTreeMap<(ItemNumber, LocationCode), Observed>,
-    /// The journal row that was checked last, and its number of entries then. Expiring holds and a command can write
-    /// to the same row, and no entry may be counted twice.
+    /// The version of the journal row that was checked last, and how many entries it had then. Expiring holds and a
+    /// command can write to the same row, and no entry may be counted twice.
     pub(super) checked: Option<(Version, usize)>,
 }
 
-/// A change of the owed units that is not recorded yet.
+/// A change in owed units that has not been stored and journalled yet.
 pub(super) struct Debt {
     pub item_number: ItemNumber,
     pub code: LocationCode,
     pub change: i64,
 }
 
-/// Units that an order has given up, and that are not written off yet.
+/// Committed units that an order has given up, and that have not been written off yet.
 pub(super) struct Loss {
     pub item_number: ItemNumber,
     pub code: LocationCode,
@@ -37,14 +38,15 @@ pub(super) struct Loss {
 pub(super) struct Observed {
     pub before: Figures,
     pub moved: Movement,
-    /// The part of `moved` that a new order explains, which is its own entry in the journal.
+    /// The part of `moved` that belongs to a new order. It needs no journal line, because the order serves as its own
+    /// journal entry.
     pub sold: Movement,
 }
 
 #[derive(Clone, Copy, Default)]
 pub(super) struct Figures {
     pub is_stocked: bool,
-    /// The four accounts, as the movement that would fill them.
+    /// The shelf, promised, committed and held units, expressed as a movement from zero.
     pub accounts: Movement,
     pub on_hand: i64,
 }

@@ -1,8 +1,9 @@
-//! Follows the shelf of an untracked item, whose free units ignore sales and returns.
+//! Keeps count of the shelf of an untracked item, whose free units ignore sales and returns.
 //!
-//! Such a shelf has `free + committed − undeducted + drift` units. Without shipments nothing is recorded, because each
-//! sale would have to write a row. Nor does a shelf fall below 0, because an item such as postage must never be owed. In
-//! both cases the store loses track of the units, and says so when the item is tracked again.
+//! Such a shelf has `free + committed − undeducted + drift` units. In a shop without shipments nothing is recorded,
+//! because each sale would have to write a row. A shelf also never falls below 0, because an item such as postage must
+//! never be owed. In both cases the count becomes unreliable, and the store reports that when the item is tracked
+//! again.
 
 use catalog_model::{
     ItemNumber, MAX_NUMBER,
@@ -20,14 +21,14 @@ use crate::{
 const MAX_DRIFT: i64 = MAX_NUMBER.cast_signed();
 
 impl Context<'_> {
-    /// Whether an item is untracked, and the store follows its shelf all the same.
+    /// Whether the item is untracked, but the store still keeps count of its shelves.
     pub fn has_drift(&self, item_number: ItemNumber) -> bool {
         !self.view.is_tracked(item_number)
             && self.selling.shop.shipments
             && (self.has(Feature::AllUntrackedFollowed) || self.view.requires_shipping(item_number))
     }
 
-    /// Notes that the shelves of an item are right at the moment at which it becomes untracked.
+    /// Records that an item's shelf counts are correct at the moment when it becomes untracked.
     pub(super) fn begin_following(&mut self, item_number: ItemNumber) {
         if self.selling.shop.shipments && self.has(Feature::AllUntrackedFollowed) {
             let version = self.changes.version;
@@ -35,7 +36,7 @@ impl Context<'_> {
         }
     }
 
-    /// Returns whether the store has followed all units of the item until now.
+    /// Stops keeping count of an untracked item's shelves. Returns whether every movement was counted until now.
     pub(super) fn end_following(&mut self, item_number: ItemNumber) -> bool {
         let Some(since) = self.view.shelves.row(item_number).and_then(|row| row.followed_since) else { return false };
         self.change_shelves(item_number, |row| row.followed_since = None);
@@ -47,7 +48,8 @@ impl Context<'_> {
         locations_of(&self.selling.shop).iter().map(|location| self.shelf_balance(item_number, &location.code)).sum()
     }
 
-    /// The units on a shelf, tracked or not. It is negative if more have left than the store knew of.
+    /// The units on an item's shelf, whether the item is tracked or not. Negative if more units have left than were on
+    /// record.
     pub fn shelf_balance(&self, item_number: ItemNumber, code: &LocationCode) -> i64 {
         let stock = self.selling.stock_at(self.view, item_number, code);
         let shelves = &self.view.shelves;
@@ -56,14 +58,15 @@ impl Context<'_> {
         known.cast_signed() + shelves.drift_at(item_number, code) - (stock.owed + stock.promised).cast_signed()
     }
 
-    /// The units that have come back to a shelf of an untracked item, and that its holds can count on.
+    /// The units that were returned to an untracked item's shelf, and that can cover its holds when tracking starts.
     pub fn regained(&self, item_number: ItemNumber, code: &LocationCode) -> u64 {
         let units = self.view.shelves.untracked_change(item_number, code);
         if self.has(Feature::DriftOfAllShelves) { units.max(0).unsigned_abs() } else { 0 }
     }
 
-    /// Notes that units have come onto a shelf or left it, if their item is untracked. No more leave than the shelf had.
-    /// Such orders are allocated whatever the stock, so the rest has left from the other shelves that sell always.
+    /// Records that units of an untracked item arrived on a shelf or left it. A shelf never goes below 0. Orders for
+    /// untracked items are allocated regardless of stock, so any excess is taken from the other shelves that always
+    /// sell.
     pub(super) fn move_untracked(&mut self, item_number: ItemNumber, code: &LocationCode, mut change: i64) {
         if change == 0 || !self.has_drift(item_number) {
             return;
@@ -90,8 +93,8 @@ impl Context<'_> {
         }
     }
 
-    /// Forgets what has happened at a location while the item was untracked, because a count or the start of tracking
-    /// accounts for it. Returns by how much the free units have fallen behind the shelf.
+    /// Resets the changes recorded at a location while the item was untracked, because a count or the start of tracking
+    /// now accounts for them. Returns the correction by which the free units differ from the shelf.
     pub fn take_drift(&mut self, item_number: ItemNumber, code: &LocationCode) -> i64 {
         self.observe(item_number, code);
         let change = self.view.shelves.untracked_change(item_number, code);

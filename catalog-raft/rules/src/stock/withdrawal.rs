@@ -1,7 +1,7 @@
-//! Closes the accounts of an item that is withdrawn. Its orders and holds keep their units.
+//! Closes the stock accounts of an item that is withdrawn. Its orders and holds keep their units.
 //!
-//! A withdrawn item owes nothing, and no promised unit will come. If its orders and holds need such units, it keeps the
-//! count of each shelf instead, so that those orders go on waiting.
+//! A withdrawn item has no owed units, and its promised units will not arrive. If its orders and holds depend on such
+//! units, the count of each shelf is stored instead, so that those orders keep waiting.
 
 use catalog_model::{
     Item, ItemNumber, MAX_NUMBER,
@@ -18,7 +18,8 @@ use crate::{
 };
 
 impl Context<'_> {
-    /// Replaces a live item by `row`. Its profile must still be there.
+    /// Withdraws a live item, replacing it with the tombstone `row`, and writes off its stock. Call this before
+    /// removing the item's profile.
     pub fn withdraw_with_stock(&mut self, item: &Item, row: Row) {
         let item_number = item.item_number;
         self.ensure_opening(item_number);
@@ -74,7 +75,8 @@ impl Context<'_> {
         stock.committed + stock.held
     }
 
-    /// A channel can ship more than the shelf had, so it stops at 0.
+    /// Changes the units left on a withdrawn item's shelf. The result stops at 0, because a channel can ship more than
+    /// the shelf had.
     pub(super) fn move_remaining(&mut self, item_number: ItemNumber, code: &LocationCode, change: i64) {
         if let Some(units) = self.view.shelves.remaining(item_number, code) {
             let units = units.saturating_add_signed(change).min(MAX_NUMBER);

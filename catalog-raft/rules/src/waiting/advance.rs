@@ -1,4 +1,5 @@
-//! What waiting lists do by themselves at the end of each entry: time out, draw, promote and end.
+//! The background work of waiting lists at the end of each log entry: timeouts, the draw, promotions to holds, and
+//! ending entries that cannot be served.
 
 use std::{collections::VecDeque, io};
 
@@ -14,17 +15,18 @@ use crate::{
     sale::Sale,
 };
 
-/// Takes one step in a list, and returns whether there was one to take.
+/// Takes one step in an item's waiting list, and returns whether there was anything to do.
 type Step = fn(&mut Context<'_>, ItemNumber) -> io::Result<bool>;
 
-/// Takes at most `steps` steps of each kind, so that no entry takes long. Lists take turns, so a long one stalls no other.
+/// Advances the waiting lists by at most `steps` steps of each kind, so that no log entry takes long. The lists take
+/// turns, so that a long list does not stall the others.
 pub(crate) fn advance(context: &mut Context<'_>, steps: usize) -> io::Result<()> {
     if context.selling.waiting.lists.is_empty() {
         return Ok(());
     }
     pass_time(context, steps);
     context.changes.rewritten().for_each(|item_number| context.selling.waiting.wake(item_number));
-    // A step puts its list back, so a list is due until an entry has found nothing to do in it.
+    // Each step marks its list as due again, so a list stays due until a log entry finds nothing to do in it.
     let due = std::mem::take(&mut context.selling.waiting.due);
     for step in [draw as Step, serve_head, end_last] {
         let mut left = steps;
@@ -43,7 +45,7 @@ pub(crate) fn advance(context: &mut Context<'_>, steps: usize) -> io::Result<()>
         let list = &context.selling.waiting.lists[&item_number];
         let before = Some(&before).filter(|before| **before != StoredList::default());
         context.changes.selling.change(Table::WaitingLists, &item_key(item_number), before, Some(&list.stored));
-        // Front ends learn of the list's change as one of its item.
+        // Give the item a new version, which is how front ends learn that its waiting list changed.
         context.touch(item_number);
     }
     Ok(())
@@ -63,8 +65,8 @@ fn pass_time(context: &mut Context<'_>, steps: usize) {
     }
 }
 
-/// Gives the next ticket to one of the early places that are left, each with the same chance. Unlike sorting them by a hash, this
-/// needs no pass over all of them before the first is served.
+/// Gives the next ticket to a random one of the entries that joined before the opening, each with the same chance.
+/// Unlike sorting by a hash, this needs no pass over all entries before the first is served.
 fn draw(context: &mut Context<'_>, item_number: ItemNumber) -> io::Result<bool> {
     let list = &context.selling.waiting.lists[&item_number];
     let Some(Draw { seed, next_ticket }) = list.stored.draw else { return Ok(false) };
@@ -76,7 +78,8 @@ fn draw(context: &mut Context<'_>, item_number: ItemNumber) -> io::Result<bool> 
     Ok(true)
 }
 
-/// Promotes the head if its units are free, or ends it if it stands in the way of free units and can never be served.
+/// Turns the first entry of a waiting list into a hold if enough units are free. Ends the entry instead if it can never
+/// be served and blocks free units.
 fn serve_head(context: &mut Context<'_>, item_number: ItemNumber) -> io::Result<bool> {
     let waiting = &context.selling.waiting;
     let Some((ticket, id)) = waiting.lists[&item_number].head() else { return Ok(false) };
@@ -92,8 +95,8 @@ fn serve_head(context: &mut Context<'_>, item_number: ItemNumber) -> io::Result<
     Ok(true)
 }
 
-/// Ends the last of the places that want most, if it can never be served. So units that arrive while a long list ends go to those
-/// who came first.
+/// Ends the last of the waiting-list entries with the largest quantity, if it can never be served. Ending from the back
+/// means that units arriving while a long list is being ended go to the earliest entries.
 fn end_last(context: &mut Context<'_>, item_number: ItemNumber) -> io::Result<bool> {
     let list = &context.selling.waiting.lists[&item_number];
     let Some(&(wanted, turn)) = list.by_quantity.last() else { return Ok(false) };
@@ -121,7 +124,8 @@ fn promote(context: &mut Context<'_>, id: OrderId, ticket: u64) -> io::Result<()
     let place = context.put_place(id, None).expect("it is in a list");
     let item_number = place.line.item_number;
     let mut sale = Sale::priced(place.rows(), place.terms);
-    // Each hold has its own version, so that a count which ends the newest holds ends those with the highest tickets.
+    // Give each hold its own version, so that a stock count that ends the newest holds ends those with the highest
+    // tickets.
     context.changes.version.n += 1;
     context.forget_hold_if_full();
     sale.allocate(context, None, Supply::List, false).expect("an order that may be split is never refused");
@@ -153,13 +157,13 @@ fn promote(context: &mut Context<'_>, id: OrderId, ticket: u64) -> io::Result<()
 }
 
 impl Context<'_> {
-    /// The units that a place could have now, and if all holds came back.
+    /// Returns the units that a waiting-list entry could get now, and the units that it could get if all holds ended.
     pub(super) fn units_for_list(&self, item_number: ItemNumber) -> (u64, u64) {
         let Some(item) = self.view.item(item_number) else { return (0, 0) };
         let mut held = self.selling.held_in_pool(item_number);
         let (available, ever) = if self.view.is_tracked(item_number) {
             if self.has(Feature::PlacesAwaitAllHolds) {
-                // Their location may sell again before the holds end.
+                // Count held units at all locations, because a location may sell again before its holds end.
                 held = self.selling.holds.held(item_number);
             }
             let ever = (self.view.pooled_free(item) + held).saturating_sub(self.view.shelves.owed_in_pool(item_number));

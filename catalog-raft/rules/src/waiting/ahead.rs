@@ -1,4 +1,4 @@
-//! Orders that go ahead of a waiting list, such as those that were paid for and then lost in a restore.
+//! Orders that bypass a waiting list, such as orders that were paid for and then lost in a restore.
 
 use catalog_model::{
     OrderId,
@@ -15,7 +15,8 @@ use crate::{
     stock::Account::Free,
 };
 
-/// Makes an order of a hold, or of a place that its customer has not left, at the price of joining.
+/// Turns a hold or a waiting-list entry into an order, bypassing the list. An entry is sold at the price from when it
+/// joined, and only if its customer has not left the list.
 pub(crate) fn buy_hold_or_place(context: &mut Context<'_>, id: OrderId, is_shipped: bool) -> Result<Outcome, Stop> {
     let Some(place) = context.selling.waiting.place(id).filter(|place| place.state != HoldState::Ended).cloned() else {
         return holds::buy(context, id, Supply::Ahead, is_shipped);

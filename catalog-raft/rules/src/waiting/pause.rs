@@ -1,5 +1,5 @@
-//! Pauses the sales of a restored store. Its backup lacks the latest draws and purchases, so a list that went on would give sold
-//! units to other customers.
+//! Pauses the limited sales of a restored store. The backup lacks the latest draws and purchases, so continuing a
+//! waiting list would give already sold units to other customers.
 
 use std::{collections::BTreeSet, io};
 
@@ -13,15 +13,14 @@ use crate::{
     rows::{StoredHold, StoredPlace, Table, read_item_key, read_value},
 };
 
-/// Pauses each sale whose opening time has passed, or for which somebody waits or has a hold from the list.
-/// Their kits are paused too, because a part that is off sale stops no kit.
+/// Pauses the sale of each item whose opening time has passed, or that has waiting customers or a hold from its waiting
+/// list. Kits that contain such an item are paused too, because a part that is off sale does not stop its kits.
 pub(crate) fn pause_sales(context: &mut Context<'_>) {
     context.selling.must_pause_sales = false;
-    let holds = &context.selling.holds;
     let waiting = &context.selling.waiting;
     let mut items: BTreeSet<_> = context.view.profiles.opening_by(context.changes.time_ms).collect();
     items.extend(waiting.lists.keys().filter(|item_number| waiting.count(**item_number) > 0));
-    items.extend(holds.live_after(None).filter_map(|(_, hold)| item_from_list(hold)));
+    items.extend(context.selling.holds.live_after(None).filter_map(|(_, hold)| item_from_list(hold)));
     let kits: Vec<_> = items.iter().flat_map(|part| context.view.profiles.kits_with(*part)).collect();
     items.extend(kits);
     items.retain(|item_number| context.view.item(*item_number).is_some() && !context.view.is_paused(*item_number));
@@ -35,28 +34,32 @@ pub(crate) fn pause_sales(context: &mut Context<'_>) {
     context.changes.paused.extend(items);
 }
 
-/// The item of a live hold that came from its list.
+/// The item of `hold`, if the hold is live and came from a waiting list.
 fn item_from_list(hold: &StoredHold) -> Option<ItemNumber> {
-    hold.lines.first().filter(|_| hold.claim.is_some() && !hold.has_ended).map(|line| line.item_number)
+    if hold.claim.is_some() && !hold.has_ended { hold.lines.first().map(|line| line.item_number) } else { None }
 }
 
-/// Tells from the rows of a backup which sales its restore will pause.
+/// Determines from a backup's rows which sales a restore of the backup will pause.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct SalesInBackup {
     with_list: BTreeSet<ItemNumber>,
     openings: Vec<(ItemNumber, u64)>,
     paused: BTreeSet<ItemNumber>,
-    /// Each part with each kit that has it.
+    /// Pairs of a part's item number and the number of a kit that contains the part.
     kits: Vec<(ItemNumber, ItemNumber)>,
 }
 
 impl SalesInBackup {
-    /// Reads a row of any table.
+    /// Processes one row of the backup. Rows of irrelevant tables are ignored.
     pub fn row(&mut self, table: Table, key: &[u8], value: &[u8]) -> io::Result<()> {
         if table == Table::Profiles {
-            let (item_number, profile): (_, Profile) = (read_item_key(key)?, read_value(value)?);
-            self.paused.extend(profile.off_sale.then_some(item_number));
-            self.openings.extend(profile.opens_at_ms.filter(|_| !profile.off_sale).map(|at_ms| (item_number, at_ms)));
+            let item_number = read_item_key(key)?;
+            let profile: Profile = read_value(value)?;
+            if profile.off_sale {
+                self.paused.insert(item_number);
+            } else if let Some(at_ms) = profile.opens_at_ms {
+                self.openings.push((item_number, at_ms));
+            }
             self.kits.extend(profile.parts.iter().map(|part| (part.item_number, item_number)));
         } else if table == Table::Holds {
             self.with_list.extend(item_from_list(&read_value(value)?));

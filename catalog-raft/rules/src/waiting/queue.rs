@@ -1,15 +1,17 @@
-//! The places of one list in order. Unlike a `BTreeMap`, it finds the position of a place and the place at a position.
+//! The entries of one waiting list, in order. Unlike a `BTreeMap`, the queue can find an entry's position, and the
+//! entry at a position.
 
 use catalog_model::OrderId;
 
 use crate::rows::Turn;
 
-/// About the square root of the most places, which balances moves within a chunk against sums over chunks.
+/// The size at which a chunk of the queue is split. It is about the square root of the maximum number of entries, which
+/// balances moving entries within a chunk against summing over chunks.
 const MAX_CHUNK: usize = 1024;
 
 #[derive(Debug, Default)]
 pub(crate) struct Queue {
-    /// Sorted, and none is empty.
+    /// The entries in sorted order, split into chunks. No chunk is empty.
     chunks: Vec<Vec<(Turn, OrderId)>>,
     len: usize,
 }
@@ -19,7 +21,7 @@ impl Queue {
         self.len
     }
 
-    /// Adds a turn that is not in it.
+    /// Adds an entry. `turn` must not be in the queue yet.
     pub fn insert(&mut self, turn: Turn, id: OrderId) {
         self.len += 1;
         if self.chunks.is_empty() {
@@ -34,7 +36,7 @@ impl Queue {
         }
     }
 
-    /// Removes a turn that is in it.
+    /// Removes the entry with `turn`, which must be in the queue.
     pub fn remove(&mut self, turn: Turn) {
         self.len -= 1;
         let (chunk, at) = self.locate(turn);
@@ -47,20 +49,20 @@ impl Queue {
         }
     }
 
-    /// The place with a turn that is in it.
+    /// The id of the entry with `turn`, which must be in the queue.
     pub fn id_of(&self, turn: Turn) -> OrderId {
         let (chunk, at) = self.locate(turn);
         self.chunks[chunk][at].1
     }
 
-    /// How many places come before a turn that is in it.
+    /// The number of entries before `turn`, which must be in the queue.
     pub fn rank(&self, turn: Turn) -> usize {
         let (chunk, at) = self.locate(turn);
-        // From the end, where new places are.
+        // Count from the end of the queue, because most lookups are for new entries.
         self.len - self.chunks[chunk..].iter().map(Vec::len).sum::<usize>() + at
     }
 
-    /// The place that has `rank` places before it.
+    /// The entry at the zero-based position `rank`.
     pub fn nth(&self, rank: usize) -> Option<(Turn, OrderId)> {
         self.chunks.iter().flatten().nth(rank).copied()
     }

@@ -17,10 +17,11 @@ use crate::{
     sale::Sale,
 };
 
-/// Makes a place, or returns `None` if there is no need to wait.
+/// Adds an entry to an item's waiting list, or returns `None` if there is no need to wait.
 ///
-/// The customer's limit is checked here, and counted when the place becomes a hold. In between the customer cannot get other units:
-/// there is one place for each, and only an order ahead of the list takes the item.
+/// The customer's purchase limit is checked here, but the units are only counted when the entry becomes a hold. In
+/// between, the customer cannot get other units: each customer has at most one entry, and only an order that bypasses
+/// the list can take the item.
 pub(crate) fn join(
     context: &mut Context<'_>,
     id: OrderId,
@@ -84,7 +85,7 @@ pub(crate) fn join(
 
 fn make_room(context: &mut Context<'_>) -> Result<(), Outcome> {
     let selling = &context.selling;
-    // A promotion is never refused, so this is what bounds the holds.
+    // Check the limit on holds when joining, because turning a waiting-list entry into a hold is never refused.
     if selling.holds.live() as u64 >= selling.max_holds {
         return Err(Outcome::TooManyHolds);
     }
@@ -95,7 +96,7 @@ fn make_room(context: &mut Context<'_>) -> Result<(), Outcome> {
     Ok(())
 }
 
-/// Opens a sale. Removing the opening time in the same step is what prevents a second draw.
+/// Opens a sale and starts its draw. The opening time is removed in the same step, which prevents a second draw.
 pub(crate) fn open(context: &mut Context<'_>, opening: &Opening) -> Result<Outcome, Stop> {
     let item_number = opening.item_number;
     let time_ms = context.changes.time_ms;
@@ -120,12 +121,13 @@ pub(crate) fn open(context: &mut Context<'_>, opening: &Opening) -> Result<Outco
 }
 
 impl Context<'_> {
-    /// Whether a pause keeps the list of an item as it is. Below level 7 it only stops promotions.
+    /// Whether a pause freezes the item's waiting list. Below feature level 7, a pause only stops entries from becoming
+    /// holds.
     pub(super) fn is_list_paused(&self, item_number: ItemNumber) -> bool {
         self.has(Feature::PausedLists) && self.view.is_paused(item_number)
     }
 
-    /// Ends a place at its customer's request. Returns whether there was one to end.
+    /// Ends a waiting-list entry at its customer's request. Returns whether there was such an entry.
     pub fn leave(&mut self, id: OrderId) -> bool {
         let place = self.selling.waiting.place(id).filter(|place| place.state != HoldState::Ended);
         let Some(place) = place else { return false };
@@ -134,8 +136,8 @@ impl Context<'_> {
         true
     }
 
-    /// Keeps the lists right after units were sold ahead of them. Their customer's own place ends if it would exceed the limit: that
-    /// is checked only when a place joins.
+    /// Updates the waiting lists after a sale that bypassed them. Ends the customer's own entry if it would now exceed
+    /// the purchase limit, which is otherwise only checked when joining.
     pub fn note_overtaking(&mut self, customer: Option<&str>, lines: &[Line]) -> io::Result<()> {
         for &Line { item_number, .. } in lines {
             let waiting = &mut self.selling.waiting;
@@ -152,7 +154,7 @@ impl Context<'_> {
         Ok(())
     }
 
-    /// Takes a place out of its list, and remembers why for its grace period.
+    /// Removes an entry from its waiting list, and keeps it with `state` as the reason for its grace period.
     pub(super) fn end_place(&mut self, id: OrderId, state: HoldState) {
         let place = self.selling.waiting.place(id).expect("the caller has found it").clone();
         let deadline_ms = Some(self.end_after(place.grace_seconds.unwrap_or(MAX_GRACE_SECONDS)));
@@ -160,7 +162,7 @@ impl Context<'_> {
         self.put_place(id, Some(StoredPlace { state, deadline_ms, buyer, ..place }));
     }
 
-    /// Adds, replaces or removes a place, in memory and on disk. Returns what it was.
+    /// Adds, replaces or removes a waiting-list entry, in memory and on disk. Returns the previous entry.
     pub fn put_place(&mut self, id: OrderId, place: Option<StoredPlace>) -> Option<StoredPlace> {
         let before = self.selling.waiting.remove(id);
         self.changes.selling.change(Table::Places, &id_key(id), before.as_ref(), place.as_ref());
@@ -176,13 +178,13 @@ impl Context<'_> {
         }
         if let Some(before) = before.as_ref().filter(|before| before.state == HoldState::Waiting) {
             let list = self.change_list(before.line.item_number);
-            // A draw is complete when its last early place is drawn or gone.
+            // The draw is complete when no entry from before the opening is left without a ticket.
             list.stored.draw.take_if(|_| list.early == 0);
         }
         before
     }
 
-    /// A list to change. The end of the entry stores it and tells watchers.
+    /// An item's waiting list, for changing. At the end of the log entry, the list is stored and watchers are notified.
     pub(super) fn change_list(&mut self, item_number: ItemNumber) -> &mut List {
         let list = self.selling.waiting.lists.entry(item_number).or_default();
         self.changes.lists.entry(item_number).or_insert(list.stored);

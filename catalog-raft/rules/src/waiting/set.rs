@@ -1,4 +1,4 @@
-//! The places and lists in memory.
+//! The waiting lists and their entries ("places") in memory.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -19,41 +19,43 @@ use crate::{
     rows::{StoredList, StoredPlace, Turn},
 };
 
-/// All places, and those that have ended lately.
+/// All waiting lists and their entries, including ended entries that are still in their grace period.
 #[derive(Debug, Default)]
 pub(crate) struct Waiting {
     places: BTreeMap<OrderId, Box<StoredPlace>>,
     pub lists: BTreeMap<ItemNumber, List>,
-    /// The waiting places that time out, by when.
+    /// The waiting entries that have a timeout, ordered by the time of the timeout.
     pub timeouts: BTreeSet<(u64, OrderId)>,
-    /// The places that have ended, by when they are forgotten.
+    /// The ended waiting-list entries, ordered by the time at which they are deleted.
     pub ended: BTreeSet<(u64, OrderId)>,
-    /// Includes each list that can advance. It has more after a restart, so looking at a list in vain must have no effect.
+    /// The items whose waiting list may be able to advance. After a restart the set has more items, so checking a list
+    /// that cannot advance must have no effect.
     pub due: BTreeSet<ItemNumber>,
-    /// The places that wait.
+    /// The number of waiting entries for each API token.
     pub by_token: Tally,
 }
 
-/// The places that wait for one item.
+/// The waiting list of one item.
 #[derive(Debug, Default)]
 pub(crate) struct List {
     pub stored: StoredList,
-    /// Those with tickets, and then the early ones.
+    /// The waiting entries: first those with tickets, then those that joined before the opening and await the draw.
     pub queue: Queue,
-    /// The number of early places.
+    /// The number of entries that joined before the opening and have no ticket yet.
     pub early: usize,
     pub by_quantity: BTreeSet<(u64, Turn)>,
     pub customers: BTreeMap<Arc<str>, OrderId>,
 }
 
 impl List {
-    /// The ticket and the place to serve next. Nobody who came after the opening goes before the draw is complete.
+    /// The ticket and id of the entry to serve next. An entry that joined after the opening is not served until the
+    /// draw is complete.
     pub fn head(&self) -> Option<(u64, OrderId)> {
         let (Turn::Ticket(ticket), id) = self.queue.nth(0)? else { return None };
         self.stored.draw.is_none_or(|draw| ticket < draw.next_ticket).then_some((ticket, id))
     }
 
-    /// Whether places of an open sale wait.
+    /// Whether the sale is open and has waiting entries or a draw in progress.
     pub fn is_running(&self) -> bool {
         self.stored.draw.is_some() || self.queue.len() > self.early
     }
@@ -69,29 +71,29 @@ impl Waiting {
         self.places.get(&id).map(Box::as_ref)
     }
 
-    /// The places with ids above `after`.
+    /// The waiting-list entries with ids above `after`, including ended entries.
     pub fn after(&self, after: Option<OrderId>) -> impl Iterator<Item = (OrderId, &StoredPlace)> {
         self.places.range((after.map_or(Unbounded, Excluded), Unbounded)).map(|(id, place)| (*id, &**place))
     }
 
-    /// How many places there are, with those that have ended.
+    /// The number of waiting-list entries, including ended entries.
     pub fn len(&self) -> usize {
         self.places.len()
     }
 
-    /// How many places wait for an item.
+    /// The number of entries waiting for an item.
     pub fn count(&self, item_number: ItemNumber) -> u64 {
         self.lists.get(&item_number).map_or(0, |list| list.queue.len() as u64)
     }
 
-    /// Notes that the list of an item, if it has one, may be able to advance.
+    /// Marks an item's waiting list as possibly able to advance, if anybody is waiting.
     pub fn wake(&mut self, item_number: ItemNumber) {
         if self.count(item_number) > 0 {
             self.due.insert(item_number);
         }
     }
 
-    /// Adds a place whose id is new.
+    /// Adds a waiting-list entry. No entry with this `id` may exist yet.
     pub fn insert(&mut self, id: OrderId, place: StoredPlace) {
         let deadline = place.deadline_ms.map(|at_ms| (at_ms, id));
         if place.state == HoldState::Waiting {
@@ -129,21 +131,22 @@ impl Waiting {
         Some(place)
     }
 
-    /// A place as clients see it, if there is one.
+    /// The waiting-list entry with this id as clients see it, or `Absence::Released` if its customer has left. `None`
+    /// if the id is unknown.
     pub fn details(&self, id: OrderId, shop: &Shop) -> Option<Result<HoldDetails, Absence>> {
-        let &StoredPlace { version, time_ms, ref line, ref sku, ref buyer, turn, state, ref options, .. } =
-            self.place(id)?;
+        let place = self.place(id)?;
+        let &StoredPlace { version, time_ms, ref line, ref sku, ref buyer, turn, state, ref options, .. } = place;
         if state == HoldState::Ended {
             return Some(Err(Absence::Released));
         }
-        let hold = Hold { id, version, time_ms, lines: self.place(id)?.rows(), buyer: buyer.clone(), left_ms: 0 };
+        let hold = Hold { id, version, time_ms, lines: place.rows(), buyer: buyer.clone(), left_ms: 0 };
         let mut details = HoldDetails::new(hold);
         details.skus.extend(sku.clone().map(|sku| (line.item_number, sku)));
         details.options = options.to_vec();
         details.currency = currency_of(shop, version, None);
         details.place = Some(state);
-        details.by.clone_from(&self.place(id)?.by);
-        details.terms.clone_from(&self.place(id)?.terms);
+        details.by.clone_from(&place.by);
+        details.terms.clone_from(&place.terms);
         if let Turn::Ticket(ticket) = turn {
             details.ticket = Some(ticket);
             details.position = (state == HoldState::Waiting).then(|| self.lists[&line.item_number].position(ticket));
@@ -151,7 +154,7 @@ impl Waiting {
         Some(Ok(details))
     }
 
-    /// How far the list of a live item has come.
+    /// The progress of an item's waiting list, or `None` if the item is not live.
     pub fn progress(&self, view: &View, item_number: ItemNumber) -> Option<Box<WaitingList>> {
         view.item(item_number)?;
         let none = List::default();

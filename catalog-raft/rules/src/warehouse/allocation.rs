@@ -1,4 +1,4 @@
-//! Which locations give the units of an order or a hold.
+//! Allocation: choosing the locations that supply the units of an order or a hold.
 
 use catalog_model::{
     ItemNumber, Line,
@@ -11,8 +11,9 @@ use super::{
 };
 use crate::{context::Context, level::Feature, orders::supply::Supply, units::Units};
 
-/// Takes all lines from the first candidate that has them. Otherwise, with `split`, each line from the first that has it, or from each
-/// in turn. The candidates together must have every line.
+/// Takes all lines from the first candidate location that has them all. If there is none and `split` is true, takes
+/// each line from the first candidate that has the whole line, or else from the candidates in turn. The candidates
+/// together must have enough units for every line.
 fn allocate(
     lines: &[Line],
     candidates: &[&LocationCode],
@@ -46,7 +47,7 @@ pub(crate) fn named(sourcing: Option<&Sourcing>) -> Option<&[LocationCode]> {
 }
 
 impl Context<'_> {
-    /// Checks the locations that a new order or hold names.
+    /// Validates the locations that a new order or hold names.
     pub fn check_sourcing(&self, sourcing: Option<&Sourcing>) -> Result<(), Outcome> {
         let codes = named(sourcing).unwrap_or_default();
         for (at, code) in codes.iter().enumerate() {
@@ -60,7 +61,8 @@ impl Context<'_> {
         Ok(())
     }
 
-    /// The locations to ask, in order. Some of those that an ended hold names may no longer sell.
+    /// The locations that may supply an order, in order of preference. Named locations that no longer exist or sell, as
+    /// for an ended hold, are omitted.
     pub fn candidates<'a>(&'a self, sourcing: Option<&'a Sourcing>) -> Vec<&'a LocationCode> {
         let shop = &self.selling.shop;
         match named(sourcing) {
@@ -72,7 +74,7 @@ impl Context<'_> {
         }
     }
 
-    /// The units of an item that an order can have from a location.
+    /// The units of an item that an order with this `supply` can take from a location.
     pub fn free_at(&self, item_number: ItemNumber, code: &LocationCode, supply: Supply<'_>) -> u64 {
         let free = || match self.view.is_tracked(item_number) {
             true => self.view.unclaimed_at(item_number, code, supply.replaced()),
@@ -81,12 +83,13 @@ impl Context<'_> {
         if !supply.waits_for(self, item_number) || !is_pooled(&self.selling.shop, code) {
             return free();
         }
-        // A hold that replaces another keeps its units, and gets no others.
-        let replaced = supply.replaced().filter(|_| self.has(Feature::ShrinkingHolds));
+        // While others wait for the item, a hold that replaces another may only keep the replaced hold's units.
+        let replaced = if self.has(Feature::ShrinkingHolds) { supply.replaced() } else { None };
         replaced.map_or(0, |hold| hold.units_at(item_number, |at| at == &**code).min(free()))
     }
 
-    /// Where checked lines come from. Empty if all come from main.
+    /// Chooses the locations that supply `lines`, whose stock must already be checked. Empty if all units come from
+    /// `main`.
     pub fn allocate(
         &self,
         lines: &Units,
@@ -99,7 +102,8 @@ impl Context<'_> {
         let split = sourcing.is_none_or(|sourcing| !sourcing.no_split);
         let free = |item_number, code: &_| self.free_at(item_number, code, supply);
         let candidates = self.candidates(sourcing);
-        // The real units, and as many promised ones as those leave to be desired.
+        // The units to prefer at a location: its physical units, plus only as many promised units as all physical units
+        // together cannot cover.
         let preferred = |item_number, code: &LocationCode| {
             let real = |code: &LocationCode| self.real_of(item_number, code, free(item_number, code));
             let wanted = lines.of_item(item_number);
@@ -114,7 +118,8 @@ impl Context<'_> {
         Ok(if from.iter().all(|units| *units.location == *MAIN) { Vec::new() } else { from })
     }
 
-    /// The changes that remove units of an item's quantity as an order would.
+    /// The stock change at each location for removing `quantity` units of an item. Locations are chosen as for an
+    /// order.
     pub fn removal(
         &self,
         item_number: ItemNumber,

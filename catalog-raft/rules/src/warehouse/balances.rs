@@ -1,7 +1,7 @@
-//! Keeps owed and promised units from those who need real ones.
+//! Prevents owed and promised units from being used where physical units are needed.
 //!
-//! Promised units are ordinary ones to holds, lists and limits. Only what takes a unit off the shelf has to know that
-//! they have not arrived.
+//! Holds, waiting lists and purchase limits treat promised units like any others. Only operations that take a unit off
+//! the shelf must check that it has arrived.
 
 use catalog_model::{
     ItemNumber,
@@ -12,7 +12,8 @@ use super::{locations::or_main, refusal_of_units};
 use crate::{context::Context, items::view::View, orders::supply::Supply, rows::StoredHold, units::Units};
 
 impl Context<'_> {
-    /// Those of `free` units at a location that have arrived. Orders take real units first, so the promised ones are the last free.
+    /// How many of the `free` units at a location are physically there, and not just promised. Orders take physical
+    /// units first, so the promised units are the last to stay free.
     pub fn real_of(&self, item_number: ItemNumber, code: &LocationCode, free: u64) -> u64 {
         match self.view.shelves.promised_at(item_number, code) {
             0 => free,
@@ -20,7 +21,7 @@ impl Context<'_> {
         }
     }
 
-    /// Refuses a sale at a till whose allocation has promised units.
+    /// Refuses a sale that is handed over at once, as at a till, if its allocation includes promised units.
     pub fn check_real_units(
         &self,
         lines: &Units,
@@ -40,7 +41,8 @@ impl Context<'_> {
         Err(self.out_of_stock(item_number, wanted, left.min(wanted - 1)))
     }
 
-    /// Refuses to hand out a live hold whose units have not arrived, or are needed for earlier orders that have them.
+    /// Refuses to hand over a live hold's units at once if they have not arrived, or if earlier orders need the units
+    /// on the shelf.
     pub fn check_held_on_shelf(&self, hold: &StoredHold) -> Result<(), Outcome> {
         for Allocation { item_number, location, quantity } in or_main(&hold.from, &Units::of_rows(&hold.lines)) {
             if self.selling.shop.shipments && self.view.requires_shipping(item_number) {
@@ -56,7 +58,8 @@ impl Context<'_> {
         Ok(())
     }
 
-    /// Refuses to take more units from a shelf than it has, or than `most`.
+    /// Refuses to take `units` from a shelf that physically has fewer, or if `units` exceeds `most`. Only checks
+    /// shelves with owed or promised units, or of withdrawn items that are short.
     pub fn check_on_shelf(
         &self,
         item_number: ItemNumber,
@@ -78,8 +81,9 @@ impl Context<'_> {
 }
 
 impl View {
-    /// The free units of a tracked item at a location that no debt claims, once the hold `replaced` is released. The debts of the
-    /// locations that sell always claim the units of the others, beginning with the one that orders ask last.
+    /// A tracked item's free units at a location that are not set against owed units, assuming that the hold `replaced`
+    /// is released. The locations that always sell cover each other's debts, starting with the location that orders
+    /// prefer least.
     pub(crate) fn unclaimed_at(
         &self,
         item_number: ItemNumber,

@@ -1,4 +1,4 @@
-//! How a shipment is corrected or cancelled, and how unshipped units move to another location.
+//! Correcting or cancelling a shipment, and moving an order's unshipped units to another location.
 
 use catalog_model::{
     Line, MAX_NUMBER,
@@ -27,7 +27,7 @@ use crate::{
     },
 };
 
-/// A change that has been made already succeeds, and does nothing.
+/// Cancels a shipment or changes its reference. Repeating a change that was already made succeeds and does nothing.
 pub(crate) fn change_shipment(context: &mut Context<'_>, change: &ShipmentChange) -> Result<Outcome, Stop> {
     if change.cancel == change.reference.is_some() {
         return Err(Outcome::Invalid.into());
@@ -60,7 +60,8 @@ pub(crate) fn change_shipment(context: &mut Context<'_>, change: &ShipmentChange
         now.keep_shipments(records);
         now.correct_references(&before, &record);
         if change.cancel && now.report.is_some() {
-            // The channel may have reported the same parcel, or have cancelled the order since.
+            // Reapply the channel's report: the channel may have reported the same shipment, or cancelled the order
+            // since.
             channels::reconcile(context, order.id, &mut now);
         }
         context.put_extras(order.version, &extras, &now);
@@ -74,12 +75,8 @@ fn check_cancellation(context: &Context<'_>, sources: &[Source], lines: &[Line])
         context.check_not_kit(item_number, None)?;
         let left = with_customer(sources, item_number);
         if left < quantity {
-            return Err(Outcome::WarehouseRefused(refusal_of_units(
-                WarehouseFault::ShipmentReturned,
-                item_number,
-                None,
-                left,
-            )));
+            let refusal = refusal_of_units(WarehouseFault::ShipmentReturned, item_number, None, left);
+            return Err(Outcome::WarehouseRefused(refusal));
         }
         if context.view.shelves.committed(item_number) + quantity > MAX_NUMBER {
             return Err(Outcome::TooLarge);
@@ -92,7 +89,8 @@ fn commit_again(context: &mut Context<'_>, sources: &mut Vec<Source>, units: &Al
     let &Allocation { item_number, ref location, quantity } = units;
     let source = source_at(sources, item_number, location);
     source.shipped -= quantity;
-    // A return does not name its shipment. What was booked to this one came from another.
+    // A return does not name its shipment. Returned units that exceed this location's remaining shipped units must have
+    // come from another location, so move them there.
     let mut misplaced = source.returned.saturating_sub(source.shipped);
     source.returned -= misplaced;
     for other in sources.iter_mut().filter(|source| source.item_number == item_number) {
@@ -105,7 +103,7 @@ fn commit_again(context: &mut Context<'_>, sources: &mut Vec<Source>, units: &Al
     context.move_units(line, code, Fulfilment, Movement::new(quantity, Outside, Committed));
 }
 
-/// Moves all lines or none.
+/// Moves an order's unshipped units to another location. Either all lines move, or none.
 pub(crate) fn reallocate(context: &mut Context<'_>, reallocation: &Reallocation) -> Result<Outcome, Stop> {
     let Reallocation { to, from, lines, sku_lines, restock, .. } = reallocation;
     let (order, extras) = find(context, reallocation.order)?.ok_or(Outcome::NoSuchOrder)?;

@@ -1,4 +1,5 @@
-//! What `add_quantity` does: it adds or removes units, promises them, or says that promised ones have arrived.
+//! The rules for `add_quantity`, which adds or removes units, promises units, or records that promised units have
+//! arrived.
 
 use catalog_model::{
     Item, ItemNumber, Line, MAX_NUMBER,
@@ -14,7 +15,7 @@ use crate::{
     },
 };
 
-/// The fields of a request.
+/// The fields of a request that adds, removes or promises units.
 #[derive(Clone, Copy)]
 pub(crate) struct Delivery<'a> {
     pub change: i64,
@@ -24,12 +25,12 @@ pub(crate) struct Delivery<'a> {
     pub accept_shortage: bool,
 }
 
-/// A delivery that was checked.
+/// A validated stock adjustment, ready to apply.
 pub(crate) struct Adjustment {
     item_number: ItemNumber,
-    /// The real units that come or go.
+    /// The physical units that are added (positive) or removed (negative), by location.
     pub moves: Vec<(LocationCode, i64)>,
-    /// The location of the promise.
+    /// The location whose promised units change.
     location: LocationCode,
     promise: Option<PromiseChange>,
 }
@@ -49,7 +50,7 @@ impl Delivery<'_> {
         if self.arrived.is_some() && (self.promised || change < 0) {
             return Err(Outcome::Invalid);
         }
-        // Held units may all come back into stock.
+        // Count held units towards `MAX_NUMBER`, because they may all return to stock.
         if i128::from(context.most_on_hand(item_number)) + i128::from(change) > i128::from(MAX_NUMBER) {
             return Err(Outcome::TooLarge);
         }
@@ -88,7 +89,8 @@ impl Delivery<'_> {
             }
             (false, units) if change < 0 => plan.moves = removal(context, item, units, location)?,
             (false, units) => {
-                // To presume an ordinary delivery would put the promised units on sale twice.
+                // By default, assume that a delivery fulfils the promise. Treating it as additional stock would put the
+                // promised units on sale twice.
                 let arrived = if self.arrived == Some(false) { 0 } else { units.min(promised) };
                 let is_presumed = arrived > 0 && self.arrived.is_none();
                 if is_presumed && context.selling.shop.strict_stock {
@@ -102,7 +104,8 @@ impl Delivery<'_> {
     }
 }
 
-/// Only units that are on a shelf can be removed.
+/// The stock change at each location for removing `units`. Only free units that are physically on a shelf can be
+/// removed.
 fn removal(
     context: &Context<'_>,
     &Item { item_number, .. }: &Item,
@@ -125,7 +128,7 @@ fn removal(
 }
 
 impl Adjustment {
-    /// Returns whether it has changed anything.
+    /// Applies the adjustment and journals it. Returns whether anything changed.
     pub fn apply(&self, context: &mut Context<'_>) -> bool {
         if let Some(promise) = self.promise {
             self.change_promise(context, promise);

@@ -55,7 +55,8 @@ pub(crate) fn change(context: &mut Context<'_>, change: &LocationChange) -> Resu
         shop.locations.push(now);
         shop.locations.sort_by(|one, other| (one.priority, &one.code).cmp(&(other.priority, &other.code)));
     }
-    // Orders of untracked items are never short, so they need a location to come from.
+    // At least one location must always sell: orders for untracked items are never out of stock, so they need a
+    // location to come from.
     if shop.locations.iter().all(|location| location.sells != Sells::Always) {
         return Err(refusal_at(WarehouseFault::LastLocation, code).into());
     }
@@ -73,7 +74,7 @@ fn check_unused(context: &Context<'_>, code: &LocationCode) -> Result<(), Outcom
         if item_number.is_none() {
             return Ok(());
         }
-        refusal.item_number = item_number.filter(|_| context.has(Feature::ClosingLocations));
+        refusal.item_number = if context.has(Feature::ClosingLocations) { item_number } else { None };
     }
     Err(Outcome::WarehouseRefused(refusal))
 }

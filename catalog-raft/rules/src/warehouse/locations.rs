@@ -10,14 +10,14 @@ use catalog_model::{
 use super::refusal_at;
 use crate::units::Units;
 
-/// The locations of a shop that has never changed one.
+/// The locations of a shop that has never configured any: only `main`.
 static DEFAULT: LazyLock<[Location; 1]> = LazyLock::new(|| [Location::with_code(MAIN.into())]);
 
 pub(crate) fn main() -> &'static LocationCode {
     &DEFAULT[0].code
 }
 
-/// All locations, in the order in which an order asks them.
+/// All locations of the shop, in the order of preference for supplying an order.
 pub(crate) fn locations_of(shop: &Shop) -> &[Location] {
     if shop.locations.is_empty() { &*DEFAULT } else { &shop.locations }
 }
@@ -26,7 +26,7 @@ pub(crate) fn codes_of(shop: &Shop) -> Vec<LocationCode> {
     locations_of(shop).iter().map(|location| location.code.clone()).collect()
 }
 
-/// The location with a code, or the refusal.
+/// The location with this `code`, or a refusal if the code is unknown or malformed.
 pub(crate) fn find<'a>(shop: &'a Shop, code: &LocationCode) -> Result<&'a Location, Outcome> {
     match locations_of(shop).iter().find(|location| location.code == *code) {
         Some(location) => Ok(location),
@@ -35,12 +35,13 @@ pub(crate) fn find<'a>(shop: &'a Shop, code: &LocationCode) -> Result<&'a Locati
     }
 }
 
-/// Whether a location sells always.
+/// Whether the location `code` has `sells: always`, so that its units count towards an item's quantity.
 pub(crate) fn is_pooled(shop: &Shop, code: &str) -> bool {
     shop.location(code).map_or(code == MAIN, |location| location.sells == Sells::Always)
 }
 
-/// The item, the location and the units of each allocation of `lines`. `from` is empty if all are at main.
+/// Iterates over the item, location and quantity of each allocation in `from`. If `from` is empty, all of `lines` come
+/// from `main`.
 pub(crate) fn allocated<'a>(
     from: &'a [Allocation],
     lines: &'a Units,
@@ -50,13 +51,13 @@ pub(crate) fn allocated<'a>(
     at_main.chain(from.iter().map(|units| (units.item_number, &units.location, units.quantity)))
 }
 
-/// The same as a list.
+/// The allocations in `from`, or, if `from` is empty, all of `lines` allocated to `main`.
 pub(crate) fn or_main(from: &[Allocation], lines: &Units) -> Vec<Allocation> {
     let all = allocated(from, lines);
     all.map(|(item_number, code, quantity)| Allocation { item_number, location: code.clone(), quantity }).collect()
 }
 
-/// Where units go back to that came from a location: there, or to main if it was removed.
+/// The location `code`, or `main` if that location has been removed. Returned units go there.
 pub(crate) fn or_main_if_gone<'a>(shop: &Shop, code: &'a LocationCode) -> &'a LocationCode {
     if shop.location(code).is_some() { code } else { main() }
 }

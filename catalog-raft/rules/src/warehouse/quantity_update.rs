@@ -1,7 +1,8 @@
-//! Brings the quantities of items in line with a stocked location that has begun or ceased to sell always.
+//! Updates the items' quantities after a location with stock has started or stopped having `sells: always`.
 //!
-//! The location may have every item of the shop, and rewriting them all in one entry would stall the orders behind it. So they
-//! follow in steps, by number. Decisions do not wait for that: they use `View::sellable`.
+//! The location may stock every item of the shop, and rewriting them all in one log entry would stall the orders behind
+//! that entry. So items are updated in steps, in order of number. The rules do not wait for this, because they use
+//! `View::sellable`.
 
 use catalog_model::{
     ItemNumber,
@@ -10,7 +11,7 @@ use catalog_model::{
 
 use crate::{context::Context, journal::name_location};
 
-/// Takes the first step with the command itself, which is all that a small shop needs.
+/// Runs the first step of a location's quantity update within the command itself. A small shop needs no further step.
 pub(crate) fn begin(context: &mut Context<'_>, code: &LocationCode) {
     let is_updating = |location: &Location| location.code == *code && location.updating.is_some();
     let Some(at) = context.selling.shop.locations.iter().position(is_updating) else { return };
@@ -19,7 +20,7 @@ pub(crate) fn begin(context: &mut Context<'_>, code: &LocationCode) {
     step(context, at);
 }
 
-/// Takes the next step, if any is left.
+/// Runs the next step of an unfinished quantity update, if there is one.
 pub(crate) fn advance(context: &mut Context<'_>) {
     if let Some(at) = context.selling.shop.locations.iter().position(|location| location.updating.is_some()) {
         step(context, at);
@@ -42,7 +43,7 @@ fn step(context: &mut Context<'_>, at: usize) {
 fn update(context: &mut Context<'_>, item_number: ItemNumber, Location { code, sells, .. }: &Location) {
     let stock = context.selling.stock_at(context.view, item_number, code);
     if stock.owed > 0 {
-        // Its debt claims the units of other locations, or no longer does.
+        // Notify readers: whether this location's owed units are set against the other locations' units has changed.
         context.renew_version(item_number);
     }
     if stock.available + stock.held == 0 {

@@ -1,4 +1,5 @@
-//! Reads the units of items at each location. [`crate::stock`] changes them, and says how they are stored.
+//! Reads the units of items at each location. [`crate::stock`] changes these figures, and documents how they are
+//! stored.
 
 use catalog_model::{
     Item, ItemNumber, Line,
@@ -9,7 +10,7 @@ use super::locations::locations_of;
 use crate::{context::Context, items::view::View, selling::Selling};
 
 impl View {
-    /// The free units of an item at a location. A kit has none of its own.
+    /// The free units of an item at a location. A kit has no units of its own.
     pub(crate) fn available_at(&self, item_number: ItemNumber, code: &str) -> u64 {
         let shelves = self.shelves.of(item_number).iter();
         if code != MAIN || !self.shelves.is_in_quantity(item_number, MAIN) || self.is_kit(item_number) {
@@ -19,7 +20,8 @@ impl View {
         self.item(item_number).map_or(0, |item| item.quantity - pooled.map(|shelf| shelf.available).sum::<u64>())
     }
 
-    /// The free units at the locations that sell always. That is the item's quantity, unless it lags behind a location's change.
+    /// An item's free units at the locations that always sell. This equals the item's quantity, except while the
+    /// quantity is still being updated after a location's change.
     pub(crate) fn pooled_free(&self, item: &Item) -> u64 {
         let changed = self.shelves.lagging(item.item_number);
         changed.fold(item.quantity, |sum, location| {
@@ -28,14 +30,14 @@ impl View {
         })
     }
 
-    /// Those of them that are not kept for what one of these locations owes.
+    /// An item's free units at the locations that always sell, minus the units that those locations owe.
     pub(crate) fn sellable(&self, item: &Item) -> u64 {
         self.pooled_free(item).saturating_sub(self.shelves.owed_in_pool(item.item_number))
     }
 }
 
 impl Selling {
-    /// The held units of an item that are at locations which sell always.
+    /// An item's held units at the locations that always sell.
     pub fn held_in_pool(&self, item_number: ItemNumber) -> u64 {
         let aside = self.shop.locations.iter().filter(|location| location.sells != Sells::Always);
         self.holds.held(item_number) - aside.map(|one| self.holds.held_at(item_number, &one.code)).sum::<u64>()
@@ -53,12 +55,12 @@ impl Selling {
         stock
     }
 
-    /// The same at each location.
+    /// The stock of a live item at each of the shop's locations.
     pub fn stock_everywhere(&self, view: &View, item_number: ItemNumber) -> impl Iterator<Item = LocationStock> {
         locations_of(&self.shop).iter().map(move |location| self.stock_at(view, item_number, &location.code))
     }
 
-    /// What shipments and locations add to the stock of a live item. It is the default in a shop that uses neither.
+    /// A live item's stock figures for shipments and locations. Equals the default value in a shop that uses neither.
     pub fn warehouse_stock(&self, view: &View, item_number: ItemNumber) -> WarehouseStock {
         let mut stock = WarehouseStock::default();
         stock.committed = self.shop.shipments.then(|| view.shelves.committed(item_number));
@@ -67,8 +69,8 @@ impl Selling {
         if self.shop.locations_since.is_some() {
             stock.set_aside = view.shelves.set_aside(item_number);
             stock.locations = self.stock_everywhere(view, item_number).collect();
-            for one in stock.locations.iter_mut().filter(|_| view.is_kit(item_number)) {
-                one.available = view.obtainable_at(item_number, &one.location);
+            if view.is_kit(item_number) {
+                stock.locations.iter_mut().for_each(|at| at.available = view.obtainable_at(item_number, &at.location));
             }
         }
         stock
@@ -76,7 +78,8 @@ impl Selling {
 }
 
 impl Context<'_> {
-    /// Tells the sender if a withdrawn item with the SKU of this one has committed units, which may lie on the same shelf.
+    /// Adds a note to the response if a withdrawn item had the same SKU as this item and still has committed units,
+    /// which may lie on the same shelf.
     pub fn note_withdrawn_twin(&mut self, item_number: ItemNumber) {
         let Some(sku) = self.view.profiles.get(item_number).and_then(|profile| profile.sku.as_ref()) else { return };
         for item_number in self.view.shelves.withdrawn_with(sku) {

@@ -11,7 +11,8 @@ use super::sources::allocations;
 use crate::rows::OrderExtras;
 
 impl OrderExtras {
-    /// Below level 8 an order kept only sums and references, so all that left then is one record.
+    /// The order's shipment records. Below feature level 8 an order stored only totals and references, so everything
+    /// shipped then is returned as one record.
     pub(crate) fn shipment_records(&self) -> Vec<ShipmentRecord> {
         if let Some(records) = &self.shipments {
             return records.clone();
@@ -21,8 +22,8 @@ impl OrderExtras {
         Vec::from_iter((!record.lines.is_empty()).then_some(record))
     }
 
-    /// Whether a shipment is known to have been made. Below level 8, one without a reference that took a whole order from outside
-    /// main left the same row as a sale without shipments.
+    /// Whether the order is known to have a shipment. Below feature level 8 this can be a false negative: a shipment
+    /// without a reference that took a whole order from outside `main` left the same row as a sale without shipments.
     pub(crate) fn has_shipments(&self) -> bool {
         if let Some(records) = &self.shipments {
             return !records.is_empty();
@@ -33,7 +34,7 @@ impl OrderExtras {
                 || self.sources.iter().any(|source| source.shipped != source.ordered))
     }
 
-    /// A time before which no unit of an item left; 0 if none is known.
+    /// A lower bound on the time when the order first shipped a unit of the item, or 0 if unknown.
     pub(crate) fn first_shipped_ms(&self, item_number: ItemNumber) -> u64 {
         if let Some(report) = self.report.as_ref().filter(|report| !report.shipped_by_channel.is_empty()) {
             return report.first_shipped_ms;
@@ -43,7 +44,7 @@ impl OrderExtras {
         complete.flatten().find(has_item).and_then(|record| record.time_ms).unwrap_or(0)
     }
 
-    /// Stores the last of `records`, as many as an order keeps.
+    /// Stores `records` as the order's shipments, dropping the oldest if there are more than an order keeps.
     pub(crate) fn keep_shipments(&mut self, mut records: Vec<ShipmentRecord>) {
         let mut lines: usize = records.iter().map(|record| record.lines.len()).sum();
         while records.len() > MAX_SHIPMENTS || (lines > MAX_SHIPMENT_LINES && records.len() > 1) {
@@ -58,13 +59,13 @@ impl OrderExtras {
         self.references.drain(..self.references.len().saturating_sub(MAX_REFERENCES));
     }
 
-    /// Updates the references after the stored record `before` has become `now`.
+    /// Updates the order's shipment references after the stored record `before` has changed to `now`.
     pub(crate) fn correct_references(&mut self, before: &ShipmentRecord, now: &ShipmentRecord) {
-        // The record from below level 8 may stand for several references.
+        // A record from below feature level 8, which has no time, may represent several references.
         let had = |text: &Arc<str>| before.reference.as_ref() == Some(text) || (now.cancelled && now.time_ms.is_none());
         let standing = self.shipments.iter().flatten().filter(|record| !record.cancelled);
         self.references.retain(|text| !had(text) || standing.clone().any(|one| one.reference.as_ref() == Some(text)));
-        if let Some(reference) = now.reference.as_ref().filter(|_| !now.cancelled) {
+        if let ShipmentRecord { reference: Some(reference), cancelled: false, .. } = now {
             self.add_reference(reference);
         }
     }

@@ -1,4 +1,4 @@
-//! How the committed units of an order leave the shop.
+//! Shipments, by which the committed units of an order leave the shop.
 
 use std::sync::Arc;
 
@@ -25,7 +25,8 @@ use crate::{
     },
 };
 
-/// Ships units of an order; without lines, all that are left. `lines` are those by number.
+/// Ships units of an order. A request without lines ships all remaining units. `lines` are the request's merged lines
+/// that name an item number.
 pub(crate) fn ship(context: &mut Context<'_>, shipment: &Shipment, lines: &[Line]) -> Result<Outcome, Stop> {
     check_reference(shipment.reference.as_ref())?;
     let (order, extras) = find(context, shipment.order)?.ok_or(Outcome::NoSuchOrder)?;
@@ -34,7 +35,8 @@ pub(crate) fn ship(context: &mut Context<'_>, shipment: &Shipment, lines: &[Line
     let origin = shipment.from.as_ref();
     target.into_iter().chain(origin).try_for_each(|code| locations::find(&context.selling.shop, code).map(drop))?;
     let mut now = OrderExtras { sources: extras.sources_of(&order), ..extras.clone() };
-    // A channel's order keeps the shipped items of all its versions, so no limit on lines bounds this sum.
+    // Saturate the sum: a channel order keeps the shipped items of all its versions, so the limit on lines does not
+    // bound it.
     let shipped = now.sources.iter().map(|source| source.shipped).fold(0, u64::saturating_add);
     if shipment.if_shipped.is_some_and(|seen| seen != shipped) {
         let mut refusal = WarehouseRefusal::new(WarehouseFault::ShipmentsChanged);
@@ -42,10 +44,9 @@ pub(crate) fn ship(context: &mut Context<'_>, shipment: &Shipment, lines: &[Line
         return Err(Outcome::WarehouseRefused(refusal).into());
     }
     let mut shippable = now.sources.clone();
-    shippable
-        .iter_mut()
-        .filter(|one| origin.is_some_and(|code| one.location != *code))
-        .for_each(|one| one.committed = 0);
+    for source in shippable.iter_mut().filter(|source| origin.is_some_and(|code| source.location != *code)) {
+        source.committed = 0;
+    }
     let lines = left_to_ship(context, &extras, &shippable, lines_of(context, &extras, lines, &shipment.sku_lines)?)?;
     for line in lines.iter().filter(|line| context.counts_committed(&extras, line.item_number)) {
         target.map_or(Ok(()), |code| check_free_units(context, &shippable, line, code))?;
@@ -106,11 +107,8 @@ fn add_to_record(record: &mut ShipmentRecord, item_number: ItemNumber, code: &Lo
 }
 
 pub(super) fn check_reference(reference: Option<&Arc<str>>) -> Result<(), Outcome> {
-    if reference.is_none_or(|text| (1..=MAX_REASON).contains(&text.chars().count())) {
-        Ok(())
-    } else {
-        Err(Outcome::Invalid)
-    }
+    let is_valid = reference.is_none_or(|text| (1..=MAX_REASON).contains(&text.chars().count()));
+    if is_valid { Ok(()) } else { Err(Outcome::Invalid) }
 }
 
 pub(super) fn check_shipments_on(context: &Context<'_>) -> Result<(), Outcome> {
@@ -120,16 +118,16 @@ pub(super) fn check_shipments_on(context: &Context<'_>) -> Result<(), Outcome> {
     Err(Outcome::WarehouseRefused(WarehouseRefusal::new(WarehouseFault::ShipmentsOff)))
 }
 
-/// The lines if `sources` have them left to ship, or, without any, all that is.
+/// Returns `lines` if `sources` have that many units left to ship, and a refusal otherwise. If `lines` is empty,
+/// returns all units left to ship.
 pub(crate) fn left_to_ship(
     context: &Context<'_>,
     extras: &OrderExtras,
     sources: &[Source],
-    asked: Vec<Line>,
+    mut lines: Vec<Line>,
 ) -> Result<Vec<Line>, Outcome> {
     let left =
         merged(sources.iter().map(|one| Line { item_number: one.item_number, quantity: one.committed }).collect());
-    let mut lines = asked;
     if lines.is_empty() {
         lines = left.iter().filter(|line| line.quantity > 0).copied().collect();
     }
@@ -139,11 +137,8 @@ pub(crate) fn left_to_ship(
         refusal.is_cancelled = extras.cancelled;
         return Err(Outcome::WarehouseRefused(refusal));
     }
-    let short = if lines.is_empty() {
-        left.first()
-    } else {
-        lines.iter().find(|line| line.quantity > left_of(line.item_number))
-    };
+    let is_short = |line: &&Line| line.quantity > left_of(line.item_number);
+    let short = if lines.is_empty() { left.first() } else { lines.iter().find(is_short) };
     short.map(|line| line.item_number).map_or(Ok(lines), |item| {
         let mut refusal = refusal_of_units(WarehouseFault::NotLeftToShip, item, None, left_of(item));
         refusal.is_cancelled = extras.cancelled && context.has(Feature::CancellationDetails);
@@ -151,7 +146,7 @@ pub(crate) fn left_to_ship(
     })
 }
 
-/// Refuses a line for which a location has too few committed and free units.
+/// Refuses `line` if the order's committed units at the location `code`, plus the free units there, do not cover it.
 pub(super) fn check_free_units(
     context: &Context<'_>,
     sources: &[Source],
@@ -166,7 +161,8 @@ pub(super) fn check_free_units(
     Err(Outcome::WarehouseRefused(refusal_of_units(WarehouseFault::BelowZero, line.item_number, Some(code), free)))
 }
 
-/// Removes committed units from sources, first from the preferred one. Returns where they were.
+/// Removes `left` committed units of an item from `sources`, starting with the `preferred` location. Returns the units
+/// removed at each location.
 pub(super) fn take_committed(
     sources: &mut [Source],
     item_number: ItemNumber,
@@ -177,8 +173,8 @@ pub(super) fn take_committed(
     of_item.sort_by_key(|source| Some(&source.location) != preferred);
     let take = |source: &mut Source| {
         let units = left.min(source.committed);
-        left = left - units;
-        source.committed = source.committed - units;
+        left -= units;
+        source.committed -= units;
         (units > 0).then(|| (source.location.clone(), units))
     };
     of_item.into_iter().filter_map(take).collect()

@@ -1,4 +1,4 @@
-//! The shelves that have fewer units than are left to ship from them.
+//! Finds the shelves that have fewer units than orders still have to ship from them.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,8 @@ use catalog_model::{
 
 use crate::{catalogue::Catalogue, items::view::View, selling::Selling};
 
-/// How many units each of them lacks. The rows on disk do not tell, so a query of orders brings this along.
+/// For each shelf that cannot cover its committed units, the number of units missing. This cannot be read from the
+/// order rows on disk, so it is passed to order queries.
 #[derive(Debug, Clone, Default)]
 pub struct Shortages {
     pub(crate) revision: Revision,
@@ -31,12 +32,12 @@ impl Selling {
 }
 
 impl Catalogue {
-    /// Those of all shelves.
+    /// The shortages of all shelves: how many committed units each shelf lacks.
     pub fn shortages(&self) -> Shortages {
         self.shortages_at(self.view.shelves.maybe_short())
     }
 
-    /// Those of the shelves from which an order has units left to ship.
+    /// The shortages of only those shelves from which `order` has units left to ship.
     pub fn shortages_of(&self, order: &OrderDetails) -> Shortages {
         let to_ship = order.shipping.iter().flat_map(|shipping| &shipping.to_ship);
         self.shortages_at(to_ship.map(|units| (units.item_number, &units.location)))

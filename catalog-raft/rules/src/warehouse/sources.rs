@@ -1,4 +1,4 @@
-//! What an order knows of its units: where they came from, and whether they have left.
+//! An order's stock sources: which location each of its units came from, and whether the unit has been shipped.
 
 use catalog_model::{
     ItemNumber, Line, MAX_NUMBER, Order,
@@ -15,7 +15,8 @@ use crate::{
 };
 
 impl Source {
-    /// The units of a new order, which either wait for a shipment or have left.
+    /// The source for a new order's units. They are committed if the order `waits` for a shipment, and count as shipped
+    /// otherwise.
     pub(crate) fn new(item_number: ItemNumber, location: LocationCode, ordered: u64, waits: bool) -> Self {
         let committed = if waits { ordered } else { 0 };
         Self { ordered, committed, shipped: ordered - committed, ..Self::empty(item_number, location) }
@@ -26,7 +27,7 @@ impl Source {
     }
 }
 
-/// The source of an item at a location. It is added if there is none.
+/// The source for an item at the location `code`. An empty source is inserted if there is none.
 pub(crate) fn source_at<'a>(
     sources: &'a mut Vec<Source>,
     item_number: ItemNumber,
@@ -41,14 +42,14 @@ pub(crate) fn source_at<'a>(
     &mut sources[at]
 }
 
-/// One kind of units, for each source that has any.
+/// Converts each source into an allocation whose quantity is selected by `units`. Sources with 0 are omitted.
 pub(super) fn allocations(sources: &[Source], units: fn(&Source) -> u64) -> Vec<Allocation> {
     let some = sources.iter().filter(|source| units(source) > 0);
     some.map(|one| Allocation { item_number: one.item_number, location: one.location.clone(), quantity: units(one) })
         .collect()
 }
 
-/// The units of an item that were shipped and not taken back.
+/// The units of an item that were shipped and not returned.
 pub(crate) fn with_customer(sources: &[Source], item_number: ItemNumber) -> u64 {
     sources.iter().filter(|one| one.item_number == item_number).map(|one| one.shipped - one.returned).sum()
 }
@@ -58,7 +59,7 @@ impl OrderExtras {
         self.sources.iter().any(|source| source.committed > 0)
     }
 
-    /// The sources of `order`, also if they are not stored.
+    /// The stock sources of `order`. If none are stored, derives them: all units were shipped from `main`.
     pub(crate) fn sources_of(&self, order: &Order) -> Vec<Source> {
         let at_main = |&Line { item_number, quantity }| {
             let returned = self.returned.iter().find(|line| line.item_number == item_number);
@@ -72,7 +73,7 @@ impl OrderExtras {
         }
     }
 
-    /// What clients see of them.
+    /// The order's supplying locations and its shipping state, as clients see them.
     pub(crate) fn origins_and_shipping(&self, order: &Order, shop: &Shop) -> (Vec<Allocation>, Option<Box<Shipping>>) {
         let has_shipping = shop.shipments || self.has_shipments();
         if !has_shipping && shop.locations_since.is_none() {
@@ -80,11 +81,8 @@ impl OrderExtras {
         }
         let sources = self.sources_of(order);
         let has_origins = shop.had_locations_at(order.version) || sources.iter().any(|one| one.location != *main());
-        let from = if has_origins {
-            allocations(&sources, |one| one.committed + one.shipped + one.cancelled)
-        } else {
-            Vec::new()
-        };
+        let all_units = |source: &Source| source.committed + source.shipped + source.cancelled;
+        let from = if has_origins { allocations(&sources, all_units) } else { Vec::new() };
         let shipping = has_shipping.then(|| {
             let shipped = sources.iter().filter(|source| source.shipped > 0);
             let shipped = shipped.map(|source| Line { item_number: source.item_number, quantity: source.shipped });
@@ -104,23 +102,26 @@ impl OrderExtras {
 }
 
 impl Context<'_> {
-    /// Whether an order's committed units of an item are part of its stock, so that they can become free or be exchanged.
+    /// Whether an order's committed units of an item are part of the item's stock, so that they can become free or be
+    /// swapped for units at another location.
     pub fn counts_committed(&self, extras: &OrderExtras, item_number: ItemNumber) -> bool {
         self.counts_shipped(extras, item_number) || (self.has(Feature::Undeducted) && self.view.is_stocked(item_number))
     }
 
-    /// Only at level 7 can they not: the free units of an item that was tracked after the sale still include them.
+    /// Whether an order's committed units of an item can be added back to the free units. False only at feature level
+    /// 7, for an item that was tracked after the sale, whose free units still include them.
     pub fn can_free_committed(&self, extras: &OrderExtras, item_number: ItemNumber) -> bool {
         !self.view.is_stocked(item_number) || self.counts_committed(extras, item_number)
     }
 
-    /// Whether its shipped units were part of the stock. Those that left while the item was untracked bring none back, unless tracking it
-    /// has deducted them.
+    /// Whether an order's shipped units of an item were deducted from its stock, so that a return restocks them. Units
+    /// shipped while the item was untracked were not, unless starting to track it deducted them.
     pub fn counts_shipped(&self, extras: &OrderExtras, item_number: ItemNumber) -> bool {
         self.view.is_stocked(item_number) && self.were_deducted(extras, item_number)
     }
 
-    /// Whether shipping an order's units of an item has lowered its free units or its drift.
+    /// Whether shipping an order's units of an item lowered the item's free units or, if untracked, its shelf count
+    /// (drift).
     pub fn were_deducted(&self, extras: &OrderExtras, item_number: ItemNumber) -> bool {
         !self.has(Feature::UntrackedSales)
             || !extras.unstocked.contains(&item_number)
@@ -128,7 +129,8 @@ impl Context<'_> {
             || (self.has(Feature::DriftOfAllShelves) && extras.committed_items.contains(&item_number))
     }
 
-    /// Whether an order's units of an item needed shipping. If the order does not tell, today's setting does.
+    /// Whether an order's units of an item needed shipping. If the order does not record that, the item's current
+    /// setting is used.
     pub fn needed_shipping(&self, extras: &OrderExtras, item_number: ItemNumber) -> bool {
         if self.has(Feature::ShippingSettings) && extras.committed_items.contains(&item_number) {
             return true;
@@ -136,7 +138,8 @@ impl Context<'_> {
         !extras.no_shipping.contains(&item_number) && self.view.requires_shipping(item_number)
     }
 
-    /// Refuses lines whose committed units would be more than a number can be. No stock bounds those of an untracked item.
+    /// Refuses `lines` if an item's committed units would exceed `MAX_NUMBER`. An untracked item has no stock that
+    /// would limit them.
     pub fn check_commitment(&self, lines: &Units) -> Result<(), Outcome> {
         let is_too_many = |line: &Line| self.view.shelves.committed(line.item_number) + line.quantity > MAX_NUMBER;
         if self.selling.shop.shipments && lines.iter().any(is_too_many) { Err(Outcome::TooLarge) } else { Ok(()) }

@@ -16,7 +16,7 @@ use crate::{
     },
 };
 
-/// Moves all lines or none.
+/// Moves free units from one location to another. Either all lines move, or none.
 pub(crate) fn transfer(context: &mut Context<'_>, transfer: &Transfer) -> Result<Outcome, Stop> {
     let Transfer { from, to, .. } = transfer;
     let mut lines = transfer.lines.clone();
