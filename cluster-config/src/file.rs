@@ -1,4 +1,4 @@
-//! Rewrites a file and keeps its owner, mode, ACL and links, so that whoever could read it still can.
+//! Replaces a file's contents and keeps its owner, mode, ACL and links, so that everyone who could read it still can.
 
 use std::{
     fs::{self, File, Metadata, Permissions},
@@ -10,11 +10,11 @@ use std::{
 use rustix::fs::{XattrFlags, fremovexattr, fsetxattr, getxattr};
 use tempfile::TempPath;
 
-/// The longest chain of symbolic links, as in Linux.
+/// The maximum number of symbolic links to follow, as in Linux.
 const MAX_LINKS: usize = 40;
-/// The extended attribute that `setfacl` writes.
+/// The name of the extended attribute that holds a file's ACL, as written by `setfacl`.
 const ACL: &str = "system.posix_acl_access";
-/// The largest extended attribute in Linux.
+/// The maximum size of an extended attribute in Linux.
 const MAX_ACL_BYTES: usize = 64 << 10;
 
 /// Replaces the contents of `path`: see [`Replacement`].
@@ -24,10 +24,11 @@ pub fn replace(path: &Path, contents: impl AsRef<[u8]>, mode_if_new: u32) -> io:
     replacement.commit()
 }
 
-/// The new contents of a file. They go to a draft, which is removed unless it is committed.
+/// Writes the new contents of a file to a temporary file, which is removed unless it is committed.
 ///
-/// The commit is an atomic rename, except where that would lose something: a file that has hard links, is a mount point, or
-/// has an owner that this user cannot assign is overwritten in place. Pipes and devices are written directly.
+/// The commit is an atomic rename. Where a rename would lose something, the file is overwritten in place instead: if it
+/// has hard links, is a mount point, or has an owner that this user cannot assign. Pipes and devices are written
+/// directly.
 #[derive(Debug)]
 pub struct Replacement {
     file: File,
@@ -37,7 +38,7 @@ pub struct Replacement {
 }
 
 impl Replacement {
-    /// Starts a replacement. A file that does not exist yet gets `mode_if_new`, less the umask.
+    /// Starts replacing the file at `path`. If it does not exist yet, it gets `mode_if_new`, masked by the umask.
     pub fn begin(path: &Path, mode_if_new: u32) -> io::Result<Self> {
         let old = match fs::metadata(path) {
             Err(error) if error.kind() == ErrorKind::NotFound => None,
@@ -54,12 +55,12 @@ impl Replacement {
         Ok(Self { file, target, draft: Some(draft), in_place })
     }
 
-    /// The file that takes the new contents.
+    /// The open file to which the new contents are written.
     pub fn file(&self) -> &File {
         &self.file
     }
 
-    /// Puts the new contents in place, and syncs them.
+    /// Replaces the file's old contents with the new contents, and syncs them to disk.
     pub fn commit(mut self) -> io::Result<()> {
         let Some(mut draft) = self.draft.take() else { return Ok(()) };
         self.file.sync_all()?;
@@ -70,7 +71,7 @@ impl Replacement {
                 Err(failed) => return Err(failed.error),
             }
         }
-        // Not truncated first, so that no reader finds it empty.
+        // Overwrite without truncating first, so that no reader sees an empty file.
         let mut target = File::options().write(true).open(&self.target)?;
         self.file.rewind()?;
         let copied = io::copy(&mut self.file, &mut target).and_then(|length| target.set_len(length));
@@ -91,7 +92,8 @@ impl Write for Replacement {
     }
 }
 
-/// The absolute path that `path` finally links to. Unlike with [`fs::canonicalize`], it need not exist.
+/// Follows symbolic links from `path` to the final absolute path. Unlike [`fs::canonicalize`], the target need not
+/// exist.
 pub fn follow_links(path: &Path) -> io::Result<PathBuf> {
     let mut path = std::path::absolute(path)?;
     for _ in 0..=MAX_LINKS {
@@ -108,7 +110,7 @@ pub fn copy_access(path: &Path, old: &Metadata, new: &File) -> io::Result<()> {
     if let Ok(length) = getxattr(path, ACL, &mut acl[..]) {
         fsetxattr(new, ACL, &acl[..length], XattrFlags::empty())?;
     } else {
-        // The folder may have passed one on.
+        // The old file has no ACL, so remove any ACL that the new file inherited from its folder.
         let _ = fremovexattr(new, ACL);
     }
     new.set_permissions(old.permissions())

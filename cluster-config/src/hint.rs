@@ -1,31 +1,34 @@
-//! The words of commands that messages suggest.
+//! Placeholders for the commands that messages suggest, so that the advice fits how the store is run.
 //!
-//! `"{TOOL} stop {NODE}catalog-2"` reads `make stop NODE=catalog-2` in a clone, and `cluster-config stop catalog-2` elsewhere.
+//! `"{TOOL} stop {NODE}catalog-2"` prints `make stop NODE=catalog-2` in a clone of the repository, and `cluster-config
+//! stop catalog-2` elsewhere.
 
 use std::{env, fmt, path::Path, sync::LazyLock};
 
-/// The program that operates a local cluster.
+/// Prints the command that operates a local cluster: `make` in a clone of the repository, or else `cluster-config`.
 pub const TOOL: Tool = Tool;
-/// Precedes the name of a node.
+/// Prints what precedes a node's name in a suggested command: `NODE=` for `make`, and otherwise nothing.
 pub const NODE: Argument = Argument { make: "NODE=", installed: "" };
 pub const LAYOUT: Argument = Argument { make: "LAYOUT=", installed: "-c " };
-/// Turns on TLS and tokens.
+/// Prints the argument that turns on TLS and tokens.
 pub const SECURE: Argument = Argument { make: "SECURE=yes", installed: "--secure" };
 pub const NO_EXAMPLES: Argument = Argument { make: "EXAMPLES=no", installed: "--no-examples" };
-/// Has `rescue` accept that acknowledged orders may be lost.
+/// Prints the argument that lets `rescue` proceed even if acknowledged orders may be lost.
 pub const FORCE: Argument = Argument { make: "FORCE=yes", installed: "--force" };
-/// The whole command that installs other programs.
+/// Prints the complete command that installs another version of the programs.
 pub const UPGRADE: Argument = Argument { make: "make upgrade", installed: "cluster-config apply --package FILE" };
-/// The addresses of a new replica.
+/// Prints the arguments that give a new replica's addresses.
 pub const ADDRESSES: Argument =
     Argument { make: "CLIENT=host:port PEER=host:port", installed: "--client host:port --peer host:port" };
 
 const MAKE: &str = "make";
 const PROGRAM: &str = "cluster-config";
-/// The copy that `up` leaves, for those who started it from an unpacked tarball.
+/// The copy of `cluster-config` that `up` installs. It is suggested if the program is not on `PATH`, as with an
+/// unpacked tarball.
 const COPY: &str = "run/bin/cluster-config";
 
-/// Local servers inherit the working directory and `PATH`, so they come to the same result as the command that started them.
+/// The command that messages suggest. Local servers inherit the working directory and `PATH`, so they choose the same
+/// command as the program that started them.
 static AVAILABLE: LazyLock<&str> = LazyLock::new(|| {
     let path = env::var_os("PATH").unwrap_or_default();
     if Path::new("Makefile").is_file() && Path::new("cluster-config/Cargo.toml").is_file() {
@@ -46,7 +49,7 @@ pub fn unit(node: &str) -> String {
 #[derive(Debug, Clone, Copy)]
 pub struct Tool;
 
-/// An argument in the spelling of [`TOOL`].
+/// An argument of a suggested command, printed in the syntax of `make` or of `cluster-config`, to match [`TOOL`].
 #[derive(Debug, Clone, Copy)]
 pub struct Argument {
     make: &'static str,

@@ -1,5 +1,5 @@
-//! A validated layout and all its settings. `raw` reads the TOML, `check` refuses mistakes, `edit` changes replicas in
-//! a file.
+//! A validated layout: a cluster's servers and all its settings. The module `raw` parses the TOML, `check` validates
+//! it, and `edit` modifies a layout file.
 
 use std::{
     path::{Path, PathBuf},
@@ -24,55 +24,57 @@ mod webhooks;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Layout {
-    /// The file that it was loaded from, if that can be read again.
+    /// The file that the layout was loaded from. `None` if it cannot be read again, as for a built-in layout or a pipe.
     pub file: Option<PathBuf>,
     /// Name of the cluster. Servers of another cluster are refused. TOML `cluster`, default `bookshop`.
     pub cluster: String,
-    /// Whether servers may listen beyond loopback for plain connections. TOML `insecure`, default false.
+    /// Whether servers may accept unencrypted connections on non-loopback addresses. TOML `insecure`, default false.
     pub insecure: bool,
-    /// Encrypted connections. TOML table `tls`; without it all are plain.
+    /// The TLS settings. TOML table `tls`; without it, all connections are unencrypted.
     pub tls: Option<Tls>,
-    /// Who may do what. TOML table `roles`; without it everybody may do everything.
+    /// The settings for tokens and rights. TOML table `roles`; without it, everybody may do everything.
     pub roles: Option<Roles>,
-    /// A file of the first items, as `catalogctl import` reads it. `None` loads the seven books. TOML `items`, relative
-    /// to the layout's file.
+    /// The file with a new store's initial items, in the format of `catalogctl import`. `None` loads seven example
+    /// books. TOML `items`, relative to the layout's file.
     pub items: Option<PathBuf>,
-    /// The currency that a new store starts with, and that of the prices in `items`. TOML `currency`.
+    /// The currency of a new store, and of the prices in `items`. TOML `currency`.
     pub currency: Option<money::Currency>,
-    /// Whether replicas that are all empty found a new store. TOML `allow_new_store`, default true.
+    /// Whether a new store is created when all replicas are empty. TOML `allow_new_store`, default true.
     pub allows_new_store: bool,
-    /// Whether the store has the routes for tests. No file can say so: only `cluster-config dev` starts such servers.
+    /// Whether this is a dev store, which has extra routes for tests. Only `cluster-config dev` sets this, never a
+    /// file.
     pub is_dev_store: bool,
     /// Settings of Raft. TOML table `raft`.
     pub raft: RaftTimes,
-    /// Longest time for a request, including all retries. TOML `deadline_ms`, default 5000.
+    /// The timeout of a request, including all retries. TOML `deadline_ms`, default 5000.
     pub deadline: Duration,
-    /// Greatest age of a default read. TOML `freshness_ms`, default 1000.
+    /// How stale the result of a default (cached) read may be. TOML `freshness_ms`, default 1000.
     pub freshness: Duration,
-    /// Whether front ends cache. TOML `cache`, default true.
+    /// Whether front ends cache reads. TOML `cache`, default true.
     pub cache: bool,
-    /// Most entries in a front end's cache. TOML `cache_entries`, default 100000.
+    /// The maximum number of entries in a front end's cache. TOML `cache_entries`, default 100000.
     pub cache_entries: usize,
-    /// Most orders that wait at an order server or a front end. TOML `queue`, default 8192.
+    /// The maximum number of orders queued at an order server or a front end. TOML `queue`, default 8192.
     pub queue: usize,
     /// Whether each request gets a line in the log. TOML `log_requests`, default false.
     pub log_requests: bool,
     /// The format of the servers' logs. TOML `log_format`, default `"text"`.
     pub log_format: LogFormat,
-    /// Threads that run the tasks of each server. 0 means half of the processors, at least 1, because servers share a
-    /// machine and more threads than cores only hand work to each other. TOML `threads`, default 0.
+    /// The number of worker threads of each server. 0 means half of the processors, at least 1, because servers share a
+    /// machine and extra threads only add hand-offs. TOML `threads`, default 0.
     pub threads: usize,
     /// Other origins whose web pages may read and write here, in the form that browsers use: `https://shop.example`.
     /// TOML `allowed_origins`, default none.
     pub allowed_origins: Vec<String>,
-    /// The origins from which the shop's page loads pictures, in the same form. TOML `image_origins`, default none.
+    /// The origins from which the shop's web page may load pictures, such as `https://cdn.shop.example`. TOML
+    /// `image_origins`, default none.
     pub image_origins: Vec<String>,
-    /// Where webhooks may be sent. TOML table `webhooks`; without it nowhere.
+    /// Where webhooks may be sent. TOML table `webhooks`; without it, no webhook is allowed.
     pub webhooks: Webhooks,
-    /// Whether the group stays at its level after an upgrade until somebody finishes it: `catalogctl upgrade finish`. TOML
-    /// `upgrade = "hold"`; default `"finish"`, which does so by itself after a day.
+    /// Whether the store keeps its old feature level after an upgrade until `catalogctl upgrade finish` is run. TOML
+    /// `upgrade = "hold"`; the default, `"finish"`, raises the level automatically after a day.
     pub holds_upgrades: bool,
-    /// Continuous backup. TOML table `archive`; without it there is none.
+    /// The archive, which is the continuous backup. TOML table `archive`; `None` without that table.
     pub archive: Option<Archive>,
     /// Ids of the replicas that lead whenever they are healthy. TOML `preferred_leaders`, default none.
     pub preferred_leaders: Vec<u64>,
@@ -80,11 +82,11 @@ pub struct Layout {
     pub blocked_requests: Vec<String>,
     /// Ids of removed replicas, which are never used again. TOML `retired`, default none.
     pub retired: Vec<u64>,
-    /// The replicas, by id from 1. TOML `[[catalog]]`.
+    /// The replicas, sorted by id. TOML `[[catalog]]`.
     pub catalogs: Vec<CatalogNode>,
-    /// The order servers, by id. TOML `[[order]]`.
+    /// The order servers, sorted by id. TOML `[[order]]`.
     pub orders: Vec<EdgeNode>,
-    /// The front ends, by id. TOML `[[frontend]]`.
+    /// The front ends, sorted by id. TOML `[[frontend]]`.
     pub frontends: Vec<EdgeNode>,
 }
 
@@ -98,29 +100,23 @@ pub enum LogFormat {
     Json,
 }
 
-impl LogFormat {
-    fn is_default(&self) -> bool {
-        *self == Self::default()
-    }
-}
-
 /// A replica of the catalog.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct CatalogNode {
     /// Id in the Raft group, also the instance number. TOML `id`.
     pub id: u64,
-    /// `catalog-<id>`.
+    /// The replica's name, `catalog-<id>`.
     pub name: String,
     /// `host:port` of the client port. TOML `client`.
     pub client: String,
     /// `host:port` of the peer port. TOML `peer`.
     pub peer: String,
-    /// `host:port` on which it listens for `client`, if that differs: behind a forwarder, or on all interfaces. TOML
-    /// `listen_client`, default `client`.
+    /// The `host:port` to bind for the client port. It differs from `client` behind a forwarder or on all interfaces.
+    /// TOML `listen_client`, default `client`.
     pub listen_client: String,
-    /// The same for `peer`. TOML `listen_peer`, default `peer`.
+    /// The `host:port` to bind for the peer port. TOML `listen_peer`, default `peer`.
     pub listen_peer: String,
-    /// Id of the replica that this one replaces. TOML `replaces`, default none.
+    /// The id of the lost replica that this replica replaces. TOML `replaces`, default none.
     pub replaces: Option<u64>,
 }
 
@@ -129,15 +125,16 @@ pub struct CatalogNode {
 pub struct EdgeNode {
     /// Instance number. TOML `id`.
     pub id: u64,
-    /// `order-<id>` or `frontend-<id>`.
+    /// The server's name, `order-<id>` or `frontend-<id>`.
     pub name: String,
-    /// `host:port`. TOML `address`.
+    /// The `host:port` at which others reach the server. TOML `address`.
     pub address: String,
-    /// `host:port` on which it listens, if that differs. TOML `listen`, default `address`.
+    /// The `host:port` that the server binds. TOML `listen`, default `address`.
     pub listen: String,
-    /// A certificate that browsers know, for a front end. TOML `certificate`, relative to the layout's file.
+    /// A front end's certificate for browsers, from a public authority. TOML `certificate`, relative to the layout's
+    /// file.
     pub certificate: Option<PathBuf>,
-    /// Its private key. TOML `key`.
+    /// The private key of the front end's `certificate`. TOML `key`.
     pub key: Option<PathBuf>,
 }
 
@@ -150,9 +147,9 @@ pub struct RaftTimes {
     pub election_min: Duration,
     /// Longest election timeout, and the leader's lease. TOML `election_max_ms`, default 350.
     pub election_max: Duration,
-    /// Most log entries applied between two snapshots. TOML `snapshot_entries`, default 200000.
+    /// A snapshot is written after this many applied log entries. TOML `snapshot_entries`, default 200000.
     pub snapshot_entries: u64,
-    /// Most bytes of log between two snapshots. TOML `snapshot_bytes`, default 268435456.
+    /// A snapshot is written after this many bytes of log. TOML `snapshot_bytes`, default 268435456.
     pub snapshot_bytes: u64,
     /// Log entries kept after a snapshot for replicas that lag. TOML `log_kept_entries`, default 50000.
     pub log_kept_entries: u64,
@@ -171,7 +168,7 @@ pub enum Error {
     Invalid(String),
 }
 
-/// The shipped layouts, built in so that the programs run in any folder.
+/// The included layouts 1 to 4, compiled in so that the programs can run in any folder.
 const BUILT_IN: [&str; 4] = [
     include_str!("../config_1.toml"),
     include_str!("../config_2.toml"),
@@ -214,14 +211,13 @@ impl Layout {
         }
     }
 
-    /// The same layout as TOML with other addresses, without TLS, roles and archive.
-    /// `addresses` has the client and peer address of each catalog, then
-    /// one address per order server and per front end.
+    /// Returns this layout as TOML with new addresses, and without TLS, roles and archive. `addresses` lists the client
+    /// and peer address of each replica, then one address per order server and per front end.
     pub fn moved_to(&self, addresses: &[String]) -> Result<String, Error> {
         RawLayout::moved(self, addresses).map_err(Error::Invalid)
     }
 
-    /// Names of all nodes: catalogs, order servers, front ends.
+    /// The names of all nodes: replicas, order servers and front ends.
     pub fn names(&self) -> Vec<String> {
         let edges = self.orders.iter().chain(&self.frontends).map(|node| &node.name);
         self.catalogs.iter().map(|node| &node.name).chain(edges).cloned().collect()
@@ -232,7 +228,8 @@ impl Layout {
         self.addresses().count()
     }
 
-    /// Parses `text`. `path` appears in errors, and a relative `items` is looked up in its folder.
+    /// Parses and validates a layout. `path` appears in errors, and relative paths in the layout are resolved from its
+    /// folder.
     pub fn parse(text: &str, path: &Path) -> Result<Self, Error> {
         let invalid = |what: String| Error::Invalid(format!("{}: {what}", path.display()));
         let raw: RawLayout = crate::syntax::parse(text).map_err(|error| invalid(format!("not a layout: {error}")))?;
@@ -246,7 +243,7 @@ impl Layout {
         self.addresses().filter_map(|(_, address)| host(address).ok())
     }
 
-    /// The hosts at which others reach `node`. A replica has that of its client port first.
+    /// The hosts at which others reach `node`. For a replica, the client port's host comes before the peer port's.
     pub fn hosts_of<'a>(&'a self, node: &'a str) -> impl Iterator<Item = &'a str> {
         self.addresses().filter(move |(name, _)| *name == node).filter_map(|(_, address)| host(address).ok())
     }
@@ -262,7 +259,8 @@ impl Layout {
         self.tls.as_ref().is_some_and(|tls| !tls.also_plain)
     }
 
-    /// `http` or `https`: the one that all servers answer, also while they change over.
+    /// The URL scheme that all servers accept: `https` if TLS is required, and otherwise `http`, even while migrating
+    /// to TLS.
     pub fn scheme(&self) -> &'static str {
         if self.is_tls_only() { "https" } else { "http" }
     }
@@ -274,15 +272,14 @@ impl Layout {
 
     /// Each node with each address at which others reach it.
     fn addresses(&self) -> impl Iterator<Item = (&str, &str)> {
-        let catalogs = self
-            .catalogs
-            .iter()
-            .flat_map(|node| [(node.name.as_str(), node.client.as_str()), (&node.name, &node.peer)]);
+        let catalogs =
+            self.catalogs.iter().flat_map(|it| [(it.name.as_str(), it.client.as_str()), (&it.name, &it.peer)]);
         let edges = self.orders.iter().chain(&self.frontends).map(|node| (node.name.as_str(), node.address.as_str()));
         catalogs.chain(edges)
     }
 
-    /// Each node with each address on which it listens although others reach it at another one.
+    /// Each node's listen addresses that differ from the addresses at which others reach it, paired with the node's
+    /// name.
     fn listen_addresses(&self) -> impl Iterator<Item = (&str, &str)> {
         let catalogs = self.catalogs.iter().flat_map(|node| {
             [(&node.name, &node.client, &node.listen_client), (&node.name, &node.peer, &node.listen_peer)]
@@ -295,8 +292,8 @@ impl Layout {
     }
 }
 
-/// Where a program on the same machine reaches a server that listens at `listen` and that others reach at `public`. A
-/// server on all interfaces is reached like from elsewhere.
+/// The address at which a program on the same machine reaches a server: `listen`, unless that means all interfaces, in
+/// which case the server's `public` address.
 pub fn reachable<'a>(listen: &'a str, public: &'a str) -> &'a str {
     if host(listen).is_ok_and(is_unspecified) { public } else { listen }
 }

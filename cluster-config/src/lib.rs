@@ -1,4 +1,5 @@
-//! Layouts: which servers a cluster has, their addresses and settings. Reads, checks and edits them.
+//! Reads, validates and edits layouts. A layout is the configuration file with a cluster's servers, addresses and
+//! settings.
 
 pub mod file;
 pub mod hint;

@@ -1,8 +1,9 @@
-//! Parses TOML, and names the look-alike characters that pasting from a web page leaves in it.
+//! Parses TOML, and points out look-alike characters, such as typographic quotes, that come from pasting from a web
+//! page.
 
 use serde::de::DeserializeOwned;
 
-/// Parses a file that people edit.
+/// Parses a hand-edited TOML file. If the line with the error has a look-alike character, the error says so.
 pub fn parse<T: DeserializeOwned>(text: &str) -> Result<T, String> {
     toml::from_str(text).map_err(|error| match error.span().and_then(|span| look_alike(text, span.start)) {
         Some(hint) => format!("{hint}\n{error}"),

@@ -1,5 +1,5 @@
-//! Decides which addresses a webhook may call. It does no I/O: the caller resolves the names that it asks for, and connects only to
-//! the addresses that it returns.
+//! Decides which addresses a webhook may call. This module does no I/O: the caller resolves the names from
+//! [`Guard::names`], and connects only to the addresses from [`Guard::addresses`].
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
@@ -15,12 +15,12 @@ pub struct Guard {
     own: Vec<Endpoint>,
 }
 
-/// A URL that is allowed, unless its name resolves to an address that is not.
+/// A webhook URL that has passed the checks that need no DNS. Its resolved addresses must still be checked.
 #[derive(Debug, Clone)]
 pub struct Target {
     pub url: Url,
     endpoint: Endpoint,
-    /// Whether the layout names it, so that it may have a private address.
+    /// Whether `[webhooks] allow` lists this host and port, in which case it may have a private address.
     is_listed: bool,
 }
 
@@ -30,12 +30,12 @@ fn endpoint(address: &str) -> Option<Endpoint> {
 }
 
 impl Guard {
-    /// The guard of a layout.
+    /// Creates the guard from a layout's `[webhooks]` table and the addresses of its own servers.
     pub fn of(layout: &Layout) -> Self {
         Self { allow: layout.webhooks.allow.clone(), own: layout.own_addresses().filter_map(endpoint).collect() }
     }
 
-    /// Checks all that needs no name service.
+    /// Parses a webhook's `url`, and runs all checks that need no DNS lookup.
     pub fn target(&self, url: &str) -> Result<Target, String> {
         let not_http = || "url must be an http or https URL, such as https://erp.example/hook".to_owned();
         let url = Url::parse(url).ok().filter(|url| matches!(url.scheme(), "http" | "https")).ok_or_else(not_http)?;
@@ -60,14 +60,14 @@ impl Guard {
         Err(self.not_allowed(&target, ""))
     }
 
-    /// The names whose addresses [`Guard::addresses`] needs.
+    /// The host names that the caller must resolve for [`Guard::addresses`].
     pub fn names(&self, target: &Target) -> Vec<String> {
         let own = self.own.iter().filter(|(_, port)| *port == target.endpoint.1);
         let hosts = [&target.endpoint].into_iter().chain(own).map(|(host, _)| host);
         hosts.filter(|host| literal(host).is_none()).map(ToString::to_string).collect()
     }
 
-    /// The addresses to connect to. One that is not allowed refuses them all.
+    /// The addresses at which to call `target`. Fails if any one of them is not allowed.
     pub fn addresses(&self, target: &Target, resolve: &dyn Fn(&str) -> Vec<IpAddr>) -> Result<Vec<SocketAddr>, String> {
         let (host, port) = &target.endpoint;
         let found = resolved(host, resolve);
@@ -89,7 +89,8 @@ impl Guard {
         let ip = ip.to_canonical();
         let on_port = self.own.iter().filter(|(_, port)| *port == target.endpoint.1);
         on_port.flat_map(|(host, _)| resolved(host, resolve)).map(|own| own.to_canonical()).any(|own| {
-            // A server on all interfaces is reached through loopback, and the unspecified address reaches this machine.
+            // A server that listens on all interfaces is reachable through loopback, and connecting to `0.0.0.0`
+            // reaches this machine.
             own == ip || ip.is_unspecified() || (own.is_unspecified() && ip.is_loopback())
         })
     }
@@ -120,7 +121,7 @@ fn resolved(host: &Host, resolve: &dyn Fn(&str) -> Vec<IpAddr>) -> Vec<IpAddr> {
     literal(host).map_or_else(|| resolve(&host.to_string()), |ip| vec![ip])
 }
 
-/// `IpAddr::is_global` is not stable.
+/// Whether `ip` is a public internet address. `IpAddr::is_global` would do this, but is not stable.
 fn is_public(ip: IpAddr) -> bool {
     match ip {
         IpAddr::V4(ip) => {
@@ -135,7 +136,8 @@ fn is_public(ip: IpAddr) -> bool {
         }
         IpAddr::V6(ip) => match inner_address(ip) {
             Some(inner) => is_public(inner.into()),
-            // Global unicast, without Teredo and the other special ranges at its start, and the two for documentation.
+            // Global unicast, except for the special ranges at its start (such as Teredo) and the two documentation
+            // ranges.
             None => {
                 matches!(ip.segments(), [0x2000..=0x3fff, ..])
                     && !matches!(ip.segments(), [0x2001, ..0x200 | 0xdb8, ..] | [0x3fff, ..0x1000, ..])
@@ -144,7 +146,7 @@ fn is_public(ip: IpAddr) -> bool {
     }
 }
 
-/// The IPv4 address inside one that is mapped, translated (NAT64) or tunnelled (6to4).
+/// The IPv4 address embedded in an IPv4-mapped, NAT64 or 6to4 IPv6 address.
 fn inner_address(ip: Ipv6Addr) -> Option<Ipv4Addr> {
     match ip.segments() {
         [0, 0, 0, 0, 0, 0xffff, high, low] | [0x64, 0xff9b, 0, 0, 0, 0, high, low] | [0x2002, high, low, ..] => {

@@ -1,5 +1,5 @@
-//! Runs the servers in containers, as a Compose project of `compose.yaml`. `make compose-up` and the tests use it. It
-//! does not talk to the servers.
+//! Runs the servers in containers, as a Docker Compose project of `compose.yaml`, for `make compose-up` and the tests.
+//! This module sends no requests to the servers.
 
 use std::{
     collections::BTreeMap,
@@ -15,31 +15,31 @@ use crate::{launch, secure};
 
 /// The network between replicas, as named in `compose.yaml`.
 pub const PEERS: &str = "peers";
-/// The default project. Its containers have the names of their servers; in other projects the project's name comes
-/// first.
+/// The name of the default Compose project. Its containers are named after their servers; in other projects, the
+/// project's name is a prefix.
 pub const PROJECT: &str = "catalog-store";
-/// The layout for `compose.yaml`, relative to it.
+/// The path of the containers' layout, relative to `compose.yaml`.
 const LAYOUT: &str = "deploy/compose.toml";
-/// What TLS and tokens add to `compose.yaml`, relative to it.
+/// The Compose override file that adds TLS and tokens, relative to `compose.yaml`.
 const SECURE: &str = "deploy/compose.secure.yaml";
-/// The folder in the run folder that has the certificates and tokens of each project.
+/// The subfolder of the run folder that holds the certificates and tokens of each Compose project.
 pub const SECRETS: &str = "containers";
 /// The port of the front end inside its container.
 const FRONT_PORT: &str = "35303/tcp";
 
 #[derive(Debug, Clone)]
 pub struct Compose {
-    /// Prefix of the names of containers and networks.
+    /// The Compose project's name, which prefixes the names of its containers and networks.
     pub project: String,
     file: PathBuf,
     tag: String,
-    /// `host:port` of this machine at which clients find the front end.
+    /// The `host:port` on this machine at which the front end is published.
     pub publish: String,
-    /// The folder with its certificates and tokens, if it has any.
+    /// The folder with the project's certificates and tokens. `None` without TLS.
     secrets: Option<PathBuf>,
 }
 
-/// The parts of `docker inspect` that are used.
+/// The fields of the output of `docker inspect` that this module uses.
 #[derive(Debug, Clone, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct Inspected {
@@ -74,7 +74,7 @@ struct Published {
     host_port: String,
 }
 
-/// Why this machine cannot run containers, if it cannot.
+/// Why this machine cannot run containers, or `None` if Docker and Compose are available.
 pub fn unavailable() -> Option<String> {
     match run(Command::new("docker").args(["version", "--format", "{{.Server.Version}}"])) {
         Ok(_) => compose().err().map(|error| error.to_string()),
@@ -83,20 +83,21 @@ pub fn unavailable() -> Option<String> {
 }
 
 impl Compose {
-    /// The project `project` of the compose file `file`, with images tagged `tag`. Clients find the front end at
-    /// `publish`, a `host:port` of this machine.
+    /// Describes the project `project` of the Compose file `file`, with images tagged `tag`. The front end is published
+    /// at `publish`, a `host:port` on this machine.
     pub fn new(file: &Path, project: &str, tag: &str, publish: &str) -> Self {
         Self { project: project.into(), file: file.into(), tag: tag.into(), publish: publish.into(), secrets: None }
     }
 
-    /// Has the project run with TLS and tokens, whose files go into `folder`. Returns a token if there was none.
+    /// Turns on TLS and tokens for the project, and writes their files to `folder`. Returns a new token if none
+    /// existed.
     pub fn secure(&mut self, folder: &Path) -> anyhow::Result<Option<String>> {
         let plain = self.file.with_file_name(LAYOUT);
         let text = std::fs::read_to_string(&plain).with_context(|| format!("cannot read {}", plain.display()))?;
         secure::containers(&text, self.secrets.insert(std::path::absolute(folder)?))
     }
 
-    /// The layout. Its addresses are the names that containers have for each other.
+    /// The containers' layout. Its addresses are the host names by which the containers reach each other.
     pub fn layout(&self) -> anyhow::Result<Layout> {
         let path = match &self.secrets {
             Some(folder) => folder.join(secure::CONTAINERS_LAYOUT),
@@ -105,7 +106,7 @@ impl Compose {
         Ok(Layout::load(path.to_str().context("the path of the compose file must be UTF-8")?)?)
     }
 
-    /// Starts `services`, or all if there are none, and creates what they lack. Does not wait until they serve.
+    /// Creates and starts `services`, or all services if the list is empty. Does not wait until they serve.
     pub fn up(&self, services: &[&str]) -> anyhow::Result<()> {
         self.compose(&[&["up", "--detach", "--no-build"], services].concat())
     }
@@ -115,7 +116,7 @@ impl Compose {
         self.compose(if with_volumes { &["down", "--volumes"] } else { &["down"] })
     }
 
-    /// Runs another command of Compose, such as `stop` or `start`.
+    /// Runs Docker Compose on this project with `arguments`, such as `stop` or `start`.
     pub fn compose(&self, arguments: &[&str]) -> anyhow::Result<()> {
         let mut command = compose()?;
         command.arg("-f").arg(&self.file);
@@ -128,7 +129,7 @@ impl Compose {
         run(&mut command).map(drop)
     }
 
-    /// SIGKILL for the container of a service. It stays down until it is started.
+    /// Sends SIGKILL to a service's container, which stays down until it is started again.
     pub fn kill(&self, service: &str) -> anyhow::Result<()> {
         docker(&["kill", &self.id(service)?]).map(drop)
     }
@@ -148,13 +149,13 @@ impl Compose {
         docker(&["network", "disconnect", &self.network(PEERS), &self.id(service)?]).map(drop)
     }
 
-    /// Connects a service to that network again, under its name.
+    /// Reconnects a service to the network between replicas, under its service name. Undoes [`Compose::cut`].
     pub fn heal(&self, service: &str) -> anyhow::Result<()> {
         docker(&["network", "connect", "--alias", service, &self.network(PEERS), &self.id(service)?]).map(drop)
     }
 
-    /// Replaces each address in `layout` by the one at which this machine reaches the container. The front end gets its
-    /// published address. Servers that do not run keep their address.
+    /// Replaces each address in `layout` with the address at which this machine reaches the container. The front end
+    /// gets its published address. Servers that are not running keep their address.
     pub fn reachable_layout(&self, mut layout: Layout) -> anyhow::Result<Layout> {
         let found = self.inspect()?;
         let host = |service: &str, network: &str| {
@@ -187,7 +188,7 @@ impl Compose {
     pub fn log_end(&self, service: &str, lines: usize) -> anyhow::Result<String> {
         let mut logs = Command::new("docker");
         logs.args(["logs", "--tail", &lines.to_string(), &self.id(service)?]).stdin(Stdio::null());
-        // Servers log to standard error.
+        // The servers log to standard error, which `docker logs` passes on as its own standard error.
         let output = logs.output().with_context(|| format!("cannot run {logs:?}"))?;
         Ok(String::from_utf8_lossy(&output.stderr).into_owned())
     }
@@ -236,7 +237,7 @@ fn with_host(address: &str, host: &str) -> String {
     format!("{host}:{port}")
 }
 
-/// Compose as Docker's plugin, or as a separate program.
+/// The command for Docker Compose: the `docker compose` plugin, or else the `docker-compose` program.
 fn compose() -> anyhow::Result<Command> {
     let mut plugin = Command::new("docker");
     plugin.arg("compose");

@@ -1,8 +1,8 @@
-//! A limit for waits that report how long they took.
+//! A timeout that also tracks the elapsed time, for waits that report their progress.
 
 use std::time::{Duration, Instant};
 
-/// When to give up waiting.
+/// The start time and the timeout of a wait.
 #[derive(Debug, Clone, Copy)]
 pub struct Deadline {
     began: Instant,
@@ -14,7 +14,7 @@ impl Deadline {
         Self { began: Instant::now(), timeout }
     }
 
-    /// Whether the time is up.
+    /// Whether the timeout has passed.
     pub fn is_over(&self) -> bool {
         self.began.elapsed() >= self.timeout
     }
@@ -23,7 +23,7 @@ impl Deadline {
         self.began.elapsed()
     }
 
-    pub fn connect_timeout(&self) -> Duration {
+    pub fn timeout(&self) -> Duration {
         self.timeout
     }
 }

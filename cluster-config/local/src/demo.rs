@@ -1,5 +1,6 @@
-//! Stories on a cluster of its own below the run folder. `make demo` sells, crashes a replica, sells on, restarts the replica and
-//! sells again. `make drop` sells few units to many customers. Each step prints its figures and checks them.
+//! Demos that run on their own cluster inside the run folder. `make demo` sells, crashes a replica, keeps selling,
+//! restarts the replica and sells again. `make drop` sells a few units to many customers. Each step prints and checks
+//! its results.
 
 use std::{
     path::{Path, PathBuf},
@@ -30,11 +31,11 @@ use crate::{
     probe,
 };
 
-/// What the demo runs on.
+/// Whether the demo's servers run as processes or in containers.
 pub enum Target<'a> {
     /// Processes, started from the programs in the folder `from`.
     Processes {
-        /// The layout. Default: 4.
+        /// The number or path of the layout. Default: 4.
         config: Option<&'a str>,
         from: &'a Path,
     },
@@ -43,16 +44,16 @@ pub enum Target<'a> {
 }
 
 pub enum Story<'a> {
-    /// Replicas are killed: this one, or `catalog-2` and then the leader.
+    /// The crash demo: kills the replica `victim`, or by default `catalog-2` and then the leader.
     Crash { victim: Option<&'a str> },
-    /// Many customers want few units.
+    /// The limited-sale demo, in which many customers compete for a few units.
     Drop(Drop),
 }
 
 /// The state of a running demo.
 struct Demo {
     cluster: Cluster,
-    /// Set if the cluster runs in containers.
+    /// The Compose project, if the cluster runs in containers.
     containers: Option<Compose>,
     shop: Shop,
     log: DemoLog,
@@ -108,17 +109,12 @@ pub async fn run(target: Target<'_>, run_dir: &Path, story: Story<'_>) -> anyhow
     Ok(if outcome.is_ok() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// Stops what a killed demo left running, and removes its data.
+/// Stops the servers that a killed demo left running in `home`, and removes that folder.
 async fn clear(home: &Path) -> anyhow::Result<()> {
     let layout = home.join("layout.toml");
     if let (Some(selector), true) = (layout.to_str(), layout.is_file()) {
-        end(&Cluster {
-            layout: Layout::load(selector)?,
-            selector: selector.into(),
-            run_dir: home.into(),
-            is_installed: false,
-        })
-        .await?;
+        let layout = Layout::load(selector)?;
+        end(&Cluster { layout, selector: selector.into(), run_dir: home.into(), is_installed: false }).await?;
     }
     match std::fs::remove_dir_all(home) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
@@ -128,7 +124,7 @@ async fn clear(home: &Path) -> anyhow::Result<()> {
     }
 }
 
-/// Writes the layout `selector` to `home`, with free ports of this machine.
+/// Writes a copy of the layout `selector` to `home`, with its addresses replaced by free ports on this machine.
 fn prepare(selector: &str, home: &Path) -> anyhow::Result<Cluster> {
     let layout = Layout::load(selector)?;
     ensure!(
@@ -144,15 +140,11 @@ fn prepare(selector: &str, home: &Path) -> anyhow::Result<Cluster> {
     Ok(Cluster { layout: Layout::load(&selector)?, selector, run_dir: PathBuf::from(home), is_installed: false })
 }
 
-/// Stops all servers of the run folder, also those of another layout.
+/// Stops the cluster's servers. Fails if a server of another layout is still running in the run folder.
 async fn end(cluster: &Cluster) -> anyhow::Result<()> {
     down::stop_in_order(cluster, |_| ()).await?;
-    match down::running_in(&cluster.run_dir) {
-        Some(node) => {
-            bail!("{node} of an earlier demo is still running in {}: end it first", cluster.run_dir.display())
-        }
-        None => Ok(()),
-    }
+    let Some(node) = down::running_in(&cluster.run_dir) else { return Ok(()) };
+    bail!("{node} of an earlier demo is still running in {}: end it first", cluster.run_dir.display())
 }
 
 impl Demo {
@@ -221,8 +213,8 @@ async fn bring_up(demo: &mut Demo, target: &Target<'_>) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// What a client does: list, set the cost of item 1, search, buy, lookup, quantity, list. Returns the cost and the
-/// quantity of item 1, each before and after.
+/// Runs a typical client session: list, set the cost of item 1, search, buy, look up, read the quantity, list. Returns
+/// the cost and the quantity of item 1, each as (before, after).
 async fn flow(demo: &mut Demo, cost: u64) -> anyhow::Result<((u64, u64), (u64, u64))> {
     let Demo { shop, log, .. } = demo;
     let before = shop.list().await?;

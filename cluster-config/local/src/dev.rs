@@ -1,6 +1,6 @@
-//! `dev`: runs the real servers as a throw-away store, until a signal comes or the parent process ends.
+//! `dev`: runs the real servers as a temporary store, until a signal arrives or the parent process exits.
 //!
-//! If this program is killed, the servers remove the folder and end by themselves: see `dev_store.rs` of server-kit.
+//! If this program is killed, the servers remove the folder and exit by themselves: see `dev_store.rs` in server-kit.
 
 mod files;
 mod servers;
@@ -20,20 +20,20 @@ use tokio::signal::unix::{SignalKind, signal};
 use self::{files::Files, servers::Servers};
 use crate::programs;
 
-/// How often the parent process is checked. The kernel's signal for its death would also come when only the thread ends
-/// that has started this program, as threads of test runners do.
+/// How often to check that the parent process is alive. `PR_SET_PDEATHSIG` is not used, because it also fires when only
+/// the thread that started this program exits, which is common in test runners.
 const PARENT_POLL: Duration = Duration::from_millis(50);
 
 #[derive(Debug, clap::Args)]
 pub struct Options {
-    /// An item file to start with, as `catalogctl import` reads it.
+    /// An item file with the store's initial items, in the format of `catalogctl import`.
     #[arg(long, value_name = "FILE")]
     items: Option<PathBuf>,
-    /// The shop's currency, such as EUR. Prices with decimals in --items need it.
+    /// The shop's currency, such as EUR. Required if the prices in --items have decimals.
     #[arg(long, value_name = "CODE")]
     currency: Option<String>,
-    /// Makes a token with these rights, such as shop=read,buy, and prints NAME=TOKEN after the URL. Requests then need a token.
-    /// Can be repeated.
+    /// Creates a token with these rights, such as shop=read,buy, and prints NAME=TOKEN after the URL. All requests then
+    /// need a token. Can be repeated.
     #[arg(long = "token", value_name = "NAME=RIGHTS", value_parser = parse_token)]
     tokens: Vec<(String, Vec<Right>)>,
     /// Lets webhooks call this receiver, such as 127.0.0.1:8000. Can be repeated.
@@ -42,7 +42,7 @@ pub struct Options {
     /// Lets web pages of this origin use the store (CORS), such as http://localhost:3000. Can be repeated.
     #[arg(long = "allow-origin", value_name = "ORIGIN")]
     origins: Vec<String>,
-    /// Folder of built programs. Default: the folder of this program.
+    /// The folder with the server programs. Default: the folder of this program.
     #[arg(long)]
     from: Option<PathBuf>,
 }
@@ -54,7 +54,7 @@ fn parse_token(text: &str) -> Result<(String, Vec<Right>), &'static str> {
 
 pub async fn run(options: &Options) -> anyhow::Result<()> {
     let parent = getppid();
-    // Before there is anything to clean up.
+    // Install the signal handlers before creating anything that must be cleaned up.
     let mut terminate = signal(SignalKind::terminate())?;
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut hangup = signal(SignalKind::hangup())?;
@@ -76,14 +76,14 @@ pub async fn run(options: &Options) -> anyhow::Result<()> {
     removed.with_context(|| format!("cannot remove {}", files.folder.display()))
 }
 
-/// Returns only with an error.
+/// Starts the servers, prints the store's URL, and waits. Returns only on an error, such as a server's exit.
 async fn serve(servers: &mut Servers<'_>, files: &Files) -> anyhow::Result<()> {
     servers.start().await?;
     announce(files).context("cannot print the store's URL")?;
     Err(servers.until_one_ends().await)
 }
 
-/// Writes all lines at once, because a reader may close the pipe after the first.
+/// Prints the store's URL and tokens in a single write, because a reader may close the pipe after the first line.
 fn announce(files: &Files) -> io::Result<()> {
     let mut lines = vec![format!("http://{}\n", files.layout.frontends[0].address)];
     lines.extend(files.tokens.iter().map(|(name, token)| format!("{name}={token}\n")));

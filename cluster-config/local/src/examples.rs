@@ -1,4 +1,4 @@
-//! `EXAMPLES=no`: a new store starts without the seven books.
+//! `up --no-examples` (`EXAMPLES=no`): starts a new store without the seven example books.
 
 use std::path::Path;
 
@@ -12,8 +12,8 @@ use server_kit::say;
 
 use crate::{launch::Cluster, run_folder};
 
-/// Gives the layout an empty file of first items, unless it names a file already. It must be in the layout, because a
-/// leader loads the first items at any start at which the store is still empty.
+/// Sets the layout's `items` to an empty item file, unless `items` is already set. The choice must be saved in the
+/// layout, because a leader loads the initial items at every start while the store is still empty.
 pub fn leave_out(cluster: &mut Cluster) -> anyhow::Result<()> {
     if cluster.layout.items.is_some() {
         return Ok(());

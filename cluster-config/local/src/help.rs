@@ -40,7 +40,7 @@ const REPLICAS: Group = Group {
     title: "Inspect and change the replicas",
     examples: &[
         ("status", "Which servers are up, and which replica leads"),
-        ("status --json", "The same for a script"),
+        ("status --json", "Print the servers' state as JSON, for a script"),
         ("add", "Add a replica on free ports of this machine"),
         ("add --host 10.1.0.12 --host 10.1.0.13", "Grow from one machine to three. Run apply afterwards"),
         ("replace catalog-2", "Replace a replica with an empty one at the same address"),
@@ -59,13 +59,13 @@ const LOCAL: Group = Group {
         ("restart catalog-2", "Start a replica that was killed or stopped"),
         ("restart all", "Restart all servers one by one, after a change of the layout"),
         ("logs leader", "Follow the leader's log"),
-        ("restore backups/shop.backup", "After down, and with run/catalog-* moved aside. Run up afterwards"),
+        ("restore backups/shop.backup", "Restore a backup. First run down and move run/catalog-* aside; then run up"),
         ("restore - < shop.backup", "Read the backup from standard input"),
         ("clean", "Delete the store, so that the next up starts a new one"),
         ("compose up", "Start the containers of compose.yaml"),
-        ("compose --publish 127.0.0.1:8443 up --secure", "Start them with TLS and tokens, on another port"),
+        ("compose --publish 127.0.0.1:8443 up --secure", "Start with TLS and tokens, on another port"),
         ("compose down", "Remove the containers, and keep their data"),
-        ("compose down --volumes", "Delete the data too"),
+        ("compose down --volumes", "Remove the containers, and delete their data"),
     ],
 };
 

@@ -1,5 +1,5 @@
-//! Starts and signals the processes of a cluster on this machine. The Make targets and the tests use it. It does not
-//! talk to the servers.
+//! Starts and signals the processes of a cluster on this machine, for the Make targets and the tests. This module sends
+//! no requests to the servers.
 
 use std::{
     ffi::OsString,
@@ -34,54 +34,55 @@ use cluster_config::{
 };
 
 pub const BINARIES: [&str; 3] = ["catalog-raft", "order", "frontend"];
-/// The name of `catalogctl archive run`. It starts and stops like a node, but has no port, so [`Cluster::nodes`] lacks it.
+/// The node name of the archiver, `catalogctl archive run`. It is started and stopped like a server, but has no port
+/// and is not listed by [`Cluster::nodes`].
 pub const ARCHIVER: &str = "archiver";
 /// Pause between two checks of a process, a lock or a port.
 const POLL: Duration = Duration::from_millis(5);
-/// How long a start waits for another start of the same node.
+/// How long to wait for another program that is starting the same node.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(20);
-/// How long a start waits for a program file that is open for writing.
+/// How long to retry starting a program whose file is still open for writing.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(2);
-/// How long a process may take to vanish after SIGKILL. It takes longer only if the kernel cannot end its I/O.
+/// How long a process may take to exit after SIGKILL. It takes longer only if it is stuck in uninterruptible I/O.
 const KILL_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A cluster of processes with a common run folder.
+/// A cluster whose servers run as processes that share one run folder.
 #[derive(Debug, Clone)]
 pub struct Cluster {
     pub layout: Layout,
-    /// The value of `-c`: an absolute path or a number.
+    /// The layout as passed to `-c`: an absolute path, or the number of an included layout.
     pub selector: String,
     /// Folder of the data, logs, pid files, and the installed programs in `bin/`.
     pub run_dir: PathBuf,
-    /// Whether something else, such as systemd, starts its servers. Then `run_dir` says nothing about them.
+    /// Whether something else, such as systemd, starts the servers. If so, `run_dir` has no information about them.
     pub is_installed: bool,
 }
 
-/// How the start of one node differs from that of the others.
+/// Extra settings for starting one particular node.
 #[derive(Debug, Clone, Default)]
 pub struct Overrides {
-    /// The value of `-c` instead of the cluster's. This layout can give the other nodes other addresses.
+    /// A layout to pass to `-c` instead of the cluster's, for example to reach the other nodes at different addresses.
     pub selector: Option<String>,
     pub environment: Vec<(OsString, OsString)>,
     pub arguments: Vec<OsString>,
 }
 
-/// How to run a node of the layout, where it listens, and where it answers HTTP.
+/// A node's program and id, the addresses that it listens on, and its HTTP address.
 struct Node<'a> {
     binary: &'static str,
-    /// `None` for the archiver.
+    /// The node's id in the layout; `None` for the archiver.
     id: Option<u64>,
     addresses: Vec<&'a str>,
     answers: &'a str,
 }
 
 impl Cluster {
-    /// Names of all nodes: catalogs, order servers, front ends.
+    /// The names of all nodes: replicas, order servers and front ends.
     pub fn nodes(&self) -> Vec<String> {
         self.layout.names()
     }
 
-    /// `host:port` at which a node itself answers HTTP.
+    /// The `host:port` of the HTTP port of `node`. `None` for the archiver or an unknown node.
     pub fn address(&self, node: &str) -> Option<&str> {
         self.find(node).ok().map(|node| node.answers).filter(|address| !address.is_empty())
     }
@@ -92,11 +93,11 @@ impl Cluster {
             return false;
         }
         let resolved = self.address(node).and_then(|address| address.to_socket_addrs().ok()).into_iter().flatten();
-        // Port 0: only the address matters here.
+        // Binding port 0 tests only whether this machine has the IP address.
         resolved.into_iter().any(|at| at.ip().is_loopback() || TcpListener::bind((at.ip(), 0)).is_ok())
     }
 
-    /// Whether a request to a node can succeed: it runs here and is not paused, or it is on another host.
+    /// Whether `node` might respond to a request: it is running here and not paused, or it is on another machine.
     pub fn may_answer(&self, node: &str) -> bool {
         match self.process(node).and_then(Process::state) {
             Some(state) => state == State::Running,
@@ -104,21 +105,21 @@ impl Cluster {
         }
     }
 
-    /// Starts a node unless it runs. Returns whether it was started.
+    /// Starts `node` unless it is already running. Returns whether it was started.
     pub fn start(&self, node: &str) -> anyhow::Result<bool> {
         self.start_with(node, &Overrides::default())
     }
 
-    /// As [`Cluster::start`], with `overrides` for this node.
+    /// Starts `node` with `overrides`, unless it is already running. Returns whether it was started.
     pub fn start_with(&self, node: &str, overrides: &Overrides) -> anyhow::Result<bool> {
         let Node { binary, .. } = self.find(node)?;
         std::fs::create_dir_all(&self.run_dir).with_context(|| format!("cannot make {}", self.run_dir.display()))?;
-        // Held until the pid file is written, so that two starts at the same time create one process.
+        // Hold the lock until the pid file is written, so that concurrent starts create only one process.
         let _lock = self.lock(node)?;
         if self.process(node).is_some() {
             return Ok(false);
         }
-        // With some folders set aside, the replicas could found a new, empty store.
+        // An interrupted rescue may have moved data folders aside, so the replicas could start a new, empty store.
         ensure!(
             !self.run_dir.join(rescue::FOLDER).join(rescue::PLAN).exists(),
             "cannot start {node}, because a rescue was interrupted: run {TOOL} rescue again"
@@ -135,13 +136,10 @@ impl Cluster {
     fn run(&self, node: &str, overrides: &Overrides) -> anyhow::Result<Process> {
         let Node { binary, id, .. } = self.find(node)?;
         let program = self.program(binary);
-        // The archiver has no log but its output.
+        // The archiver writes no log file itself, so its output becomes its log.
         let file = format!("{node}.{}", if node == ARCHIVER { "log" } else { "out" });
-        let output = OpenOptions::new()
-            .create(true)
-            .append(true)
-            .open(self.run_dir.join(&file))
-            .with_context(|| format!("cannot write {file} in {}", self.run_dir.display()))?;
+        let output = OpenOptions::new().create(true).append(true).open(self.run_dir.join(&file));
+        let output = output.with_context(|| format!("cannot write {file} in {}", self.run_dir.display()))?;
         let mut command = Command::new(&program);
         command
             .args(self.arguments(overrides.selector.as_ref().unwrap_or(&self.selector), id))
@@ -150,18 +148,18 @@ impl Cluster {
             .stdin(Stdio::null())
             .stdout(output.try_clone()?)
             .stderr(output)
-            // Its own process group, so that Ctrl-C and the end of a terminal do not reach the server.
+            // A separate process group, so that Ctrl-C and a closed terminal do not reach the server.
             .process_group(0);
         let mut child = spawn(&mut command).with_context(|| format!("cannot run {}", program.display()))?;
         let process =
             Process::of(child.id()).with_context(|| format!("{node} ended at once; {}", self.log_paths(node)))?;
-        // Reaps the server if it ends before this program does. After that, init reaps it.
+        // Reap the server if it exits before this program does. Afterwards, init reaps it.
         std::thread::spawn(move || child.wait());
         Ok(process)
     }
 
-    /// Runs `--check-config` for a node, with its program in the folder `from` or the installed one. Returns false if
-    /// the program lacks that option, as when an upgrade is rolled back.
+    /// Runs `--check-config` for `node`, using the program in the folder `from` or else the installed program. Returns
+    /// false if the program is too old for that option, as after a rollback of an upgrade.
     pub fn check_config(&self, node: &str, from: Option<&Path>) -> anyhow::Result<bool> {
         const OPTION: &str = "--check-config";
         let Node { binary, id, .. } = self.find(node)?;
@@ -186,19 +184,19 @@ impl Cluster {
         self.find(node)?.addresses.into_iter().try_for_each(|address| ports::wait_until_free(node, address))
     }
 
-    /// The process id of a node that runs or is paused.
+    /// The process id of `node`, if it is running or paused.
     pub fn pid(&self, node: &str) -> Option<i32> {
         self.process(node).map(|process| process.pid())
     }
 
-    /// The process of a node that runs or is paused.
+    /// The process of `node`, if it is running or paused.
     pub fn process(&self, node: &str) -> Option<Process> {
         let from_file = std::fs::read_to_string(self.pid_path(node)).ok().and_then(|text| Process::parse(&text));
         from_file.filter(Process::is_alive).or_else(|| self.find_without_pid_file(node))
     }
 
-    /// Finds a process without a pid file by its command line. The program that started it was killed before it wrote
-    /// the file.
+    /// Finds the process of `node` by its command line, in case the program that started it was killed before writing
+    /// the pid file.
     fn find_without_pid_file(&self, node: &str) -> Option<Process> {
         let Node { binary, id, .. } = self.find(node).ok()?;
         let program = self.program(binary).into_os_string();
@@ -215,7 +213,7 @@ impl Cluster {
         ["-c".into(), selector.into(), one.into(), two.into(), "--run-dir".into(), run_dir]
     }
 
-    /// SIGKILL, and waits for the end. The node stays down.
+    /// Sends SIGKILL to `node`, and waits until it exits. The supervisor does not restart it.
     pub fn kill(&self, node: &str) -> anyhow::Result<()> {
         self.unsupervise(node)?;
         let process = self.running(node)?;
@@ -224,7 +222,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// SIGTERM, and waits for the end. The node stays down.
+    /// Sends SIGTERM to `node`, and waits up to `timeout` until it exits. The supervisor does not restart it.
     pub fn stop(&self, node: &str, timeout: Duration) -> anyhow::Result<()> {
         self.unsupervise(node)?;
         let process = self.running(node)?;
@@ -240,12 +238,12 @@ impl Cluster {
         Ok(())
     }
 
-    /// SIGSTOP.
+    /// Freezes `node` with SIGSTOP.
     pub fn pause(&self, node: &str) -> anyhow::Result<()> {
         self.running(node)?.signal(Signal::STOP).with_context(|| format!("cannot pause {node}"))
     }
 
-    /// SIGCONT.
+    /// Resumes the paused `node` with SIGCONT.
     pub fn resume(&self, node: &str) -> anyhow::Result<()> {
         self.running(node)?.signal(Signal::CONT).with_context(|| format!("cannot resume {node}"))
     }
@@ -255,7 +253,8 @@ impl Cluster {
         BINARIES.iter().try_for_each(|name| self.install(&from.join(name)))
     }
 
-    /// Copies a program to `run_dir/bin`. Replaces an older copy atomically; processes that run it keep the old one.
+    /// Copies `program` to `run_dir/bin`, atomically replacing an older copy. Running processes keep using the older
+    /// copy.
     pub fn install(&self, program: &Path) -> anyhow::Result<()> {
         let name = program.file_name().with_context(|| format!("{} names no program", program.display()))?;
         let bin = self.run_dir.join("bin");
@@ -274,7 +273,8 @@ impl Cluster {
 
     fn find(&self, node: &str) -> anyhow::Result<Node<'_>> {
         let layout = &self.layout;
-        // Also without [archive]: one that was started before the layout changed must be stopped.
+        // Find the archiver even without `[archive]`: it may have been started before the layout changed, and must be
+        // stopped.
         if node == ARCHIVER {
             return Ok(Node { binary: "catalogctl", id: None, addresses: Vec::new(), answers: "" });
         }
@@ -326,7 +326,8 @@ impl Cluster {
     }
 }
 
-/// Locks the file at `path` for this program. Returns `None` if another program holds the lock for all of `timeout`.
+/// Takes an exclusive lock on the file at `path`. Returns `None` if another program still holds the lock after
+/// `timeout`.
 pub fn lock_within(path: &Path, timeout: Duration) -> anyhow::Result<Option<File>> {
     let file = File::create(path).with_context(|| format!("cannot write {}", path.display()))?;
     let give_up = Instant::now() + timeout;
@@ -340,8 +341,8 @@ pub fn lock_within(path: &Path, timeout: Duration) -> anyhow::Result<Option<File
     Ok(Some(file))
 }
 
-/// Runs a program that may have been written a moment ago. The kernel refuses to run a file that is open for writing,
-/// and a process that another thread forks at that moment has it open until its own exec.
+/// Spawns `command`, and retries while its program file is open for writing (`ETXTBSY`). That can happen just after the
+/// file was copied, because a child that another thread forked meanwhile keeps the file open until its `exec`.
 fn spawn(command: &mut Command) -> std::io::Result<Child> {
     let give_up = Instant::now() + BUSY_TIMEOUT;
     loop {

@@ -1,5 +1,5 @@
-//! A cluster on this machine: its processes or containers, and their run folder. The Make targets and the tests start
-//! servers through it. It does not talk to the servers.
+//! Runs a cluster on this machine, as processes or containers, and manages its run folder. The Make targets and the
+//! tests start servers through this crate. It sends no requests to the servers.
 
 pub mod containers;
 pub mod examples;

@@ -1,5 +1,5 @@
-//! The program behind the Make targets: starts a cluster on this machine, shows it, and stops or breaks its servers.
-//! This file has the command line.
+//! The command line of `cluster-config`, the program behind the Make targets. It sets up production stores, and starts,
+//! inspects, stops and crashes the servers of a cluster on this machine.
 
 use std::{path::PathBuf, process::ExitCode};
 
@@ -25,12 +25,13 @@ mod programs;
 #[derive(Debug, Parser)]
 #[command(name = "cluster-config", version, after_help = help::CLOSING)]
 struct Cli {
-    /// The layout: the number of an included one (1 to 4), or a path. Default: the layout that runs here. Without one, `up` takes 4,
-    /// and `status`, `replace`, `add` and `remove` take /etc/catalog-store/layout.toml. `apply`, `pull`, `bundle`, `rescue` and
-    /// `add --host` take shop/layout.toml, or else layout.toml.
+    /// The layout: the number of an included one (1 to 4), or a path. Default: the layout of the cluster in the run
+    /// folder. If there is none, `up` uses 4, and `status`, `replace`, `add` and `remove` use
+    /// /etc/catalog-store/layout.toml. `apply`, `pull`, `bundle`, `rescue` and `add --host` use shop/layout.toml, or
+    /// else layout.toml.
     #[arg(short = 'c', long = "config", global = true)]
     config: Option<String>,
-    /// Folder of data, logs, pid files and installed programs. Default: run.
+    /// The folder for data, logs, pid files and installed programs. Default: run.
     #[arg(long, global = true)]
     run_dir: Option<PathBuf>,
     #[command(subcommand)]
@@ -43,14 +44,14 @@ enum Command {
     Init(installer::init::Init),
     /// Makes the machines match the operator's folder, over ssh: installs, changes, upgrades or restores the store.
     Apply(installer::apply::Apply),
-    /// Brings the operator's folder up to date from the machines, or makes a new one if it is lost.
+    /// Updates the operator's folder from the machines, or recreates the folder if it is lost.
     Pull(installer::pull::Pull),
-    /// Does one step of `apply` on this machine.
+    /// Runs one step of `apply` on this machine. `apply` calls this over ssh.
     #[command(hide = true)]
     Machine,
     /// Installs this machine's bundle by hand, and starts its servers under systemd. Safe to run again.
     Install(installer::install::Install),
-    /// Writes each machine's bundle (its layout, certificates and tokens) again, for `install`.
+    /// Regenerates each machine's bundle (its layout, certificates and tokens), for `install`.
     Bundle,
     /// Starts the servers that are not running, and waits until the cluster serves.
     Up {
@@ -60,7 +61,7 @@ enum Command {
         /// Starts nothing. Succeeds if everything serves, otherwise exits with status 3.
         #[arg(long, conflicts_with = "from")]
         check: bool,
-        /// With TLS and tokens: adds them to the layout, makes certificates, and prints the first token.
+        /// Turns on TLS and tokens: adds them to the layout, creates certificates, and prints the first token.
         #[arg(long, conflicts_with = "check")]
         secure: bool,
         /// Starts a new store without the seven example books. Has no effect if the layout sets `items`.
@@ -69,12 +70,13 @@ enum Command {
     },
     /// Runs a throw-away store for tests, with a clock that they can move.
     ///
-    /// The store has one replica, starts empty, and listens on free ports of loopback. Once it serves, its URL is the first line of
-    /// standard output. It ends on a signal or with its parent process, and removes its files. See docs/guides/testing.md in the manual.
+    /// The store has one replica, starts empty, and listens on free loopback ports. Once it is ready, its URL is
+    /// printed as the first line of standard output. It exits on a signal or when its parent process exits, and removes
+    /// its files. See docs/guides/testing.md in the manual.
     Dev(dev::Options),
-    /// Stops everything and keeps the data.
+    /// Stops all servers, and keeps the data.
     Down,
-    /// Deletes the data and logs of a cluster that is down, and what `up --secure` made in the run folder. Backups stay.
+    /// Deletes a stopped cluster's data and logs, and the certificates and tokens of `up --secure`. Backups are kept.
     Clean,
     /// Shows all servers: state, role, term, applied entries, lag.
     Status {
@@ -87,12 +89,12 @@ enum Command {
         /// A server's name, such as catalog-2, or `leader` or `all`.
         node: String,
     },
-    /// Stops a server (SIGTERM), after a leader has handed over. It stays down until a command starts it.
+    /// Stops a server gracefully (SIGTERM); a leader hands over first. It stays down until a command starts it.
     Stop {
         /// A server's name, such as catalog-2, or `leader` or `all`.
         node: String,
     },
-    /// Checks the configuration, restarts a server on its own data, and waits until it serves and has caught up.
+    /// Checks the configuration, restarts a server with its data, and waits until it serves and has caught up.
     #[command(alias = "start")]
     Restart {
         /// A server's name, such as catalog-2, or `leader` or `all`.
@@ -101,10 +103,10 @@ enum Command {
         #[arg(long)]
         from: Option<PathBuf>,
     },
-    /// Prepares a backup, which the next `up` restores.
+    /// Stages a backup, so that the next `up` restores it.
     ///
-    /// The cluster must be down and have no data. Move run/catalog-* to another folder instead of deleting it, so that you can go back
-    /// if the backup is the wrong one. For a production store, use `apply --restore`.
+    /// The cluster must be down and have no data. Move run/catalog-* to another folder instead of deleting it, so that
+    /// you can go back if the backup is the wrong one. For a production store, use `apply --restore`.
     Restore {
         /// The backup, or - for standard input.
         backup: PathBuf,
@@ -112,20 +114,21 @@ enum Command {
         #[arg(long)]
         from: Option<PathBuf>,
     },
-    /// Makes a store sell again that has halted at a log entry, or has lost most of its disks.
+    /// Brings back a store that has halted at a log entry, or has lost most of its disks.
     ///
-    /// It stops the servers, restores a backup of the most advanced replica's folder, blocks the request on which the rules
-    /// panic, and starts the servers. It keeps the old folders, and refuses if it could lose an acknowledged order. If it is
-    /// interrupted, run it again. It acts on the cluster in the run folder, or else over ssh on the machines of the
-    /// operator's folder. See docs/operations/failed-entries.md in the manual.
+    /// The command stops the servers, restores a backup made from the replica with the newest data, blocks the request
+    /// that makes the store's rules panic, and starts the servers. It keeps the old data folders, and refuses if it
+    /// could lose an acknowledged order. If it is interrupted, run it again. It acts on the cluster in the run folder,
+    /// or else over ssh on the machines of the operator's folder. See docs/operations/failed-entries.md in the manual.
     Rescue {
-        /// Rescues even if acknowledged orders may be lost, as when disks are gone for good.
+        /// Proceeds even if acknowledged orders may be lost, for example because disks are permanently gone.
         #[arg(long)]
         force: bool,
         /// On this machine: a folder of built programs to use and install. Default: the folder of this program.
         #[arg(long)]
         from: Option<PathBuf>,
-        /// Over ssh: a Debian package or tarball to use and install. New machines and those with 1.4.0 need one.
+        /// Over ssh: a Debian package or tarball to use and install. Required for new machines and those that run
+        /// 1.4.0.
         #[arg(long, value_name = "FILE", conflicts_with = "from")]
         package: Option<PathBuf>,
     },
@@ -143,7 +146,8 @@ enum Command {
     Replace {
         /// The name of the lost replica.
         node: String,
-        /// The new machine's name or address, if it differs from the lost one's. All servers of the lost machine move there.
+        /// The new machine's name or address, if it differs from the lost machine's. All of the lost machine's servers
+        /// move there.
         #[arg(long, conflicts_with = "client", value_parser = host::parse)]
         host: Option<String>,
         #[command(flatten)]
@@ -151,9 +155,11 @@ enum Command {
     },
     /// Adds a replica, or with --host whole machines. If interrupted, run it again to resume.
     Add {
-        /// The name of a replica that is in the layout already.
+        /// The name of a replica that is already in the layout. Default: a new replica, or that of an interrupted
+        /// `add`.
         node: Option<String>,
-        /// Only adds machines to the layout, each with the servers that the first has. `apply` then installs them.
+        /// Only adds these machines to the layout, each with the same servers as the first machine. Run `apply`
+        /// afterwards to install them.
         #[arg(long, conflicts_with_all = ["node", "client"], value_delimiter = ',', value_parser = host::parse)]
         host: Vec<String>,
         #[command(flatten)]
@@ -184,10 +190,10 @@ enum Command {
         /// Folder of built programs. Default: the folder of this program.
         #[arg(long)]
         from: Option<PathBuf>,
-        /// Runs on containers of this compose file instead, in a project of its own.
+        /// Runs the demo in the containers of this Compose file, as a separate Compose project.
         #[arg(long, conflicts_with = "from")]
         compose: Option<PathBuf>,
-        /// The tag of the images.
+        /// The tag of the container images.
         #[arg(long, default_value = "local")]
         tag: String,
         /// Kills only this replica: a catalog's name, or `leader`. Default: `catalog-2`, then the leader.
@@ -199,35 +205,35 @@ enum Command {
         /// Folder of built programs. Default: the folder of this program.
         #[arg(long)]
         from: Option<PathBuf>,
-        /// How many customers come.
+        /// The number of customers who join the waiting list.
         #[arg(long, default_value_t = 10_000, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
         customers: u64,
-        /// How many units there are.
+        /// The number of units for sale. At most half the number of customers.
         #[arg(long, default_value_t = 500, value_parser = clap::value_parser!(u64).range(1..=100_000))]
         units: u64,
     },
 }
 
-/// A Compose project.
+/// The options that select a Docker Compose project.
 #[derive(Debug, clap::Args)]
 struct Project {
-    /// The compose file.
+    /// The Docker Compose file.
     #[arg(long, default_value = "compose.yaml")]
     file: PathBuf,
-    /// The name of the project.
+    /// The name of the Compose project.
     #[arg(long, default_value = PROJECT)]
     project: String,
-    /// The tag of the images.
+    /// The tag of the container images.
     #[arg(long, default_value = "local")]
     tag: String,
-    /// `host:port` of this machine at which clients find the front end.
+    /// The `host:port` on this machine at which the front end is published.
     #[arg(long, default_value = "127.0.0.1:35303")]
     publish: String,
 }
 
 #[derive(Debug, Subcommand)]
 enum ComposeCommand {
-    /// Starts the containers that do not run, and waits until all serve.
+    /// Starts the containers that are not running, and waits until all servers are ready.
     Up {
         /// Turns on TLS and tokens, for this start and all later ones.
         #[arg(long)]
@@ -235,7 +241,7 @@ enum ComposeCommand {
     },
     /// Stops and removes the containers and their networks.
     Down {
-        /// Removes the volumes with the data too.
+        /// Also removes the volumes, which deletes the store's data.
         #[arg(long)]
         volumes: bool,
     },

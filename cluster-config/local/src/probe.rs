@@ -1,4 +1,4 @@
-//! Asks the servers of a cluster on this machine how they are.
+//! Queries the servers of a cluster on this machine for their readiness and status.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ pub use server_kit::{
     probe::{Status, agreed_leader, catalogs_seen_by, get, leader, ready, search_ready, status},
 };
 
-/// Skips the replicas that are known to be down or paused: they would only cost the timeout.
+/// The status of each replica that responds. Skips replicas known to be down or paused, which would only time out.
 pub async fn statuses(cluster: &Cluster) -> BTreeMap<String, Status> {
     server_kit::probe::statuses(&cluster.layout, |node| cluster.may_answer(node)).await
 }

@@ -1,4 +1,4 @@
-//! Finds the servers of an installation: a package, a tarball and `cargo install` all put them beside this program.
+//! Finds the server programs. The Debian package, the tarball and `cargo install` all put them next to this program.
 
 use std::path::{Path, PathBuf};
 
@@ -7,12 +7,12 @@ use local_cluster::launch::BINARIES;
 
 use crate::commands::clean::is_run_folder;
 
-/// The folder to take programs from: `from`, else that of this program.
+/// The folder with the server programs: `from` if given, or else this program's folder.
 pub fn folder(from: Option<&Path>, run_dir: &Path) -> anyhow::Result<PathBuf> {
     if let Some(from) = from {
         return Ok(from.to_owned());
     }
-    // An installed program runs in any folder, and must not mix its files with those of others.
+    // An installed program can be run from anywhere, so refuse a run folder that holds unrelated files.
     ensure!(
         is_run_folder(run_dir) || !run_dir.read_dir().is_ok_and(|mut entries| entries.next().is_some()),
         "the folder {} has files that are not a cluster's: go to another folder, or name a new one with --run-dir",
@@ -21,7 +21,7 @@ pub fn folder(from: Option<&Path>, run_dir: &Path) -> anyhow::Result<PathBuf> {
     beside_this_program()
 }
 
-/// The folder of this program, if it has the servers.
+/// This program's folder. Fails if any server program is missing from it.
 pub fn beside_this_program() -> anyhow::Result<PathBuf> {
     let mut folder = std::env::current_exe().context("cannot find this program's own file")?;
     folder.pop();
@@ -34,7 +34,8 @@ pub fn beside_this_program() -> anyhow::Result<PathBuf> {
     Ok(folder)
 }
 
-/// As [`folder`], but `None` if the copies that the cluster already has are the only ones.
+/// The folder from which to install programs into `run_dir/bin`, as [`folder`] finds it. `None` if the copies in
+/// `run_dir/bin` are the only ones available.
 pub fn to_install(from: Option<&Path>, run_dir: &Path) -> anyhow::Result<Option<PathBuf>> {
     let copies = run_dir.join("bin");
     match folder(from, run_dir) {

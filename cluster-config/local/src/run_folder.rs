@@ -1,4 +1,4 @@
-//! Remembers in the run folder which layout the cluster has, so that later commands find it.
+//! Records in the run folder which layout the cluster uses, so that later commands can find it.
 
 use std::path::Path;
 
@@ -13,23 +13,24 @@ use serde::{Deserialize, Serialize};
 
 use crate::launch::{BINARIES, Cluster};
 
-/// The file that remembers the layout.
+/// The file in the run folder that records the cluster's layout.
 const FILE: &str = "cluster.json";
-/// The cluster's own copy of a shipped layout. It is made when the replicas change.
+/// The cluster's own copy of an included layout (1 to 4). It is created when a command edits the layout.
 const COPY: &str = "layout.toml";
-/// The layout if none is given.
+/// The layout to use if none is given or recorded.
 const DEFAULT_LAYOUT: &str = "4";
 
 #[derive(Serialize, Deserialize)]
 struct Remembered {
     layout: String,
-    /// The number of the shipped layout, if `layout` is a copy.
+    /// If `layout` is a copy of an included layout: the number of that layout.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     copy_of: Option<String>,
 }
 
 impl Remembered {
-    /// The cluster's copy, if `selector` is the layout that was copied; otherwise `selector`.
+    /// Returns the path of the cluster's own copy if `selector` names the layout that was copied, and otherwise
+    /// `selector`.
     fn current(&self, selector: String) -> String {
         if self.copy_of.as_ref() == Some(&selector) { self.layout.clone() } else { selector }
     }
@@ -40,7 +41,7 @@ pub fn selector(run_dir: &Path) -> anyhow::Result<Option<String>> {
     Ok(remembered(run_dir)?.map(|saved| saved.layout))
 }
 
-/// Whether `run_dir` has the cluster's own copy of a shipped layout.
+/// Whether `run_dir` has the cluster's own copy of an included layout.
 pub fn has_layout_copy(run_dir: &Path) -> bool {
     matches!(remembered(run_dir), Ok(Some(Remembered { copy_of: Some(_), .. })))
 }
@@ -54,12 +55,14 @@ pub fn open(config: Option<&str>, run_dir: &Path) -> anyhow::Result<Cluster> {
     cluster(selector, run_dir)
 }
 
-/// `layout` as a value of `-c`, unless it is missing. One that this user may not read counts, so that the error says so.
+/// Returns the path `layout` as a value for `-c`, or `None` if it does not exist. An unreadable path counts as
+/// existing, so that the later error names the permission problem.
 pub fn installed(layout: &Path) -> Option<String> {
     layout.try_exists().unwrap_or(true).then(|| layout.to_string_lossy().into_owned())
 }
 
-/// As [`open`]. If `run_dir` has no cluster, it opens the servers of the layout `config`, or else of the installed one.
+/// Opens the cluster in `run_dir`, like [`open`]. If there is none, opens the cluster of the layout `config`, or else
+/// of the layout in `/etc/catalog-store`.
 pub fn open_or_named(config: Option<&str>, run_dir: &Path) -> anyhow::Result<Cluster> {
     let named = config.map(absolute).transpose()?.or_else(|| installed(Path::new(INSTALLED_LAYOUT)));
     let given = config.and(named.clone()).and_then(|selector| cluster(selector, run_dir).ok());
@@ -68,15 +71,15 @@ pub fn open_or_named(config: Option<&str>, run_dir: &Path) -> anyhow::Result<Clu
     }
     let (Some(selector), None) = (named, remembered(run_dir)?) else { return open(config, run_dir) };
     let cluster = cluster(selector, run_dir)?;
-    // Without programs in the run folder, no server was or can be started from there.
+    // If the run folder has no programs, no server was started from it, so something else runs the servers.
     let is_installed = cluster.selector.parse::<u64>().is_err() && !run_dir.join("bin").join(BINARIES[0]).exists();
     Ok(Cluster { is_installed, ..cluster })
 }
 
-/// The cluster to start in `run_dir`, with the layout `config`, else the remembered one, else 4.
+/// The cluster to start in `run_dir`. Its layout is `config`, or else the recorded layout, or else layout 4.
 ///
 /// # Errors
-/// When the folder has data of another layout: replicas founded under one layout cannot serve another.
+/// If the folder has data of another layout, because replicas created with one layout cannot serve another.
 pub fn create(config: Option<&str>, run_dir: &Path) -> anyhow::Result<Cluster> {
     let remembered = remembered(run_dir)?;
     let Some(config) = config else {
@@ -96,8 +99,8 @@ pub fn create(config: Option<&str>, run_dir: &Path) -> anyhow::Result<Cluster> {
     cluster(selector, run_dir)
 }
 
-/// Edits the cluster's layout by `change` and loads the result. A shipped layout stays as it is: the cluster gets its
-/// own copy, which is removed with its data.
+/// Edits the cluster's layout file with `change`, and loads the result. An included layout is never modified: the
+/// cluster gets its own copy, which is removed together with its data.
 pub fn rewrite(
     cluster: &mut Cluster,
     change: impl FnOnce(&str) -> Result<String, cluster_config::Error>,
@@ -122,7 +125,7 @@ pub fn rewrite(
     Ok(())
 }
 
-/// Remembers the cluster's layout in its run folder.
+/// Records the cluster's layout in its run folder.
 pub fn remember(cluster: &Cluster) -> anyhow::Result<()> {
     let known = remembered(&cluster.run_dir)?.filter(|saved| saved.layout == cluster.selector);
     let copy_of = known.and_then(|saved| saved.copy_of);
@@ -154,7 +157,7 @@ fn cluster(selector: String, run_dir: &Path) -> anyhow::Result<Cluster> {
     Ok(Cluster { layout, selector, run_dir, is_installed: false })
 }
 
-/// Keeps a number as it is and makes a path absolute, because servers and later commands run in other folders.
+/// Makes a layout's path absolute, because servers and later commands run in other folders. A number is left as it is.
 fn absolute(config: &str) -> anyhow::Result<String> {
     if let Ok(number) = config.parse::<u64>() {
         return Ok(number.to_string());

@@ -1,4 +1,4 @@
-//! `SECURE=yes`: the certificates and the first token of a cluster on this machine.
+//! `up --secure` (`SECURE=yes`): creates the certificates and the first token of a cluster on this machine.
 
 use std::{
     fs::{self, DirBuilder, Permissions},
@@ -13,10 +13,11 @@ use server_kit::security::token_file;
 
 use crate::{launch::Cluster, run_folder};
 
-/// The layout of containers, in the folder of their certificates and tokens.
+/// The file name of the containers' layout, inside the folder with their certificates and tokens.
 pub const CONTAINERS_LAYOUT: &str = "layout.toml";
 
-/// Gives a cluster of processes TLS and roles unless it has them. Returns a token if there was none.
+/// Adds `[tls]` and `[roles]` to a local cluster's layout if missing, and issues its certificates. Returns a new token
+/// if none existed.
 pub fn processes(cluster: &mut Cluster) -> anyhow::Result<Option<String>> {
     if cluster.layout.tls.is_none() || cluster.layout.roles.is_none() {
         ensure!(
@@ -30,7 +31,7 @@ pub fn processes(cluster: &mut Cluster) -> anyhow::Result<Option<String>> {
     first_token(&cluster.layout)
 }
 
-/// Issues the certificates that are missing, and puts those of this machine's servers where they look for them.
+/// Issues missing certificates, and copies the certificates of this machine's servers into the layout's TLS folder.
 pub fn certify(cluster: &Cluster, authority: &Authority<'_>) -> anyhow::Result<()> {
     authority.complete(None)?;
     let hosts = authority.hosts();
@@ -45,20 +46,23 @@ pub fn certify(cluster: &Cluster, authority: &Authority<'_>) -> anyhow::Result<(
     Ok(())
 }
 
-/// Fills `folder` for containers whose plain layout is `text`. Returns a token if there was none.
+/// Writes the layout, certificates and tokens for containers to `folder`. `text` is their layout without TLS. Returns a
+/// new token if none existed.
 pub fn containers(text: &str, folder: &Path) -> anyhow::Result<Option<String>> {
     let made = DirBuilder::new().recursive(true).mode(0o700).create(folder);
     made.with_context(|| format!("cannot make {}", folder.display()))?;
     let path = folder.join(CONTAINERS_LAYOUT);
     if !path.exists() {
-        // A container sees a file that was replaced only if the folder around it is mounted.
+        // The token file gets its own folder, because a container sees a replaced file only if the parent folder is
+        // mounted.
         edit::save(&path, &edit::secured(text, "roles/tokens.toml")?)?;
     }
     let layout = Layout::parse(&fs::read_to_string(&path)?, &path)?;
     let authority = Authority::open_or_make(&layout)?;
     authority.complete(None)?;
     let token = first_token(&layout)?;
-    // Containers run as another user. On this machine, nobody else gets into the folder above these.
+    // Containers run as another user, so make the mounted files world-readable. Their private parent folder keeps other
+    // local users out.
     let hosts = authority.hosts().into_iter().skip(1).map(|host| host.folder);
     hosts.chain([path, folder.join("roles")]).try_for_each(|mounted| make_readable(&mounted))?;
     Ok(token)
@@ -74,12 +78,13 @@ fn make_readable(path: &Path) -> std::io::Result<()> {
 
 fn first_token(layout: &Layout) -> anyhow::Result<Option<String>> {
     let missing = layout.roles.as_ref().filter(|roles| !roles.tokens.exists());
-    // `read` includes `browse`, a word that earlier releases cannot parse.
+    // Leave out `browse`: `read` includes it, and older releases cannot parse that right.
     let all = [Right::Read, Right::Buy, Right::Edit, Right::Operate];
     missing.map(|roles| token_file::add(&roles.tokens, "admin", &all, None, None)).transpose()
 }
 
-/// How to get in. `catalogctl` is the command that finds this cluster.
+/// Instructions for accessing a cluster that has TLS and tokens. `catalogctl` is the command line that reaches the
+/// cluster.
 pub fn directions(layout: &Layout, token: Option<&str>, catalogctl: &str) -> String {
     let mut lines = vec![match token {
         Some(token) => format!(

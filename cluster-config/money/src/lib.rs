@@ -1,4 +1,5 @@
-//! Currencies, and prices as text. An amount is a whole number of minor units, and never passes through floating point.
+//! Currencies, and the formatting and parsing of prices. An amount is a whole number of minor units, such as cents, and
+//! is never converted to floating point.
 
 mod number;
 #[cfg(test)]
@@ -8,10 +9,10 @@ use std::{fmt, str::FromStr};
 
 pub use number::{Decimal, split_price};
 
-/// The greatest amount: every reader of JSON gets it exactly.
+/// The largest amount, in minor units. Every JSON parser reads integers up to 2^53 exactly.
 const MAX_AMOUNT: u64 = 1 << 53;
 
-/// Common signs besides a currency's code and official symbol.
+/// Common symbols and abbreviations of currencies, in addition to each currency's code and official symbol.
 const SIGNS: [(&str, &[&str]); 11] = [
     ("AUD", &["A$", "AU$"]),
     ("CAD", &["C$", "CA$"]),
@@ -26,40 +27,40 @@ const SIGNS: [(&str, &[&str]); 11] = [
     ("USD", &["US$"]),
 ];
 
-/// A currency of ISO 4217 that has a number of decimals, which gold and the test codes have not.
+/// An ISO 4217 currency with a defined number of decimals. That excludes gold and the test codes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Currency {
     iso: iso_currency::Currency,
     decimals: u8,
 }
 
-/// A text that names no currency.
+/// The error for a text that is not a supported currency code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("not a currency: give an ISO 4217 code, such as USD or EUR")]
 pub struct UnknownCurrency;
 
-/// Why a text is no price. The message continues "the price …".
+/// Why a text cannot be parsed as a price. Each message completes the sentence "the price …".
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PriceError {
-    /// It is no number, or a negative one.
+    /// The text is not a number, or is negative.
     #[error("is not an amount such as 12.50")]
     Malformed,
-    /// As `1.234`.
+    /// The separator could mark thousands or decimals, as in `1.234`.
     #[error("is ambiguous: its separator may mark thousands or decimals")]
     Ambiguous,
-    /// It has a fraction of a minor unit.
+    /// The price includes a fraction of a minor unit. The value is the currency's number of decimals.
     #[error("has more decimals than the currency: round it to {0}")]
     TooPrecise(u8),
-    /// It is more than 2^53 minor units.
+    /// The price exceeds 2^53 minor units.
     #[error("is too large")]
     TooLarge,
-    /// It has this code or symbol of another currency.
+    /// The price carries this code or symbol, which belongs to another currency.
     #[error("is in another currency, {0}")]
     OtherCurrency(String),
 }
 
 impl Currency {
-    /// The currency with this code, in either case.
+    /// The currency with this ISO 4217 code, ignoring case.
     pub fn from_code(code: &str) -> Option<Self> {
         let iso = iso_currency::Currency::from_code(&code.to_ascii_uppercase())?;
         Some(Self { iso, decimals: iso.exponent()?.try_into().ok()? })
@@ -69,17 +70,17 @@ impl Currency {
         self.iso.code()
     }
 
-    /// The number of digits of its minor unit.
+    /// The currency's number of decimal places, such as 2 for the euro.
     pub fn decimals(self) -> u8 {
         self.decimals
     }
 
-    /// `€12.50`, or `CHF 12.50` if it has no well-known symbol.
+    /// Formats an amount of minor units as `€12.50`, or as `CHF 12.50` if the currency has no well-known symbol.
     pub fn format(self, minor: u64) -> String {
         self.format_sum(minor.into())
     }
 
-    /// As [`Self::format`], for a sum that may be large or negative: `-€12.50`.
+    /// Like [`Self::format`], but for a sum that may be very large or negative, such as `-€12.50`.
     pub fn format_sum(self, minor: i128) -> String {
         let symbol = self.iso.symbol().symbol;
         let number = self.major_sum(minor);
@@ -87,7 +88,7 @@ impl Currency {
         if symbol.ends_with(is_symbol) { format!("{sign}{symbol}{digits}") } else { format!("{self} {number}") }
     }
 
-    /// `12.50`, for a sum that may be large or negative.
+    /// Formats a sum of minor units as a plain decimal number without a symbol, such as `12.50` or `-12.50`.
     pub fn major_sum(self, minor: i128) -> String {
         let sign = if minor < 0 { "-" } else { "" };
         let size = minor.unsigned_abs();
@@ -96,14 +97,15 @@ impl Currency {
         if width == 0 { minor.to_string() } else { format!("{sign}{}.{:0width$}", size / unit, size % unit) }
     }
 
-    /// The minor units of one typed price: `12.50`, `12,50`, `€1.234,50`, `12.50 EUR`. It reads what [`Self::format`]
-    /// writes, so `1.234` has a decimal point in a currency with three decimals.
+    /// Parses one typed price into minor units, such as `12.50`, `12,50`, `€1.234,50` or `12.50 EUR`. It accepts the
+    /// output of [`Self::format`], so in a currency with three decimals the point in `1.234` is a decimal point.
     pub fn parse(self, text: &str) -> Result<u64, PriceError> {
         let as_formatted = (self.decimals == 3 && text.contains('.')).then_some(Decimal::Point);
         self.parse_with(text, Decimal::shown_by(text).or(as_formatted))
     }
 
-    /// The minor units of a price with this decimal separator. Without one, it may have no point or comma.
+    /// Parses a price into minor units, using the separator `decimal`. With `None`, the price must have no point or
+    /// comma.
     pub fn parse_with(self, text: &str, decimal: Option<Decimal>) -> Result<u64, PriceError> {
         let (signs, digits) = split_price(text);
         if let Some(sign) = signs.into_iter().find(|sign| !sign.is_empty() && !self.has_sign(sign)) {
@@ -113,7 +115,7 @@ impl Currency {
         scaled(digits, decimal, self.decimals)
     }
 
-    /// Whether a text is the code or a symbol of this currency.
+    /// Whether `sign` is the code or a symbol of this currency.
     pub fn has_sign(self, sign: &str) -> bool {
         let is_same = |known: &str| known.trim_end_matches('.').eq_ignore_ascii_case(sign.trim_end_matches('.'));
         let mut others = SIGNS.iter().filter(|(code, _)| *code == self.code()).flat_map(|(_, signs)| *signs);
@@ -126,7 +128,7 @@ pub fn is_symbol(c: char) -> bool {
     "$€£¥₹₩₪₫₱₺₴₦₽฿".contains(c)
 }
 
-/// A number without any sign, times ten to the power of `decimals`.
+/// Parses a number without a currency symbol or sign, and returns it multiplied by 10 to the power of `decimals`.
 pub fn scaled(text: &str, decimal: Option<Decimal>, decimals: u8) -> Result<u64, PriceError> {
     let (whole, fraction) = decimal.unwrap_or(Decimal::Point).read(text).ok_or(PriceError::Malformed)?;
     if decimal.is_none() && text.contains(['.', ',']) {

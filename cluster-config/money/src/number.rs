@@ -1,16 +1,17 @@
 //! The grammar of numbers with decimal and thousands separators.
 
-/// The decimal separator. The other one may separate thousands, as may spaces and apostrophes.
+/// The decimal separator of a price. Thousands may be separated by the other character, or by spaces or apostrophes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Decimal {
-    /// `1,234.50`
+    /// A decimal point, as in `1,234.50`.
     Point,
-    /// `1.234,50`
+    /// A decimal comma, as in `1.234,50`.
     Comma,
 }
 
 impl Decimal {
-    /// The only separator with which this price can be read. `None` for `12`, for `1.234`, and for what is no price.
+    /// The decimal separator of `price`, if only one reading is valid. `None` for `12`, `1.234` and text that is not a
+    /// price.
     pub fn shown_by(price: &str) -> Option<Self> {
         let (_, number) = split_price(price);
         match (Self::Point.read(number), Self::Comma.read(number)) {
@@ -20,7 +21,8 @@ impl Decimal {
         }
     }
 
-    /// The whole part, with its separators, and the digits of the fraction.
+    /// Splits `number` into its whole part, including thousands separators, and its decimal digits. `None` if it is
+    /// malformed.
     pub(crate) fn read(self, number: &str) -> Option<(&str, &str)> {
         let (whole, fraction) = match number.split_once(if self == Self::Point { '.' } else { ',' }) {
             Some(("", fraction)) => return is_digits(fraction).then_some(("", fraction)),
@@ -36,7 +38,7 @@ fn is_digits(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// `1,234,567`, or `12,34,567` as in India.
+/// Whether `whole` has valid thousands separators, as in `1,234,567` or the Indian `12,34,567`.
 fn is_grouped(whole: &str) -> bool {
     let Some(separator) = whole.chars().find(|c| ".,'’ \u{a0}\u{2009}\u{202f}".contains(*c)) else { return false };
     let groups: Vec<&str> = whole.split(separator).collect();
@@ -48,12 +50,12 @@ fn is_grouped(whole: &str) -> bool {
         && (has_size(3) || separator == ',' && has_size(2))
 }
 
-/// What stands before and after the number of a price, and the number.
+/// Splits a price into the texts before and after its number, such as a currency symbol, and the number itself.
 pub fn split_price(text: &str) -> ([&str; 2], &str) {
     let is_digit = |c: char| c.is_ascii_digit();
     let (Some(first), Some(last)) = (text.find(is_digit), text.rfind(is_digit)) else { return (["", ""], text) };
-    // The point of `$.50` belongs to the number, that of `Rs.50` to the sign. `USD.50` could be either, and its sign
-    // stays with the number, which is then malformed.
+    // The point in `$.50` belongs to the number, but the point in `Rs.50` to the abbreviation. `USD.50` is ambiguous,
+    // so its prefix is kept as part of the number, which then fails to parse.
     let start = match text[..first].strip_suffix(['.', ',']) {
         Some(sign) if ["rs", "fr", "sfr", "kr"].contains(&sign.trim().to_lowercase().as_str()) => first,
         Some(sign) if sign.trim_end().chars().next_back().is_none_or(crate::is_symbol) => sign.len(),

@@ -12,10 +12,10 @@ use serde::{Deserialize, Serialize};
 #[serde(deny_unknown_fields)]
 pub struct Archive {
     pub url: ArchiveUrl,
-    /// The public age keys that it is encrypted to.
+    /// The public age keys to which the archive is encrypted.
     #[serde(default)]
     pub recipients: Vec<String>,
-    /// Whether it is not encrypted. Either this or `recipients` must be given.
+    /// Whether the archive is stored unencrypted. Exactly one of this and `recipients` must be set.
     #[serde(default)]
     pub unencrypted: bool,
     /// For how many days each revision can be recovered. Default 30.
@@ -34,10 +34,10 @@ impl Archive {
         } else if !self.recipients.is_empty() && self.unencrypted {
             "it has both `recipients` and `unencrypted = true`: remove one"
         } else if !self.recipients.iter().all(|key| key.starts_with("age1")) {
-            // The value is not shown: it may be a private key.
+            // Do not quote the value in the error, because it may be a private key.
             "`recipients` takes public keys, which begin with age1: age-keygen -y prints that of a private key"
         } else if let Some(index) = self.recipients.iter().position(|key| !is_public_key(key)) {
-            // Nor is this one: a private key may have been pasted behind it.
+            // Do not quote the value in the error, because a private key may have been pasted after it.
             &format!("recipient {} is not a public key: copy it again from age-keygen -y", index + 1)
         } else if !(1..=36_500).contains(&self.keep_days) {
             "`keep_days` must be 1 to 36500"
@@ -48,12 +48,12 @@ impl Archive {
     }
 }
 
-/// Whether `key` has the prefix, length and checksum of a classic or a post-quantum recipient.
+/// Whether `key` has the prefix, length and checksum of a classic or post-quantum public key of age.
 fn is_public_key(key: &str) -> bool {
     let Ok(parsed) = UncheckedHrpstring::new(key) else { return false };
     let prefix = parsed.hrp();
     let data = parsed.data_part_ascii();
-    // `validate_checksum` refuses anything as long as a post-quantum key.
+    // Compute the checksum directly, because `validate_checksum` rejects strings as long as a post-quantum key.
     let mut checksum = Engine::<Bech32>::new();
     checksum.input_hrp(prefix);
     data.iter().for_each(|letter| checksum.input_fe(Fe32::from_char_unchecked(*letter)));
@@ -61,17 +61,16 @@ fn is_public_key(key: &str) -> bool {
         && *checksum.residue() == Bech32::TARGET_RESIDUE
 }
 
-/// Where an archive is. Characters stand for themselves: there are no escapes.
+/// The location of an archive. The URL is taken literally, without percent-decoding.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(try_from = "String", into = "String")]
 pub enum ArchiveUrl {
-    /// `file:///mnt/backups`.
+    /// A folder, such as `file:///mnt/backups`.
     Folder(PathBuf),
-    /// `s3://bucket/prefix`.
+    /// A prefix in an S3 bucket, such as `s3://bucket/prefix`.
     S3 {
-        /// The name of the bucket.
         bucket: String,
-        /// Without slashes at its ends. It may be empty.
+        /// The key prefix within the bucket, without leading or trailing slashes. It may be empty.
         prefix: String,
     },
 }

@@ -1,4 +1,4 @@
-//! The rules for a layout, and the sentences that refuse one.
+//! Validates a layout, and words the errors for an invalid one.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -7,10 +7,10 @@ use std::{
 
 use super::Layout;
 
-/// Longest time in a layout. A greater value is more likely a wrong unit.
+/// The maximum for any duration in a layout. A greater value is probably in the wrong unit.
 const MAX_TIME: Duration = Duration::from_secs(600);
 
-/// Checks what the TOML types do not: names, ids, addresses, times and sizes.
+/// Validates what the TOML types cannot: names, ids, addresses, times and sizes.
 pub(super) fn check(layout: &Layout) -> Result<(), String> {
     if layout.cluster.is_empty()
         || layout.cluster.len() > 64
@@ -45,18 +45,15 @@ pub(super) fn check(layout: &Layout) -> Result<(), String> {
     check_addresses(layout)?;
     check_certificates(layout)?;
     check_times(layout)?;
-    for (name, value) in [("cache_entries", layout.cache_entries), ("queue", layout.queue)] {
-        if value == 0 {
-            return Err(format!("`{name}` must be at least 1"));
-        }
-    }
     for (name, value) in [
-        ("snapshot_entries", layout.raft.snapshot_entries),
-        ("snapshot_bytes", layout.raft.snapshot_bytes),
-        ("log_cache_bytes", layout.raft.log_cache_bytes),
+        ("cache_entries", layout.cache_entries as u64),
+        ("queue", layout.queue as u64),
+        ("raft.snapshot_entries", layout.raft.snapshot_entries),
+        ("raft.snapshot_bytes", layout.raft.snapshot_bytes),
+        ("raft.log_cache_bytes", layout.raft.log_cache_bytes),
     ] {
         if value == 0 {
-            return Err(format!("`raft.{name}` must be at least 1"));
+            return Err(format!("`{name}` must be at least 1"));
         }
     }
     Ok(())
@@ -82,7 +79,7 @@ fn check_addresses(layout: &Layout) -> Result<(), String> {
                  use 127.0.0.1, add [tls] without `also_plain`, or say `insecure = true` if the network is trusted"
             ));
         }
-        // Two machines may both listen on all interfaces at the same port.
+        // Servers that listen on all interfaces may share a port, because they may run on different machines.
         let machine = if is_unspecified(host) { node } else { "" };
         if let Some(other) = used.insert((machine, address), node) {
             let who = if other == node { format!("{node} uses twice") } else { format!("{other} and {node} both use") };

@@ -1,4 +1,4 @@
-//! Edits a layout's file. Everything else stays as it is, including comments.
+//! Edits the text of a layout file, and preserves everything that an edit does not touch, including comments.
 
 use std::path::Path;
 
@@ -6,7 +6,7 @@ use toml_edit::{ArrayOfTables, DocumentMut, Item, Table, value};
 
 use super::{CatalogNode, Error, Layout, check, is_loopback};
 
-/// Adds `node` after the other replicas.
+/// Adds the replica `node` to the layout `text`, after the other replicas.
 pub fn add(text: &str, node: &CatalogNode) -> Result<String, Error> {
     let mut layout = parse(text)?;
     let mut table = Table::new();
@@ -15,7 +15,7 @@ pub fn add(text: &str, node: &CatalogNode) -> Result<String, Error> {
     Ok(layout.to_string())
 }
 
-/// Replaces the replica `old` by `node`, also as a preferred leader, and retires its id.
+/// Replaces the replica `old` with `node`, in `preferred_leaders` too, and adds the old id to `retired`.
 pub fn replace(text: &str, old: u64, node: &CatalogNode) -> Result<String, Error> {
     let mut layout = parse(text)?;
     write(find(catalogs(&mut layout)?, old)?, node);
@@ -24,7 +24,7 @@ pub fn replace(text: &str, old: u64, node: &CatalogNode) -> Result<String, Error
     Ok(layout.to_string())
 }
 
-/// Removes the replica `old` and retires its id.
+/// Removes the replica `old`, and adds its id to `retired`.
 pub fn remove(text: &str, old: u64) -> Result<String, Error> {
     let mut layout = parse(text)?;
     pass_on_preference(&mut layout, old, None);
@@ -35,14 +35,14 @@ pub fn remove(text: &str, old: u64) -> Result<String, Error> {
     Ok(layout.to_string())
 }
 
-/// Where a server at `host` listens, unless that is `host` itself. A name is no place to listen at, because Debian resolves a machine's
-/// own name to loopback.
+/// The wildcard address that a server at `host` should bind, or `None` to bind `host` itself. A public server binds all
+/// interfaces. So does one with a host name, because Debian resolves a machine's own name to loopback.
 pub fn listen_host(host: &str, is_public: bool) -> Option<&'static str> {
     let is_name = host.parse::<std::net::IpAddr>().is_err();
     ((is_name || is_public) && !is_loopback(host)).then_some(if host.contains(':') { "[::]" } else { "0.0.0.0" })
 }
 
-/// Moves all servers of the host `old` to `new`, with their ports. IPv6 addresses have no brackets.
+/// Moves all servers on the host `old` to the host `new`, keeping their ports. Pass IPv6 addresses without brackets.
 pub fn move_host(text: &str, old: &str, new: &str) -> Result<String, Error> {
     let mut layout = parse(text)?;
     let shown = if new.contains(':') { format!("[{new}]") } else { new.to_owned() };
@@ -52,11 +52,13 @@ pub fn move_host(text: &str, old: &str, new: &str) -> Result<String, Error> {
             let address = |key| table.get(key).and_then(Item::as_str);
             let port = |key| Some(address(key)?.rsplit_once(':')?.1.to_owned());
             let is_moved = address(key).is_some_and(|address| check::host(address) == Ok(old));
-            let (Some(port), listen_port) = (port(key).filter(|_| is_moved), port(listen_key)) else { continue };
-            // A server behind a local proxy or tunnel must not be opened to the network.
+            let listen_port = port(listen_key);
+            let (Some(port), true) = (port(key), is_moved) else { continue };
+            // Keep a loopback listen address: a server behind a local proxy or tunnel must not be exposed to the
+            // network.
             let is_private = address(listen_key).is_some_and(|address| check::host(address).is_ok_and(is_loopback));
             set(table, key, value(format!("{shown}:{port}")));
-            if let Some(any) = listen_host(new, listen_port.is_some()).filter(|_| !is_private) {
+            if !is_private && let Some(any) = listen_host(new, listen_port.is_some()) {
                 set(table, listen_key, value(format!("{any}:{}", listen_port.unwrap_or(port))));
             }
         }
@@ -64,13 +66,14 @@ pub fn move_host(text: &str, old: &str, new: &str) -> Result<String, Error> {
     Ok(layout.to_string())
 }
 
-/// Adds a machine `new` with a server like each of those on the host `model`, under new ids. `layout` is that of `text`.
+/// Adds the machine `new`, with a copy of each server on the host `model` under a new id. `layout` is the parsed
+/// `text`.
 pub fn add_host(text: &str, layout: &Layout, model: &str, new: &str) -> Result<String, Error> {
     let document = parse(text)?;
     let mut tables = String::new();
     for (kind, key) in [("catalog", "peer"), ("order", "address"), ("frontend", "address")] {
         let all = Vec::from_iter(document.get(kind).and_then(Item::as_array_of_tables).into_iter().flatten());
-        let retired = layout.retired.iter().copied().filter(|_| kind == "catalog");
+        let retired = if kind == "catalog" { layout.retired.clone() } else { Vec::new() };
         let last_id = all.iter().filter_map(|table| id(table)).chain(retired).max().unwrap_or(0);
         let is_on_model =
             |table: &&&Table| table.get(key).and_then(Item::as_str).is_some_and(|at| check::host(at) == Ok(model));
@@ -81,12 +84,12 @@ pub fn add_host(text: &str, layout: &Layout, model: &str, new: &str) -> Result<S
         }
     }
     if !tables.contains("[[catalog]]") {
-        return Err(invalid("its replicas are not written as [[catalog]] tables: write them so"));
+        return Err(invalid("the layout's replicas are not written as [[catalog]] tables: rewrite them"));
     }
     Ok(format!("{}\n{}", text.trim_end(), move_host(&tables, model, new)?))
 }
 
-/// Sets `items` to `path`, for a copy of the layout in another folder.
+/// Sets the layout's `items` to `path`.
 pub fn with_items(text: &str, path: &Path) -> Result<String, Error> {
     let mut layout = parse(text)?;
     let path = path.to_str().ok_or_else(|| invalid("the path of `items` must be UTF-8"))?;
@@ -94,7 +97,8 @@ pub fn with_items(text: &str, path: &Path) -> Result<String, Error> {
     Ok(layout.to_string())
 }
 
-/// Adds the tables `tls` and `roles` unless they are there: anyone may browse, and `tokens` is the file of the tokens.
+/// Adds the tables `tls` and `roles` if they are missing. The new `roles` lets anyone browse, and names the token file
+/// `tokens`.
 pub fn secured(text: &str, tokens: &str) -> Result<String, Error> {
     let mut layout = parse(text)?;
     layout.entry("tls").or_insert(Table::from_iter([("folder", "tls")]).into());
@@ -104,7 +108,7 @@ pub fn secured(text: &str, tokens: &str) -> Result<String, Error> {
     Ok(layout.to_string())
 }
 
-/// Adds those of `entries` to `blocked_requests` that it lacks.
+/// Adds `entries` to the layout's `blocked_requests`, skipping duplicates.
 pub fn block_requests(text: &str, entries: &[String]) -> Result<String, Error> {
     let mut layout = parse(text)?;
     for entry in entries {
@@ -132,7 +136,7 @@ fn invalid(what: &str) -> Error {
 
 fn catalogs(layout: &mut DocumentMut) -> Result<&mut ArrayOfTables, Error> {
     let tables = layout.get_mut("catalog").and_then(Item::as_array_of_tables_mut);
-    tables.ok_or_else(|| invalid("its replicas are not written as [[catalog]] tables: write them so"))
+    tables.ok_or_else(|| invalid("the layout's replicas are not written as [[catalog]] tables: rewrite them"))
 }
 
 fn id(table: &Table) -> Option<u64> {
@@ -141,7 +145,7 @@ fn id(table: &Table) -> Option<u64> {
 
 fn find(catalogs: &mut ArrayOfTables, wanted: u64) -> Result<&mut Table, Error> {
     let found = catalogs.iter_mut().find(|table| id(table) == Some(wanted));
-    found.ok_or_else(|| invalid(&format!("it has no catalog {wanted}")))
+    found.ok_or_else(|| invalid(&format!("the layout has no catalog {wanted}")))
 }
 
 fn write(table: &mut Table, node: &CatalogNode) {
@@ -199,10 +203,10 @@ fn top_level_list<'a>(
     if !layout.contains_key(key) {
         add_list(layout, key, comment);
     }
-    layout[key].as_array_mut().ok_or_else(|| invalid(&format!("`{key}` is a list")))
+    layout[key].as_array_mut().ok_or_else(|| invalid(&format!("`{key}` in the layout must be a list")))
 }
 
-/// A new list goes to the top of the file, below the comment there.
+/// Adds an empty top-level list `key` with `comment` above it, below the comment at the top of the file.
 fn add_list(layout: &mut DocumentMut, key: &str, comment: &str) {
     let is_first = layout.iter().all(|(_, item)| !item.is_value());
     layout[key] = value(toml_edit::Array::new());

@@ -1,4 +1,4 @@
-//! Origins of web pages in a layout.
+//! Parses the web origins in a layout's `allowed_origins` and `image_origins`.
 
 use url::Url;
 
@@ -18,7 +18,7 @@ pub(super) fn parse(key: &str, text: &str) -> Result<String, String> {
     if url.as_str().strip_suffix('/') != Some(&origin) {
         return refused(&format!("is more than an origin; write {origin}"));
     }
-    // A URL may have these in its host, but they would end the origin in a header.
+    // A URL's host may contain these characters, but in an HTTP header they would act as delimiters.
     if origin.contains([';', ',', '\'', '"']) {
         return refused("has a character that no host name has");
     }

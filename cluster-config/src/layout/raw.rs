@@ -1,4 +1,4 @@
-//! A layout as written in TOML, with units in the names and all defaults. It checks no values.
+//! A layout as written in TOML, with units in the key names and with all defaults. Values are validated elsewhere.
 
 use std::{path::Path, time::Duration};
 
@@ -15,7 +15,7 @@ pub(super) struct RawLayout {
     insecure: bool,
     items: Option<std::path::PathBuf>,
     currency: Option<String>,
-    /// Written only if false: earlier releases refuse a key that they do not know.
+    /// Serialized only if false, because older releases reject unknown keys.
     allow_new_store: Option<bool>,
     #[serde(default)]
     raft: RawRaft,
@@ -31,7 +31,7 @@ pub(super) struct RawLayout {
     queue: usize,
     #[serde(default)]
     log_requests: bool,
-    #[serde(default, skip_serializing_if = "LogFormat::is_default")]
+    #[serde(default, skip_serializing_if = "is_default")]
     log_format: LogFormat,
     #[serde(default)]
     threads: usize,
@@ -39,7 +39,7 @@ pub(super) struct RawLayout {
     allowed_origins: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     image_origins: Vec<String>,
-    #[serde(default, skip_serializing_if = "Upgrade::is_default")]
+    #[serde(default, skip_serializing_if = "is_default")]
     upgrade: Upgrade,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     preferred_leaders: Vec<u64>,
@@ -59,7 +59,7 @@ pub(super) struct RawLayout {
     webhooks: Option<Webhooks>,
 }
 
-/// What happens after all replicas run a new release.
+/// Whether an upgrade is finished automatically once all replicas run the new release, or held for the operator.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Deserialize, Serialize)]
 #[serde(rename_all = "lowercase")]
 enum Upgrade {
@@ -68,10 +68,8 @@ enum Upgrade {
     Hold,
 }
 
-impl Upgrade {
-    fn is_default(&self) -> bool {
-        *self == Self::default()
-    }
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }
 
 #[derive(Deserialize, Serialize)]
@@ -146,9 +144,10 @@ fn queue() -> usize {
 }
 
 impl RawLayout {
-    /// Names and sorts the nodes, and converts the times. Relative paths begin in `folder`.
+    /// Converts the raw TOML to a [`Layout`]: names and sorts the nodes, and converts the times. Relative paths are
+    /// resolved from `folder`.
     pub(super) fn into_layout(self, folder: &Path) -> Result<Layout, String> {
-        // Whether the file exists is checked only when the first items are loaded.
+        // The item file's existence is checked only when a new store loads its initial items.
         let items = self.items.map(|path| folder.join(path));
         let mut catalogs: Vec<CatalogNode> = self
             .catalog
@@ -164,6 +163,9 @@ impl RawLayout {
             })
             .collect();
         catalogs.sort_by_key(|node| node.id);
+        let currency = self.currency.as_deref().map(str::parse).transpose();
+        let origins =
+            |key, texts: &[String]| texts.iter().map(|text| origin::parse(key, text)).collect::<Result<_, _>>();
         Ok(Layout {
             file: None,
             cluster: self.cluster,
@@ -171,12 +173,7 @@ impl RawLayout {
             tls: self.tls.map(|tls| Tls { folder: folder.join(tls.folder), ..tls }),
             roles: self.roles.map(|roles| Roles { tokens: folder.join(roles.tokens), ..roles }),
             items,
-            currency: self
-                .currency
-                .as_deref()
-                .map(str::parse)
-                .transpose()
-                .map_err(|why| format!("`currency` is {why}"))?,
+            currency: currency.map_err(|why| format!("`currency` is {why}"))?,
             allows_new_store: self.allow_new_store.unwrap_or(true),
             is_dev_store: false,
             raft: self.raft.into_times(),
@@ -188,16 +185,8 @@ impl RawLayout {
             log_requests: self.log_requests,
             log_format: self.log_format,
             threads: self.threads,
-            allowed_origins: self
-                .allowed_origins
-                .iter()
-                .map(|text| origin::parse("allowed_origins", text))
-                .collect::<Result<_, _>>()?,
-            image_origins: self
-                .image_origins
-                .iter()
-                .map(|text| origin::parse("image_origins", text))
-                .collect::<Result<_, _>>()?,
+            allowed_origins: origins("allowed_origins", &self.allowed_origins)?,
+            image_origins: origins("image_origins", &self.image_origins)?,
             webhooks: self.webhooks.unwrap_or_default(),
             holds_upgrades: self.upgrade == Upgrade::Hold,
             archive: self.archive,
@@ -210,19 +199,17 @@ impl RawLayout {
         })
     }
 
-    /// `from` with other addresses, in the order of [`Layout::moved_to`], as TOML.
+    /// Serializes the layout `from` as TOML with new `addresses`, in the order that [`Layout::moved_to`] describes.
     pub(super) fn moved(from: &Layout, addresses: &[String]) -> Result<String, String> {
         let mut next = addresses.iter().cloned();
         let mut next = || next.next().ok_or("there are too few addresses for the layout");
         let ms = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
         let mut catalog = Vec::new();
         for node in &from.catalogs {
-            let client = next()?;
-            let peer = next()?;
             catalog.push(RawCatalog {
                 id: node.id,
-                client,
-                peer,
+                client: next()?,
+                peer: next()?,
                 listen_client: None,
                 listen_peer: None,
                 replaces: None,

@@ -9,7 +9,8 @@ use serde::{Deserialize, Serialize};
 pub struct Tls {
     /// The folder of the certificates. Default `tls`, relative to the layout's file.
     pub folder: PathBuf,
-    /// Whether plain connections are made and accepted too, while an open cluster changes over. Default false.
+    /// Whether unencrypted connections are also opened and accepted, while a running cluster migrates to TLS. Default
+    /// false.
     pub also_plain: bool,
 }
 
@@ -22,9 +23,9 @@ impl Default for Tls {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Roles {
-    /// The file of the tokens. Default `tokens.toml`, relative to the layout's file.
+    /// The token file. Default `tokens.toml`, relative to the layout's file.
     pub tokens: PathBuf,
-    /// What needs no token. Default nothing.
+    /// The rights that a request has without any token. Default none.
     pub anyone: Vec<Right>,
 }
 
@@ -46,11 +47,11 @@ pub enum Right {
     Buy,
     /// Add, change and withdraw items.
     Edit,
-    /// See metrics and the cluster, and drop cached answers.
+    /// See metrics and the cluster, and drop cached responses.
     Operate,
     /// Count, receive, transfer and ship, and correct shipments.
     Stock,
-    /// With `Buy`: set the amounts of an order, and record refunds.
+    /// Together with the right `Buy`: set the amounts of an order, and record refunds.
     Price,
 }
 
@@ -58,7 +59,7 @@ impl Right {
     pub const ALL: [Self; 7] =
         [Self::Browse, Self::Read, Self::Buy, Self::Edit, Self::Operate, Self::Stock, Self::Price];
 
-    /// Whether this right permits all that `needed` does.
+    /// Whether this right permits everything that the right `needed` permits.
     pub fn includes(self, needed: Self) -> bool {
         self == needed || matches!((self, needed), (Self::Read, Self::Browse) | (Self::Edit, Self::Stock | Self::Price))
     }

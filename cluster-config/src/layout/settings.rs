@@ -1,17 +1,17 @@
-//! The settings that one server reads only at its start. If they change, it needs a restart; after any other change it does not.
+//! The settings that each server reads only at startup. A server needs a restart exactly when these settings change.
 
 use std::{collections::BTreeSet, path::Path};
 
 use super::{EdgeNode, Layout};
 
-/// Where the package's units find the layout.
+/// The folder in which the package's systemd units look for the layout.
 const INSTALLED_FOLDER: &str = "/etc/catalog-store";
 
 impl Layout {
-    /// Those of the server `node`, or else of an archiver, as a text that is the same in every copy of the layout's folder. It is for
-    /// comparisons within one release.
+    /// The startup settings of the server `node`, or of the archiver for any other name, as text. The text does not
+    /// depend on where the layout's folder is. It is only comparable within one release.
     pub fn settings_of(&self, node: &str) -> String {
-        // Without `..`, so that a new setting must be placed here.
+        // No `..` in this pattern, so that the compiler forces a decision about every new setting.
         let Self {
             file,
             cluster,
@@ -37,13 +37,13 @@ impl Layout {
             catalogs,
             orders,
             frontends,
-            // These matter only before the store is founded.
+            // These settings matter only when a new store is created.
             items: _,
             currency: _,
             allows_new_store: _,
-            // It is no setting.
+            // `is_dev_store` does not come from the layout file.
             is_dev_store: _,
-            // Servers reload it.
+            // Servers reload `retired` while they run.
             retired: _,
         } = self;
         let folder = file.as_deref().and_then(Path::parent).unwrap_or(Path::new(""));
@@ -59,15 +59,15 @@ impl Layout {
             let files = [&own.certificate, &own.key].map(|path| path.as_deref().map(relative));
             Some(format!("{:?}", (&of_servers, queue, &own.address, &own.listen, files)))
         };
-        // All servers learn of other replicas from the group.
+        // Other replicas' addresses are left out, because servers learn them from the Raft group.
         if let Some(own) = catalogs.iter().find(|it| it.name == node) {
-            let guarded = BTreeSet::from_iter(self.own_addresses().filter(|_| !webhooks.allow.is_empty()));
+            let guarded = if webhooks.allow.is_empty() { BTreeSet::new() } else { self.own_addresses().collect() };
             let rules = (raft, webhooks, guarded, holds_upgrades, archive.is_some(), preferred_leaders);
-            // Without a list, the text is that of 1.4.0.
+            // With no blocked requests, the text equals that of release 1.4.0.
             format!("{:?}{}", (&of_servers, own, rules), blocked_requests.join(","))
         } else if let Some(own) = edge(frontends) {
             let orders = Vec::from_iter(orders.iter().map(|it| (it.id, &it.address)));
-            // A front end refuses to add a webhook whose target is not allowed.
+            // `webhooks` is included because a front end refuses to add a webhook whose target is not allowed.
             let settings = (freshness, cache, cache_entries, image_origins, webhooks, orders, frontends.len() > 1);
             format!("{own} {settings:?}")
         } else {

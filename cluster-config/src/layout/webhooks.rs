@@ -2,14 +2,14 @@
 
 use serde::{Deserialize, Serialize};
 
-/// The entry of `allow` for HTTPS to any public address.
+/// The entry of `[webhooks] allow` that permits HTTPS requests to any public address.
 pub const PUBLIC: &str = "public";
 
 /// Where webhooks may be sent.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Webhooks {
-    /// [`PUBLIC`], and `host:port` of other receivers. TOML `allow`, default none.
+    /// The allowed receivers: [`PUBLIC`], or the `host:port` of a specific receiver. TOML `allow`, default none.
     #[serde(default)]
     pub allow: Vec<String>,
 }

@@ -1,5 +1,5 @@
-//! Chooses the certificate of a front end that has two. The public one is only for its own names, so clients that trust the cluster's
-//! authority and connect to a machine's address keep working when it is added.
+//! Chooses by SNI between a front end's cluster certificate and its certificate for browsers. The latter is used only
+//! for its own names, so clients that trust the cluster's authority and connect to a machine's address keep working.
 
 use std::{net::IpAddr, sync::Arc};
 
@@ -16,7 +16,8 @@ use crate::{certificate::Certificate, error::Error};
 pub(crate) struct ByName {
     own: Arc<CertifiedKey>,
     public: Arc<CertifiedKey>,
-    /// A client that connects to an IP address sends no name.
+    /// Whether to present the certificate for browsers to clients that send no SNI because they connect to an IP
+    /// address.
     is_public_for_addresses: bool,
 }
 

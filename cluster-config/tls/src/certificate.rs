@@ -1,4 +1,4 @@
-//! What a certificate says.
+//! Parses the fields of X.509 certificates.
 
 use std::{
     net::IpAddr,
@@ -14,19 +14,20 @@ use x509_cert::{
 
 use crate::error::Error;
 
-/// What a certificate says. That does not make it true.
+/// The fields of an X.509 certificate. Parsing does not verify the certificate.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Certificate {
-    /// Its names and IP addresses. Only the first is a role: a host may have a name that looks like one.
+    /// The certificate's DNS names and IP addresses. Only the first is the holder's role name, even if a later host
+    /// name looks like a role.
     pub names: Vec<String>,
-    /// Its common name.
+    /// The common name of the certificate's subject.
     pub subject: String,
-    /// The authority that has signed it.
+    /// The name of the authority that signed the certificate.
     pub issuer: String,
     pub begins: SystemTime,
-    /// When it stops being valid.
+    /// When the certificate expires.
     pub ends: SystemTime,
-    /// The SHA-256 of all its bytes.
+    /// The SHA-256 hash of the DER-encoded certificate, in hexadecimal.
     pub fingerprint: String,
 }
 
@@ -60,12 +61,12 @@ impl Certificate {
         self.names.first().map_or("nobody", String::as_str)
     }
 
-    /// The time from its start to its expiry.
+    /// The length of the certificate's validity period.
     pub fn lifetime(&self) -> Duration {
         self.ends.duration_since(self.begins).unwrap_or_default()
     }
 
-    /// Its last day, as `2036-12-21`.
+    /// The certificate's expiry date in UTC, such as `2036-12-21`.
     pub fn last_day(&self) -> String {
         day(self.ends)
     }

@@ -1,4 +1,4 @@
-//! The settings of TLS for one set of certificates.
+//! Builds the rustls configurations for one set of certificates.
 
 use std::{fmt, sync::Arc};
 
@@ -19,14 +19,14 @@ use crate::{
     validity::{CertificateKind, Validity},
 };
 
-/// The protocol that servers and operators name in their greeting. An HTTP port asks only them for a certificate: a browser that is
-/// asked would show its user a dialog.
+/// The ALPN protocol id that the store's servers and tools offer in the TLS handshake. An HTTP port requests a client
+/// certificate only from them, because a browser would show its user a dialog.
 pub const ALPN: &[u8] = b"ctlg";
 
-/// A certificate with its chain, and its private key, in PEM form.
+/// A certificate with its chain, and its private key, in PEM format.
 #[derive(Clone, PartialEq, Eq)]
 pub struct KeyPem {
-    /// The certificate first.
+    /// The certificate, followed by its intermediate certificates.
     pub chain: String,
     pub key: String,
 }
@@ -49,31 +49,31 @@ impl KeyPem {
     }
 }
 
-/// All that one server or operator needs, in PEM form.
+/// All certificates and keys that one server or operator needs, in PEM format.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Pems {
-    /// The authorities that it trusts: two while they are exchanged.
+    /// The trusted certificate authorities. There are two while the authority is being replaced.
     pub authorities: String,
-    /// Its certificate within the cluster.
+    /// The holder's own certificate for connections within the cluster.
     pub own: KeyPem,
-    /// The one that a front end shows to browsers, if that is another.
+    /// A front end's separate certificate for browsers, if it has one.
     pub public: Option<KeyPem>,
 }
 
-/// The settings for each side of a connection.
+/// The rustls configurations for opening and accepting connections.
 #[derive(Debug)]
 pub struct Configs {
-    /// Connects to a server of the cluster.
+    /// The configuration for connecting to a server of the cluster.
     pub client: Arc<ClientConfig>,
-    /// Accepts servers and operators, who must show a certificate.
+    /// The configuration for accepting servers and operators, which must present a certificate.
     pub mutual: Arc<ServerConfig>,
-    /// Accepts anybody.
+    /// The configuration for accepting clients without a client certificate.
     pub public: Arc<ServerConfig>,
-    /// The certificate within the cluster.
+    /// The holder's own certificate for connections within the cluster.
     pub own: Certificate,
-    /// The validity of that certificate and its authority.
+    /// The period in which both the holder's own certificate and its authority are valid.
     pub validity: Validity,
-    /// The validity of the chain for browsers, if there is one.
+    /// The validity period of the certificate chain for browsers, if there is one.
     pub public_validity: Option<Validity>,
     pub authorities: Vec<Certificate>,
     pub(crate) chain: Vec<CertificateDer<'static>>,
@@ -95,7 +95,8 @@ impl Configs {
         let chain = certificates(&pems.own.chain, "the certificate's file")?;
         let mismatch = || Error::about("the key does not match the certificate");
 
-        // Older versions of TLS send certificates in the clear, and all send the name that is asked for.
+        // Require TLS 1.3, because older versions send certificates unencrypted. SNI is turned off below, because every
+        // version sends it unencrypted.
         let client = ClientConfig::builder_with_provider(provider.clone()).with_protocol_versions(&[&TLS13]);
         let client = client.map_err(Error::about("TLS"))?.with_root_certificates(roots);
         let mut client = client.with_client_auth_cert(chain.clone(), pems.own.key()?).map_err(mismatch())?;
@@ -136,7 +137,7 @@ impl Configs {
         })
     }
 
-    /// The validity of each certificate in use.
+    /// The validity period of each certificate in use.
     pub fn validities(&self) -> Vec<(CertificateKind, Validity)> {
         let public = self.public_validity.map(|validity| (CertificateKind::Public, validity));
         [(CertificateKind::Cluster, self.validity)].into_iter().chain(public).collect()
@@ -157,7 +158,7 @@ pub(crate) fn for_anybody(pem: &KeyPem) -> Result<(ServerConfig, Validity), Erro
     Ok((config.map_err(Error::about("the key does not match the certificate"))?, shown))
 }
 
-/// The certificates of a file, at least one.
+/// Parses the certificates in `pem`, and fails if there is none. `file` names the source in the error.
 fn certificates(pem: &str, file: &str) -> Result<Vec<CertificateDer<'static>>, Error> {
     let all: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem.as_bytes()).collect();
     all.ok().filter(|all| !all.is_empty()).ok_or_else(|| Error(format!("{file} has no whole certificate in PEM form")))

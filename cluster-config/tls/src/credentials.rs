@@ -18,21 +18,22 @@ use crate::{
     principal::{Principal, role_name},
 };
 
-/// The file with the trusted authorities.
+/// The name of the file with the trusted certificate authorities.
 pub const AUTHORITIES: &str = "ca.crt";
-/// A certificate and its key are not replaced at the same instant. So a start reads them again, this often and after this pause.
+/// How often to retry loading certificates at startup, and the pause before each retry. A certificate and its key are
+/// not replaced at the same instant, so they may briefly mismatch.
 const RETRIES: (u32, Duration) = (5, Duration::from_millis(100));
 
-/// The files of a certificate and of its key.
+/// The paths of a certificate and its private key.
 #[derive(Debug, Clone)]
 pub struct KeyFiles {
-    /// The certificate, with its chain.
+    /// The file with the certificate and its chain.
     pub chain: PathBuf,
     pub key: PathBuf,
 }
 
 impl KeyFiles {
-    /// Those of `holder` in a cluster's folder.
+    /// The certificate and key files of `holder`, such as `catalog-2`, in a cluster's TLS folder.
     pub fn of(folder: &Path, holder: &str) -> Self {
         Self { chain: folder.join(format!("{holder}.crt")), key: folder.join(format!("{holder}.key")) }
     }
@@ -41,7 +42,8 @@ impl KeyFiles {
         Ok(KeyPem { chain: read(&self.chain)?, key: read(&self.key)? })
     }
 
-    /// Adds the advice for a certificate that `catalogctl` cannot renew.
+    /// Wraps an error about the certificate for browsers with advice to contact its issuer, since `catalogctl` cannot
+    /// renew it.
     fn unusable_for_browsers(&self, why: &Error) -> Error {
         Error(format!(
             "the certificate for browsers in {}, or its chain, cannot be used: {why}; get a valid chain and its key from their issuer",
@@ -50,20 +52,21 @@ impl KeyFiles {
     }
 }
 
-/// Where the certificates of a server or an operator are.
+/// The locations of a server's or operator's certificate files.
 #[derive(Debug, Clone)]
 pub struct Files {
     pub cluster: String,
-    /// `catalog-2`, or `operator`.
+    /// The name of the certificate's holder, such as `catalog-2` or `operator`.
     pub holder: String,
     /// The folder with `ca.crt`, and the holder's certificate and key.
     pub folder: PathBuf,
-    /// What a front end shows to browsers instead.
+    /// A front end's separate certificate for browsers, if it has one.
     pub public: Option<KeyFiles>,
 }
 
 impl Files {
-    /// An expired certificate for browsers is accepted here: at a start there is no better one to keep.
+    /// Loads and checks the certificates at startup. An expired certificate for browsers is accepted, because there is
+    /// no earlier one to fall back on.
     fn load(&self) -> Result<Configs, Error> {
         let public = self.public.as_ref().map(|files| {
             let pem = files.read()?;
@@ -82,7 +85,8 @@ impl Files {
         })
     }
 
-    /// Settings with which others will accept the holder. Here the reason is clearer than in their logs.
+    /// Builds the TLS configurations, and checks that peers will accept the holder's certificate. An error here is
+    /// clearer than the handshake failure in the peers' logs.
     fn checked(&self, pems: Pems) -> Result<Configs, Error> {
         let check = || {
             let configs = Configs::new(pems)?;
@@ -104,13 +108,13 @@ impl Files {
     }
 }
 
-/// The text of a PEM file, without what editors and pasting add to it.
+/// Reads a PEM file, and strips byte order marks and surrounding whitespace that editors and pasting add.
 fn read(path: &Path) -> Result<String, Error> {
     let bytes = fs::read(path).map_err(Error::about(format!("cannot read {}", path.display())))?;
     Ok(String::from_utf8_lossy(&bytes).replace('\u{feff}', "").lines().flat_map(|line| [line.trim(), "\n"]).collect())
 }
 
-/// The other side of a connection, as its certificate has proven it.
+/// The other side of a connection, identified by its verified certificate.
 #[derive(Debug, Clone)]
 pub struct Peer {
     pub holder: Principal,
@@ -138,15 +142,15 @@ impl Credentials {
         Ok(Self { cluster: files.cluster.clone(), current: watch::Sender::new(configs?.into()), files: Some(files) })
     }
 
-    /// Takes them as they are, to find out whether a server accepts them.
+    /// Creates credentials from `pems` without validating them, for example to test whether a server accepts them.
     pub fn unchecked(cluster: &str, pems: Pems) -> Result<Self, Error> {
         Ok(Self { cluster: cluster.to_owned(), files: None, current: watch::Sender::new(Configs::new(pems)?.into()) })
     }
 
-    /// Reads the cluster's files again, and returns whether they have changed.
+    /// Reloads the cluster's certificate files, and returns whether they have changed.
     ///
     /// # Errors
-    /// Why the new ones cannot be used. The old ones stay then.
+    /// If the new files cannot be used. The old certificates then stay in use.
     pub fn reload(&self) -> Result<bool, Error> {
         let Some(files) = &self.files else { return Ok(false) };
         let pems = files.read(self.configs().pems.public.clone())?;
@@ -157,13 +161,15 @@ impl Credentials {
         Ok(is_new)
     }
 
-    /// The same for the certificate for browsers. A fault in one of the two does not hold up the other.
+    /// Reloads the certificate for browsers, and returns whether it has changed. This is separate from
+    /// [`Credentials::reload`], so that a fault in one certificate does not block the other.
     ///
     /// # Errors
-    /// Why the new one cannot be used. The old one stays then.
+    /// If the new certificate cannot be used. The old one then stays in use.
     pub fn reload_public(&self) -> Result<bool, Error> {
         let Some(files) = self.files.as_ref().and_then(|files| files.public.as_ref()) else { return Ok(false) };
-        let (pem, current) = (files.read()?, self.configs());
+        let pem = files.read()?;
+        let current = self.configs();
         if current.pems.public.as_ref() == Some(&pem) {
             return Ok(false);
         }
@@ -173,7 +179,7 @@ impl Credentials {
         Ok(true)
     }
 
-    /// The settings for a new connection.
+    /// The current TLS configurations, for a new connection.
     pub fn configs(&self) -> Arc<Configs> {
         self.current.borrow().clone()
     }
@@ -186,7 +192,7 @@ impl Credentials {
         Principal::of_role(self.configs().own.name(), &self.cluster)
     }
 
-    /// Who has shown `chain` in a handshake that succeeded.
+    /// Identifies the peer that presented `chain` in a successful handshake. Fails if the peer is not of this cluster.
     pub fn peer(&self, chain: &[CertificateDer<'static>]) -> Result<Peer, Error> {
         let certificate = Certificate::from_der(chain.first().map_or(&[], AsRef::as_ref))?;
         let holder = Principal::of_role(certificate.name(), &self.cluster);
@@ -195,9 +201,10 @@ impl Credentials {
         Ok(Peer { holder: holder.ok_or_else(stranger)?, certificate, chain: chain.to_vec() })
     }
 
-    /// Returns when new files no longer vouch for `peer`. Its connection must end then, or a stolen key would outlive its authority.
+    /// Waits until reloaded certificates no longer trust `peer`. The caller must then close the connection, or a stolen
+    /// key would keep working after its authority was replaced.
     pub async fn distrusts(&self, peer: &Peer) {
-        // The sender lives as long as `self`.
+        // `wait_for` cannot fail, because the channel's sender lives as long as `self`.
         let _ = self.current.subscribe().wait_for(|configs| configs.verify(&peer.chain).is_err()).await;
     }
 }

@@ -1,4 +1,4 @@
-//! Why certificates cannot be used.
+//! The error type for certificates and keys that cannot be used.
 
 use std::fmt::Display;
 
@@ -8,7 +8,7 @@ use std::fmt::Display;
 pub struct Error(pub(crate) String);
 
 impl Error {
-    /// Wraps the error of a library.
+    /// Returns a function that converts a library's error into an [`Error`] with the prefix `what`.
     pub(crate) fn about<E: Display>(what: impl Display) -> impl FnOnce(E) -> Self {
         move |error| Self(format!("{what}: {error}"))
     }

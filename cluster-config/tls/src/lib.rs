@@ -1,6 +1,7 @@
-//! The certificates of a server or an operator: whose they are, how they are read, and the settings of TLS made of them.
+//! The certificates of a server or an operator: identifies their holders, loads them, and builds TLS configurations.
 //!
-//! A certificate names a role, such as `catalog-2.bookshop`. Whoever connects asks for that name, whatever the address is.
+//! A certificate is issued to a role name, such as `catalog-2.bookshop`. A connecting server or tool verifies that
+//! name, whichever address it connects to.
 
 mod by_name;
 mod certificate;
@@ -20,6 +21,6 @@ pub use self::{
     validity::{CertificateKind, Validity},
 };
 
-/// The old name of [`Principal`], which programs can reach through catalog-client.
+/// An alias of [`Principal`], kept because programs can use it through catalog-client.
 #[doc(hidden)]
 pub type Holder = Principal;

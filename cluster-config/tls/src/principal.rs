@@ -1,4 +1,4 @@
-//! Who holds a certificate, and the name that stands in it.
+//! The holders of certificates, and the role names in their certificates.
 
 use std::fmt;
 
@@ -13,9 +13,9 @@ pub enum Principal {
     Catalog(u64),
     Order(u64),
     Frontend(u64),
-    /// Whoever runs `catalogctl` or `cluster-config`.
+    /// A person or script that runs `catalogctl` or `cluster-config`.
     Operator,
-    /// A tool that only takes backups and reads the log.
+    /// A tool that may only take backups and read the Raft log.
     Archiver,
 }
 
@@ -30,7 +30,7 @@ impl Principal {
         }
     }
 
-    /// The holder of a [`role_name`], if that is one of `cluster`.
+    /// Parses a [`role_name`]. Returns `None` if it is invalid or belongs to a cluster other than `cluster`.
     pub(crate) fn of_role(role: &str, cluster: &str) -> Option<Self> {
         let holder = Self::parse(role.split_once('.')?.0)?;
         role_name(&holder.to_string(), cluster).eq_ignore_ascii_case(role).then_some(holder)
@@ -49,9 +49,10 @@ impl fmt::Display for Principal {
     }
 }
 
-/// The name in the certificate of `holder`: `catalog-2.bookshop`.
+/// The name in the certificate of `holder`, such as `catalog-2.bookshop`.
 pub fn role_name(holder: &str, cluster: &str) -> String {
-    // A running cluster cannot be renamed, so one whose name is no DNS name, such as `2027`, goes by a hash of it.
+    // A running cluster cannot be renamed, so if its name is not a valid DNS name, such as `2027`, use a hash of the
+    // name.
     if DnsName::try_from(cluster).is_ok() && !cluster.ends_with('.') {
         format!("{holder}.{cluster}")
     } else {
@@ -59,7 +60,7 @@ pub fn role_name(holder: &str, cluster: &str) -> String {
     }
 }
 
-/// Whether clients can ask a server for `name`: a DNS name or an IP address.
+/// Whether `name` is valid as a TLS server name: a DNS name or an IP address.
 pub fn is_server_name(name: &str) -> bool {
     ServerName::try_from(name).is_ok()
 }

@@ -7,21 +7,21 @@ use crate::{
     error::Error,
 };
 
-/// The earliest warning before an expiry.
+/// How long before a certificate's expiry warnings begin, at most.
 const NOTICE: Duration = Duration::from_secs(30 * 86_400);
 
-/// The time in which all certificates of a chain are valid.
+/// The period in which all certificates of a chain are valid.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Validity {
-    /// The latest start.
+    /// The latest start of validity among the chain's certificates.
     pub begins: SystemTime,
-    /// The earliest expiry.
+    /// The earliest expiry among the chain's certificates.
     pub ends: SystemTime,
     warn_from: SystemTime,
 }
 
 impl Validity {
-    /// The validity of `leaf` together with the certificates that vouch for it.
+    /// The period in which both the certificate `leaf` and all its `issuers` are valid.
     pub fn of<'a>(leaf: &Certificate, issuers: impl IntoIterator<Item = &'a Certificate>) -> Self {
         let single = |one: &Certificate| Self {
             begins: one.begins,
@@ -52,7 +52,7 @@ impl Validity {
         Ok(())
     }
 
-    /// A warning, if it is expiring now.
+    /// Returns a warning if the certificate chain of `holder` expires soon or has expired.
     pub fn warning(&self, kind: CertificateKind, holder: &str) -> Option<String> {
         self.is_expiring(SystemTime::now()).then(|| kind.expiry_warning(holder, self.ends))
     }
@@ -62,7 +62,7 @@ impl Validity {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CertificateKind {
     Cluster,
-    /// An authority that browsers know.
+    /// A certificate for browsers, issued by a public authority.
     Public,
 }
 
@@ -74,7 +74,7 @@ impl CertificateKind {
         }
     }
 
-    /// Says when the certificate of `holder` ends, and how to renew it.
+    /// A warning that says when the certificate of `holder` expires, and how to renew it.
     pub fn expiry_warning(self, holder: &str, ends: SystemTime) -> String {
         let verb = if ends < SystemTime::now() { "ended" } else { "ends" };
         let advice = match self {

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# The machine's side of a firewall trial; apply/firewall.rs has the reasons. It is a script that `apply` sends, so that it protects
-# machines of any release. $1 names one of the functions below.
+# Tests new firewall rules on a machine; apply/firewall.rs explains why. `apply` sends this script over ssh, so that it
+# works on machines of any release. $1 names one of the functions below.
 set -eu
 export LC_ALL=C
 INSTALLED=/etc/catalog-store/firewall.nft
@@ -9,7 +9,7 @@ LOCK=/run/catalog-store.lock
 respond() { printf '\ncluster-config-response %s\n' "$*"; }
 fail() { printf '\ncluster-config-failure\n%s\n' "$*"; exit 1; }
 
-# Fails if the file $1 has a host name. An installed file may keep names of /etc/hosts, which earlier releases have accepted.
+# Fails if the rules in $1 have a host name. Installed rules may keep names from /etc/hosts, as older releases allowed.
 refuse_names() {
     hosts=/dev/null
     if cmp -s "$1" $INSTALLED; then hosts=/etc/hosts; fi
@@ -27,7 +27,7 @@ refuse_names() {
     esac
 }
 
-# Prints the file $1 and those that it includes.
+# Prints the rules file $1 and the files that it includes.
 with_includes() {
     cat "$1"
     echo
@@ -39,7 +39,7 @@ with_includes() {
     done
 }
 
-# Prints the loaded tables that the new rules name. The others belong to ufw, Docker and the like, and may change meanwhile.
+# Prints the loaded tables that the new rules name. Other tables belong to ufw, Docker and so on, and may change.
 named_tables() {
     nft list tables | while read -r _ family name; do
         before=$family
@@ -54,13 +54,13 @@ loaded_rules() {
     named_tables | while read -r family name; do nft --stateless list table "$family" "$name" || exit; done
 }
 
-# Prints one transaction that puts the old rules back.
+# Prints one nft transaction that restores the old rules.
 way_back() {
     named_tables | sed 's/^/delete table /'
     cat old.nft
 }
 
-# The process of the trial's unit. It loads the new rules for at most $1 seconds. Whoever takes the file `open` ends the trial.
+# The trial unit's main process: loads the new rules for at most $1 seconds. Taking the file `open` ends the trial.
 run() {
     exec >>log 2>&1 9>>$LOCK
     flock 9
@@ -78,7 +78,7 @@ run() {
     undo
 }
 
-# systemd runs this too, however the unit ends.
+# Restores the old rules. systemd also runs this function, however the trial's unit ends.
 undo() {
     rm -f open
     if [ -e armed ]; then
@@ -89,7 +89,7 @@ undo() {
 
 is_running() { systemctl is-active "$1" | grep -qxE 'active|activating|deactivating'; }
 
-# Starts the trial $1 of $rules, for $2 seconds.
+# Starts a trial of the firewall rules in $rules for $2 seconds, as the systemd unit $1.
 begin() {
     umask 077
     find /run -maxdepth 1 -name 'catalog-store-trial-*' -mtime +0 -exec rm -r {} +
@@ -98,7 +98,7 @@ begin() {
     printf %s "${script:?}" >script
     printf %s "${rules?}" >firewall.nft
     refuse_names "$PWD/firewall.nft" >/dev/null 2>log || fail "$(cat log)"
-    # As at boot, no earlier rule of the store's table may let the operator in.
+    # Start from an empty table, as at boot, so that no old rule lets the operator in.
     printf 'table inet catalog_store; delete table inet catalog_store; %s\n' "$rules" >trial.nft
     with_includes trial.nft >all.nft
     if grep -Eq '^([^#]*;)?[[:space:]]*flush[[:space:]]+ruleset' all.nft; then
@@ -124,7 +124,7 @@ is_tunnelled() {
     [ $# -eq 4 ] && ss -Htnp "sport = :$2 and dport = :$4" | sed -n 's/.*"sshd[^"]*",pid=\([0-9]*\).*/\1/p' | grep -qxFf processes
 }
 
-# Comes over the new connection. One that arrives after the trial proves nothing.
+# Called over a new ssh connection to confirm that the rules admit it. A call after the trial has ended proves nothing.
 confirm() {
     verdict=late
     if cd "/run/$1" 2>/dev/null; then
@@ -137,7 +137,7 @@ confirm() {
     end "$1" $verdict
 }
 
-# Ends the trial $1, and responds with $2 or the client's address once the old rules are back. A reboot has removed its folder.
+# Ends trial $1, and responds with $2 or the client's address once the old rules are back. A reboot deletes its folder.
 end() {
     while is_running "$1"; do
         rm -f "/run/$1/open"

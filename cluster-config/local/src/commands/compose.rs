@@ -73,7 +73,7 @@ pub async fn wait(compose: &Compose, cluster: &mut Cluster) -> anyhow::Result<()
         let Some((node, why)) = missing.first() else { return Ok(()) };
         if deadline.is_over() {
             let log = compose.log_end(node, LOG_LINES).unwrap_or_default();
-            let seconds = deadline.connect_timeout().as_secs();
+            let seconds = deadline.timeout().as_secs();
             bail!("{node} does not serve after {seconds} s: {why}\n--- the end of its log ---\n{log}");
         }
         progress.say(&deadline, missing);

@@ -1,5 +1,5 @@
-//! `replace`, `add` and `remove`: changes the replicas of the group. Each command compares the layout with the group
-//! first, so it can be interrupted at any point and run again.
+//! `replace`, `add` and `remove`: change the replicas of the Raft group. Each command first compares the layout with
+//! the group, so it can be interrupted at any point and run again.
 
 use std::collections::BTreeSet;
 
@@ -21,10 +21,11 @@ use super::{
     status,
 };
 
-/// Address of the new replica.
+/// The addresses of a new replica.
 #[derive(Debug, clap::Args)]
 pub struct NewAddress {
-    /// `host:port` of the new replica's client port. Default: that of the replaced replica, or a free port of this machine.
+    /// `host:port` of the new replica's client port. Default: the replaced replica's address, or a free port on this
+    /// machine.
     #[arg(long, requires = "peer")]
     client: Option<String>,
     /// `host:port` of the new replica's peer port.
@@ -37,18 +38,16 @@ impl NewAddress {
         let client = self.client.clone()?;
         let peer = self.peer.clone()?;
         let listen = |address: &String| {
-            let any = address
-                .rsplit_once(':')
-                .and_then(|(host, port)| Some((edit::listen_host(host.trim_matches(['[', ']']), false)?, port)));
-            any.map_or_else(|| address.clone(), |(any, port)| format!("{any}:{port}"))
+            let (host, port) = address.rsplit_once(':')?;
+            Some(format!("{}:{port}", edit::listen_host(host.trim_matches(['[', ']']), false)?))
         };
-        let listen_client = listen(&client);
-        let listen_peer = listen(&peer);
+        let listen_client = listen(&client).unwrap_or_else(|| client.clone());
+        let listen_peer = listen(&peer).unwrap_or_else(|| peer.clone());
         Some(CatalogNode { id, name: name(id), client, peer, listen_client, listen_peer, replaces: None })
     }
 }
 
-/// Replaces `node`, which is lost for good, by a replica with a new id.
+/// Replaces the permanently lost replica `node` with a replica that has a new id.
 pub async fn replace(cluster: Cluster, node: &str, at: &NewAddress, host: Option<&str>) -> anyhow::Result<()> {
     let old = id_of(node)?;
     let mut change = MembershipChange::begin(cluster)?;
@@ -73,7 +72,7 @@ pub async fn replace(cluster: Cluster, node: &str, at: &NewAddress, host: Option
         }
         (None, None) => bail!("there is no catalog `{node}`: name one of {}", catalogs(&change.cluster)),
     };
-    // If a replacement is lost before it could vote, the next one takes over what it was to replace.
+    // If a replacement was itself lost before it could vote, its successor replaces the original replica.
     let old = successor.replaces.unwrap_or(old);
     let was_replaced = members.get(old).is_none() && members.votes(successor.id);
     change.join(&successor).await?;
@@ -90,7 +89,7 @@ pub async fn replace(cluster: Cluster, node: &str, at: &NewAddress, host: Option
     status::status(&change.cluster, false).await
 }
 
-/// Checks that `lost` can be replaced, and writes its successor into the layout.
+/// Checks that the replica `lost` can be replaced, and writes its successor into the layout.
 async fn begin_replacement(
     change: &mut MembershipChange,
     members: &Members,
@@ -99,15 +98,15 @@ async fn begin_replacement(
     host: Option<&str>,
 ) -> anyhow::Result<CatalogNode> {
     let name = &lost.name;
-    let member = members.get(lost.id);
-    let member = member
-        .with_context(|| format!("{name} is in the layout but has not joined the group: run {TOOL} add to resume"))?;
+    let not_joined = || format!("{name} is in the layout but has not joined the group: run {TOOL} add to resume");
+    let member = members.get(lost.id).with_context(not_joined)?;
     ensure!(
         change.cluster.process(name).is_none(),
         "{name} runs: run {TOOL} stop {NODE}{name} first if its disk is lost; to have another replica instead of a healthy \
          one, run {TOOL} add and then {TOOL} remove {NODE}{name}, which keep every voter meanwhile"
     );
-    // It may have crashed. Its ports may go to the successor, so it must not be restarted.
+    // The lost replica may only have crashed. The supervisor must not restart it, because its successor may take its
+    // ports.
     change.cluster.unsupervise(name)?;
     change.ensure_silent(member).await?;
     change.ensure_quorum().await?;
@@ -132,17 +131,15 @@ async fn begin_replacement(
     layout_node(change, id).context("the successor is in the layout")
 }
 
-/// Adds a voter: `node` of the layout, or an addition that was begun before, or a new replica.
+/// Adds a voting replica: `node` from the layout if given, or else the replica of an unfinished `add`, or else a new
+/// one.
 pub async fn add(cluster: Cluster, node: Option<&str>, at: &NewAddress) -> anyhow::Result<()> {
     let mut change = MembershipChange::begin(cluster)?;
     let members = change.members().await?;
     let newcomer = match node {
-        Some(node) => {
-            let known = layout_node(&change, id_of(node)?);
-            known.with_context(|| {
-                format!("{node} is not in the layout: add it there, or name none and give its addresses")
-            })?
-        }
+        Some(node) => layout_node(&change, id_of(node)?).with_context(|| {
+            format!("{node} is not in the layout: add it there, or name none and give its addresses")
+        })?,
         None => match pending(&change.cluster, &members)? {
             Some(pending) => {
                 change.say(format_args!("{} is in the layout and has no vote yet", pending.name));
@@ -162,7 +159,7 @@ pub async fn add(cluster: Cluster, node: Option<&str>, at: &NewAddress) -> anyho
     status::status(&change.cluster, false).await
 }
 
-/// Makes the replicas of `layout`, which have been started, the voters. For `apply`.
+/// Makes the replicas of `layout`, which must already be running, the voters of the Raft group. Used by `apply`.
 pub async fn match_layout(layout: Layout) -> anyhow::Result<()> {
     let selector = layout.file.clone().unwrap_or_default().display().to_string();
     let replicas = layout.catalogs.clone();
@@ -177,7 +174,7 @@ pub async fn match_layout(layout: Layout) -> anyhow::Result<()> {
     change.drop_retired_learners().await
 }
 
-/// The replica that was added to the layout and does not vote yet.
+/// The replica that is in the layout but is not a voter yet, if any. Fails if a replacement is in progress.
 fn pending(cluster: &Cluster, members: &Members) -> anyhow::Result<Option<CatalogNode>> {
     if let Some((successor, lost)) = unfinished(cluster, members) {
         bail!("{successor} is replacing {lost}: let {TOOL} replace {NODE}{lost} finish first");
@@ -185,7 +182,7 @@ fn pending(cluster: &Cluster, members: &Members) -> anyhow::Result<Option<Catalo
     Ok(cluster.layout.catalogs.iter().find(|node| !members.votes(node.id)).cloned())
 }
 
-/// A replacement in progress: the names of the new and the old replica.
+/// If a replacement is in progress, returns the names of the new and the old replica.
 fn unfinished(cluster: &Cluster, members: &Members) -> Option<(String, String)> {
     let of = |node: &CatalogNode| node.replaces.filter(|old| members.get(*old).is_some());
     cluster.layout.catalogs.iter().find_map(|node| Some((node.name.clone(), name(of(node)?))))
@@ -216,7 +213,7 @@ async fn begin_addition(
     Ok(newcomer)
 }
 
-/// Removes `node` from the group, stops it, and deletes it from the layout.
+/// Removes the replica `node` from the Raft group, stops it, and deletes it from the layout.
 pub async fn remove(cluster: Cluster, node: &str) -> anyhow::Result<()> {
     let mut change = MembershipChange::begin(cluster)?;
     let members = change.members().await?;
@@ -245,7 +242,7 @@ pub async fn remove(cluster: Cluster, node: &str) -> anyhow::Result<()> {
     if members.learners().any(|id| id == old) {
         change.drop_learner(old).await?;
     }
-    // A removed replica ends by itself. It must not be restarted.
+    // A removed replica exits by itself, and the supervisor must not restart it.
     change.cluster.unsupervise(&node)?;
     if change.cluster.process(&node).is_some() {
         match change.cluster.stop(&node, STOP_TIMEOUT) {
@@ -275,12 +272,12 @@ fn remind_of_layout(cluster: &Cluster) {
     }
 }
 
-/// The current voters with `new` and without `old`.
+/// The ids of the current voters, plus `new` and minus `old`.
 fn voters(members: &Members, new: Option<NodeId>, old: Option<NodeId>) -> BTreeSet<NodeId> {
     members.voters.iter().copied().chain(new).filter(|id| Some(*id) != old).collect()
 }
 
-/// An id greater than all ids ever used.
+/// The id for a new replica: greater than every id that has ever been used.
 fn next_id(cluster: &Cluster, members: &Members) -> NodeId {
     let layout = &cluster.layout;
     let known = layout.catalogs.iter().map(|node| node.id).chain(layout.retired.iter().copied());

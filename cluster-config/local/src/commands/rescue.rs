@@ -1,6 +1,6 @@
 //! `rescue` for a cluster on this machine. It can be killed at any point, and run again.
 //!
-//! | the folder `rescue` has | so far | the next run |
+//! | the folder `rescue` has | state of the rescue | the next run |
 //! |---|---|---|
 //! | no plan | no data has changed | begins again |
 //! | the plan | folders may be set aside, so no server can be started | sets the rest aside, and stages the backup |
@@ -28,26 +28,27 @@ use super::{down, restore, supervisor, up};
 use crate::probe;
 
 const STAGED: &str = "staged";
-/// How long a program that a killed rescue has started may take to end.
+/// How long to wait for the rescue lock, which a program started by a killed rescue may still hold.
 const LOCK_TIMEOUT: Duration = Duration::from_secs(60);
 
 #[derive(Debug, Serialize, Deserialize)]
 struct Unfinished {
     plan: Plan,
-    /// The folder in the run folder that keeps the old data.
+    /// The name of the subfolder of the run folder into which the old data is moved.
     aside: String,
-    /// The replicas that have a folder to set aside.
+    /// The names of the replicas that have a data folder to move aside.
     replicas: Vec<String>,
 }
 
-/// `catalog-raft`, for the steps of a rescue.
+/// Runs `catalog-raft` for the steps of a rescue.
 struct Program {
     path: PathBuf,
     lock: File,
 }
 
 impl Program {
-    /// Its standard input is the lock. So if this process is killed, the next rescue waits until the program has ended.
+    /// A command that has the lock file as its standard input. If this process is killed, the child still holds the
+    /// lock, so the next rescue waits for it.
     fn command(&self) -> anyhow::Result<Command> {
         let mut command = Command::new(&self.path);
         command.stdin(self.lock.try_clone()?);
@@ -55,7 +56,8 @@ impl Program {
     }
 }
 
-/// The programs in the folder `from`, or else the installed ones, read the folders and run the restored store.
+/// Rescues the cluster on this machine. The programs in the folder `from`, or else the installed programs, examine the
+/// data folders and run the restored store.
 pub async fn rescue(mut cluster: Cluster, from: Option<&Path>, is_forced: bool) -> anyhow::Result<()> {
     if let Some(node) = cluster.layout.catalogs.iter().find(|node| !cluster.is_local(&node.name)) {
         anyhow::bail!("{} runs on another machine: see \"By hand\" in docs/operations/failed-entries.md", node.name);
@@ -76,14 +78,15 @@ pub async fn rescue(mut cluster: Cluster, from: Option<&Path>, is_forced: bool) 
         stage(&mut cluster, &program, &folder, &unfinished)?;
     }
     let started = up::up(&cluster, from, false).await;
-    // Also after a failure: if the restored store has halted too, the next rescue must start over.
+    // Remove the rescue's folder even after a failure: if the restored store has halted too, the next rescue must start
+    // over.
     forget_if_staged(&cluster.run_dir)?;
     started.context("the backup is staged, but the store does not sell")?;
     rescue::print_next_steps(&cluster.layout);
     Ok(())
 }
 
-/// Ends a rescue that had only the start of the servers left.
+/// Removes the rescue's folder if its backup is already staged, which means that only starting the servers remained.
 pub fn forget_if_staged(run_dir: &Path) -> anyhow::Result<()> {
     let folder = run_dir.join(rescue::FOLDER);
     if folder.join(STAGED).exists() { rescue::forget(&folder) } else { Ok(()) }
@@ -94,7 +97,7 @@ async fn sells(cluster: &Cluster) -> bool {
         && probe::agreed_leader(&probe::statuses(cluster).await, cluster.layout.catalogs.len()).is_some()
 }
 
-/// Stops the servers, and writes the backup and the plan. After a refusal, the servers run again.
+/// Stops the servers, and writes the backup and the plan. If that fails or is refused, starts the servers again.
 async fn prepare(cluster: &Cluster, program: &Program, folder: &Path, is_forced: bool) -> anyhow::Result<Unfinished> {
     let replicas = cluster.layout.catalogs.iter().map(|node| node.name.as_str());
     rescue::refuse_missing(&Vec::from_iter(replicas.filter(|name| !has_database(cluster, name))), is_forced)?;
@@ -151,7 +154,8 @@ async fn write_backup(
     Ok(unfinished)
 }
 
-/// Blocks the request, sets the old folders aside, and stages the backup. Each part can be repeated.
+/// Adds the failing request to `blocked_requests`, moves the old data folders aside, and stages the backup for the next
+/// start. Each part can be repeated.
 fn stage(cluster: &mut Cluster, program: &Program, folder: &Path, unfinished: &Unfinished) -> anyhow::Result<()> {
     if !unfinished.plan.blocked.is_empty() {
         say!("blocking the request");
@@ -168,7 +172,7 @@ fn stage(cluster: &mut Cluster, program: &Program, folder: &Path, unfinished: &U
     File::open(&aside)?.sync_all()?;
     say!("staging the backup");
     let mut command = program.command()?;
-    // It then leaves out its advice to start the replicas.
+    // This variable makes `catalog-raft` omit its advice to start the replicas.
     command.env("RUN_BY_CLUSTER_CONFIG", "1");
     restore::stage(cluster, command, &folder.join(BACKUP))?;
     fs::rename(folder.join(PLAN), folder.join(STAGED))?;

@@ -1,4 +1,4 @@
-//! `restart`: restarts nodes on their own data, and waits until they serve and have caught up.
+//! `restart`: restarts nodes with their existing data, and waits until they serve and have caught up.
 
 use std::{
     path::Path,
@@ -23,15 +23,17 @@ use crate::{
 
 const POLL: Duration = Duration::from_millis(10);
 
-/// Restarts the nodes that `name` means. Those that are down start together, because serving needs a majority. Then the
-/// others restart one by one: replicas that are not ready first, the leader last. Installs the programs from the folder `from` first.
+/// Restarts the nodes that `name` selects, after installing the programs from the folder `from`. Nodes that are down
+/// start together, because serving needs a majority. The others then restart one by one: unready replicas first, the
+/// leader last.
 ///
 /// # Errors
-/// When a configuration is wrong, or a node cannot be started, or does not serve or catch up in time. Of several nodes,
-/// also when the next one is needed for a ready majority.
+/// If a configuration is invalid, or a node cannot be started, or does not serve or catch up in time. When restarting
+/// several nodes, also if stopping the next node would cost the store its majority.
 pub async fn restart(cluster: &Cluster, name: &str, from: Option<&Path>) -> anyhow::Result<()> {
     let nodes = resolve(cluster, name).await?;
-    // A running server keeps its last good tokens and certificates. Once it is stopped, it needs the files.
+    // Check the files first: a running server keeps its last valid tokens and certificates, but a restarted one needs
+    // the files.
     for node in &nodes {
         if !cluster.check_config(node, from).context("nothing was restarted")? {
             say!("the program of {node} is too old to check its configuration first");
@@ -57,7 +59,7 @@ pub async fn restart(cluster: &Cluster, name: &str, from: Option<&Path>) -> anyh
         let was_unready = unready.contains_key(&node);
         if is_rolling {
             if let Some(why) = majority::still_at_risk(cluster, &node, was_unready).await {
-                bail!("{why}; mend that, and run this again");
+                bail!("{why}; repair those replicas, and run this again");
             }
         } else if let Some(why) = majority::at_risk(cluster, &node, was_unready).await {
             say!("sales stop until it is back: {why}");
@@ -69,8 +71,8 @@ pub async fn restart(cluster: &Cluster, name: &str, from: Option<&Path>) -> anyh
     if name == "all" { archiver::restart(cluster) } else { Ok(()) }
 }
 
-/// Stops the halted replicas, so that they start together. If no replica is ready, it stops the others too: with their old
-/// program, they would fail on the same entry as soon as a majority is back.
+/// Stops the replicas that have halted at a log entry, so that they start together. If no replica is ready, stops all
+/// replicas: with their old program, the others would fail on the same entry as soon as a majority is back.
 async fn stop_halted(cluster: &Cluster) -> anyhow::Result<()> {
     let unready = majority::unready(cluster).await;
     let halted = Vec::from_iter(unready.keys().filter(|node| serving::is_halted(&unready[*node])).cloned());
@@ -79,8 +81,8 @@ async fn stop_halted(cluster: &Cluster) -> anyhow::Result<()> {
     down::stop_together(cluster, &replicas, &|line| say!("{line}"))
 }
 
-/// Starts nodes that are down, then supervises those that run. A node that ends while this command waits for it stays
-/// down, and the error says why.
+/// Starts `nodes`, waits until they serve, and then registers them with the supervisor. A node that exits during the
+/// wait stays down, and the error says why.
 async fn start_together(cluster: &Cluster, nodes: &[String]) -> anyhow::Result<()> {
     let served = start_and_wait(cluster, nodes).await;
     supervisor::supervise(cluster, nodes)?;
@@ -90,7 +92,7 @@ async fn start_together(cluster: &Cluster, nodes: &[String]) -> anyhow::Result<(
 async fn start_and_wait(cluster: &Cluster, nodes: &[String]) -> anyhow::Result<()> {
     let began = Instant::now();
     for node in nodes {
-        // Does nothing if the supervisor has restarted it meanwhile.
+        // `start` does nothing if the supervisor has already restarted the node.
         cluster.start(node)?;
     }
     for node in nodes {
@@ -109,8 +111,8 @@ async fn start_and_wait(cluster: &Cluster, nodes: &[String]) -> anyhow::Result<(
     Ok(())
 }
 
-/// Waits until `node` serves. A catalog must also answer searches and have applied everything that was committed when
-/// the wait began; its status is returned.
+/// Waits until `node` serves. A replica must also serve searches and have applied everything that was committed when
+/// the wait began. Returns the status if `node` is a replica.
 pub async fn wait_until_caught_up(cluster: &Cluster, node: &str) -> anyhow::Result<Option<Status>> {
     let deadline = Deadline::within(serving::TIMEOUT);
     let is_catalog = cluster.layout.catalogs.iter().any(|known| known.name == node);
@@ -145,7 +147,7 @@ pub async fn wait_until_caught_up(cluster: &Cluster, node: &str) -> anyhow::Resu
         );
         if deadline.is_over() {
             let is_not = if is_catalog { "has not caught up" } else { "does not serve" };
-            let seconds = deadline.connect_timeout().as_secs();
+            let seconds = deadline.timeout().as_secs();
             let end = log_end(&cluster.run_dir, node);
             bail!("{node} {is_not} after {seconds} s: {why}{end}");
         }

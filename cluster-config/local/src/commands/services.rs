@@ -1,4 +1,4 @@
-//! What an operator must run for servers that this program neither starts nor stops.
+//! Instructions for the operator, for servers that this program does not start or stop itself.
 
 use cluster_config::{
     CatalogNode,
@@ -7,7 +7,7 @@ use cluster_config::{
 use installer::bundle::{self, INSTALLED_LAYOUT};
 use local_cluster::launch::Cluster;
 
-/// The command that does `verb`, `stop` or `restart`, to the replica `name`.
+/// The command line with which an operator can stop or restart the server `name`. `verb` is `stop` or `restart`.
 pub(super) fn command(cluster: &Cluster, verb: &str, name: &str) -> String {
     if cluster.is_installed {
         format!("systemctl {verb} {}", unit(name))
@@ -16,7 +16,7 @@ pub(super) fn command(cluster: &Cluster, verb: &str, name: &str) -> String {
     }
 }
 
-/// How to start the new replica `node`.
+/// Instructions for starting the new replica `node` on its machine.
 pub(super) fn start(cluster: &Cluster, node: &CatalogNode) -> String {
     let name = &node.name;
     let layout = &cluster.selector;
@@ -36,7 +36,7 @@ pub(super) fn start(cluster: &Cluster, node: &CatalogNode) -> String {
     format!("    {}", lines.join("\n    "))
 }
 
-/// How to keep a former replica from starting.
+/// The command line that stops the removed replica `name` and disables its systemd unit.
 pub(super) fn disable(name: &str) -> String {
     format!("sudo systemctl disable --now {}", unit(name))
 }

@@ -1,4 +1,4 @@
-//! Waits until nodes serve, and reports what it waits for.
+//! Waits until nodes serve, and prints progress meanwhile.
 
 use std::{
     collections::BTreeMap,
@@ -19,14 +19,14 @@ use crate::{
     probe::{self, Status, agreed_leader},
 };
 
-/// How long nodes may take until they serve.
+/// How long to wait for nodes to serve.
 pub const TIMEOUT: Duration = Duration::from_secs(60);
 const POLL: Duration = Duration::from_millis(25);
-/// Pause before each progress line.
+/// The interval between progress lines.
 const LOG_INTERVAL: Duration = Duration::from_secs(3);
-/// Log lines shown with a failure.
+/// How many lines of a node's log are shown when the node fails to start.
 const LOG_LINES: usize = 15;
-/// At most this many bytes of a log are read for them.
+/// The maximum number of bytes read from the end of a log to find its last lines.
 const LOG_BYTES: u64 = 16 << 10;
 
 /// Prints what a command waits for, every few seconds.
@@ -36,7 +36,8 @@ pub struct Progress {
 }
 
 impl Progress {
-    /// Prints each awaited node with the reason, if a line is due. Returns whether it was.
+    /// Prints each awaited node with the reason, unless the last progress line is too recent. Returns whether it
+    /// printed.
     pub fn say(
         &mut self,
         deadline: &Deadline,
@@ -52,11 +53,12 @@ impl Progress {
     }
 }
 
-/// Waits until all of `nodes` serve. If catalogs are among them, a majority must agree on a leader.
+/// Waits until all of `nodes` serve. If they include replicas, a majority must also agree on a leader.
 pub async fn wait(cluster: &Cluster, nodes: &[String]) -> anyhow::Result<()> {
     let deadline = Deadline::within(TIMEOUT);
     let mut progress = Progress::default();
-    // Loading millions of first items takes minutes. The wait goes on as long as entries are applied.
+    // Loading millions of initial items takes minutes, so the timeout restarts whenever more log entries have been
+    // applied.
     let mut applied = 0;
     let mut progress_at = Duration::ZERO;
     loop {
@@ -83,7 +85,8 @@ pub async fn wait(cluster: &Cluster, nodes: &[String]) -> anyhow::Result<()> {
     }
 }
 
-/// Whether `why` is the reason of a halted replica. Waiting for such a replica is useless.
+/// Whether `why`, a node's reason for not being ready, says that it has halted at a log entry. Waiting will not help
+/// then.
 pub fn is_halted(why: &str) -> bool {
     unready_state(why) == Some(HALTED)
 }
@@ -111,7 +114,7 @@ pub async fn missing(cluster: &Cluster, nodes: &[String]) -> BTreeMap<String, St
     missing
 }
 
-/// The last lines of a node's log and of its output, with their paths.
+/// The last lines of a node's log file and output file, with their paths, for an error message.
 pub fn log_end(run_dir: &Path, node: &str) -> String {
     let mut text = String::new();
     for kind in ["out", "log"] {
@@ -124,7 +127,7 @@ pub fn log_end(run_dir: &Path, node: &str) -> String {
     text
 }
 
-/// The last lines of a file. Reads only its end.
+/// The last `LOG_LINES` lines of a file, or none if it cannot be read. Reads only the end of the file.
 pub(super) fn last_lines(path: &Path) -> Vec<String> {
     use std::io::{Read, Seek, SeekFrom};
     let mut bytes = Vec::new();

@@ -1,4 +1,4 @@
-//! `kill`, `stop`, `pause` and `resume`: signals a node, the leader, or all.
+//! `kill`, `stop`, `pause` and `resume`: send a signal to one node, the leader, or all nodes.
 
 use std::time::Duration;
 
@@ -9,35 +9,35 @@ use server_kit::say;
 use super::resolve;
 use crate::probe;
 
-/// How long a node may take to end after SIGTERM.
+/// How long a node may take to exit after SIGTERM.
 pub const STOP_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Kills a node (SIGKILL). It stays down.
+/// Sends SIGKILL to the nodes that `name` selects. The supervisor does not restart them.
 pub async fn kill(cluster: &Cluster, name: &str) -> anyhow::Result<()> {
     each(cluster, name, "killed", true, |node| cluster.kill(node)).await
 }
 
-/// SIGTERM, and waits for the end. The node stays down.
+/// Sends SIGTERM to the nodes that `name` selects, and waits until they exit. The supervisor does not restart them.
 pub async fn stop(cluster: &Cluster, name: &str) -> anyhow::Result<()> {
     each(cluster, name, "stopped", true, |node| cluster.stop(node, STOP_TIMEOUT)).await
 }
 
-/// SIGSTOP.
+/// Freezes the nodes that `name` selects, with SIGSTOP.
 pub async fn pause(cluster: &Cluster, name: &str) -> anyhow::Result<()> {
     each(cluster, name, "paused", false, |node| cluster.pause(node)).await
 }
 
-/// SIGCONT.
+/// Resumes the paused nodes that `name` selects, with SIGCONT.
 pub async fn resume(cluster: &Cluster, name: &str) -> anyhow::Result<()> {
-    // A paused replica does not answer, so nobody can tell whether it leads.
+    // A paused replica does not respond, so there is no way to find out whether it is the leader.
     if name == "leader" {
-        bail!("a paused leader cannot be found by asking: name the node, or all");
+        bail!("a paused leader cannot be found, because it does not respond: name the node, or all");
     }
     each(cluster, name, "resumed", false, |node| cluster.resume(node)).await
 }
 
-/// Runs `act` for each node that `name` means, all at the same time, and reports it as `done`. With `all`, nodes that
-/// do not run are skipped. If `ends` is set, the nodes are not restarted afterwards.
+/// Runs `act` in parallel for each node that `name` selects, and prints `done` for each. With `all`, nodes that are not
+/// running are skipped. If `ends` is set, the supervisor will not restart the nodes.
 async fn each(
     cluster: &Cluster,
     name: &str,
@@ -69,7 +69,7 @@ async fn each(
     let statuses = probe::statuses(cluster).await;
     let results: Vec<anyhow::Result<()>> = std::thread::scope(|scope| {
         let acts: Vec<_> = running.iter().map(|(node, _)| scope.spawn(|| act(node))).collect();
-        acts.into_iter().map(|act| act.join().unwrap_or_else(|_| bail!("a thread panicked"))).collect()
+        acts.into_iter().map(|act| act.join().unwrap_or_else(|_| bail!("a thread panicked: report this bug"))).collect()
     });
     let mut failed = Vec::new();
     for ((node, pid), result) in running.iter().zip(results) {
@@ -79,5 +79,9 @@ async fn each(
             Err(error) => failed.push(format!("{error:#}")),
         }
     }
-    if failed.is_empty() { Ok(()) } else { Err(anyhow::anyhow!(failed.join("; "))).context("not all was done") }
+    if failed.is_empty() {
+        Ok(())
+    } else {
+        Err(anyhow::anyhow!(failed.join("; "))).context("the command failed for some nodes")
+    }
 }

@@ -1,4 +1,4 @@
-//! `status`: shows all nodes.
+//! `status`: shows the state of all nodes.
 
 use std::collections::BTreeMap;
 
@@ -18,20 +18,21 @@ use server_kit::{
 use super::{serving, supervisor};
 use crate::probe::{self, Status};
 
-/// One node in the output.
+/// One node's row in the output of `status`.
 #[derive(Debug, Serialize)]
 struct NodeState {
     node: String,
-    /// `up`, `down`, `paused`, or if it runs but does not serve: `starting`, `stalled`, `sick`, `halted` or `unready`.
+    /// The node's state: `up`, `down` or `paused`. A node that runs but does not serve is `starting`, `stalled`,
+    /// `sick`, `halted` or `unready`.
     state: &'static str,
     pid: Option<i32>,
     address: Option<String>,
-    /// Why it does not serve.
+    /// Why the node is not serving.
     why: Option<String>,
-    /// Whether it is restarted if it crashes.
+    /// Whether the supervisor restarts the node if it crashes.
     #[serde(skip)]
     is_supervised: bool,
-    /// Entries that it is behind the leader's last log entry.
+    /// How many of the leader's log entries this replica has not applied yet.
     lag: Option<u64>,
     #[serde(flatten)]
     catalog: Option<Status>,
@@ -47,7 +48,7 @@ pub async fn status(cluster: &Cluster, json: bool) -> anyhow::Result<()> {
     } else {
         print(&states);
         let told = states.iter().filter_map(|node| Some((&node.node, node.catalog.as_ref()?)));
-        // A replica that has found a difference itself says so in its own sentence.
+        // Skip replicas that have detected a state mismatch themselves: they print their own warning.
         let told = told.filter(|(_, status)| status.role != DIFFERS);
         let told =
             told.map(|(name, Status { applied, state_hash, .. })| ReplicaState { name, applied: *applied, state_hash });
@@ -121,23 +122,20 @@ fn print(states: &[NodeState]) {
     fn shown(value: Option<impl ToString>) -> String {
         value.map_or("-".into(), |value| value.to_string())
     }
-    let rows: Vec<[String; 9]> = states
-        .iter()
-        .map(|node| {
-            let catalog = node.catalog.as_ref();
-            [
-                node.node.clone(),
-                node.state.into(),
-                shown(catalog.map(|status| &status.role)),
-                shown(catalog.map(|status| status.term)),
-                shown(catalog.map(|status| status.applied)),
-                shown(node.lag),
-                shown(node.pid),
-                shown(node.address.as_ref()),
-                shown(catalog.map(|status| &status.state_hash)),
-            ]
-        })
-        .collect();
+    let rows = Vec::from_iter(states.iter().map(|node| {
+        let catalog = node.catalog.as_ref();
+        [
+            node.node.clone(),
+            node.state.into(),
+            shown(catalog.map(|status| &status.role)),
+            shown(catalog.map(|status| status.term)),
+            shown(catalog.map(|status| status.applied)),
+            shown(node.lag),
+            shown(node.pid),
+            shown(node.address.as_ref()),
+            shown(catalog.map(|status| &status.state_hash)),
+        ]
+    }));
     say!("{}", table(["NODE", "STATE", "ROLE", "TERM", "APPLIED", "LAG", "PID", "ADDRESS", "STATE HASH"], &rows));
     for node in states.iter().filter(|node| is_unready(node.state) || (node.state == "down" && node.is_supervised)) {
         say!("{} does not serve: {}", node.node, node.why.as_deref().unwrap_or("not ready"));

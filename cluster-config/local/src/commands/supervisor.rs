@@ -1,5 +1,5 @@
-//! Restarts servers that crash. One background process supervises all servers of a run folder, and ends when there are
-//! none left to supervise. Servers do not depend on it.
+//! The supervisor, which restarts servers that crash. One background process supervises all servers of a run folder,
+//! and exits when none is left to supervise. The servers keep running without it.
 
 use std::{
     collections::BTreeMap,
@@ -26,24 +26,24 @@ use super::serving::last_lines;
 
 /// Pause between two checks of the servers.
 const POLL: Duration = Duration::from_millis(200);
-/// A server that ran for this long before it crashed is restarted at once.
+/// A server that ran at least this long before crashing is restarted immediately.
 const STEADY: Duration = Duration::from_secs(30);
-/// Pause before the second restart in a row. It doubles with each further one, up to the longest.
+/// The pause before restarting a server after its second crash in a row. It doubles up to `LONGEST_PAUSE`.
 const FIRST_PAUSE: Duration = Duration::from_secs(1);
 const LONGEST_PAUSE: Duration = Duration::from_secs(15);
-/// The supervisor holds this lock. Other programs try it to learn whether a supervisor runs.
+/// The lock file that the supervisor holds. Other programs test the lock to find out whether a supervisor is running.
 const LOCK: &str = "keeper.lock";
 const LOCK_TIMEOUT: Duration = Duration::from_secs(1);
-/// Marks the supervisor's lines in a server's log.
+/// The text that identifies the supervisor's lines in a server's log.
 const MARK: &str = " WARN keeper ";
-/// How much of a crashed server's last output is copied to its log.
+/// How many of a crashed server's last output lines are copied to its log.
 const PRINTED_LINES: usize = 3;
 const PRINTED_BYTES: u64 = 2 << 10;
-/// Longest output file in bytes. It is emptied beyond that, because a server that never comes up prints the same again
-/// and again.
+/// The size in bytes above which a crashed server's output file is emptied. A server that never starts prints the same
+/// error on every attempt.
 const MOST_PRINTED: u64 = 1 << 20;
 
-/// Has the running ones of `nodes` restarted if they crash.
+/// Registers those of `nodes` that are running for a restart after a crash, and starts the supervisor if necessary.
 pub fn supervise<'a>(cluster: &Cluster, nodes: impl IntoIterator<Item = &'a String>) -> anyhow::Result<()> {
     nodes.into_iter().try_for_each(|node| cluster.supervise(node))?;
     if supervised_in(&cluster.run_dir).is_empty() || is_running(&cluster.run_dir) { Ok(()) } else { begin(cluster) }
@@ -55,7 +55,7 @@ pub fn is_running(run_dir: &Path) -> bool {
     lock.is_ok_and(|lock| flock(&lock, FlockOperation::NonBlockingLockShared).is_err())
 }
 
-/// Waits until the supervisor has noticed that no server is left, and has ended.
+/// Waits briefly for the supervisor to exit after the last server has been stopped.
 pub async fn wait_for_end(run_dir: &Path) {
     let began = Instant::now();
     while is_running(run_dir) && began.elapsed() < LOCK_TIMEOUT {
@@ -67,7 +67,8 @@ pub async fn wait_for_end(run_dir: &Path) {
 pub fn last_message(run_dir: &Path, node: &str) -> Option<String> {
     let lines = last_lines(&run_dir.join(format!("{node}.log")));
     lines.iter().rev().find_map(|line| match serde_json::from_str::<Value>(line) {
-        Ok(entry) => entry["message"].as_str().filter(|_| entry["thread"] == "keeper").map(str::to_owned),
+        Ok(entry) if entry["thread"] == "keeper" => entry["message"].as_str().map(str::to_owned),
+        Ok(_) => None,
         Err(_) => Some(line.split_once(MARK)?.1.to_owned()),
     })
 }
@@ -84,12 +85,12 @@ fn begin(cluster: &Cluster) -> anyhow::Result<()> {
         .stdin(Stdio::null())
         .stdout(output.try_clone()?)
         .stderr(output)
-        // As for servers: neither Ctrl-C nor the end of a terminal reaches it.
+        // A separate process group, so that Ctrl-C and a closed terminal do not reach the supervisor.
         .process_group(0)
         .spawn()
         .with_context(|| format!("cannot run {}: a server that crashes stays down", program.display()))?;
-    // Waits until it holds the lock, so that `is_running` is true from now on. It ends at once if another one has the
-    // lock.
+    // Wait until the supervisor holds the lock, so that `is_running` is true from now on. The child exits instead if
+    // another supervisor has the lock.
     let began = Instant::now();
     while child.try_wait()?.is_none() && !is_running(&cluster.run_dir) && began.elapsed() < LOCK_TIMEOUT {
         sleep(POLL / 20);
@@ -104,7 +105,7 @@ pub fn run(config: Option<&str>, run_dir: &Path) -> anyhow::Result<()> {
     while let Some(lock) = lock_within(&run_dir.join(LOCK), LOCK_TIMEOUT)? {
         loop {
             let supervised = supervised_in(&run_dir);
-            // If the run folder was removed and created again, its new supervisor locks another file.
+            // Also stop if the lock file was deleted: in a recreated run folder, a new supervisor locks a new file.
             if supervised.is_empty() || lock.metadata()?.nlink() == 0 {
                 break;
             }
@@ -119,7 +120,8 @@ pub fn run(config: Option<&str>, run_dir: &Path) -> anyhow::Result<()> {
             sleep(POLL);
         }
         drop(lock);
-        // A command may have added a server while this process still held the lock, and then started no supervisor.
+        // Check again after unlocking: a command may have added a server, seen the lock held, and started no
+        // supervisor.
         if supervised_in(&run_dir).is_empty() {
             break;
         }
@@ -133,30 +135,27 @@ struct Supervised {
     format: LogFormat,
     output: PathBuf,
     process: Process,
-    /// When this process was first seen.
+    /// When the supervisor first saw the server's current process.
     since: Instant,
-    /// Length of the output file when this process started.
+    /// The length of the server's output file when its current process started.
     output_start: u64,
-    /// How often in a row it has ended soon after its start.
+    /// How many times in a row the server has crashed soon after starting.
     crashes: u32,
-    /// When to restart it. `None` while it runs.
+    /// When to restart the crashed server. `None` while it is running.
     restart_at: Option<Instant>,
 }
 
 impl Supervised {
     fn new(run_dir: &Path, node: &str, process: Process, format: LogFormat) -> Self {
-        let path = |kind| run_dir.join(format!("{node}.{kind}"));
-        let log = path("log");
-        let output = path("out");
-        let output_start = length(&output);
+        let output = run_dir.join(format!("{node}.out"));
         Self {
             node: node.to_owned(),
-            log,
+            log: run_dir.join(format!("{node}.log")),
             format,
+            output_start: length(&output),
             output,
             process,
             since: Instant::now(),
-            output_start,
             crashes: 0,
             restart_at: None,
         }
@@ -177,7 +176,7 @@ impl Supervised {
         }
         match restart() {
             Ok(Some(process)) => self.runs(process),
-            // A command has stopped it or is starting it.
+            // Another command has stopped the server or is starting it.
             Ok(None) => {}
             Err(error) => {
                 let pause = self.count_crash();
@@ -198,13 +197,13 @@ impl Supervised {
         let last_output = last_output(&self.output, self.output_start);
         say(self, &format!("{} (pid {}) exited unexpectedly{when}{last_output}", self.node, process.pid()));
         if length(&self.output) > MOST_PRINTED {
-            // If the file cannot be emptied, it stays as it is.
+            // Ignore errors: the output file then just keeps its contents.
             let _ = File::create(&self.output);
         }
         self.output_start = length(&self.output);
     }
 
-    /// Counts a crash and returns the pause before the next start.
+    /// Counts a crash, schedules the restart, and returns the pause until then.
     fn count_crash(&mut self) -> Duration {
         let pause = match self.crashes {
             0 => Duration::ZERO,
@@ -226,7 +225,7 @@ fn length(path: &Path) -> u64 {
     path.metadata().map_or(0, |file| file.len())
 }
 
-/// The last lines printed after position `begin`, joined into one.
+/// The last lines of the output file after the offset `begin`, formatted as the end of a one-line log message.
 fn last_output(path: &Path, begin: u64) -> String {
     let mut bytes = Vec::new();
     let read = File::open(path).and_then(|mut file| {
@@ -239,13 +238,12 @@ fn last_output(path: &Path, begin: u64) -> String {
     if read.is_ok() && !last.is_empty() { format!("; it printed: {}", shown(&last)) } else { String::new() }
 }
 
-/// Writes a line into a server's log in the server's format. The server is down, so nothing else writes there.
+/// Appends a line to a server's log, in the server's log format. The server is down, so there is no concurrent writer.
 fn say(server: &Supervised, what: &str) {
     let now = humantime::format_rfc3339_millis(SystemTime::now());
     let line = if server.format == LogFormat::Json {
         let time = now.to_string();
-        let node = &server.node;
-        json!({"time": time, "level": "WARN", "server": node, "thread": "keeper", "message": what}).to_string()
+        json!({"time": time, "level": "WARN", "server": server.node, "thread": "keeper", "message": what}).to_string()
     } else {
         format!("{now} {MARK}{what}")
     };

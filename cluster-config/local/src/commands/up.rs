@@ -1,4 +1,4 @@
-//! `up`: starts the nodes that do not run, and waits until the cluster serves.
+//! `up`: starts the nodes that are not running, and waits until the cluster serves.
 
 use std::{path::Path, process::ExitCode};
 
@@ -17,7 +17,8 @@ use crate::probe;
 /// Exit code of `up --check` if a node has to be started.
 const INCOMPLETE: u8 = 3;
 
-/// Starts the cluster. Installs the programs from the folder `from` first, if a node has to be started.
+/// Starts the cluster. If any node has to be started, first installs the programs from the folder `from`. With `check`,
+/// starts nothing and only reports by the exit code.
 pub async fn up(cluster: &Cluster, from: Option<&Path>, check: bool) -> anyhow::Result<ExitCode> {
     let here: Vec<String> = cluster.nodes().into_iter().filter(|node| cluster.is_local(node)).collect();
     ensure!(
@@ -39,10 +40,10 @@ pub async fn up(cluster: &Cluster, from: Option<&Path>, check: bool) -> anyhow::
     if check {
         return Ok(ExitCode::from(INCOMPLETE));
     }
-    // Checks the ports first, so that a failure leaves nothing to clean up.
+    // Check all ports before starting anything, so that a failure leaves nothing to clean up.
     for &node in &down {
         match cluster.wait_for_ports(node) {
-            // Another `up` has started it meanwhile.
+            // A taken port is no error if a concurrent `up` has started the node meanwhile.
             Err(error) if cluster.process(node).is_none() => return Err(error),
             _ => {}
         }
@@ -57,7 +58,7 @@ pub async fn up(cluster: &Cluster, from: Option<&Path>, check: bool) -> anyhow::
         run_folder::remember(cluster)?;
     }
     let mut started = Vec::new();
-    // From here on an interrupt must be handled: started servers would keep running.
+    // From here on Ctrl-C must be handled, because the started servers would otherwise keep running.
     let mut interrupt = signal(SignalKind::interrupt())?;
     let (brought_up, wanted) = tokio::select! {
         brought_up = start(cluster, &down, &here, &mut started) => (brought_up, true),
@@ -65,7 +66,7 @@ pub async fn up(cluster: &Cluster, from: Option<&Path>, check: bool) -> anyhow::
     };
     let are_slow = wanted && here.iter().all(|node| cluster.process(node).is_some());
     let left = if brought_up.is_err() { after_failure(cluster, &started, are_slow).await? } else { String::new() };
-    // Only now: a server that crashes during the start is reported here, not restarted.
+    // Start supervising only now, so that a crash during startup is reported instead of causing a restart.
     supervisor::supervise(cluster, &here)?;
     if let Err(error) = brought_up {
         return Err(anyhow!("{error:#}{left}"));
@@ -76,11 +77,11 @@ pub async fn up(cluster: &Cluster, from: Option<&Path>, check: bool) -> anyhow::
     Ok(ExitCode::SUCCESS)
 }
 
-/// The same with TLS and tokens.
+/// Starts the cluster with TLS and tokens, and prints how to connect.
 pub async fn up_secure(mut cluster: Cluster, from: Option<&Path>) -> anyhow::Result<ExitCode> {
     let token = secure::processes(&mut cluster)?;
     let brought_up = up(&cluster, from, false).await;
-    // Also after a failure: nobody can learn the token later.
+    // Print the token even after a failure, because it cannot be shown again later.
     say!("{}", secure::directions(&cluster.layout, token.as_deref(), "run/bin/catalogctl"));
     brought_up
 }
@@ -95,9 +96,9 @@ async fn start(cluster: &Cluster, down: &[&String], all: &[String], started: &mu
     serving::wait(cluster, all).await
 }
 
-/// Decides what happens to the `started` nodes after a failure, and returns a sentence about it. Before the group is
-/// founded they are of no use, so they are stopped, unless they are only slow. Later they may form a majority, which
-/// a repair needs.
+/// After a failed `up`, stops the `started` nodes or leaves them running, and returns a sentence that says which. They
+/// are stopped if the Raft group does not exist yet, unless they `are_slow`. In an existing group they may form the
+/// majority that a repair needs.
 async fn after_failure(cluster: &Cluster, started: &[String], are_slow: bool) -> anyhow::Result<String> {
     if !started.iter().any(|node| cluster.process(node).is_some()) {
         return Ok(String::new());
@@ -110,7 +111,7 @@ async fn after_failure(cluster: &Cluster, started: &[String], are_slow: bool) ->
     Ok(format!("\nthe started servers are stopped again: correct the error, and run {TOOL} up once more"))
 }
 
-/// The command-line client. It is installed if it was built with the servers.
+/// The name of the command-line client, which is installed if it was built together with the servers.
 const CLIENT: &str = "catalogctl";
 
 /// Installs the servers, this program and the command-line client.
@@ -127,16 +128,12 @@ fn is_paused(cluster: &Cluster, node: &str) -> bool {
 }
 
 fn print_nodes(cluster: &Cluster) {
-    let rows: Vec<[String; 4]> = cluster
-        .nodes()
-        .into_iter()
-        .map(|node| {
-            let pid = cluster.pid(&node).map_or("-".into(), |pid| pid.to_string());
-            let address = cluster.address(&node).unwrap_or("-").to_owned();
-            let peer = cluster.layout.catalogs.iter().find(|known| known.name == node).map_or("-", |known| &known.peer);
-            [node, address, peer.to_owned(), pid]
-        })
-        .collect();
+    let rows = Vec::from_iter(cluster.nodes().into_iter().map(|node| {
+        let pid = cluster.pid(&node).map_or("-".into(), |pid| pid.to_string());
+        let address = cluster.address(&node).unwrap_or("-").to_owned();
+        let peer = cluster.layout.catalogs.iter().find(|known| known.name == node).map_or("-", |known| &known.peer);
+        [node, address, peer.to_owned(), pid]
+    }));
     say!("{}", table(["NODE", "ADDRESS", "PEER", "PID"], &rows));
     for front_end in &cluster.layout.frontends {
         say!("open {}://{}/", cluster.layout.scheme(), front_end.address);

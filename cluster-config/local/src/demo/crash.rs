@@ -1,4 +1,5 @@
-//! One crash of the demo: kills a replica under load, sells without it, restarts it, and checks that it has everything.
+//! One round of the crash demo: kills a replica under load, sells without it, restarts it, and checks that it catches
+//! up.
 
 use std::{
     sync::{
@@ -16,18 +17,18 @@ use crate::{commands::restart::wait_until_caught_up, deadline::Deadline, probe};
 
 /// The item that the customer buys while a replica is down.
 const SOLD: u64 = 3;
-/// The item that the customer looks up.
+/// The number of the item that the demo's customer looks up.
 const SEEN: u64 = 2;
 /// The item whose cost changes while a replica is down.
 const REPRICED: u64 = 1;
-/// Fewest buys while a replica is down.
+/// The minimum number of purchases while a replica is down.
 const BUYS: u32 = 20;
 /// How long the front end may take to notice that a replica is gone or back.
 const NOTICE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long replicas may take to agree after the last write.
 const AGREE_TIMEOUT: Duration = Duration::from_secs(10);
 const POLL: Duration = Duration::from_millis(5);
-/// Pause between two requests of the customer. The demo needs no load.
+/// The pause between the demo customer's requests. The demo needs no heavy load.
 const CUSTOMER_PAUSE: Duration = Duration::from_millis(10);
 
 #[derive(Default)]
@@ -39,7 +40,8 @@ struct CustomerReport {
     first_buy: Option<Duration>,
 }
 
-/// Kills `victim`, sets the cost of [`REPRICED`] to `cost`, and restarts it. Returns a row of the summary.
+/// Kills the replica `victim`, sets the cost of [`REPRICED`] to `cost` while it is down, and restarts the replica.
+/// Returns a row for the summary table.
 pub async fn crash(demo: &mut Demo, victim: &str, cost: u64) -> anyhow::Result<[String; 10]> {
     let statuses = probe::statuses(&demo.cluster).await;
     let (leader, _) = probe::leader(&statuses).context("there is no leader")?;
@@ -51,7 +53,7 @@ pub async fn crash(demo: &mut Demo, victim: &str, cost: u64) -> anyhow::Result<[
     let article = if role == "leader" { "the" } else { "a" };
     demo.log.title(&format!("{victim}, {article} {role}, is killed"));
     let stock = demo.shop.quantity(SOLD).await?;
-    // Measured from before the kill, because an engine takes time to confirm it.
+    // Start the clock before the kill, because Docker takes time to confirm a kill.
     let killed = Instant::now();
     demo.kill(&victim)?;
     let enough = Arc::new(AtomicBool::new(false));
@@ -101,10 +103,10 @@ async fn bring_back(demo: &mut Demo, victim: &str, cost: u64, left: u64) -> anyh
     demo.log.title(&format!("{victim} is restarted on its own data"));
     let restarted = Instant::now();
     demo.start(victim)?;
-    let status = wait_until_caught_up(&demo.cluster, victim).await?.context("it is no catalog")?;
+    let status = wait_until_caught_up(&demo.cluster, victim).await?.context("the victim is not a replica")?;
     let caught = restarted.elapsed();
     demo.log.say(&format!("it serves and has caught up after {}, applied {}", ms(caught), status.applied));
-    let own = demo.shop.at(demo.cluster.address(victim).context("it has no address")?);
+    let own = Shop::new(demo.cluster.address(victim).context("the replica has no address")?.to_owned());
     let repriced = own.lookup(REPRICED).await?;
     let sold = own.quantity(SOLD).await?;
     demo.log.say(&format!("asked directly: item {REPRICED} costs {}, {sold} of item {SOLD} in stock", repriced.cost));
@@ -114,7 +116,7 @@ async fn bring_back(demo: &mut Demo, victim: &str, cost: u64, left: u64) -> anyh
     Ok((caught, status.applied))
 }
 
-/// A customer who buys and looks up in turn, until `enough` is set and [`BUYS`] are made.
+/// Starts a task that alternates purchases and lookups, until `enough` is set and at least [`BUYS`] purchases are made.
 fn buy_until(shop: Shop, killed: Instant, enough: Arc<AtomicBool>) -> JoinHandle<CustomerReport> {
     tokio::spawn(async move {
         let mut report = CustomerReport::default();
@@ -136,11 +138,11 @@ fn buy_until(shop: Shop, killed: Instant, enough: Arc<AtomicBool>) -> JoinHandle
     })
 }
 
-/// Waits until the front end reports `catalog` as active or not. Returns how long it took.
+/// Waits until the front end reports the replica `catalog` with the given `active` state. Returns how long that took.
 async fn until_seen(demo: &Demo, catalog: &str, active: bool) -> anyhow::Result<Duration> {
     let deadline = Deadline::within(NOTICE_TIMEOUT);
     while demo.shop.sees_active(catalog).await? != active {
-        let seconds = deadline.connect_timeout().as_secs();
+        let seconds = deadline.timeout().as_secs();
         ensure!(
             !deadline.is_over(),
             "the front end has not noticed within {seconds} s that {catalog} is {}",
@@ -158,7 +160,8 @@ pub(super) async fn agree(demo: &mut Demo) -> anyhow::Result<String> {
         let statuses = probe::statuses(&demo.cluster).await;
         let all = statuses.len() == demo.cluster.layout.catalogs.len();
         let mut states = statuses.values().map(|status| (status.applied, &status.state_hash));
-        if let Some((applied, hash)) = states.next().filter(|_| all)
+        if all
+            && let Some((applied, hash)) = states.next()
             && states.clone().all(|(other, _)| other == applied)
         {
             ensure!(
@@ -168,11 +171,7 @@ pub(super) async fn agree(demo: &mut Demo) -> anyhow::Result<String> {
             demo.log.say(&format!("all replicas: applied {applied}, state hash {hash}"));
             return Ok(hash.clone());
         }
-        ensure!(
-            !deadline.is_over(),
-            "replicas do not agree after {} s: {statuses:?}",
-            deadline.connect_timeout().as_secs()
-        );
+        ensure!(!deadline.is_over(), "replicas do not agree after {} s: {statuses:?}", deadline.timeout().as_secs());
         tokio::time::sleep(POLL).await;
     }
 }

@@ -1,5 +1,6 @@
-//! `make drop`: many customers join the waiting list of few units, half of their payments fail, and the leader is killed on the
-//! way. Their own answers must show that all units were sold, in order, and that "sold out" was true.
+//! `make drop`, the limited-sale demo: many customers join the waiting list for a few units, half of their payments
+//! fail, and the leader is killed meanwhile. The responses that the customers received must show that all units were
+//! sold, in ticket order, and that every "sold out" was true.
 
 mod checks;
 mod client;
@@ -23,25 +24,27 @@ use self::{
 use super::{Demo, Target, bring_up, crash, ms};
 use crate::{commands::restart::wait_until_caught_up, deadline::Deadline, probe};
 
-/// Requests in flight. Waiting needs no connection, so all customers share about as many.
+/// The maximum number of concurrent requests. A waiting customer holds no connection, so all customers share about this
+/// many connections.
 const IN_FLIGHT: usize = 100;
-/// One in so many customers joins after the opening.
+/// One in `LATE` customers joins the waiting list after the sale has opened.
 const LATE: u64 = 10;
-/// The leader is killed once this part of the units is sold.
+/// The leader is killed once 1/`KILL_AFTER` of the units are sold.
 const KILL_AFTER: u64 = 4;
-/// The sale is opened by hand long before, because joining takes as long as the machine needs.
+/// The sale's scheduled opening, far in the future. The demo opens the sale explicitly once the early customers have
+/// joined, however long that takes.
 const OPENS_IN: Duration = Duration::from_secs(86_400);
 const LEADER_TIMEOUT: Duration = Duration::from_secs(30);
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 
-/// How many customers want how many units.
+/// The size of the limited-sale demo: how many customers compete for how many units.
 #[derive(Debug, Clone, Copy)]
 pub struct Drop {
     pub customers: u64,
     pub units: u64,
 }
 
-/// Runs the story on a cluster of its own.
+/// Runs the limited-sale demo on the demo's own cluster.
 pub(super) async fn run(demo: &mut Demo, target: &Target<'_>, drop: Drop) -> anyhow::Result<()> {
     let Drop { customers, units } = drop;
     ensure!(
@@ -56,7 +59,8 @@ pub(super) async fn run(demo: &mut Demo, target: &Target<'_>, drop: Drop) -> any
     let mut places = fill_list(demo, &shop, &sale, customers).await?;
 
     demo.log.title("Customers pay when the list calls their ticket; half of the payments fail");
-    // This spares polling for tickets that are far off. It cannot affect who gets a unit, because nobody asks for one again.
+    // Sorting avoids polling for tickets whose turn is far off. It cannot affect who gets a unit, because no customer
+    // requests a unit a second time.
     places.sort_by_key(|place| place.ticket);
     let began = Instant::now();
     let (visits, leader) =
@@ -90,7 +94,7 @@ pub(super) async fn run(demo: &mut Demo, target: &Target<'_>, drop: Drop) -> any
     crash::agree(demo).await.map(|_| ())
 }
 
-/// Adds the item and returns its number.
+/// Creates the item for the sale, and returns its item number.
 async fn announce(shop: &Client, units: u64) -> anyhow::Result<u64> {
     let opens_at = humantime::format_rfc3339_seconds(SystemTime::now() + OPENS_IN).to_string();
     let item = json!({
@@ -102,7 +106,7 @@ async fn announce(shop: &Client, units: u64) -> anyhow::Result<u64> {
     Ok(item_number)
 }
 
-/// Has everybody join once, before or after the opening, and learn their ticket.
+/// Lets every customer join the waiting list, before or after the sale opens, and returns their tickets.
 async fn fill_list(demo: &mut Demo, shop: &Client, sale: &Sale, customers: u64) -> anyhow::Result<Vec<Place>> {
     let early = customers - customers / LATE;
     let began = Instant::now();
@@ -125,7 +129,7 @@ async fn fill_list(demo: &mut Demo, shop: &Client, sale: &Sale, customers: u64) 
     Ok(places)
 }
 
-/// Runs one step of each customer, [`IN_FLIGHT`] at a time, and shows progress.
+/// Runs `step` for each customer, [`IN_FLIGHT`] at a time, and prints progress.
 async fn for_all<C, T, F>(customers: Vec<C>, step: impl FnMut(C) -> F) -> anyhow::Result<Vec<T>>
 where
     F: Future<Output = anyhow::Result<T>>,
@@ -144,14 +148,14 @@ where
     Ok(done)
 }
 
-/// Kills the leader once `sold` units are sold, or sooner if the list ends. Returns its name.
+/// Kills the leader once `sold` units are sold, or earlier if the waiting list is empty. Returns the leader's name.
 async fn kill_leader(demo: &mut Demo, sale: &Sale, sold: u64) -> anyhow::Result<String> {
     while sale.sold() < sold && !sale.is_over() {
         sleep(Duration::from_millis(1)).await;
     }
     let deadline = Deadline::within(LEADER_TIMEOUT);
     loop {
-        // A busy leader may miss one probe.
+        // Retry, because a busy leader may miss one status request.
         if let Some((leader, _)) = probe::leader(&probe::statuses(&demo.cluster).await) {
             sale.client.take_slowest();
             demo.kill(leader)?;
@@ -174,7 +178,7 @@ fn fates(visits: &[Visit]) -> String {
     table(["CUSTOMERS", "WHAT BECAME OF THEM"], &rows)
 }
 
-/// The customer and the units of each order.
+/// Lists all orders in the store, each as its customer and its number of units.
 async fn ledger(shop: &Client) -> anyhow::Result<Vec<(String, u64)>> {
     let mut orders = Vec::new();
     let mut after = String::new();

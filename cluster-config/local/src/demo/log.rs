@@ -1,4 +1,4 @@
-//! The demo's output: to the terminal and to a file.
+//! Writes the demo's output to both the terminal and a file.
 
 use std::{fs::File, io::Write, path::Path};
 
@@ -11,23 +11,23 @@ pub struct DemoLog {
 }
 
 impl DemoLog {
-    /// Creates the file at `path`.
+    /// Creates the demo's output file at `path`.
     pub fn create(path: &Path) -> anyhow::Result<Self> {
         let file = File::create(path).with_context(|| format!("cannot write {}", path.display()))?;
         Ok(Self { file, steps: 0 })
     }
 
-    /// The title of the next step.
+    /// Prints the numbered title of the demo's next step.
     pub fn title(&mut self, title: &str) {
         self.steps += 1;
         let line = format!("\n{}. {title}", self.steps);
         self.say(&line);
     }
 
-    /// Prints one or more lines.
+    /// Prints `text` to the terminal and to the demo's output file.
     pub fn say(&mut self, text: &str) {
         say!("{text}");
-        // The terminal has the text already, so a full disk does not end the demo.
+        // Ignore errors: the text is already on the terminal, so a full disk need not end the demo.
         let _ = writeln!(self.file, "{}", shown_lines(text));
     }
 }

@@ -1,4 +1,4 @@
-//! The demo's HTTP client for the compatible surface.
+//! The demo's HTTP client for the compatible routes, such as `/buy` and `/lookup`.
 
 use std::time::Duration;
 
@@ -9,17 +9,17 @@ use crate::probe::{self, Answer};
 
 /// How long a request may take. Longer than the front end's own deadline.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// Answer to a successful buy.
+/// The body of the response to a successful `/buy`.
 const BOUGHT: &str = "Record successfully bought";
 
-/// A client of one front end, or of any server with the compatible surface. Cheap to clone. Its requests fail unless
-/// they get 200 with the expected body.
+/// A client of the compatible routes of one server. Cheap to clone. A request fails unless it gets a success status and
+/// the expected body.
 #[derive(Debug, Clone)]
 pub struct Shop {
     address: String,
 }
 
-/// An item of the list.
+/// An item in the response to `/list`.
 #[derive(Debug, Deserialize)]
 pub struct Item {
     pub item_number: u64,
@@ -62,16 +62,11 @@ impl Shop {
         &self.address
     }
 
-    /// The same client for another server.
-    pub fn at(&self, address: &str) -> Self {
-        Self { address: address.to_owned() }
-    }
-
     pub async fn list(&self) -> anyhow::Result<Vec<Item>> {
         self.get("/list").await
     }
 
-    /// The books of a topic.
+    /// Lists the items of `topic`.
     pub async fn search(&self, topic: &str) -> anyhow::Result<Vec<serde_json::Value>> {
         self.get(&format!("/search/{topic}")).await
     }
@@ -80,26 +75,26 @@ impl Shop {
         self.get(&format!("/lookup/{item}")).await
     }
 
-    /// Units of a book in stock.
+    /// The number of available units of `item`.
     pub async fn quantity(&self, item: u64) -> anyhow::Result<u64> {
         Ok(self.get::<Quantity>(&format!("/get_quantity/{item}")).await?.quantity)
     }
 
-    /// Sets a cost. Returns the server's message.
+    /// Sets the cost of `item`, and returns the server's message.
     pub async fn set_cost(&self, item: u64, cost: u64) -> anyhow::Result<String> {
         let said: String = self.get(&format!("/update_c/{item}/{cost}")).await?;
         ensure!(said.contains("successfully"), "setting the cost of item {item} was answered: {said}");
         Ok(said)
     }
 
-    /// Buys one, or fails. Returns the server's message.
+    /// Buys one unit of `item`, and returns the server's message. Fails if the purchase is refused.
     pub async fn must_buy(&self, item: u64) -> anyhow::Result<String> {
         let said: String = self.get(&format!("/buy/{item}")).await?;
         ensure!(said == BOUGHT, "buying item {item} was answered: {said}");
         Ok(said)
     }
 
-    /// Whether the front end counts a catalog as active.
+    /// Whether the front end considers the replica `catalog` active.
     pub async fn sees_active(&self, catalog: &str) -> anyhow::Result<bool> {
         let cluster: ClusterView = self.get("/v1/cluster").await?;
         let known = cluster.catalogs.iter().find(|known| known.node == catalog);

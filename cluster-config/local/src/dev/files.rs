@@ -19,7 +19,7 @@ pub struct Files {
     pub folder: PathBuf,
     pub layout_path: PathBuf,
     pub layout: Layout,
-    /// The name and the secret of each token, in the order of the options.
+    /// The name and secret of each token, in the order of the `--token` options.
     pub tokens: Vec<(String, String)>,
 }
 
@@ -38,7 +38,7 @@ impl Files {
         };
         let text = edit::with_items(&layout_text(&folder, options)?, &items)?;
         let layout_path = folder.join(LAYOUT_FILE);
-        // An error begins with this name, and the user has written no file.
+        // Layout errors start with the file's name. The user wrote no file, so blame the options instead.
         let layout = Layout::parse(&text, "a wrong option".as_ref())?;
         fs::write(&layout_path, text).with_context(|| format!("cannot write {}", layout_path.display()))?;
         let mut tokens: Vec<(String, String)> = Vec::new();
@@ -50,11 +50,13 @@ impl Files {
     }
 }
 
-/// The values are written as JSON, which for strings and their lists is TOML too.
+/// Generates the dev store's layout. Values are formatted as JSON, which for strings and lists of strings is valid
+/// TOML.
 fn layout_text(folder: &Path, options: &Options) -> anyhow::Result<String> {
     let addresses = free_addresses(4)?;
     let [client, peer, order, frontend] = &addresses[..] else { unreachable!("four were asked for") };
-    // Servers refuse those of another cluster, so a client of an ended store cannot reach a new one at the same port.
+    // Use a unique cluster name. Servers refuse peers of another cluster, so a leftover server cannot reach a new store
+    // on the same port.
     let cluster = folder.file_name().unwrap_or_default().to_string_lossy().to_lowercase();
     let mut lines = vec![format!("cluster = {}", json!(cluster)), "threads = 1".to_owned()];
     lines.push(format!("allowed_origins = {}", json!(options.origins)));

@@ -1,4 +1,4 @@
-//! The three processes of a dev store.
+//! The three server processes of a dev store: a replica, an order server and a front end.
 
 use std::{
     os::unix::process::CommandExt,
@@ -13,17 +13,18 @@ use tokio::time::{Instant, sleep};
 
 use super::files::Files;
 
-/// Each test waits for the start, so this is short.
+/// The interval between readiness checks at startup. It is short, because every test waits for the start.
 const START_POLL: Duration = Duration::from_millis(2);
 const END_POLL: Duration = Duration::from_millis(100);
 const PROGRESS_EVERY: Duration = Duration::from_secs(3);
 
-/// Kills the servers when it is dropped: their data is worth nothing, so they need no orderly shutdown.
+/// The server processes of a dev store. Dropping this value kills them: their data is temporary, so they need no
+/// graceful shutdown.
 #[derive(Debug)]
 pub struct Servers<'a> {
     programs: PathBuf,
     files: &'a Files,
-    /// Each keeps the pipe to its standard input open.
+    /// The servers' names and processes. Each `Child` keeps the pipe to the server's standard input open.
     children: Vec<(&'static str, Child)>,
 }
 
@@ -32,7 +33,8 @@ impl<'a> Servers<'a> {
         Self { programs, files, children: Vec::new() }
     }
 
-    /// Returns once the store serves. A server starts after those that it calls, or it would pause before a retry.
+    /// Starts the servers, and returns once the store serves. Each server starts after the servers that it calls, to
+    /// avoid its retry delay.
     pub async fn start(&mut self) -> anyhow::Result<()> {
         let layout = &self.files.layout;
         self.spawn("catalog-raft")?;
@@ -43,7 +45,7 @@ impl<'a> Servers<'a> {
         self.wait_until(|| probe::ready(layout, "frontend-1")).await
     }
 
-    /// Says which server has ended, once one has.
+    /// Waits until any server exits, and returns an error that names that server.
     pub async fn until_one_ends(&mut self) -> anyhow::Error {
         loop {
             if let Err(error) = self.check_running() {
@@ -58,12 +60,12 @@ impl<'a> Servers<'a> {
         let mut command = Command::new(&program);
         command.arg("--config").arg(&self.files.layout_path).arg("--run-dir").arg(&self.files.folder);
         command.args(["--instance", "1", "--dev-store", "--log-stderr"]);
-        // It would name a replica of another store.
+        // An inherited `CATALOG_STORE_HOST` would select a replica of another store.
         command.env_remove("CATALOG_STORE_HOST");
         if std::env::var_os("RUST_LOG").is_none() {
             command.env("RUST_LOG", "warn");
         }
-        // In a process group of its own, a server survives a SIGKILL of this program's group, and removes the files.
+        // In its own process group, a server survives a SIGKILL to this program's group, and can then remove the files.
         command.stdin(Stdio::piped()).stdout(Stdio::null()).process_group(0);
         let child = command.spawn().with_context(|| {
             format!("cannot run {}: name the folder of the programs with --from", program.display())
@@ -72,7 +74,8 @@ impl<'a> Servers<'a> {
         Ok(())
     }
 
-    /// Has no timeout, because a file with millions of items takes minutes.
+    /// Polls `ask` until it succeeds or a server exits. There is no timeout, because loading millions of items takes
+    /// minutes.
     async fn wait_until<F: Future<Output = Result<(), String>>>(&mut self, ask: impl Fn() -> F) -> anyhow::Result<()> {
         let mut said = Instant::now();
         while let Err(why) = ask().await {
@@ -98,7 +101,7 @@ impl<'a> Servers<'a> {
 
 impl Drop for Servers<'_> {
     fn drop(&mut self) {
-        // The front end goes first, or it would warn of the others.
+        // Kill the front end first, or it would log warnings about the other servers.
         for (_, child) in self.children.iter_mut().rev() {
             let _ended = child.kill();
         }

@@ -19,31 +19,31 @@ use server_kit::{port::Holder, say};
 
 use super::POLL;
 
-/// Below the range from which Linux takes local ports of outgoing connections (32768 and up by default). A port from
-/// that range could be taken again before the server binds it.
+/// The range from which free ports are chosen. It lies below Linux's ephemeral ports (32768 and up by default), which
+/// an outgoing connection could take before the server binds them.
 const PORTS: std::ops::Range<u16> = 10_000..32_000;
-/// How long a start waits for its ports to become free.
+/// How long to wait for a node's port to become free before looking up what occupies it.
 const PORT_TIMEOUT: Duration = Duration::from_secs(2);
 /// Pause between two checks of a port that is held by a closing connection.
 const CLOSING_PAUSE: Duration = Duration::from_millis(500);
 const TRIES: usize = 1000;
 
-/// Ports that this process has handed out. A free one may belong to a server that was killed and will be restarted.
-/// Cleared when half of the range is used.
+/// The ports that this process has handed out. They are not reused even if free, because a killed server may be
+/// restarted on its port. The set is cleared when half of the range is used.
 static GIVEN: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
 
-/// The reservations of the ports that this process has handed out last.
+/// The reservations of the ports that this process handed out most recently.
 static RESERVED: Mutex<VecDeque<UnixDatagram>> = Mutex::new(VecDeque::new());
-/// How many reservations are kept. Each takes a file descriptor.
+/// The maximum number of port reservations that are kept. Each uses a file descriptor.
 const MAX_RESERVED: usize = 128;
 
-/// Keeps other processes from handing out `port`, also while its server is down. The kernel frees an abstract socket's name when its
-/// process ends.
+/// Reserves `port` against other processes that use this module, even while its server is down. The reservation is an
+/// abstract Unix socket, which the kernel releases when this process exits.
 fn reserve(port: u16) -> std::io::Result<UnixDatagram> {
     UnixDatagram::bind_addr(&SocketAddr::from_abstract_name(format!("catalog-store-port-{port}"))?)
 }
 
-/// `count` different free addresses `127.0.0.1:port`, which no other process that calls this gets.
+/// Returns `count` distinct free addresses `127.0.0.1:port`, and reserves them against other processes that call this.
 pub fn free_addresses(count: usize) -> anyhow::Result<Vec<String>> {
     let mut given = GIVEN.lock().unwrap_or_else(PoisonError::into_inner);
     if given.len() > PORTS.len() / 2 {
@@ -71,14 +71,11 @@ pub fn free_addresses(count: usize) -> anyhow::Result<Vec<String>> {
     Ok(addresses)
 }
 
-/// Waits until `address` is free. A process that ends, or a closing connection with this local port, may hold it for a
+/// Waits until `address` can be bound. An exiting process, or a closing connection on that port, may hold it for a
 /// while.
 pub(super) fn wait_until_free(node: &str, address: &str) -> anyhow::Result<()> {
-    let at = address
-        .to_socket_addrs()
-        .ok()
-        .and_then(|mut found| found.next())
-        .with_context(|| format!("cannot start {node}: {address} does not resolve; correct the layout"))?;
+    let at = address.to_socket_addrs().ok().and_then(|mut found| found.next());
+    let at = at.with_context(|| format!("cannot start {node}: {address} does not resolve; correct the layout"))?;
     let began = Instant::now();
     let port = at.port();
     let mut reported = false;

@@ -4,7 +4,7 @@ use std::{ffi::OsString, fmt, os::unix::ffi::OsStrExt};
 
 use rustix::process::{Pid, Signal, kill_process};
 
-/// A process of this machine.
+/// A process on this machine, identified by its pid and start time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Process {
     pid: Pid,
@@ -19,15 +19,15 @@ pub enum State {
 }
 
 impl Process {
-    /// The process that has this id now, if there is one.
+    /// The process that currently has the id `pid`, if any.
     pub fn of(pid: u32) -> Option<Self> {
         let pid = Pid::from_raw(i32::try_from(pid).ok()?)?;
-        // An ended child that is not reaped yet still has its entry. It counts here, because it was started.
+        // A zombie still has its `/proc` entry. Return it too, so that the caller learns that the process was started.
         let (started, _) = stat(pid)?;
         Some(Self { pid, started })
     }
 
-    /// A process whose command line ends with these words. An interpreter may stand before them.
+    /// Finds a running process whose command line ends with `words`. An interpreter may precede them.
     pub fn of_command(words: &[OsString]) -> Option<Self> {
         let mut wanted = Vec::new();
         for word in words {
@@ -42,19 +42,18 @@ impl Process {
         ids.filter(is_it).find_map(Self::of).filter(Self::is_alive)
     }
 
-    /// Reads what [`fmt::Display`] wrote: id and start time. More words may follow.
+    /// Parses the pid and start time that [`fmt::Display`] writes. Further words are ignored.
     pub fn parse(text: &str) -> Option<Self> {
         let mut words = text.split_ascii_whitespace();
-        let pid = words.next()?;
-        let started = words.next()?;
-        Some(Self { pid: Pid::from_raw(pid.parse().ok()?)?, started: started.parse().ok()? })
+        let pid = Pid::from_raw(words.next()?.parse().ok()?)?;
+        Some(Self { pid, started: words.next()?.parse().ok()? })
     }
 
     pub fn pid(self) -> i32 {
         self.pid.as_raw_nonzero().get()
     }
 
-    /// Its state, or `None` if it has ended.
+    /// Whether the process is running or paused; `None` if it has exited.
     pub fn state(self) -> Option<State> {
         match stat(self.pid)? {
             (started, _) if started != self.started => None,
@@ -64,12 +63,12 @@ impl Process {
         }
     }
 
-    /// Whether it has not ended.
+    /// Whether the process is running or paused, as opposed to having exited.
     pub fn is_alive(&self) -> bool {
         self.state().is_some()
     }
 
-    /// Sends a signal. Succeeds if the process has just ended.
+    /// Sends `signal` to the process. Succeeds without effect if the process has already exited.
     pub fn signal(self, signal: Signal) -> std::io::Result<()> {
         if !self.is_alive() {
             return Ok(());
@@ -100,7 +99,8 @@ fn parse_stat(text: &str) -> Option<(u64, char)> {
     // `state` is field 3, the number of threads field 20, and the start time field 22.
     let threads: u32 = fields.nth(16)?.parse().ok()?;
     let started = fields.nth(1)?.parse().ok()?;
-    // The state is the main thread's. Ports and locks are held until the last thread is gone, and one of low priority can be late.
+    // The state letter describes only the main thread. Count a zombie with other threads as running: ports and locks
+    // are held until the last thread exits, which can take a while for a low-priority thread.
     Some((started, if state == 'Z' && threads > 1 { 'R' } else { state }))
 }
 

@@ -1,10 +1,11 @@
-//! Judges a drop by what its customers were told. Events are ordered by the revisions in those answers, never by a clock.
+//! Checks the limited-sale demo against the responses that its customers received. Events are ordered by the revisions
+//! in those responses, never by a clock.
 
 use std::collections::BTreeSet;
 
 use anyhow::{bail, ensure};
 
-/// What a customer knows after the draw.
+/// A customer's waiting-list entry after the draw that assigns the tickets.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Place {
     pub customer: u64,
@@ -12,17 +13,17 @@ pub(super) struct Place {
     pub ticket: u64,
 }
 
-/// All that one customer was told.
+/// The results that one customer received during the sale.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Visit {
-    /// From before the leader was killed.
+    /// The customer's waiting-list entry, as read before the leader was killed.
     pub place: Place,
-    /// The ticket in the answer that told the fate.
+    /// The ticket in the response that reported the customer's final result.
     pub last_ticket: u64,
     pub fate: Fate,
 }
 
-/// What became of a customer, and at which revisions. `served` is when the place became a hold.
+/// A customer's final result, with the revisions of its events. `served` is when the waiting-list entry became a hold.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Fate {
     Bought { served: u64, paid: u64 },
@@ -49,7 +50,8 @@ pub(super) fn all_sold(visits: &[Visit], units: u64) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Tickets are fixed and unique, the draw comes before latecomers, and holds were given in ticket order without a gap.
+/// Checks that tickets are stable and unique, that customers from the draw precede latecomers, and that holds were
+/// granted in ticket order without skipping anyone.
 pub(super) fn nobody_overtaken(visits: &[Visit]) -> anyhow::Result<()> {
     for Visit { place: Place { customer, ticket, .. }, last_ticket, .. } in visits {
         ensure!(ticket == last_ticket, "customer {customer} had ticket {ticket}, and then {last_ticket}");
@@ -72,8 +74,9 @@ pub(super) fn nobody_overtaken(visits: &[Visit]) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Until the last payment, a unit was available or held. `listed` is when the list first counted anybody as sold out, which may
-/// be long before that customer asks.
+/// Checks that nobody was reported as sold out before the last payment, until which a unit was still available or held.
+/// `listed` is the revision at which the waiting list first counted anyone as sold out, possibly long before that
+/// customer saw it.
 pub(super) fn sold_out_was_true(visits: &[Visit], listed: Option<u64>) -> anyhow::Result<()> {
     let last = visits.iter().filter_map(Visit::paid).max().unwrap_or(0);
     for Visit { place: Place { customer, .. }, fate, .. } in visits {
@@ -87,7 +90,8 @@ pub(super) fn sold_out_was_true(visits: &[Visit], listed: Option<u64>) -> anyhow
     Ok(())
 }
 
-/// `orders` has the customer and the units of each order.
+/// Checks that each paying customer has exactly one order of one unit, and nobody else has any. `orders` lists each
+/// order's customer and units.
 pub(super) fn ledger_agrees(visits: &[Visit], orders: &[(String, u64)]) -> anyhow::Result<()> {
     let buyers = visits.iter().filter(|visit| visit.paid().is_some());
     let mut buyers: BTreeSet<String> = buyers.map(|visit| name(visit.place.customer)).collect();
@@ -100,7 +104,7 @@ pub(super) fn ledger_agrees(visits: &[Visit], orders: &[(String, u64)]) -> anyho
     }
 }
 
-/// It is also the idempotency key, by which the place, the hold and the order are addressed.
+/// A customer's name. It is also the idempotency key that identifies the customer's waiting-list entry, hold and order.
 pub(super) fn name(customer: u64) -> String {
     format!("customer-{customer}")
 }

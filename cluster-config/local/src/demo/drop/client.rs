@@ -1,4 +1,4 @@
-//! The drop's requests to `/v1`. They are retried when no response comes: all of them are safe to repeat.
+//! The limited-sale demo's client for the `/v1` API. It retries requests that get no response; all are idempotent.
 
 use std::{
     cell::{Cell, RefCell},
@@ -15,11 +15,11 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tokio::time::sleep;
 
-/// How long a request may take with all its repetitions.
+/// The timeout of a request, including all retries.
 const TIMEOUT: Duration = Duration::from_secs(60);
-/// How long one attempt may take: longer than the front end's own deadline.
+/// The timeout of one attempt. It is longer than the front end's own deadline.
 const ATTEMPT: Duration = Duration::from_secs(10);
-/// Before a request is sent again.
+/// The pause before a request is retried.
 const PAUSE: Duration = Duration::from_millis(50);
 
 pub(super) struct Client {
@@ -30,7 +30,7 @@ pub(super) struct Client {
     slowest: Cell<Duration>,
 }
 
-/// What a request was answered.
+/// An HTTP response from the store.
 #[derive(Debug)]
 pub(super) struct Answer {
     status: StatusCode,
@@ -39,24 +39,24 @@ pub(super) struct Answer {
 }
 
 impl Answer {
-    /// The document in the body of a success.
+    /// Parses the JSON body of a successful response. Fails for any other status.
     pub fn read<T: DeserializeOwned>(&self) -> anyhow::Result<T> {
         self.success()?;
         Ok(serde_json::from_slice(&self.body)?)
     }
 
-    /// Turns a refusal into an error.
+    /// Fails unless the response has a success status.
     pub fn success(&self) -> anyhow::Result<()> {
         ensure!(self.status.is_success(), "the shop answered {}: {}", self.status, String::from_utf8_lossy(&self.body));
         Ok(())
     }
 
-    /// The revision at which the answer was true.
+    /// The response's `X-Revision`: the revision of the state that it describes.
     pub fn revision(&self) -> anyhow::Result<u64> {
         self.revision.context("an answer has no X-Revision")
     }
 
-    /// Whether it is a refusal with this code.
+    /// Whether the response is an error with the error code `code`.
     pub fn is_refused_as(&self, code: &str) -> bool {
         let problem: Value = serde_json::from_slice(&self.body).unwrap_or_default();
         let kind = problem.get("type").or_else(|| problem.get("code")).and_then(Value::as_str);
@@ -66,13 +66,14 @@ impl Answer {
 
 impl Client {
     pub fn new(address: &str) -> reqwest::Result<Self> {
-        // The drop's cluster is local and has no TLS, so it needs neither a proxy nor the system's authorities.
+        // The demo's cluster is local and has no TLS, so the client needs neither a proxy nor the system's root
+        // certificates.
         let http = reqwest::Client::builder().no_proxy().tls_certs_only([]).timeout(ATTEMPT).build()?;
         let (connections, requests, slowest) = Default::default();
         Ok(Self { address: address.to_owned(), http, connections, requests, slowest })
     }
 
-    /// Sends a request until it is answered by something else than "try again".
+    /// Sends a request, and retries it after a network error or a status of 408, 429 or 503, until `TIMEOUT`.
     pub async fn send(
         &self,
         method: Method,
@@ -81,7 +82,7 @@ impl Client {
         body: Option<Value>,
     ) -> anyhow::Result<Answer> {
         let began = Instant::now();
-        // Without a key of its own, a repeated POST or PATCH could happen twice.
+        // Always send an idempotency key, or a retried POST or PATCH could take effect twice.
         let made = CommandId::new().to_string();
         let key = key.unwrap_or(&made);
         loop {
@@ -111,17 +112,17 @@ impl Client {
         Ok(Answer { status: response.status(), revision, body: response.bytes().await?.into() })
     }
 
-    /// The requests so far, with retries.
+    /// The number of requests sent so far, including retries.
     pub fn requests(&self) -> u64 {
         self.requests.get()
     }
 
-    /// The TCP connections that have carried a response.
+    /// The number of TCP connections that have carried a response.
     pub fn connections(&self) -> usize {
         self.connections.borrow().len()
     }
 
-    /// The time of the slowest request, with its retries, since the last call.
+    /// Returns and resets the duration of the slowest request, including its retries.
     pub fn take_slowest(&self) -> Duration {
         self.slowest.take()
     }

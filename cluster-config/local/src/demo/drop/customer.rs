@@ -1,4 +1,5 @@
-//! What each customer of a drop does: joins once, watches the list, and pays when called. It uses the public HTTP API alone.
+//! A customer in the limited-sale demo: joins the waiting list once, polls it, and pays when called. Uses only the
+//! public HTTP API.
 
 use std::{cell::Cell, time::Duration};
 
@@ -15,21 +16,22 @@ use super::{
 use crate::deadline::Deadline;
 
 pub(super) const PRICE: u64 = 40;
-/// No turn may lapse while up to a million customers read their tickets over the same few connections.
+/// How long a customer has to claim a turn. It must not expire while up to a million customers read their tickets over
+/// a few connections.
 const CLAIM_SECONDS: u32 = 3_600;
 const PAYMENT_SECONDS: u32 = 600;
-/// One in so many customers, all of whom fail to pay, leaves without releasing the hold.
+/// One in `LEAVES_SILENTLY` customers abandons the hold without paying or releasing it.
 const LEAVES_SILENTLY: u64 = 10;
-/// Their holds are short, because everybody else waits for them to expire.
+/// The duration of an abandoned hold. It is short, because all other customers wait for it to expire.
 const ABANDONED_SECONDS: u32 = 1;
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const LIST_TIMEOUT: Duration = Duration::from_secs(300);
 
-/// The customers of one item.
+/// The state that all customers of one sale share.
 pub(super) struct Sale {
     pub client: Client,
     pub item_number: u64,
-    /// The highest `called` that anybody has read.
+    /// The highest ticket that any customer has seen the waiting list call.
     called: Cell<u64>,
     first_sold_out: Cell<Option<u64>>,
     is_over: Cell<bool>,
@@ -68,12 +70,12 @@ impl Sale {
         self.sold.get()
     }
 
-    /// Whether the list was seen empty.
+    /// Whether any customer has seen the waiting list empty.
     pub fn is_over(&self) -> bool {
         self.is_over.get()
     }
 
-    /// The lowest revision at which the list was seen to count a place as sold out.
+    /// The lowest revision at which the waiting list was seen to count an entry as sold out.
     pub fn first_sold_out(&self) -> Option<u64> {
         self.first_sold_out.get()
     }
@@ -96,7 +98,7 @@ impl Sale {
         Ok(Place { customer, is_early: true, ticket: self.read(customer).await?.read::<Hold>()?.ticket()? })
     }
 
-    /// Waits until the ticket is called, and pays if that brings a hold.
+    /// Waits until the customer's ticket is called, and tries to pay if the customer got a hold.
     pub async fn finish(&self, place: Place) -> anyhow::Result<Visit> {
         let Place { customer, ticket, .. } = place;
         if ticket > self.called.get() {
@@ -150,7 +152,7 @@ impl Sale {
         let claim = |seconds: u32| self.client.send(Method::PATCH, &path, None, Some(json!({"seconds": seconds})));
         if customer.is_multiple_of(LEAVES_SILENTLY) {
             let answer = claim(ABANDONED_SECONDS).await?;
-            // A retry may find the hold expired already.
+            // If the request was retried, the hold may already have expired.
             if !answer.is_refused_as("no-such-hold") {
                 answer.success()?;
             }
@@ -164,7 +166,7 @@ impl Sale {
         let buy = async || self.client.send(Method::POST, &format!("{path}/order"), None, None).await?.read::<Order>();
         let order = buy().await?;
         self.sold.set(self.sold() + 1);
-        // The payment provider tells the shop twice.
+        // Buy the hold a second time, as when a payment provider notifies the shop twice.
         ensure!(order.id == hold.id && buy().await? == order, "the hold {} did not become one order", hold.id);
         Ok(Fate::Bought { served, paid: order.revision })
     }
