@@ -61,7 +61,8 @@ pub struct Applied {
     /// The orders that the log entry placed, in order. `rows` contains them too. The [`Ledger`] must return these
     /// orders when later entries are applied.
     pub placed: Vec<Arc<Order>>,
-    /// The rows to write, in this order and atomically with [`Catalogue::meta`] and the applied log id. No key comes twice.
+    /// The rows to write, in this order and atomically with [`Catalogue::meta`] and the applied log id. No key is
+    /// repeated.
     pub rows: Vec<RowWrite>,
     /// The number of holds that expired in this log entry.
     pub ended_holds: u64,
@@ -198,13 +199,8 @@ impl Catalogue {
         }
         if level.has(Feature::DayLongKeys) && !commands.is_empty() {
             let horizon = self.window.horizon();
-            self.idempotency_keys.end_entry(
-                &mut changes,
-                &mut self.hashes.idempotency_keys,
-                &self.limits,
-                horizon,
-                ledger,
-            )?;
+            let hash = &mut self.hashes.idempotency_keys;
+            self.idempotency_keys.end_entry(&mut changes, hash, &self.limits, horizon, ledger)?;
         }
         if self.selling.is_skipping {
             self.end_skip(&mut changes, ledger)?;

@@ -94,7 +94,7 @@ impl Restore {
     pub fn dedup(&mut self, key: &[u8], value: &[u8]) -> io::Result<()> {
         let revision = rows::read_revision_key(key)?;
         if self.catalogue.window.newest_row().is_some_and(|last| last >= revision) {
-            return Err(misplaced("row of dedup records", revision));
+            return Err(misplaced("row of deduplication records", revision));
         }
         append(&mut self.others, revision, rows::read_dedup(value)?)?;
         let hash = rows::row_hash(Table::Dedup, key, value);
@@ -108,7 +108,7 @@ impl Restore {
     pub fn idempotency_keys(&mut self, key: &[u8], value: &[u8]) -> io::Result<()> {
         let revision = rows::read_revision_key(key)?;
         if self.last_idempotency_keys.is_some_and(|last| last >= revision) {
-            return Err(misplaced("row of records kept for a day", revision));
+            return Err(misplaced("row of idempotency records", revision));
         }
         self.last_idempotency_keys = Some(revision);
         let IdempotencyKeyRecords { age_ms, records } = rows::read_idempotency_keys(value)?;
@@ -218,7 +218,7 @@ impl Restore {
                 self.placed.push((order.version, record));
             }
             OrderSource::EndedHold => self.catalogue.replay_order(order)?,
-            // The hold or the report took the units, and wrote the items' rows.
+            // Nothing to replay: the hold or the channel's report already took the units and wrote the items' rows.
             OrderSource::Hold | OrderSource::Channel => {}
             OrderSource::Void => self.catalogue.selling.voided.insert(order.id, order.version.revision),
         }
@@ -256,9 +256,8 @@ impl Restore {
         {
             let found = catalogue.idempotency_keys.keys;
             let expected = meta.idempotency_keys.keys;
-            return Err(rows::invalid(format!(
-                "the rows kept for a day have {found} keys instead of {expected}, or another oldest row"
-            )));
+            let cause = format!("there are {found} idempotency records instead of {expected}, or the oldest differs");
+            return Err(rows::invalid(cause));
         }
         catalogue.idempotency_keys = meta.idempotency_keys;
         let waiting = &catalogue.selling.waiting;
@@ -277,18 +276,15 @@ impl Restore {
         others.sort_by_key(|(version, _)| *version);
         fill(&mut catalogue.window, placed, others)?;
         if catalogue.window.len() as u64 != meta.remembered {
-            let found = catalogue.window.len();
-            return Err(rows::invalid(format!("the window has {found} commands instead of {}", meta.remembered)));
+            let cause = format!("there are {} recent commands instead of {}", catalogue.window.len(), meta.remembered);
+            return Err(rows::invalid(cause));
         }
         let newest = catalogue.window.newest().max(last_order);
         if newest.is_some_and(|version| version.revision > applied)
             || catalogue.window.oldest().is_some_and(|version| version.revision < meta.horizon)
             || horizon != meta.horizon
         {
-            return Err(rows::invalid(format!(
-                "some rows are above revision {applied} or below horizon {}",
-                meta.horizon
-            )));
+            return Err(rows::invalid(format!("some rows are outside revisions {} to {applied}", meta.horizon)));
         }
         catalogue.view.applied = applied;
         catalogue.view.loaded_at = applied;
@@ -318,7 +314,7 @@ fn append(records: &mut Vec<VersionedRecord>, revision: Revision, row: Vec<(u32,
         let version = Version { revision, n };
         let follows = records.last().is_none_or(|(last, _)| *last < version);
         if !follows || matches!(record.outcome, Remembered::Placed) {
-            return Err(misplaced("remembered command", version));
+            return Err(misplaced("deduplication record", version));
         }
         records.push((version, record));
     }
@@ -337,7 +333,7 @@ fn fill(window: &mut Window, placed: Vec<VersionedRecord>, others: Vec<Versioned
         };
         let Some((version, record)) = next else { return Ok(()) };
         if window.newest().is_some_and(|last| last >= version) || !window.remember(version, record) {
-            return Err(misplaced("remembered command", version));
+            return Err(misplaced("deduplication record", version));
         }
     }
 }

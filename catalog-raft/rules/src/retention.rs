@@ -102,10 +102,9 @@ pub(crate) fn take_step(context: &mut Context<'_>, step: &ErasureStep) -> Result
         }
         Stage::Orders { last, .. } => {
             orders = erase_orders(context, &step.orders)?;
-            if step.resume.is_some() {
-                Stage::Orders { after: step.resume, last }
-            } else {
-                Stage::Holds { after: None }
+            match step.resume {
+                Some(_) => Stage::Orders { after: step.resume, last },
+                None => Stage::Holds { after: None },
             }
         }
         Stage::Holds { after } => {

@@ -41,7 +41,7 @@ impl IdempotencyKeys {
         let Some((revision, value)) = ledger.idempotency_keys(id)? else { return Ok(None) };
         let mut records = rows::read_idempotency_keys(&value)?.records.into_iter();
         let Some((n, DedupRecord { fingerprint, outcome, .. })) = records.find(|(_, record)| record.id == id) else {
-            return Err(rows::invalid(format!("the row of revision {revision} lacks the outcome of command {id}")));
+            return Err(rows::invalid(format!("revision {revision} lacks the idempotency record of command {id}")));
         };
         Ok(Some((Version { revision, n }, fingerprint, outcome)))
     }
@@ -120,8 +120,7 @@ impl IdempotencyKeys {
         hash: &mut u128,
         ledger: &dyn Ledger,
     ) -> io::Result<()> {
-        let lost =
-            || rows::invalid(format!("revision {revision} lacks its row of records kept for a day, or has another"));
+        let lost = || rows::invalid(format!("the idempotency records of revision {revision} are missing or wrong"));
         let (found, value) = ledger.idempotency_keys_from(revision)?.ok_or_else(lost)?;
         let records = rows::read_idempotency_keys(&value)?.records;
         let left = if found == revision { self.keys.checked_sub(records.len() as u64) } else { None };

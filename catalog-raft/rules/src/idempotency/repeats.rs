@@ -113,5 +113,5 @@ fn of_order(context: &Context<'_>, order: Arc<Order>) -> io::Result<Answer> {
 }
 
 fn lacks(command: &Command, version: Version) -> io::Error {
-    rows::invalid(format!("the ledger lacks what command {} did at {version}", command.id))
+    rows::invalid(format!("the order of command {} at version {version} is missing", command.id))
 }

@@ -199,7 +199,7 @@ fn check<'a>(
     let unsold = supply.saturating_sub(sold);
     let kept = if end_holds { 0 } else { held };
     let missing = (sold + kept).saturating_sub(supply);
-    // Only a count of the shelf can tell the missing units from those that are owed already.
+    // Only a shelf count can distinguish newly missing units from units that are already owed.
     let is_accepted = missing == 0
         || if is_shelf { accept_shortage || missing <= stock.owed } else { accept_shortage && stock.owed == 0 };
     if !is_accepted {

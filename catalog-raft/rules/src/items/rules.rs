@@ -162,11 +162,8 @@ pub(crate) fn withdraw(context: &mut Context<'_>, withdrawal: &Withdrawal) -> Re
     context.journal_last_name(&item);
     context.changes.note_committed(item_number, context.view.shelves.committed(item_number));
     context.set_profile(item_number, Profile::default());
-    let holds = if context.has(Feature::HoldsInOutcomes) {
-        context.selling.holds.newest_with(&[item_number].into())
-    } else {
-        Vec::new()
-    };
+    let reports_holds = context.has(Feature::HoldsInOutcomes);
+    let holds = if reports_holds { context.selling.holds.newest_with(&[item_number].into()) } else { Vec::new() };
     let ended = if end_holds { &holds[..] } else { &[] };
     ended.iter().try_for_each(|id| context.release_hold(*id))?;
     if context.has(Feature::WithdrawnShelves) {

@@ -114,7 +114,10 @@ impl Context<'_> {
         item_number: ItemNumber,
         count: impl FnOnce(u64) -> u64,
     ) -> io::Result<()> {
-        let (Some(customer), Some(_)) = (customer, self.selling.limits.get(&item_number)) else { return Ok(()) };
+        let Some(customer) = customer else { return Ok(()) };
+        if !self.selling.limits.contains_key(&item_number) {
+            return Ok(());
+        }
         let before = self.units_of(customer, item_number)?;
         let now = count(before);
         let row = |units: u64| (units > 0).then_some(units);

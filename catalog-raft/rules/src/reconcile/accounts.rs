@@ -63,7 +63,7 @@ pub(super) struct Accounts {
 impl Accounts {
     pub fn add_item(&mut self, item_number: ItemNumber, row: &Row) -> io::Result<()> {
         if self.items.last().is_some_and(|last| last.item_number >= item_number) {
-            return Err(io::Error::new(io::ErrorKind::InvalidData, format!("item {item_number} is out of order")));
+            return Err(crate::rows::misplaced("item", item_number));
         }
         let mut account = Account { item_number, kind: Kind::WithoutStock, version: None, main: Sums::default() };
         if let Row::Live(item) = row {

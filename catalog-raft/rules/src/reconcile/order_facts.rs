@@ -41,11 +41,7 @@ impl OrderFacts {
             let basket = extras.terms.as_ref().and_then(|terms| terms.basket.as_ref());
             let paid = basket.map_or_else(|| cost(&rows), |basket| total(basket.lines.iter().map(|line| line.total)));
             let credited = facts.credited.saturating_add(least_worth(&facts.returned, &rows));
-            return if credited == 0 {
-                Self::default()
-            } else {
-                Self { paid: Some(paid), credited, ..Self::default() }
-            };
+            return Self { paid: (credited > 0).then_some(paid), credited, ..Self::default() };
         }
         facts.is_from_hold = extras.source == OrderSource::Hold;
         facts.unstocked.clone_from(&extras.unstocked);

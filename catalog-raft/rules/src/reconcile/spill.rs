@@ -35,7 +35,7 @@ impl Queue {
 
     pub fn push(&mut self, version: Version, facts: &OrderFacts) -> io::Result<()> {
         if self.is_reading {
-            return Err(io::Error::new(io::ErrorKind::InvalidData, "the tables are out of order"));
+            return Err(crate::rows::invalid("the tables are out of order".to_owned()));
         }
         let bytes = encode(&(version, facts));
         self.unwritten.extend((bytes.len() as u32).to_le_bytes());
@@ -74,5 +74,5 @@ impl Queue {
 }
 
 fn unusable(error: io::Error) -> io::Error {
-    io::Error::new(error.kind(), format!("a temporary file cannot be used: {error}"))
+    io::Error::new(error.kind(), format!("a temporary file cannot be used ({error}): check free space and permissions"))
 }

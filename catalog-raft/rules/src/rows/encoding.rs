@@ -22,7 +22,9 @@ pub(crate) fn decode<T: DeserializeOwned>(value: &[u8]) -> io::Result<T> {
     }
 }
 
-pub(crate) fn invalid(message: String) -> io::Error {
+/// The error for stored data that is corrupt. `cause` describes what was found.
+pub(crate) fn invalid(cause: String) -> io::Error {
+    let message = format!("the stored data is corrupt ({cause}): check the disk, and use an intact replica or backup");
     io::Error::new(io::ErrorKind::InvalidData, message)
 }
 

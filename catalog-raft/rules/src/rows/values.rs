@@ -305,7 +305,7 @@ pub fn read_item(value: &[u8]) -> io::Result<Row> {
 /// Reads a value of [`Table::Orders`](super::Table::Orders).
 pub fn read_orders(value: &[u8]) -> io::Result<Vec<Order>> {
     let orders: Vec<Order> = decode(value)?;
-    if orders.is_empty() { Err(invalid("a row of orders has no order".to_owned())) } else { Ok(orders) }
+    if orders.is_empty() { Err(invalid("a row of orders is empty".to_owned())) } else { Ok(orders) }
 }
 
 /// Reads a value of [`Table::OrderIds`](super::Table::OrderIds).
@@ -322,7 +322,7 @@ pub fn read_dedup(value: &[u8]) -> io::Result<Vec<(u32, DedupRecord)>> {
 /// Reads a value of [`Table::IdempotencyKeys`](super::Table::IdempotencyKeys).
 pub fn read_idempotency_keys(value: &[u8]) -> io::Result<IdempotencyKeyRecords> {
     let row: IdempotencyKeyRecords = decode(value)?;
-    if row.records.is_empty() { Err(invalid("a row of records has no record".to_owned())) } else { Ok(row) }
+    if row.records.is_empty() { Err(invalid("a row of idempotency records is empty".to_owned())) } else { Ok(row) }
 }
 
 /// Reads a value of [`Table::IdempotencyKeyIds`](super::Table::IdempotencyKeyIds).

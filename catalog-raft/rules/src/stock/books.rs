@@ -117,7 +117,7 @@ impl Context<'_> {
             line.shelves = shelves.remove(&line.item_number).unwrap_or_default();
         }
         unexplained.assert_none();
-        // A batch of counts has no line for an untracked item whose free units it confirms, though its shelf changes.
+        // Journal the remaining shelf changes: a batch count writes no line if an untracked item's free units match.
         for (item_number, changes) in shelves {
             self.ensure_opening(item_number);
             let cost = self.view.item(item_number).map_or(0, |item| item.cost);

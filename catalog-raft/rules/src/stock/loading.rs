@@ -36,7 +36,7 @@ impl Catalogue {
             if !self.view.is_tracked(item_number) {
                 continue;
             }
-            let misfit = || rows::invalid(format!("order {} does not fit the stock of item {item_number}", order.id));
+            let misfit = || rows::invalid(format!("order {} exceeds the stock of item {item_number}", order.id));
             let slot = self.view.kept_mut(item_number).ok_or_else(misfit)?;
             let Some(item) = slot.item_mut(Permit(())).filter(|item| item.version < order.version) else { continue };
             item.quantity = item.quantity.checked_sub(line.quantity).ok_or_else(misfit)?;

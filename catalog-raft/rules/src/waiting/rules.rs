@@ -33,7 +33,10 @@ pub(crate) fn join(
         && new.purchase.sourcing.is_none()
         && (1..=MAX_HOLD_SECONDS).contains(&wait.claim_seconds)
         && wait.wait_seconds.is_none_or(|seconds| (1..=MAX_WAIT_SECONDS).contains(&seconds));
-    let customer = new.purchase.buyer.customer.as_ref().filter(|_| is_valid).ok_or(Outcome::Invalid)?;
+    if !is_valid {
+        return Err(Outcome::Invalid.into());
+    }
+    let customer = new.purchase.buyer.customer.as_ref().ok_or(Outcome::Invalid)?;
     let Sale { mut rows, terms, units, .. } = Sale::checked(context, &new.purchase, Supply::List)?;
     let [Line { item_number, quantity }] = units[..] else { return Err(Outcome::Invalid.into()) };
     let line = OrderLine { quantity, ..rows.swap_remove(0) };
