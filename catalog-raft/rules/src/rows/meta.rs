@@ -96,8 +96,8 @@ impl IdempotencyKeys {
     }
 }
 
-/// A hash of each table as a multiset: the wrapping sum of its rows' hashes. The order of rows does not matter, and a row's
-/// hash can be subtracted when the row is deleted.
+/// The hash of each table as a multiset: the wrapping sum of its rows' hashes. The order of rows does not matter, and a
+/// row's hash can be subtracted when the row is deleted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Hashes {
     pub items: u128,

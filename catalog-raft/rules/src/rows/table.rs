@@ -97,7 +97,8 @@ tables! {
     /// orders have no record here, because the ledger has them. Commands with client-chosen keys are in
     /// [`Table::IdempotencyKeys`] instead.
     Dedup = 3 { name: "dedup", key_length: 8, hash: Some(Dedup), access: InMemory, load: All, since: One }
-    /// Revision → [`IdempotencyKeyRecords`](super::IdempotencyKeyRecords): outcomes of commands with client-chosen keys that placed no order.
+    /// Revision → [`IdempotencyKeyRecords`](super::IdempotencyKeyRecords): the outcomes of commands that had a
+    /// client-chosen key and placed no order.
     IdempotencyKeys = 5 { name: "lasting", key_length: 8, hash: Some(IdempotencyKeys), access: Seek, load: FromHorizon, since: Three }
     /// Command id → revision in [`Table::IdempotencyKeys`].
     IdempotencyKeyIds = 6 { name: "lasting_ids", key_length: 16, hash: None, access: Lookup, load: Nothing, since: Three }
