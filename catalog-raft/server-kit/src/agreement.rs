@@ -23,8 +23,8 @@ pub fn find_disagreement<'a>(told: impl Iterator<Item = ReplicaState<'a>>) -> Op
     let names = same.iter().map(|told| told.name).collect::<Vec<_>>().join(", ");
     let revision = same[0].applied;
     Some(format!(
-        "{names} do not have the same state at revision {revision}, as they must: one whose state hash is not that of the others is to be \
-         replaced ({TOOL} replace {NODE}NAME)"
+        "{names} do not have the same state at revision {revision}, as they must: replace the replica whose state hash \
+         differs from the others ({TOOL} replace {NODE}NAME)"
     ))
 }
 

@@ -85,8 +85,11 @@ fn keep_checking() {
     loop {
         let usage = Usage::now();
         let percent = usage.map_or(0, Usage::percent);
-        if percent >= WARN_AT && !is_logged {
-            let [used, limit] = usage.map(|usage| [usage.used >> 20, usage.limit >> 20]).unwrap_or_default();
+        if percent >= WARN_AT
+            && !is_logged
+            && let Some(Usage { used, limit }) = usage
+        {
+            let [used, limit] = [used, limit].map(|bytes| bytes >> 20);
             tracing::warn!(
                 "{used} MiB of memory are in use, {percent} % of the limit of {limit} MiB at which this server is killed: raise the limit"
             );

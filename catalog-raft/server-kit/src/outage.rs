@@ -28,8 +28,8 @@ pub fn explain(servers: &[Server<'_>], is_led: bool, is_installed: bool) -> Opti
     let halted = catalogs.iter().filter(|server| server.has_halted).count();
     if !is_led && halted > 0 && all - halted < needed {
         return Some(format!(
-            "nothing can be bought: {halted} of {all} catalogs cannot apply a log entry, and {needed} must run; the line of \
-             each has the next step"
+            "nothing can be bought: {halted} of {all} catalogs cannot apply a log entry, and {needed} must run; the \
+             status line of each halted replica has the next step"
         ));
     }
     if !is_led && all - lost.len() - halted >= needed {

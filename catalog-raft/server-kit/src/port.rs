@@ -53,13 +53,16 @@ impl Holder {
 
     /// The name and pid of the process that owns the socket, if this process has permission to see them.
     fn program(&self) -> Option<String> {
+        if self.inode == 0 {
+            return None;
+        }
         let socket = format!("socket:[{}]", self.inode);
         let has_it = |id: &u32| {
             let files = read_dir(format!("/proc/{id}/fd")).into_iter().flatten().flatten();
             files.filter_map(|file| read_link(file.path()).ok()).any(|file| file.as_os_str() == socket.as_str())
         };
         let mut ids = read_dir("/proc").ok()?.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok());
-        let id = if self.inode == 0 { return None } else { ids.find(has_it)? };
+        let id = ids.find(has_it)?;
         let name = read_to_string(format!("/proc/{id}/comm")).ok()?;
         Some(format!("{}, pid {id}", shown(name.trim_end())))
     }

@@ -115,7 +115,9 @@ pub fn read_plan<T: serde::de::DeserializeOwned>(folder: &Path) -> anyhow::Resul
     let path = folder.join(PLAN);
     let bytes = crate::machine::files::read(&path)?;
     let plan = bytes.map(|bytes| serde_json::from_slice(&bytes)).transpose();
-    plan.with_context(|| format!("{} is damaged: remove it, and run the rescue again", path.display()))
+    plan.with_context(|| {
+        format!("the rescue's plan {} is damaged: see docs/operations/failed-entries.md", path.display())
+    })
 }
 
 pub fn write_plan(folder: &Path, plan: &impl serde::Serialize) -> anyhow::Result<()> {

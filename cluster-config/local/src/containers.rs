@@ -78,7 +78,7 @@ struct Published {
 pub fn unavailable() -> Option<String> {
     match run(Command::new("docker").args(["version", "--format", "{{.Server.Version}}"])) {
         Ok(_) => compose().err().map(|error| error.to_string()),
-        Err(error) => Some(format!("no Docker Engine answers: {error:#}")),
+        Err(error) => Some(format!("no Docker Engine answers; install or start Docker: {error:#}")),
     }
 }
 

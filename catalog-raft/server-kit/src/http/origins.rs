@@ -162,7 +162,10 @@ fn host_of<'a>(uri: &'a Uri, headers: &'a HeaderMap) -> Option<&'a str> {
     let mut hosts = values(headers, &HOST);
     match uri.authority() {
         Some(authority) => Some(authority.as_str()),
-        None => hosts.next().xor(hosts.next()),
+        None => match (hosts.next(), hosts.next()) {
+            (only, None) => only,
+            _ => None,
+        },
     }
 }
 

@@ -58,7 +58,10 @@ impl<T: Write + Unpin> ExplainedErrors<T> {
 fn explained(bytes: &[u8]) -> Option<Bytes> {
     let text = bytes.strip_prefix(b"HTTP/1.1 4").and_then(|_| std::str::from_utf8(bytes).ok())?;
     let is_bare = text.contains("\r\ncontent-length: 0\r\n") && text.find("\r\n\r\n") == Some(text.len() - 4);
-    let status = if is_bare { text.get(9..12)? } else { return None };
+    if !is_bare {
+        return None;
+    }
+    let status = text.get(9..12)?;
     let (code, detail) = match status {
         "400" => (
             "bad-request",

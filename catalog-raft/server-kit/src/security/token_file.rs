@@ -205,7 +205,7 @@ pub fn rotate(
         check_name(&old_name).context("the name is too long to rotate: add a token with a shorter one")?;
         ensure!(
             old.expires.is_none() || expires.is_some(),
-            "{name} expires: say with --expires when the new token does"
+            "{name} expires, so its replacement needs an expiry too: add --expires"
         );
         let earlier = position(tokens, &old_name).ok();
         ensure!(
@@ -336,7 +336,7 @@ fn check_name(name: &str) -> anyhow::Result<()> {
     // The name `archiver` is allowed, because token files of release 1.1.0 may use it and must stay readable.
     let is_taken = Principal::parse(name).is_some_and(|holder| holder != Principal::Archiver)
         || ["anyone", "files"].contains(&name);
-    ensure!(!is_taken, "{name} means somebody else in the audit log: choose another name for the token");
+    ensure!(!is_taken, "the name {name} is reserved in the audit log: choose another name for the token");
     Ok(())
 }
 

@@ -182,7 +182,11 @@ impl Tokens {
 fn refuse(known: &Known, removed: &Removals) {
     for (hash, known) in known {
         if removed.contains(hash) && !known.is_removed.swap(true, Relaxed) {
-            tracing::warn!("the token {} was removed, and is refused although the file has it", known.token.name);
+            let name = &known.token.name;
+            tracing::warn!(
+                "the token {name} was removed, and is refused although the file has it: run catalogctl token remove \
+                 {name}"
+            );
         }
     }
 }

@@ -17,7 +17,7 @@ use super::{
 /// Runs `command` with inherited input and output, so that it can show progress and prompt the user.
 pub(super) fn run(command: &mut Command) -> anyhow::Result<()> {
     let status = command.status().with_context(|| format!("cannot run {}", command.get_program().display()))?;
-    ensure!(status.success(), "no data was moved or replaced: correct that, and run this again");
+    ensure!(status.success(), "no data was moved or replaced: correct the error above, and run this again");
     Ok(())
 }
 

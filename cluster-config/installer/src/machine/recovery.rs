@@ -40,7 +40,7 @@ pub struct Restore {
     /// running store's history by default.
     #[arg(long, value_name = "ID", requires = "restore")]
     pub history: Option<String>,
-    /// If the archive does not reach the target of --until, restores the last state that it has, instead of failing.
+    /// If the archive does not reach the target of --until, restores the last state before the target.
     #[arg(long, requires = "restore")]
     allow_partial: bool,
     /// Moves existing data into a subfolder, instead of refusing to restore. Nothing is deleted.

@@ -126,7 +126,7 @@ async fn take_over_from_leaving_leader(layout: &Layout, before: &Layout) -> anyh
             Err(error) => error.to_string(),
         };
     }
-    bail!("the leader's machine leaves, and no other voter takes over: {why}")
+    bail!("the leader's machine leaves, and no other voter takes over: {why}; see catalogctl status")
 }
 
 async fn conclude(

@@ -99,7 +99,7 @@ impl MembershipChange {
         let down = catalogs.iter().map(|node| node.name.as_str()).filter(|name| !statuses.contains_key(*name));
         let down = down.collect::<Vec<_>>().join(", ");
         if down.is_empty() {
-            bail!("the group cannot be changed: {error}");
+            bail!("the group cannot be changed: {error}; see {TOOL} status, and run this again");
         }
         bail!(
             "the group cannot be changed without a quorum: a majority of its voters must answer, and of {} replicas \
