@@ -1,4 +1,5 @@
-//! The size and the MD5 hash of an object. They show damage without a key. S3 checks MD5 on upload, and mostly lists it.
+//! The size and the MD5 hash of an object, which reveal damage without a decryption key. S3 verifies the MD5 hash on
+//! upload, and usually lists it as the ETag.
 
 use std::{fmt, io, str::FromStr};
 
@@ -22,12 +23,13 @@ impl Checksum {
         (self.md5 >> 96) as u32
     }
 
-    /// The value of the header `Content-MD5`.
+    /// The MD5 hash in Base64, as the header `Content-MD5` requires.
     pub(crate) fn header(self) -> String {
         STANDARD.encode(self.md5.to_be_bytes())
     }
 
-    /// Whether S3's `etag` is this hash. It is something else for an object of several parts, or in a bucket that uses KMS.
+    /// Whether S3's `etag` equals this MD5 hash. The ETag is not an MD5 hash after a multipart upload, or in a bucket
+    /// that uses KMS.
     pub(crate) fn is_etag(self, etag: &str) -> bool {
         u128::from_str_radix(etag.trim_matches('"'), 16) == Ok(self.md5)
     }
@@ -48,7 +50,7 @@ impl FromStr for Checksum {
     }
 }
 
-/// Computes a [`Checksum`] piece by piece.
+/// Computes a [`Checksum`] incrementally.
 #[derive(Debug, Default)]
 pub struct Hasher {
     bytes: u64,

@@ -1,18 +1,18 @@
-//! The results of drills, which `archive verify` leaves in the archive for the archiver.
+//! The results of drills (trial recoveries), which `archive verify` stores in the archive for the archiver to read.
 //!
-//! A drill names the results that it replaces, so no clock decides which is the last, and nothing depends on a deletion,
-//! which a bucket may refuse.
+//! Each drill explicitly marks the results that it replaces. So the latest result depends neither on a clock nor on a
+//! deletion, which a bucket may refuse.
 
 use crate::{encryption::Keys, history::History, notes::Note, store::Store};
 
-/// The steps that record a drill, in their order. They may end at any point.
+/// The notes to write and then to delete, in order, to record a drill. The process may be interrupted after any step.
 struct Steps {
     write: Vec<Note>,
     delete: Vec<Note>,
 }
 
 impl History {
-    /// The time of the last drill that has failed, or of the last that has not.
+    /// The time of the last failed drill if `failed` is true, otherwise of the last successful drill.
     pub fn last_drill_ms(&self, failed: bool) -> Option<u64> {
         let times = self.notes.iter().filter_map(|note| match *note {
             Note::Drill { time_ms, has_failed } if has_failed == failed => Some(time_ms),
@@ -21,7 +21,7 @@ impl History {
         times.filter(|time_ms| !self.is_replaced(*time_ms)).max()
     }
 
-    /// The time of the last good drill that had a key of these recipients.
+    /// The time of the last successful drill that had a private key for the recipients identified by `keys`.
     pub fn last_drill_with_ms(&self, keys: Keys) -> Option<u64> {
         let times = self.notes.iter().filter_map(|note| match *note {
             Note::DrilledKeys { time_ms, keys: tested } if tested == keys => Some(time_ms),
@@ -30,7 +30,7 @@ impl History {
         times.filter(|time_ms| !self.is_replaced(*time_ms)).max()
     }
 
-    /// How many differences the last good drill has found in the books.
+    /// The number of accounting discrepancies that the last successful drill found in the recovered data.
     pub fn last_drill_differences(&self) -> u64 {
         let last_ms = self.last_drill_ms(false);
         let count = self.notes.iter().find_map(|note| match *note {
@@ -40,7 +40,8 @@ impl History {
         count.unwrap_or(0)
     }
 
-    /// Records a drill that began with this listing. A good one replaces all results, and a failed one the failures.
+    /// Records the result of a drill (a trial recovery). `self` must be the listing from before the drill. A successful
+    /// drill replaces all earlier results, and a failed drill replaces only earlier failures.
     pub async fn record_drill(
         &self,
         store: &Store,
@@ -53,7 +54,8 @@ impl History {
             store.note(self.id, note).await?;
         }
         for note in steps.delete {
-            // The next drill deletes the rest. The archiver warns of a bucket that refuses deletions.
+            // After a failed deletion, the next drill deletes the remaining notes. The archiver warns if a bucket
+            // refuses deletions.
             if store.delete(&note.key(self.id)).await.is_err() {
                 break;
             }
@@ -62,14 +64,14 @@ impl History {
     }
 
     fn drill_steps(&self, mut time_ms: u64, has_failed: bool, differences: u64) -> Steps {
-        // The time is the drill's name, so it must be new.
+        // A drill is identified by its time, so the time must be unique.
         while self.notes.iter().any(|note| drill_time_ms(note) == Some(time_ms)) {
             time_ms += 1;
         }
-        // The recovery began with this base.
+        // The drill's recovery started from the newest base, so it tested the keys of that base.
         let keys = self.bases.last().map(|base| base.name.keys).filter(|keys| !has_failed && *keys != Keys::Unknown);
         let mut write = Vec::new();
-        // This comes first, or an interrupted drill would count as one without differences.
+        // The number of differences is written first. Otherwise an interrupted drill would appear to have found none.
         if differences > 0 {
             write.push(Note::DrillDifferences { time_ms, count: differences });
         }
@@ -89,7 +91,7 @@ impl History {
                 }
             }
         }
-        // A result that outlived its mark would count again.
+        // Delete the `DrillReplaced` marks last: a result whose mark is gone would count as current again.
         delete.sort_by_key(|note| matches!(note, Note::DrillReplaced { .. }));
         Steps { write, delete }
     }

@@ -15,13 +15,13 @@ use anyhow::{Context, bail, ensure};
 
 use crate::checksum::Checksum;
 
-/// Identifies a set of recipients in the names of objects.
+/// Identifies the set of public keys (recipients) that an object is encrypted to. It is part of the object's name.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Keys {
     /// The object is not encrypted.
     #[default]
     None,
-    /// Version 1.1.0 has encrypted it.
+    /// The object was encrypted by version 1.1.0, which did not record the recipients.
     Unknown,
     Hashed(u32),
 }
@@ -44,7 +44,7 @@ impl FromStr for Keys {
     }
 }
 
-/// The public keys that objects are encrypted to. Without any, they are not encrypted.
+/// The public keys that objects are encrypted to. If the list is empty, objects are not encrypted.
 #[derive(Clone, Default)]
 pub struct Recipients(Vec<Arc<dyn age::Recipient + Send + Sync>>, Keys);
 
@@ -55,7 +55,7 @@ impl fmt::Debug for Recipients {
 }
 
 impl Recipients {
-    /// Reads keys such as `age-keygen` prints them, with or without `-pq`.
+    /// Parses public keys in the form that `age-keygen` prints, with or without its option `-pq`.
     #[expect(deprecated, reason = "X25519 is not post-quantum, but it is what age-keygen makes by default")]
     pub fn parse(keys: &[String]) -> anyhow::Result<Self> {
         let mut all = Self::default();
@@ -70,7 +70,8 @@ impl Recipients {
             let sorted = Vec::from_iter(BTreeSet::from_iter(keys.iter().map(String::as_str)));
             all.1 = Keys::Hashed(Checksum::of(sorted.join(" ").as_bytes()).short());
         }
-        all.encrypt(&mut io::sink(), |_| Ok(())).context("these recipients cannot be used together")?;
+        all.encrypt(&mut io::sink(), |_| Ok(()))
+            .context("these recipients cannot be used together: make either all or none with age-keygen -pq")?;
         Ok(all)
     }
 
@@ -78,7 +79,7 @@ impl Recipients {
         self.1
     }
 
-    /// Sends to `output` what `write` writes, encrypted.
+    /// Calls `write`, and passes the bytes that it writes on to `output`, encrypted if there are any recipients.
     pub fn encrypt(
         &self,
         output: &mut dyn Write,
@@ -104,7 +105,7 @@ impl fmt::Debug for Identities {
 }
 
 impl Identities {
-    /// Reads files such as `age-keygen` writes them.
+    /// Reads private keys from files that `age-keygen` wrote.
     pub fn load(files: &[PathBuf]) -> anyhow::Result<Self> {
         let mut all = Vec::new();
         for file in files {
@@ -127,16 +128,16 @@ impl Identities {
         self.0.is_empty()
     }
 
-    /// Whether one of them decrypts what is encrypted to `recipients`.
+    /// Whether any of these private keys can decrypt data that is encrypted to `recipients`.
     pub fn opens(&self, recipients: &Recipients) -> bool {
         let mut object = Vec::new();
         recipients.encrypt(&mut object, |_| Ok(())).is_ok() && self.decrypt(&object[..], recipients.keys()).is_ok()
     }
 
-    /// Reads an object, and decrypts it if it has `keys`.
+    /// Returns a reader of an object's content, which decrypts `input` unless `keys` is [`Keys::None`].
     ///
     /// # Errors
-    /// `PermissionDenied` if no key fits; `InvalidData` if the object is damaged.
+    /// `PermissionDenied` if no private key matches; `InvalidData` if the object is damaged.
     pub fn decrypt<'a>(&self, input: impl Read + 'a, keys: Keys) -> io::Result<Box<dyn Read + 'a>> {
         if keys == Keys::None {
             return Ok(Box::new(input));

@@ -1,4 +1,5 @@
-//! What the archive has of one history, and what can be recovered from it.
+//! Lists the objects of one history (an unbroken sequence of revisions), and works out which revisions can be recovered
+//! from them.
 
 use std::time::UNIX_EPOCH;
 
@@ -12,65 +13,67 @@ use crate::{
     store::{Object, Store},
 };
 
-/// No object is smaller: an empty zstd frame with a checksum has this size.
+/// The minimum size of a valid object, which is the size of an empty zstd frame with a checksum.
 const MIN_BYTES: u64 = 13;
-/// A running archiver's last heartbeat is no older.
+/// The maximum age of the last heartbeat of a running archiver.
 const HEARTBEAT_AGE_MS: u64 = 60_000;
 
-/// An object, and what it should be.
+/// An object from a listing of the archive, with its parsed name and its expected checksum.
 #[derive(Debug, Clone)]
 pub struct Listed<Name> {
     pub name: Name,
     pub object: Object,
-    /// Version 1.1.0 wrote none.
+    /// The expected checksum. `None` if none is recorded, as in objects that version 1.1.0 wrote.
     pub checksum: Option<Checksum>,
 }
 
 impl<Name> Listed<Name> {
-    /// Whether its size is right, as far as that is known.
+    /// Whether the object has the size that its checksum records, or at least the minimum size if it has no checksum.
     pub fn is_whole(&self) -> bool {
         self.checksum.map_or(self.object.bytes >= MIN_BYTES, |checksum| checksum.bytes == self.object.bytes)
     }
 
-    /// Whether the store vouches for its content, so that it need not be read.
+    /// Whether the listed ETag matches the expected MD5 hash, so that the object need not be downloaded to verify it.
     pub fn is_attested(&self) -> bool {
         self.checksum.is_some_and(|checksum| checksum.is_etag(&self.object.etag))
     }
 }
 
 impl Listed<BaseName> {
-    /// By its name if that tells, because copying an archive changes the times of its objects.
+    /// The upload time of the base. The time in its name is preferred, because copying an archive changes the
+    /// modification times.
     pub fn uploaded_ms(&self) -> u64 {
         self.name.uploaded_ms.unwrap_or(self.object.modified_ms)
     }
 }
 
-/// The objects of a history, or some of them.
+/// The listed objects of one history. The segments may be listed only in part.
 #[derive(Debug, Clone)]
 pub struct History {
     pub id: HistoryId,
-    /// Its bases by revision.
+    /// The bases (full backups), sorted by revision.
     pub bases: Vec<Listed<BaseName>>,
-    /// The segments that were listed, by their last revision. Those of two archivers overlap.
+    /// The log segments that have been listed, sorted by their last revision. Segments from different archivers may
+    /// overlap.
     pub segments: Vec<Listed<SegmentName>>,
     pub notes: Vec<Note>,
 }
 
-/// Revisions of which each can be recovered.
+/// A range of revisions, any of which can be recovered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Span {
-    /// The revision of a base.
+    /// The revision of the base (full backup) that the span starts with.
     pub first: Revision,
-    /// The last revision before a gap or the end.
+    /// The last revision before a gap in the log, or before the end of the history.
     pub last: Revision,
-    /// The time of the last write in that base, in milliseconds since the Unix epoch.
+    /// The time of the last write in the span's first base, in milliseconds since the Unix epoch.
     pub first_ms: u64,
-    /// The greatest time in the span.
+    /// The time of the latest write in the span, in milliseconds since the Unix epoch.
     pub last_ms: u64,
 }
 
 impl History {
-    /// All histories, without segments.
+    /// Lists the bases and notes of all histories, but not their segments.
     pub async fn all(store: &Store) -> anyhow::Result<Vec<Self>> {
         let mut all = Vec::new();
         for id in store.histories().await? {
@@ -80,9 +83,11 @@ impl History {
         Ok(all)
     }
 
-    /// One history, without segments. List those afterwards: then they include all that its notes speak of.
+    /// Lists the bases and notes of one history, but not its segments. List the segments afterwards, so that they cover
+    /// every revision that the notes mention.
     pub async fn with_bases(store: &Store, id: HistoryId) -> anyhow::Result<Self> {
-        // A base's checksum is written before the base, so it is listed after it.
+        // A base's checksum note is written before the base. Listing the bases first ensures that each listed base has
+        // its note.
         let objects = store.list(&id.bases(), "", None).await?;
         let notes = list_notes(store, id, objects.iter().map(|base| base.modified_ms).max()).await?;
         let base = |object: Object| {
@@ -100,7 +105,8 @@ impl History {
         Ok(Self { id, bases, segments: Vec::new(), notes })
     }
 
-    /// Lists the segments that end after `after`, and at `upto` at the latest. A month of them takes minutes.
+    /// Lists the segments whose last revision is greater than `after` and at most `upto`. Listing a month of segments
+    /// takes minutes.
     pub async fn list_segments(
         &mut self,
         store: &Store,
@@ -119,7 +125,8 @@ impl History {
         Ok(())
     }
 
-    /// The same without objects of the wrong size, and without those that are not for `keys`, if given.
+    /// Returns a copy without the objects that have the wrong size. If `keys` is given, the copy also omits objects
+    /// that are encrypted to other keys.
     #[must_use]
     pub fn usable(&self, keys: Option<Keys>) -> Self {
         let mut usable = self.clone();
@@ -128,7 +135,7 @@ impl History {
         usable
     }
 
-    /// The revision of the newest base; 0 without one.
+    /// The revision of the newest base, or 0 if there is no base.
     pub fn newest_base(&self) -> Revision {
         self.bases.last().map_or(0, |base| base.name.revision)
     }
@@ -150,24 +157,24 @@ impl History {
         self.notes.iter().filter_map(|note| if let Note::Heartbeat(beat) = note { Some(*beat) } else { None }).max()
     }
 
-    /// The last revision of a base or a segment.
+    /// The highest revision that any listed base or segment contains.
     pub fn last_object(&self) -> Revision {
         self.newest_base().max(self.segments.last().map_or(0, |segment| segment.name.last))
     }
 
-    /// The last revision that is known to have existed.
+    /// The highest revision that is known to have existed, from the objects or from the last heartbeat.
     pub fn end(&self) -> Revision {
         self.last_object().max(self.heartbeat().map_or(0, |heartbeat| heartbeat.revision))
     }
 
-    /// The time of the last write; 0 if it is unknown.
+    /// The time of the last archived write, or 0 if the time is unknown.
     pub fn last_write_ms(&self) -> u64 {
         let segment = self.segments.iter().map(|it| (it.name.last, it.name.time_ms)).rfind(|(_, time_ms)| *time_ms > 0);
         let base = self.bases.last().map(|base| (base.name.revision, base.name.time_ms));
         segment.max(base).map_or(0, |(_, time_ms)| time_ms)
     }
 
-    /// Says so if this history was written to after one of `all` had replaced it.
+    /// Returns a warning if this history received writes after another history in `all` had been restored from it.
     pub fn outlives_restore(&self, all: &[Self]) -> Option<String> {
         let is_replacement = |other: &&Self| {
             let began_ms = other.origin().map(|origin| origin.time_ms).or(other.bases.first().map(Listed::uploaded_ms));
@@ -181,7 +188,7 @@ impl History {
         ))
     }
 
-    /// The segments that continue revision `after` without a gap, as far as `upto` if they can.
+    /// The segments that follow revision `after` without a gap, up to revision `upto` or the first gap.
     pub fn chain(&self, after: Revision, upto: Revision) -> Vec<SegmentName> {
         let mut chain = Vec::<SegmentName>::new();
         let mut reached = after;
@@ -198,17 +205,17 @@ impl History {
         chain
     }
 
-    /// The last revision that follows `after` without a gap.
+    /// The last revision that the segments reach from revision `after` without a gap.
     pub fn reach(&self, after: Revision) -> Revision {
         self.chain(after, Revision::MAX).last().map_or(after, |segment| segment.last)
     }
 
-    /// The last revision that can be recovered; 0 without a base.
+    /// The last revision that can be recovered, or 0 if there is no base.
     pub fn recoverable(&self) -> Revision {
         self.bases.last().map_or(0, |base| self.reach(base.name.revision))
     }
 
-    /// What can be recovered, in ascending order. No segment leads from one span to the next.
+    /// The recoverable ranges of revisions, in ascending order. No chain of segments connects a range to the next.
     pub fn spans(&self) -> Vec<Span> {
         let mut spans: Vec<Span> = Vec::new();
         for base in self.bases.iter().map(|base| base.name) {
@@ -223,14 +230,15 @@ impl History {
         spans
     }
 
-    /// The ranges of revisions between the first base and `end` that cannot be recovered. No base may be after `end`.
+    /// The ranges of revisions between the first base and `end` that cannot be recovered. `end` must be at least the
+    /// revision of the newest base.
     pub fn gaps(&self, end: Revision) -> Vec<(Revision, Revision)> {
         let spans = self.spans();
         let lasts = spans.iter().skip(1).map(|next| next.first - 1).chain([end]);
         spans.iter().map(|span| span.last + 1).zip(lasts).filter(|(first, last)| first <= last).collect()
     }
 
-    /// The ranges of revisions after `after` that no segment has, although the history goes on.
+    /// The ranges of revisions between `after` and the known end of the history that no segment contains.
     pub fn missing_after(&self, after: Revision) -> Vec<(Revision, Revision)> {
         let mut ranges: Vec<_> = self.segments.iter().map(|segment| (segment.name.first, segment.name.last)).collect();
         ranges.push((self.end() + 1, self.end()));
@@ -247,9 +255,11 @@ impl History {
     }
 }
 
-/// Lists a history's notes without its old heartbeats. In a bucket with versioning, each of those has left a delete marker, 8,640 a
-/// day, and a listing that passes them takes minutes. So this looks for the last heartbeat in the last minute, then since the upload of
-/// the newest base, and only then everywhere.
+/// Lists a history's notes, skipping its old heartbeats.
+///
+/// In a bucket with versioning, each deleted heartbeat leaves a delete marker, 8,640 a day, and scanning those markers
+/// takes minutes. So the search for the last heartbeat covers first the last minute, then the time since the upload of
+/// the newest base (`base_ms`), and only then all times.
 async fn list_notes(store: &Store, id: HistoryId, base_ms: Option<u64>) -> anyhow::Result<Vec<Note>> {
     let folder = id.notes();
     let list = async |prefix: &str, after: &str| {
@@ -263,7 +273,7 @@ async fn list_notes(store: &Store, id: HistoryId, base_ms: Option<u64>) -> anyho
     let now_ms = UNIX_EPOCH.elapsed().map_or(0, |time| time.as_millis() as u64);
     let mut recent = Vec::new();
     for time_ms in [now_ms].into_iter().chain(base_ms).chain([0]) {
-        // The origin sorts after the heartbeats.
+        // This listing also returns the origin note, whose name sorts after those of the heartbeats.
         recent = list("", &format!("{folder}heartbeat_at-{}", time_ms.saturating_sub(HEARTBEAT_AGE_MS))).await?;
         if recent.iter().any(|note| matches!(note, Note::Heartbeat(_))) {
             break;

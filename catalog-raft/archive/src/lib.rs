@@ -1,8 +1,9 @@
-//! The archive: bases, which are backups, and segments, which hold every entry of the log since. Together they give the state at any
-//! revision. `catalogctl archive run` writes it, and `catalog-raft --recover` reads it.
+//! The archive, a continuous backup. It consists of bases, which are full backups, and segments, which hold every later
+//! log entry. Together they give the state at any revision. `catalogctl archive run` writes the archive, and
+//! `catalog-raft --recover` reads it.
 //!
-//! Objects never change, and their names tell all that is needed to plan a recovery, to check them and to expire them,
-//! without a key.
+//! Objects never change. Their names contain all that is needed to plan a recovery, to verify the objects and to expire
+//! them, without a decryption key.
 
 mod checksum;
 mod drills;

@@ -5,8 +5,8 @@
 //! HISTORY/log/FOLDER/LAST_from-FIRST_TIME[_erasure][_to-KEYS]_sum-BYTES-MD5.zst[.age]
 //! ```
 //!
-//! A segment's name begins with its last revision, so that a listing can start at the first segment that a base needs. The names
-//! of version 1.1.0 end before `_to`.
+//! A segment's name begins with its last revision, so that a listing can start at the first segment that a base needs.
+//! Names that version 1.1.0 wrote lack the parts from `_to` on.
 
 use std::{fmt, str::FromStr};
 
@@ -17,32 +17,34 @@ use serde::{Deserialize, Serialize};
 
 use crate::{checksum::Checksum, encryption::Keys};
 
-/// Between the ids of a history and of the one that follows its rollback. It changes the first digits, by which people name them.
+/// Added to a history's id to derive the id of the history that follows a rollback. The value is large so that the
+/// first digits change, because people abbreviate ids to those digits.
 const ROLLBACK_STEP: u128 = 0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835;
-/// How many rollbacks of one group are looked for.
+/// The maximum number of successive rollbacks of one Raft group that the archive is searched for.
 const MAX_ROLLBACKS: usize = 1_000;
-/// The segments of so many revisions share a folder.
+/// The number of revisions whose segments share a folder.
 const FOLDER_REVISIONS: u64 = 100_000;
 const PLAIN: &str = ".zst";
 const ENCRYPTED: &str = ".zst.age";
 
-/// Identifies a history: the id of the group that one founding or restore began, or one derived from it after a rollback.
+/// Identifies a history (an unbroken sequence of revisions). It is the id that the Raft group got when it was founded
+/// or restored, or an id derived from the group's after a rollback.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct HistoryId(u128);
 
 impl HistoryId {
-    /// Of a group, unless that has no id yet.
+    /// The history of the Raft group with this id. `None` if `group` is 0, which means that the group has no id yet.
     pub fn of(group: u128) -> Option<Self> {
         (group != 0).then_some(Self(group))
     }
 
-    /// The history that continues this one after all disks were rolled back. All archivers derive the same.
+    /// The id of the history that follows this history if all disks are rolled back. All archivers derive the same id.
     #[must_use]
     pub fn after_rollback(self) -> Self {
         Self(self.0.wrapping_add(ROLLBACK_STEP).max(1))
     }
 
-    /// This history, and those that rollbacks would begin.
+    /// This id, followed by the ids of the histories that successive rollbacks would start.
     pub fn with_rollbacks(self) -> impl Iterator<Item = Self> {
         std::iter::successors(Some(self), |id| Some(id.after_rollback())).take(MAX_ROLLBACKS)
     }
@@ -64,7 +66,8 @@ impl HistoryId {
         format!("{self}/log/")
     }
 
-    /// Sorts before all segments that end at `last` or later, and after all others.
+    /// A listing position that sorts before the keys of all segments that end at revision `last` or later, and after
+    /// the keys of all earlier segments.
     pub(crate) fn segments_from(self, last: Revision) -> String {
         format!("{self}/log/{:015}/{last:020}", last / FOLDER_REVISIONS)
     }
@@ -85,25 +88,25 @@ impl FromStr for HistoryId {
     }
 }
 
-/// What the name of a base says.
+/// The metadata that is encoded in the name of a base (a full backup).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BaseName {
     pub history: HistoryId,
-    /// It has everything up to this revision.
+    /// The base contains the state at this revision.
     pub revision: Revision,
-    /// The time of its last write, in milliseconds since the Unix epoch.
+    /// The time of the last write in the base, in milliseconds since the Unix epoch.
     pub time_ms: u64,
-    /// The history that this one branched from.
+    /// The history from which the base's history was restored or rolled back.
     pub parent: Option<HistoryId>,
     pub keys: Keys,
-    /// When its upload began. It makes the name unique.
+    /// When the upload of the base began. This time makes the name unique.
     pub uploaded_ms: Option<u64>,
-    /// The revision of its last erasure, or 0.
+    /// The revision of the last erasure of customer data in the base, or 0 if there was none.
     pub erased_at: Option<Revision>,
 }
 
 impl BaseName {
-    /// The key of the object.
+    /// The object key: the base's path within the archive.
     pub fn key(&self) -> String {
         let at = part("at", self.uploaded_ms);
         let erased = part("erased", self.erased_at);
@@ -122,22 +125,22 @@ impl BaseName {
     }
 }
 
-/// What the name of a segment says.
+/// The metadata that is encoded in the name of a log segment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SegmentName {
     pub history: HistoryId,
     pub first: Revision,
     pub last: Revision,
-    /// The greatest time of its entries, in milliseconds since the Unix epoch; 0 if none has a time.
+    /// The latest time of the segment's entries, in milliseconds since the Unix epoch, or 0 if no entry has a time.
     pub time_ms: u64,
-    /// Whether it erases a customer.
+    /// Whether an entry of the segment erases a customer's data.
     pub has_erasure: bool,
     pub keys: Keys,
     pub checksum: Option<Checksum>,
 }
 
 impl SegmentName {
-    /// The key of the object.
+    /// The object key: the segment's path within the archive.
     pub fn key(&self) -> String {
         let Self { history, first, last, time_ms, has_erasure, keys, checksum } = *self;
         let erasure = if has_erasure { "_erasure" } else { "" };
@@ -165,17 +168,17 @@ fn keys_part(keys: Keys) -> String {
     if let Keys::Hashed(hash) = keys { format!("_to-{hash:08x}") } else { String::new() }
 }
 
-/// An optional part of a name.
+/// Formats an optional part of an object's name as `_LABEL-VALUE`, or as nothing for `None`.
 pub(crate) fn part(label: &str, value: Option<impl fmt::Display>) -> String {
     value.map_or_else(String::new, |value| format!("_{label}-{value}"))
 }
 
-/// The reverse of [`part`].
+/// Finds the part `LABEL-VALUE` among the `parts` of an object's name, and parses its value.
 pub(crate) fn find<T: FromStr>(parts: &[&str], label: &str) -> Option<T> {
     parts.iter().find_map(|part| part.strip_prefix(label)?.strip_prefix('-')?.parse().ok())
 }
 
-/// The parts of a file name, and the keys that it names.
+/// Splits the file name of an object key at underscores. Also returns the encryption keys that the name records.
 fn split(key: &str) -> Option<(Vec<&str>, Keys)> {
     let (_, name) = key.rsplit_once('/')?;
     let Some(name) = name.strip_suffix(ENCRYPTED) else {
@@ -186,15 +189,15 @@ fn split(key: &str) -> Option<(Vec<&str>, Keys)> {
     Some((parts, hash.map_or(Keys::Unknown, Keys::Hashed)))
 }
 
-/// Milliseconds since the Unix epoch in RFC 3339.
+/// Formats milliseconds since the Unix epoch as an RFC 3339 time.
 pub fn format_time(time_ms: u64) -> String {
     let time = i64::try_from(time_ms).ok().filter(|ms| *ms > 0).and_then(|ms| Timestamp::from_millisecond(ms).ok());
     time.map_or_else(|| "an unknown time".to_owned(), |time| format!("{time:.3}"))
 }
 
-/// The reverse of [`format_time`], with any offset.
+/// Parses an RFC 3339 time with any UTC offset into milliseconds since the Unix epoch.
 pub fn parse_time(text: &str) -> anyhow::Result<u64> {
-    u64::try_from(text.parse::<Timestamp>()?.as_millisecond()).context("it is before 1970")
+    u64::try_from(text.parse::<Timestamp>()?.as_millisecond()).context("the time is before 1970: give a later one")
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Notes: empty objects in `HISTORY/notes/` whose names say it all, so that listing them reads them.
+//! Notes: empty objects in `HISTORY/notes/` that keep their data in their names, so that a listing reads them all.
 
 use std::time::Duration;
 
@@ -10,7 +10,8 @@ use crate::{
     names::{HistoryId, find, part},
 };
 
-/// At `time_ms` or later, the store had no revision after `revision`, and the archive had all up to it.
+/// Records that the archive was complete at `time_ms` or later: `revision` was the store's newest revision, and the
+/// archive contained everything up to it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Heartbeat {
     pub revision: Revision,
@@ -21,42 +22,46 @@ impl Heartbeat {
     pub const INTERVAL: Duration = Duration::from_secs(10);
 }
 
-/// Where a history branched from another.
+/// The point where a history branched from its parent, by a restore or a rollback.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Origin {
     pub parent: HistoryId,
-    /// It has the parent's revisions at least up to this one.
+    /// The history shares its parent's revisions at least up to this revision.
     pub shared: Revision,
-    /// Its own erasures are after this revision.
+    /// All erasures of customer data that the history made after branching have revisions greater than this.
     pub erasures_after: Revision,
-    /// When an archiver first saw it.
+    /// When an archiver first saw the new history, in milliseconds since the Unix epoch.
     pub time_ms: u64,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Note {
-    /// That of the base with this revision and time of upload, which is named before its content is known.
+    /// The checksum of the base with this revision and upload time. The checksum cannot be in the base's name, which is
+    /// chosen before the content is known.
     BaseChecksum {
         revision: Revision,
         uploaded_ms: u64,
         checksum: Checksum,
     },
-    /// The result of `archive verify`. A good one replaces all earlier ones.
+    /// The result of a drill (`archive verify`). A successful drill replaces all earlier results.
     Drill {
         time_ms: u64,
         has_failed: bool,
     },
-    /// The recipients for which a good drill had a key. It is a note of its own, because 1.2.0 ignores a drill with a longer name.
+    /// The recipients for which a successful drill had a private key. This is a separate note, because version 1.2.0
+    /// ignores a `Drill` note with a longer name.
     DrilledKeys {
         time_ms: u64,
         keys: Keys,
     },
-    /// How many differences a good drill has found in the books, if any. 1.4.0 ignores this note.
+    /// The number of accounting discrepancies that a successful drill found, if it found any. Version 1.4.0 ignores
+    /// this note.
     DrillDifferences {
         time_ms: u64,
         count: u64,
     },
-    /// The drill of this time no longer counts, even if its notes cannot be deleted. 1.3.0 ignores this note.
+    /// Marks the drill with this time as superseded, even if its notes cannot be deleted. Version 1.3.0 ignores this
+    /// note.
     DrillReplaced {
         time_ms: u64,
     },
@@ -65,7 +70,7 @@ pub enum Note {
 }
 
 impl Note {
-    /// The key of the object.
+    /// The object key: the note's path within the archive.
     pub fn key(&self, history: HistoryId) -> String {
         let (kind, time_ms, rest) = match *self {
             Self::BaseChecksum { revision, uploaded_ms, checksum } => {

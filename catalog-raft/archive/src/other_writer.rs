@@ -1,7 +1,8 @@
-//! Finds another store that writes to the same archive.
+//! Detects another store that writes to the same archive.
 //!
-//! A store that was restored beside its running original, such as a staging copy, must not archive there. A recovery would offer its
-//! history as the newest, and would apply its erasures to the original's customers.
+//! A store that was restored while its original keeps running, such as a staging copy, must not write to the original's
+//! archive. A recovery would offer the copy's history as the newest, and would apply the copy's erasures to the
+//! original's customers.
 
 use std::time::Duration;
 
@@ -12,15 +13,18 @@ use crate::{history::History, names::HistoryId, notes::Heartbeat, store::Store};
 
 /// A restored store's first revision is the number of microseconds since this time, 2025-01-01.
 pub const REVISION_EPOCH: Duration = Duration::from_secs(1_735_689_600);
-/// By how much the clocks of two stores may differ.
+/// The maximum tolerated difference between the clocks of two stores.
 const CLOCK_SLACK_MS: u64 = 60_000;
-/// A history whose last heartbeat is older has no archiver.
+/// A history whose last heartbeat is older than this is assumed to have no running archiver.
 const RECENT_MS: u64 = 2 * CLOCK_SLACK_MS;
-/// The next heartbeat of a running archiver comes within this time.
+/// How long to wait for a new heartbeat. A running archiver writes one within this time.
 const OBSERVATION: Duration = Duration::from_secs(Heartbeat::INTERVAL.as_secs() * 3 / 2);
 
-/// One of `all` that is being archived now. If a restored store asks with its `revision`, also one that was archived after that
-/// restore, because its archiver may be down only for the moment. This waits if a history has a recent heartbeat.
+/// Returns a history in `all` that an archiver is currently writing to. If a history has a recent heartbeat, this waits
+/// to see whether another heartbeat follows.
+///
+/// A restored store passes its `revision`. Then any history that was archived after the restore counts too, because its
+/// archiver may be down only temporarily.
 pub async fn other_writer(
     store: &Store,
     all: &[History],

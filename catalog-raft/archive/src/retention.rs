@@ -1,20 +1,24 @@
-//! When a base is due, and which have expired, such that no single wrong clock deletes anything early.
+//! Decides when a new base (full backup) is due and which bases have expired, such that no single wrong clock causes an
+//! early deletion.
 //!
-//! A base is uploaded each day, so the bases are a record of the days that have passed. The age of one is the sum of the steps from
-//! each base to the next, and on to now. A step of much more than a day is a wrong clock or an archiver that was down, and does
-//! not count. Nothing expires for a day after such a step forward, because until then it may be taken back.
+//! A base is uploaded each day, so the bases are a record of the days that have passed. The age of a base is the sum of
+//! the intervals between the later uploads, up to now. An interval of much more than a day means a wrong clock or an
+//! archiver that was down, and does not count. After such a forward jump nothing expires for a day, because the clock
+//! may still be corrected.
 
 use crate::{history::Listed, names::BaseName};
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 const MAX_STEP_MS: u64 = DAY_MS * 3 / 2;
 
-/// Whether none of the bases is from the last day. One from the far future does not count either.
+/// Whether no base was uploaded within a day of `now_ms`. A base with a time far in the future does not count as
+/// recent.
 pub fn base_is_due(bases: &[Listed<BaseName>], now_ms: u64) -> bool {
     bases.iter().all(|base| base.uploaded_ms().abs_diff(now_ms) >= DAY_MS)
 }
 
-/// The position of the newest whole base that is `keep_days` old. The bases before it, and the segments up to it, can go.
+/// The index of the newest base that has the right size and is at least `keep_days` old. Earlier bases, and the
+/// segments up to its revision, can be deleted.
 pub fn oldest_needed(bases: &[Listed<BaseName>], keep_days: u32, now_ms: u64) -> Option<usize> {
     let keep_ms = u64::from(keep_days) * DAY_MS;
     let mut age_ms = 0;

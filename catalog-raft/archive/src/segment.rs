@@ -1,4 +1,5 @@
-//! A segment: consecutive entries of the log. Stored, it is a version byte and bincode, in a zstd frame with a checksum.
+//! A segment: consecutive entries of the Raft log. Its stored form is a version byte followed by bincode, in a zstd
+//! frame with a checksum.
 
 use std::io::{self, Read, Write};
 
@@ -15,9 +16,10 @@ use crate::{
     names::{HistoryId, SegmentName},
 };
 
-/// The version of the stored bytes.
+/// The version of the stored format of a segment.
 const VERSION: u8 = 1;
-/// Twice what a replica can send. It bounds the memory that a damaged object takes.
+/// The limit on a decompressed segment: twice what a replica can send. It bounds the memory that a damaged object can
+/// use.
 const MAX_BYTES: u64 = 64 << 20;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,13 +27,14 @@ pub struct Segment {
     pub history: HistoryId,
     pub first: Revision,
     pub last: Revision,
-    /// The greatest time of the entries, in milliseconds since the Unix epoch; 0 if none has a time.
+    /// The latest time of the entries, in milliseconds since the Unix epoch, or 0 if no entry has a time.
     pub time_ms: u64,
-    /// Whether one of them erases a customer.
+    /// Whether any entry erases a customer's data.
     pub has_erasure: bool,
-    /// The state hash at `last`, if the replica was at that revision.
+    /// The checksum of the replica's state at revision `last`, if the replica was at that revision when it sent the
+    /// segment.
     pub state_hash: Option<u128>,
-    /// The entries, as replicas store them.
+    /// The log entries, encoded as replicas store them.
     pub entries: Vec<Bytes>,
 }
 
@@ -41,7 +44,7 @@ impl Segment {
         SegmentName { history, first, last, time_ms, has_erasure, keys, checksum }
     }
 
-    /// The name and the content of its object.
+    /// Compresses and encrypts the segment. Returns the name and the content of the object to store.
     pub fn pack(&self, recipients: &Recipients) -> io::Result<(SegmentName, Vec<u8>)> {
         let mut object = Vec::new();
         recipients.encrypt(&mut object, |output| {
@@ -53,13 +56,13 @@ impl Segment {
         Ok((self.name(recipients.keys(), Some(Checksum::of(&object))), object))
     }
 
-    /// The reverse of [`Segment::pack`].
+    /// Decrypts and decodes an object that [`Segment::pack`] made.
     ///
     /// # Errors
-    /// The object is damaged, is not what its name says, or needs another key.
+    /// If the object is damaged, does not match its name, or needs another private key.
     pub fn unpack(name: &SegmentName, object: &[u8], identities: &Identities) -> io::Result<Self> {
         let invalid = |why: String| io::Error::new(io::ErrorKind::InvalidData, why);
-        // Before the key is tried: a damaged header would look like another key.
+        // Verify the checksum before decrypting: a damaged header would be reported as a wrong key.
         if name.checksum.is_some_and(|checksum| checksum != Checksum::of(object)) {
             return Err(invalid("it is damaged: its checksum differs from the one in its name".to_owned()));
         }

@@ -1,5 +1,5 @@
-//! Where objects are kept: a folder or a bucket. An object appears whole or not at all. Its name determines its content, so a
-//! write needs no condition, which some S3 servers lack.
+//! Stores objects in a folder or an S3 bucket. An object appears completely or not at all. Its name determines its
+//! content, so writes need not be conditional, which some S3 servers do not support.
 
 mod credentials;
 mod folder;
@@ -35,7 +35,7 @@ use crate::{
     notes::Note,
 };
 
-/// A folder or a bucket.
+/// The storage of an archive: a folder or an S3 bucket.
 #[derive(Debug)]
 pub struct Store {
     url: ArchiveUrl,
@@ -49,7 +49,8 @@ enum Backend {
 }
 
 impl Store {
-    /// The store at `url`. A bucket's endpoint and credentials come from the environment. This sends no request.
+    /// Opens the archive at `url` without sending a request. A bucket's endpoint and credentials come from the
+    /// environment.
     pub fn open(url: &ArchiveUrl) -> anyhow::Result<Self> {
         Self::open_with(url, Variables::default())
     }
@@ -62,7 +63,8 @@ impl Store {
         Ok(Self { url: url.clone(), backend })
     }
 
-    /// Retries a request to a bucket for up to `limit`, instead of twice, and passes lines of progress to `report` meanwhile.
+    /// Makes the store retry a failed request to a bucket for up to `limit`, instead of only twice. Progress messages
+    /// are passed to `report` meanwhile.
     #[must_use]
     pub fn retrying_for(mut self, limit: Duration, report: fn(&str)) -> Self {
         if let Backend::S3(s3) = &mut self.backend {
@@ -71,14 +73,16 @@ impl Store {
         self
     }
 
-    /// Writes an empty object and deletes it, beside `history` if there is one. Returns why the deletion has failed, if it has.
-    /// `writer` keeps concurrent checks apart.
+    /// Checks write access by creating and deleting an empty object, in the folder of `history` if given. Fails if the
+    /// write fails, and returns the error of the deletion if only the deletion fails. `writer` is a unique id that
+    /// keeps concurrent checks apart.
     pub async fn check_writing(
         &self,
         history: Option<HistoryId>,
         writer: u128,
     ) -> anyhow::Result<Option<anyhow::Error>> {
-        // It sorts last in its history, so that a listing of the histories need not pass its delete markers.
+        // This key sorts last in its history's folder, so that listing the histories need not scan the key's delete
+        // markers.
         let key = format!("{}/write-check-{writer:032x}", history.map_or("checks".to_owned(), |id| id.to_string()));
         self.create(&key, Bytes::new()).await?;
         Ok(self.delete(&key).await.err())
@@ -92,14 +96,15 @@ impl Store {
         matches!(self.backend, Backend::Folder(_))
     }
 
-    /// Creates the folder of a history, which no write does: its disk may be unmounted. Removes the drafts that killed archivers
-    /// left. A bucket must exist.
+    /// Creates the folder of a history, and removes the temporary files that killed archivers left there. Writes never
+    /// create this folder, because it may be missing only while its disk is unmounted. Does nothing for a bucket, which
+    /// must already exist.
     pub async fn prepare(&self, history: HistoryId) -> anyhow::Result<()> {
         let Backend::Folder(folder) = &self.backend else { return Ok(()) };
         folder.prepare(history.to_string()).await.with_context(|| format!("{self} cannot be written"))
     }
 
-    /// The histories that have a folder.
+    /// Lists the histories that have a folder in the archive.
     pub async fn histories(&self) -> anyhow::Result<Vec<HistoryId>> {
         let listed = match &self.backend {
             Backend::Folder(folder) => folder.folders().await,
@@ -109,7 +114,7 @@ impl Store {
         Ok(names.iter().filter_map(|name| name.parse().ok()).collect())
     }
 
-    /// The objects below `folder` whose keys sort after `after` and before `before`, in that order.
+    /// Lists the objects below `folder` whose keys sort after `after` and before `before`, sorted by key.
     pub async fn list(&self, folder: &str, after: &str, before: Option<&str>) -> anyhow::Result<Vec<Object>> {
         let listed = match &self.backend {
             Backend::Folder(root) => root.list(folder, after, before).await,
@@ -118,7 +123,7 @@ impl Store {
         listed.with_context(|| format!("{self} cannot be read"))
     }
 
-    /// Writes an object to `output`.
+    /// Copies the content of the object with this key to `output`.
     pub async fn read(&self, key: &str, output: &mut (impl Write + Send)) -> anyhow::Result<()> {
         let read = match &self.backend {
             Backend::Folder(folder) => folder.read(key, output),
@@ -141,7 +146,7 @@ impl Store {
         self.create(&note.key(history), Bytes::new()).await
     }
 
-    /// Creates an object durably. If it exists, it is replaced, which mends a damaged one.
+    /// Creates an object durably. An existing object is replaced, which repairs it if it was damaged.
     pub async fn create(&self, key: &str, content: Bytes) -> anyhow::Result<()> {
         let created = match &self.backend {
             Backend::Folder(folder) => folder.create(key, content).await,
@@ -150,7 +155,7 @@ impl Store {
         created.with_context(|| format!("{self} cannot be written"))
     }
 
-    /// As [`Store::create`], for an object that is too large for memory.
+    /// Starts writing an object in parts, for content that is too large for memory.
     pub async fn upload(&self, key: &str) -> anyhow::Result<Upload<'_>> {
         let parts = match &self.backend {
             Backend::Folder(folder) => folder.draft(key).await.map(Parts::Folder),
@@ -189,7 +194,8 @@ enum Parts<'a> {
 }
 
 impl Upload<'_> {
-    /// The size of each part but the last. S3 takes 10,000 parts of at least 5 MiB, so an object can have 78 GiB.
+    /// The size of each part of an upload except the last. S3 accepts 10,000 parts of at least 5 MiB, so an object can
+    /// have up to 78 GiB.
     pub const PART_BYTES: usize = 8 << 20;
 
     pub async fn write(&mut self, part: Bytes) -> anyhow::Result<()> {
@@ -200,7 +206,8 @@ impl Upload<'_> {
         written.with_context(|| format!("{} cannot be written", self.store))
     }
 
-    /// This can take minutes. `checksum` is that of all parts, and identifies the object if a response is lost.
+    /// Completes the upload, which can take minutes. `checksum` covers all parts, and is used to recognise the finished
+    /// object if the server's response is lost.
     pub async fn finish(self, checksum: Checksum) -> anyhow::Result<()> {
         let finished = match self.parts {
             Parts::Folder(draft) => draft.finish().await,
@@ -209,7 +216,7 @@ impl Upload<'_> {
         finished.with_context(|| format!("{} cannot be written", self.store))
     }
 
-    /// Discards the parts, as far as that is possible.
+    /// Cancels the upload, and tries to delete the parts that were written.
     pub async fn abort(self) {
         if let Parts::S3(multipart) = self.parts {
             multipart.abort().await;

@@ -1,7 +1,8 @@
-//! Tells whether a replica's log continues a history, without a key.
+//! Checks whether a replica's log continues an archived history, without a decryption key.
 //!
-//! When all disks are rolled back, the store gives archived revisions to other writes. Those have other times, and the names of
-//! objects have the times of the archived ones. Replicas cut the log so that a segment's greatest time is that of its last write.
+//! When all disks are rolled back, the store reuses archived revisions for new writes. The new writes have other times
+//! than the archived ones, whose times are in the names of the objects. Replicas cut the log into segments so that a
+//! segment's latest time is the time of its last write.
 
 use std::ops::RangeInclusive;
 
@@ -9,15 +10,16 @@ use catalog_model::Revision;
 
 use crate::{history::History, names::SegmentName};
 
-/// How far before a base its last write is looked for. Entries without a time follow elections.
+/// How many log entries before a base's revision are searched for its last write. The entries that follow an election
+/// have no time.
 const BASE_ENTRIES: u64 = 16;
 
-/// The end of a history.
+/// The newest objects of an archived history, against which a replica's log is compared.
 #[derive(Debug, Clone, Default)]
 pub struct Tail {
-    /// The last revision that the archive knows of.
+    /// The highest revision that the archive knows to have existed.
     pub end: Revision,
-    /// The last segment that has a time, and the last of all.
+    /// The newest segment that has a time, and the newest segment overall.
     segments: [Option<SegmentName>; 2],
     /// The revision and the time of the newest base.
     base: Option<(Revision, u64)>,
@@ -39,8 +41,8 @@ impl Tail {
         self.end = self.end.max(name.last);
     }
 
-    /// Whether the log has other writes than the archive. `times` gives those of the entries in a range, 0 for one that has none,
-    /// and leaves out the purged ones.
+    /// Whether a replica's log has different writes than the archive at the same revisions. `times` must return the
+    /// times of the log entries in a range, with 0 for an entry without a time, and omit purged entries.
     pub async fn differs<E>(
         &self,
         mut times: impl AsyncFnMut(RangeInclusive<Revision>) -> Result<Vec<u64>, E>,

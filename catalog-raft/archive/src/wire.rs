@@ -1,10 +1,11 @@
-//! Messages between an archiver and a replica, on a connection for backups. The archiver asks, and the replica responds to each
-//! request. Later versions may add fields at the end of a message.
+//! Messages between an archiver and a replica, on a connection for backups. The archiver sends requests, and the
+//! replica responds to each. Later versions may append fields to a message.
 //!
-//! Since version 1.2, [`Findings`] and an optional [`Ticket`] follow a request for the position, and [`Details`] its response. Only a
-//! replica that sends details knows the requests after `Entries`.
+//! Since version 1.2, [`Findings`] and an optional [`Ticket`] follow a `Position` request, and [`Details`] follow its
+//! response. Only a replica that sends details supports the requests that are declared after `Entries`.
 //!
-//! Since version 1.3, an optional [`Standing`] follows the ticket, and the number of checks that were requested follows the details.
+//! Since version 1.3, an optional [`Standing`] follows the ticket, and the number of requested access checks follows
+//! the details.
 //!
 //! After version 1.4, [`Findings::drill_differences`] follows the standing.
 
@@ -20,117 +21,127 @@ pub const REQUEST: u8 = 50;
 /// The kind of a frame that holds a [`Response`].
 pub const RESPONSE: u8 = 51;
 
-/// A request of an archiver. Append-only.
+/// A request from an archiver to a replica. This is a wire format: add variants only at the end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Request {
-    /// Asks for the replica's [`Position`].
+    /// Requests the replica's [`Position`].
     Position {
-        /// The history, and the revision up to which it can be recovered, if the archiver knows that.
+        /// The archived history and the last revision that can be recovered from it, if the archiver knows them.
         archived: Option<(HistoryId, Revision)>,
     },
-    /// Asks for a [`Segment`](crate::Segment) of committed entries.
+    /// Requests a [`Segment`](crate::Segment) of committed log entries.
     Entries {
-        /// The history that the replica must have.
+        /// The history that the replica must belong to. Otherwise it returns no entries.
         history: HistoryId,
         /// The segment begins right after this revision.
         after: Revision,
     },
-    /// Asks for the times of the applied entries in a range, without those that are purged.
+    /// Requests the times of the applied log entries in a range, omitting purged entries.
     Times { first: Revision, last: Revision },
-    /// Asks for a revision that includes every write that was acknowledged before. It needs a majority.
+    /// Requests a revision that includes every write acknowledged before the request. This needs a majority of the
+    /// replicas.
     ReadIndex,
-    /// Asks for the archivers that it hears from. With `check`, it asks them to check their access again.
+    /// Requests the archivers that report to the replica. With `check`, the replica also makes them check their access
+    /// to the archive again.
     Archivers { check: bool },
 }
 
-/// The response of a replica. Append-only.
+/// A replica's response to an archiver. This is a wire format: add variants only at the end.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Response {
     Position(Position),
     Segment(crate::Segment),
-    /// It has no such entries: there are none yet, they are purged, or it has another history.
+    /// The replica lacks the requested entries: they do not exist yet, they are purged, or the replica belongs to
+    /// another history.
     NoEntries,
-    /// Why it must not be archived from.
+    /// The replica refuses to be archived from, for the given reason.
     Refused(String),
-    /// In milliseconds since the Unix epoch; 0 for an entry without a time.
+    /// The times of the requested log entries, in milliseconds since the Unix epoch, with 0 for an entry without a
+    /// time.
     Times(Vec<u64>),
     ReadIndex(Revision),
-    /// Each with the address from which it has connected.
+    /// The archivers that report to the replica, each with the address from which it connected.
     Archivers(Vec<(IpAddr, Standing)>),
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Position {
-    /// Its history, unless its group has no id yet.
+    /// The replica's history. `None` if its Raft group has no id yet.
     pub history: Option<HistoryId>,
     pub applied: Revision,
-    /// Its log begins after this revision.
+    /// The replica's log begins after this revision.
     pub purged: Revision,
-    /// Whether its layout has `[archive]`, so that it keeps its log for the archiver.
+    /// Whether the replica's layout has an `[archive]` table, which makes the replica keep its log until it is
+    /// archived.
     pub keeps_log: bool,
 }
 
-/// What a replica tells beside its [`Position`].
+/// The fields that replicas since version 1.2 send after their [`Position`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Details {
-    /// Its clock, in milliseconds since the Unix epoch.
+    /// The replica's clock, in milliseconds since the Unix epoch.
     pub now_ms: u64,
-    /// The group whose backup this one began with.
+    /// The Raft group whose backup the replica's group was restored from, if any.
     pub parent: Option<HistoryId>,
-    /// The revision of that backup; 0 if this replica has joined later.
+    /// The revision of the backup that the group was restored from, or 0 if this replica joined later.
     pub restored: Revision,
-    /// The last erasure that has left its log; 0 if none has.
+    /// The revision of the last erasure of customer data that was purged from the replica's log, or 0 if none was
+    /// purged.
     pub purged_erasure: Revision,
-    /// The archive, and a revision that it had, as this disk remembers them.
+    /// The archive's URL and a revision that the archive contained, as recorded on the replica's disk.
     pub archived: Option<(String, Revision)>,
-    /// The tickets of the archivers that it hears from.
+    /// The tickets (queue positions) of the archivers that report to the replica.
     pub queue: Vec<Ticket>,
 }
 
-/// An archiver's place among those that take turns. The one with the lowest works.
+/// An archiver's position in the queue of archivers that take turns. The archiver with the lowest ticket is the active
+/// one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Ticket {
     pub number: u64,
-    /// Random. It decides between archivers that drew a number at the same time.
+    /// The archiver's random id. It breaks the tie between archivers that chose the same ticket number.
     pub archiver: u128,
 }
 
-/// What an archiver has found in the archive.
+/// The result of an archiver's check of the archive, which it reports to the replicas.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Findings {
     pub url: String,
-    /// Why the newest state cannot be recovered, or why that is unknown.
+    /// Why the newest state cannot be recovered, or why the archiver could not check that.
     pub problem: Option<String>,
-    /// How long before now the last write was made that can be recovered, if later ones are lost.
+    /// The age of the last recoverable write if later writes are missing from the archive, otherwise 0.
     pub lost_seconds: u64,
-    /// What an operator should know, although all can be recovered.
+    /// A warning for the operator that does not prevent a recovery.
     pub warning: Option<String>,
-    /// How long ago the last full check began.
+    /// How long ago the last full check of the archive began.
     pub checked_ms_ago: Option<u64>,
-    /// When the last good drill ended, in milliseconds since the Unix epoch.
+    /// When the last successful drill (trial recovery) ended, in milliseconds since the Unix epoch.
     pub drill_ms: Option<u64>,
     pub has_drill_failed: bool,
-    /// Whether a rollback of the store's disks was found in the last day.
+    /// Whether a rollback of the store's disks was detected in the last day.
     pub is_forked: bool,
-    /// How many differences the last good drill has found in the books. It is sent at the end of the message.
+    /// The number of accounting discrepancies that the last successful drill found. Serde skips this field, because it
+    /// is sent separately at the end of the message.
     #[serde(skip)]
     pub drill_differences: u64,
 }
 
-/// Whether an archiver could do the work, as it has last checked that itself. One that stands by has this too.
+/// The result of an archiver's last check of its own access to the archive. Standby archivers report it too.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Standing {
     pub url: String,
-    /// Its recipients, as the names of objects have them.
+    /// The id of the archiver's encryption keys, in the form used in the names of objects.
     pub keys: String,
-    /// How long ago that check began. `None` before the first has ended.
+    /// How long ago the last access check began. `None` until the first check has finished.
     pub checked_ms_ago: Option<u64>,
-    /// Why it cannot archive this store.
+    /// Why the archiver cannot archive this store, if it cannot.
     pub problem: Option<String>,
-    /// Whether the archive is a folder on the system or data disk of its own machine.
+    /// Whether the archive is a folder on the system disk or data disk of the archiver's own machine.
     pub is_on_own_disk: bool,
-    /// The age of the last heartbeat that it has found. An outdated copy of the archive has no recent one.
+    /// The age of the last heartbeat that the archiver found in the archive. An outdated copy of the archive has no
+    /// recent heartbeat.
     pub heartbeat_ms_ago: Option<u64>,
-    /// The age of the last drill that had a key of its recipients, unless one has failed since.
+    /// The age of the last successful drill that had a private key for the archiver's recipients. `None` if a drill has
+    /// failed since.
     pub drill_ms_ago: Option<u64>,
 }

@@ -1,16 +1,19 @@
-//! Finds the credentials of a bucket, in the environment or in a file, as the AWS command line does. No service is ever asked for them.
+//! Finds the credentials of a bucket, in the environment or in a file, as the AWS command line does. Credentials are
+//! never requested from a service.
 
 use std::{fmt, path::PathBuf};
 
 use anyhow::{Context, bail};
 use rusty_s3::Credentials;
 
-/// Settings of a bucket. Those that it lacks come from the environment.
+/// Overrides for environment variables such as `AWS_REGION`. Variables that are not listed are read from the
+/// environment.
 #[derive(Clone, Default)]
 pub struct Variables(pub Vec<(String, String)>);
 
 impl Variables {
-    /// A value that is not empty. Of two with one name, the later counts.
+    /// The trimmed value of a variable, or `None` if it is unset or empty. If a name is listed twice, the later value
+    /// wins.
     pub(super) fn get(&self, name: &str) -> Option<String> {
         let own = self.0.iter().rfind(|(its, _)| its == name).map(|(_, value)| value.clone());
         own.or_else(|| std::env::var(name).ok()).map(|value| value.trim().to_owned()).filter(|value| !value.is_empty())
@@ -23,7 +26,7 @@ impl fmt::Debug for Variables {
     }
 }
 
-/// The credentials as they are now: a file may be replaced while an archiver runs.
+/// Reads the credentials anew on each call, because their file may be replaced while an archiver runs.
 pub(super) fn current(variables: &Variables) -> anyhow::Result<Credentials> {
     let variable = |name| variables.get(name);
     match (variable("AWS_ACCESS_KEY_ID"), variable("AWS_SECRET_ACCESS_KEY")) {
@@ -39,7 +42,7 @@ pub(super) fn current(variables: &Variables) -> anyhow::Result<Credentials> {
     let text = std::fs::read_to_string(&path).with_context(|| format!("{} cannot be read", path.display()))?;
     let profile = variable("AWS_PROFILE").unwrap_or_else(|| "default".to_owned());
     of_profile(&text, &profile).with_context(|| {
-        format!("{} lacks aws_access_key_id and aws_secret_access_key under [{profile}]", path.display())
+        format!("{} lacks aws_access_key_id and aws_secret_access_key under [{profile}]: add both", path.display())
     })
 }
 

@@ -1,6 +1,8 @@
-//! Objects as files. A file is written and synced as a draft, and then gets its name. Only the owner can read it.
+//! Stores objects as files. Each is written and synced as a temporary file (a draft), and then renamed. Only the owner
+//! can read the files.
 //!
-//! The first folder of a key must exist, so nothing is written below the mount point of a disk that is gone.
+//! The first folder in an object's key must already exist, so that nothing is written below the mount point of an
+//! unmounted disk.
 
 use std::{
     fmt,
@@ -20,13 +22,15 @@ use super::object::Object;
 use crate::checksum::{Checksum, Hasher};
 
 const DRAFTS: &str = ".drafts";
-/// Nobody writes to a draft that has not changed for so long.
+/// A temporary file that has not changed for this long is considered abandoned, and is deleted.
 const ABANDONED: Duration = Duration::from_secs(60 * 60);
-/// Bytes that are synced together: a replica on the same disk has to wait for them.
+/// The number of bytes that are written between two syncs. It is small because each sync delays a replica on the same
+/// disk.
 const SYNC_BYTES: usize = 1 << 20;
 const READ_BYTES: usize = 64 << 10;
 
-/// The error of a file that exists but cannot be read, as with a bad sector. Another copy can take its place.
+/// The error for a file that exists but cannot be read, for example because of a bad sector. Callers can treat the
+/// object as damaged, and use or write another copy.
 #[derive(Debug)]
 pub struct Unreadable(io::Error);
 
@@ -38,7 +42,7 @@ impl fmt::Display for Unreadable {
 
 impl std::error::Error for Unreadable {}
 
-/// The folder of an archive.
+/// An archive that is stored in a folder, given by its path.
 #[derive(Debug, Clone)]
 pub(super) struct Folder(Arc<Path>);
 
@@ -94,7 +98,7 @@ impl Folder {
                     if !is_wanted || before.as_ref().is_some_and(|before| key >= *before) {
                         continue;
                     }
-                    // An archiver may be expiring it.
+                    // The file may be gone already, if an archiver is deleting expired objects.
                     match unless_missing(fs::metadata(entry.path()))? {
                         Some(file) if file.is_dir() => folders.push(key + "/"),
                         Some(file) if key > after => {
@@ -117,13 +121,14 @@ impl Folder {
         .await
     }
 
-    /// Blocks, which only a recovery has to bear.
+    /// Copies an object to `output`. This blocks the thread, which is acceptable because only a recovery calls it from
+    /// an async task.
     pub fn read(&self, key: &str, output: &mut impl Write) -> anyhow::Result<()> {
         let failure = |error: io::Error| match error.kind() {
             ErrorKind::NotFound => anyhow::Error::from(error),
             _ => Unreadable(error).into(),
         };
-        // `io::copy` would not tell a failure of the file from one of `output`.
+        // `io::copy` would not distinguish an error of the file from an error of `output`.
         let mut file = BufReader::with_capacity(READ_BYTES, File::open(self.0.join(key)).map_err(failure)?);
         while !file.fill_buf().map_err(failure)?.is_empty() {
             output.write_all(file.buffer())?;
@@ -155,7 +160,7 @@ impl Folder {
         let path = self.0.join(key);
         self.run(move |_| {
             unless_missing(fs::remove_file(&path))?;
-            // Succeeds only for the last file of a folder.
+            // Remove the folder if it is now empty. Otherwise this fails harmlessly.
             let _ = path.parent().map(fs::remove_dir);
             Ok(())
         })
@@ -163,7 +168,7 @@ impl Folder {
     }
 }
 
-/// A file without its name. It is removed if this is dropped.
+/// A temporary file that becomes the object `key` when it is finished. Dropping the draft deletes the file.
 #[derive(Debug)]
 pub(super) struct Draft {
     folder: Folder,
@@ -194,7 +199,8 @@ impl Draft {
     }
 }
 
-/// Creates `folder` below `root` durably, and returns its path. Its first part must exist.
+/// Creates the relative path `folder` below `root` durably, and returns the full path. The first component of `folder`
+/// must already exist.
 fn make_below_top(root: &Path, folder: &Path) -> io::Result<PathBuf> {
     let mut path = root.to_owned();
     for (depth, part) in folder.iter().enumerate() {
@@ -217,11 +223,12 @@ fn make_folder(folder: &Path) -> io::Result<()> {
     File::open(parent)?.sync_all()
 }
 
-/// What an operator creates with sudo would lock the archiver out, so it goes to the owner of `parent`.
+/// When running as root, gives a new file or folder to the owner of `parent`. Otherwise a command that an operator runs
+/// with sudo would lock the archiver out.
 fn inherit_owner(parent: &Path, chown: impl FnOnce(Option<u32>, Option<u32>) -> io::Result<()>) -> io::Result<()> {
     if rustix::process::geteuid().is_root() {
         let parent = fs::metadata(parent)?;
-        // Network file systems may refuse this even to root.
+        // Ignore errors: network file systems may refuse `chown` even to root.
         let _ = chown(Some(parent.uid()), Some(parent.gid()));
     }
     Ok(())

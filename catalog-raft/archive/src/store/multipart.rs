@@ -1,8 +1,9 @@
 //! Uploads an object to a bucket in parts.
 //!
 //! Joining the parts can take minutes. Amazon's S3 sends the status 200 at once, then white space to keep the
-//! connection alive, and then the result or an error. If that response is lost, the work may go on, and a retry may get
-//! `NoSuchUpload`, as it would after an abort. Only the object can tell the two apart.
+//! connection alive, and then the result or an error. If that response is lost, the server may keep working, and a
+//! retry may get `NoSuchUpload`, as it would after an abort. Only checking whether the object exists distinguishes
+//! success from an abort.
 
 #[cfg(test)]
 mod tests;
@@ -21,18 +22,19 @@ use super::{
 };
 use crate::checksum::{Checksum, Hasher};
 
-/// How long a completion may take while the server keeps its response alive.
+/// The timeout for completing a multipart upload, while the server keeps its response alive.
 const COMPLETION_TIMEOUT: Duration = Duration::from_secs(60 * 60);
-/// How long it may take without a sign of life: before its response begins, and again after a response was lost.
+/// How long the completion of a multipart upload may take while the server sends nothing. The limit applies before the
+/// response begins, and again after a response was lost.
 const SILENT_TIMEOUT: Duration = Duration::from_secs(5 * 60);
-/// Between two attempts after a lost response.
+/// The pause before the completion request is retried after a lost response.
 const RETRY_PAUSE: Duration = Duration::from_secs(5);
 
 #[derive(Debug)]
 pub(super) struct Multipart<'a> {
     s3: &'a S3,
     key: String,
-    /// The key with the prefix of the archive.
+    /// The object's full key in the bucket, including the archive's prefix.
     path: String,
     id: String,
     etags: Vec<String>,
@@ -56,8 +58,8 @@ impl<'a> Multipart<'a> {
         let response = s3.send(part.len(), |credentials| {
             s3.put(s3.bucket.upload_part(Some(credentials), &self.path, number, &self.id), &md5, &part)
         });
-        let etag = response.await?.headers().get(header::ETAG).context("a part got no ETag")?.to_str()?.to_owned();
-        self.etags.push(etag);
+        let no_etag = "the bucket returned no ETag for an uploaded part: check AWS_ENDPOINT_URL";
+        self.etags.push(response.await?.headers().get(header::ETAG).context(no_etag)?.to_str()?.to_owned());
         Ok(())
     }
 
@@ -78,7 +80,7 @@ impl<'a> Multipart<'a> {
             if matches!(failure, Failure::Timeout(_) | Failure::Lost(_)) {
                 first_lost_at.get_or_insert_with(Instant::now);
             }
-            // While an earlier request may still be running, no error of a later one is final.
+            // While a request whose response was lost may still be running, the error of a retry is not final.
             if first_lost_at.is_some_and(|at| at.elapsed() < SILENT_TIMEOUT) {
                 sleep(RETRY_PAUSE).await;
                 continue;
@@ -103,8 +105,8 @@ impl<'a> Multipart<'a> {
         response::document(response.await?, "CompleteMultipartUploadResult", COMPLETION_TIMEOUT).await.map(drop)
     }
 
-    /// Fails unless the bucket has this upload's object. It reads the content, because the ETag of an object of several
-    /// parts depends on the provider and on the bucket's encryption.
+    /// Fails unless the bucket contains this upload's object with the given checksum. The content is downloaded,
+    /// because the ETag of a multipart object depends on the provider and on the bucket's encryption.
     async fn find_object(&self, checksum: Checksum) -> anyhow::Result<()> {
         let listed = self.s3.list(&self.key, "", None).await.context("its object could not be looked for")?;
         let object = listed.iter().find(|object| object.key == self.key).context("its object is not there")?;
@@ -120,7 +122,7 @@ impl<'a> Multipart<'a> {
         let request = |credentials: &_| {
             http.delete(bucket.abort_multipart_upload(Some(credentials), &self.path, &self.id).sign(VALID))
         };
-        // If this fails, a lifecycle rule of the bucket removes the parts.
+        // If the abort fails, the uploaded parts are left for a lifecycle rule of the bucket to remove.
         let _ = self.s3.send(0, request).await;
     }
 }

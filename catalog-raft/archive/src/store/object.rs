@@ -1,13 +1,13 @@
-//! An entry of a listing.
+//! An object's metadata, as a listing of the archive returns it.
 
-/// An object of a store.
+/// The metadata of a file in the archive's folder, or of an object in its bucket.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Object {
-    /// Its path below the archive's URL.
+    /// The object's path, relative to the archive's URL.
     pub key: String,
     pub bytes: u64,
-    /// Milliseconds since the Unix epoch.
+    /// When the object was last modified, in milliseconds since the Unix epoch.
     pub modified_ms: u64,
-    /// Changes with the content, as far as the store knows.
+    /// A tag that changes when the object is rewritten: the ETag in a bucket, or the file's ctime in a folder.
     pub etag: String,
 }

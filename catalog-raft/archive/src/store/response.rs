@@ -1,4 +1,4 @@
-//! Reads the response of an S3 server, and tells whether a request that has failed is worth a retry.
+//! Reads the response of an S3 server, and decides whether a failed request should be retried.
 
 use std::{fmt, time::Duration};
 
@@ -8,11 +8,11 @@ use tokio::time::timeout;
 
 use super::xml::{self, Document, element};
 
-/// How long the body of a listing or an error may take.
+/// The timeout for reading the body of a listing or of an error response.
 pub(super) const BODY_TIMEOUT: Duration = Duration::from_secs(60);
-/// The longest pause within a body that may take longer.
+/// The longest allowed pause between two chunks of a response body.
 const MAX_SILENCE: Duration = Duration::from_secs(60);
-/// Several times the size of a listing of 1,000 keys of the greatest length.
+/// The maximum size of an XML response: several times the size of a listing of 1,000 keys of the greatest length.
 const MAX_DOCUMENT_BYTES: usize = 16 << 20;
 
 /// The error of a request that the credentials do not allow.
@@ -27,37 +27,37 @@ impl fmt::Display for Forbidden {
 
 impl std::error::Error for Forbidden {}
 
-/// Why an attempt has failed.
+/// Why one attempt at an S3 request failed.
 pub(super) enum Failure {
     /// No response began in time. The server may still be working on the request.
     Timeout(anyhow::Error),
-    /// The connection has failed or stalled, with the same doubt.
+    /// The connection failed or stalled. The server may still be working on the request.
     Lost(anyhow::Error),
-    /// The server has reported an error that may pass.
+    /// The server reported a temporary error, so a retry may succeed.
     Transient(anyhow::Error),
     Permanent(anyhow::Error),
 }
 
-/// Reads an XML document with the element `root`, which must end within `limit`.
+/// Reads a response body as an XML document whose root element is `root`. The body must end within `limit`.
 pub(super) async fn document(response: Response, root: &str, limit: Duration) -> Result<String, Failure> {
     let status = response.status();
     let body = text(response, limit).await.map_err(Failure::Lost)?;
     match xml::normalize(&body, root) {
         Document::Whole(text) => Ok(text),
         Document::CutOff => Err(Failure::Lost(anyhow!("a response was cut off"))),
-        // A request can fail after its status 200 was sent.
+        // S3 can report an error in the body after it has sent the status 200.
         Document::Other if body.contains("<Code>") => Err(classify(status, &body)),
-        Document::Other => Err(Failure::Permanent(anyhow!("the response is not one of S3: check AWS_ENDPOINT_URL"))),
+        Document::Other => Err(Failure::Permanent(anyhow!("the response is not from S3: check AWS_ENDPOINT_URL"))),
     }
 }
 
-/// Reads a response with the status of an error.
+/// Reads a response that has an error status, and classifies the failure.
 pub(super) async fn refusal(response: Response) -> Failure {
     let status = response.status();
     classify(status, &text(response, BODY_TIMEOUT).await.unwrap_or_default())
 }
 
-/// A signed URL is a credential, and must not reach a log.
+/// Removes the URL from an error, because a signed URL is a credential and must not reach a log.
 pub(super) fn hide_url(error: reqwest::Error) -> anyhow::Error {
     error.without_url().into()
 }
@@ -82,7 +82,7 @@ fn classify(status: StatusCode, body: &str) -> Failure {
     let cause = format!("{code}: {}", element(body, "Message").trim_end_matches('.'));
     let said = if status.is_success() { cause } else { format!("{status}, {cause}") };
     match (code, status.as_u16()) {
-        // A gateway has stopped waiting for the server behind it. 524 is Cloudflare's.
+        // A gateway gave up waiting for the server behind it, which may still be working. 524 is Cloudflare's timeout.
         (_, 502 | 504 | 524) => Failure::Lost(anyhow!(said)),
         // 409: another archiver is creating the same object.
         ("RequestTimeout", _) | (_, 408 | 409 | 429 | 500..) => Failure::Transient(anyhow!(said)),

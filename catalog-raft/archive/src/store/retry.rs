@@ -1,4 +1,4 @@
-//! When a request to a bucket is sent again, and what its user sees meanwhile.
+//! Decides when a failed request to a bucket is retried, and reports progress to the user meanwhile.
 
 use std::{
     fmt,
@@ -8,15 +8,17 @@ use std::{
 
 use tokio::time::{Instant, sleep};
 
-/// For how long a recovery and a drill retry a request by default.
+/// For how long a recovery or a drill (a trial recovery) retries a request by default.
 pub const RETRY_SECONDS: u64 = 300;
-/// The pauses between the attempts of a caller that has a loop of its own, as the archiver has.
+/// The pauses before the two quick retries. They are used for callers that have their own retry loop, such as the
+/// archiver.
 const BRIEF_PAUSES: [Duration; 2] = [Duration::from_millis(100), Duration::from_secs(1)];
-/// Otherwise the pause doubles from the first of those up to this.
+/// The longest pause between attempts when retrying up to a time limit. The pause doubles until it reaches this value.
 const MAX_PAUSE: Duration = Duration::from_secs(5);
 const REPORT_INTERVAL: Duration = Duration::from_secs(5);
 
-/// Marks the error of a request that has failed each time, for reasons that may pass. It says nothing about the archive's contents.
+/// Marks the error of a request whose attempts all failed for temporary reasons. It does not mean that the archive is
+/// damaged.
 #[derive(Debug)]
 pub struct Unavailable(Duration);
 
@@ -26,13 +28,13 @@ impl fmt::Display for Unavailable {
     }
 }
 
-/// Shows a line of progress.
+/// A callback that shows a progress message to the user.
 type Report = fn(&str);
 
 #[derive(Debug, Default)]
 pub(super) struct Retries {
     lasting: Option<(Duration, Report)>,
-    /// Concurrent requests share one line of progress.
+    /// When progress was last reported. Concurrent requests share this time, so that they do not each print a line.
     reported_at: Mutex<Option<Instant>>,
 }
 
@@ -45,7 +47,7 @@ impl Retries {
         Attempts { retries: self, failures: 0, began: Instant::now() }
     }
 
-    /// Awaits `work`, and reports every few seconds that it goes on.
+    /// Awaits `work`. If progress is being reported, prints every few seconds that it is still waiting for `what`.
     pub async fn reporting<T>(&self, what: &str, work: impl Future<Output = T>) -> T {
         let began = Instant::now();
         let report = async {
@@ -65,7 +67,8 @@ impl Retries {
 
     fn report(&self, line: fmt::Arguments<'_>) {
         let mut reported_at = self.reported_at.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((_, report)) = self.lasting.filter(|_| reported_at.is_none_or(|at| at.elapsed() >= REPORT_INTERVAL))
+        if let Some((_, report)) = self.lasting
+            && reported_at.is_none_or(|at| at.elapsed() >= REPORT_INTERVAL)
         {
             *reported_at = Some(Instant::now());
             report(&line.to_string());
@@ -73,7 +76,7 @@ impl Retries {
     }
 }
 
-/// The attempts at one request.
+/// Counts and times the failed attempts of one request.
 pub(super) struct Attempts<'a> {
     retries: &'a Retries,
     failures: u32,

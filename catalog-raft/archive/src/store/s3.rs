@@ -1,4 +1,4 @@
-//! Objects in a bucket of S3, or of a server that speaks its protocol.
+//! Stores objects in a bucket of Amazon S3 or of a compatible server.
 
 use std::{io::Write, time::Duration};
 
@@ -21,21 +21,22 @@ use super::{
 use crate::checksum::Checksum;
 
 const CONTENT_MD5: &str = "content-md5";
-/// How long a signature is valid. It allows for a clock that is behind.
+/// How long a request's signature is valid. The time is long enough to tolerate a local clock that is behind.
 pub(super) const VALID: Duration = Duration::from_secs(15 * 60);
-/// How long a request may take until its response begins, beside the time for its body.
+/// The timeout until a response begins. Requests with a body get extra time to send it.
 const TIMEOUT: Duration = Duration::from_secs(15);
 /// The slowest upload that does not time out.
 const MIN_BYTES_PER_SECOND: u64 = 64 << 10;
-/// A listing may have to pass the delete markers of months, so each timeout quadruples the next, up to this.
+/// The upper limit of a listing's timeout, which is quadrupled each time it expires. A listing may have to scan months
+/// of delete markers.
 const MAX_LISTING_TIMEOUT: Duration = Duration::from_secs(16 * 60);
 
-/// The part of a bucket below a prefix.
+/// A client for the objects below one prefix of a bucket.
 #[derive(Debug)]
 pub(super) struct S3 {
     pub http: Client,
     pub bucket: Bucket,
-    /// Empty, or with a slash at its end.
+    /// The prefix of all keys. It is empty, or ends with a slash.
     prefix: String,
     variables: Variables,
     pub retries: Retries,
@@ -48,10 +49,10 @@ impl S3 {
         let region = variable("AWS_REGION").or_else(|| variable("AWS_DEFAULT_REGION"));
         let region = region.unwrap_or_else(|| "us-east-1".to_owned());
         let custom = variable("AWS_ENDPOINT_URL_S3").or_else(|| variable("AWS_ENDPOINT_URL"));
-        // The certificate of S3 does not cover a bucket's name with dots.
+        // Amazon's TLS certificate does not cover host names that are made of a bucket name with dots.
         let style = if custom.is_some() || name.contains('.') { UrlStyle::Path } else { UrlStyle::VirtualHost };
         let endpoint = custom.unwrap_or_else(|| format!("https://s3.{region}.amazonaws.com"));
-        let wrong = || format!("`{endpoint}` is no endpoint: set AWS_ENDPOINT_URL as in https://s3.example.com");
+        let wrong = || format!("`{endpoint}` is not a valid URL: set AWS_ENDPOINT_URL as in https://s3.example.com");
         let url = Url::parse(&endpoint).with_context(wrong)?;
         let http = client(url.scheme() == "https", variable("AWS_CA_BUNDLE"))?;
         let bucket = Bucket::new(url, style, name.to_owned(), region).map_err(|_| anyhow!(wrong()))?;
@@ -75,7 +76,7 @@ impl S3 {
         }
     }
 
-    /// Sends a request with a body of `bytes`, and retries after a failure that may pass.
+    /// Sends a request whose body is `bytes` long, and retries after temporary failures.
     pub async fn send(
         &self,
         bytes: usize,
@@ -94,7 +95,8 @@ impl S3 {
         }
     }
 
-    /// As [`S3::send`], for a response that is an XML document with the element `root`. It also retries if the body is cut off.
+    /// Sends a request, and returns the response as an XML document whose root element is `root`. Retries after
+    /// temporary failures, and if the body is cut off.
     pub async fn document(
         &self,
         root: &str,
@@ -120,7 +122,7 @@ impl S3 {
         }
     }
 
-    /// Calls `take` with each page of a listing, while that returns true.
+    /// Calls `take` with each page of a listing, until `take` returns false.
     async fn pages(
         &self,
         query: &[(&str, String)],
@@ -135,7 +137,7 @@ impl S3 {
                 self.http.get(action.sign(VALID))
             });
             let page = ListObjectsV2::parse_response(&response.await?);
-            let mut page = page.context("the response is no listing of S3: check AWS_ENDPOINT_URL")?;
+            let mut page = page.context("the response is not an S3 listing: check AWS_ENDPOINT_URL")?;
             token = page.next_continuation_token.take();
             if !take(page)? || token.is_none() {
                 return Ok(());
@@ -164,7 +166,7 @@ impl S3 {
                 if before.is_some_and(|before| key >= before) {
                     return Ok(false);
                 }
-                let modified: Timestamp = found.last_modified.context("the listing has no times")?.parse()?;
+                let modified: Timestamp = found.last_modified.context("the S3 listing lacks LastModified")?.parse()?;
                 objects.push(Object {
                     key: key.to_owned(),
                     bytes: found.size.unwrap_or(0),
@@ -178,7 +180,8 @@ impl S3 {
         Ok(objects)
     }
 
-    /// Resumes a download that breaks. The retries begin again whenever it has got further.
+    /// Downloads an object to `output`, and resumes the download if it breaks. The retry limit is reset whenever more
+    /// bytes have arrived.
     pub async fn read(&self, key: &str, output: &mut impl Write) -> anyhow::Result<()> {
         let path = self.path(key);
         let mut received = 0;
@@ -190,14 +193,14 @@ impl S3 {
                 if from == 0 { request } else { request.header(header::RANGE, format!("bytes={from}-")) }
             });
             let mut response = response.await?;
-            // A proxy may ignore the range.
+            // A proxy may ignore the `Range` header. Then the bytes that were already received must be skipped.
             let mut repeated = if response.status() == StatusCode::PARTIAL_CONTENT { 0 } else { from };
             let failure = loop {
                 match timeout(TIMEOUT, response.chunk()).await {
                     Ok(Ok(Some(chunk))) => {
                         let new = &chunk[repeated.min(chunk.len())..];
                         output.write_all(new)?;
-                        received = received + new.len();
+                        received += new.len();
                         repeated = repeated.saturating_sub(chunk.len());
                     }
                     Ok(Ok(None)) => return Ok(()),
@@ -228,7 +231,7 @@ impl S3 {
         self.send(0, request).await.map(drop)
     }
 
-    /// The server refuses a body that does not have this hash.
+    /// Builds a signed PUT request with the header `Content-MD5`, so that the server refuses a corrupted body.
     pub fn put<'a>(&self, mut action: impl S3Action<'a>, md5: &'a str, body: &Bytes) -> RequestBuilder {
         action.headers_mut().insert(CONTENT_MD5, md5);
         let request = self.http.put(action.sign(VALID)).header(CONTENT_MD5, md5);
@@ -241,17 +244,17 @@ impl S3 {
 }
 
 fn client(is_https: bool, authorities: Option<String>) -> anyhow::Result<Client> {
-    // A signature is valid for one host only.
+    // Redirects are not followed, because a signature is valid for one host only.
     let client = Client::builder().redirect(redirect::Policy::none());
     let authorities = match authorities {
-        // The system's are not read then, and a container has none.
+        // Plain HTTP needs no CA certificates. An empty list avoids loading the system's, which a container may lack.
         _ if !is_https => Vec::new(),
         Some(file) => {
             let pem = std::fs::read(&file).with_context(|| format!("AWS_CA_BUNDLE: {file} cannot be read"))?;
             let found = Certificate::from_pem_bundle(&pem).ok().filter(|found| !found.is_empty());
             found.with_context(|| format!("AWS_CA_BUNDLE: {file} has no certificate in PEM form"))?
         }
-        None => return client.build().context("no authorities to trust: name a file of them with AWS_CA_BUNDLE"),
+        None => return client.build().context("no certificate authorities to trust: set AWS_CA_BUNDLE to a PEM file"),
     };
     Ok(client.tls_certs_only(authorities).build()?)
 }

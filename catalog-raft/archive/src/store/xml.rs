@@ -1,4 +1,5 @@
-//! Prepares the XML of an S3 server for rusty-s3, which accepts only Amazon's namespace. Google has another, and some servers none.
+//! Rewrites the XML of an S3 server for rusty-s3, which accepts only Amazon's namespace. Google uses another namespace,
+//! and some servers use none.
 
 use quick_xml::{Reader, events::Event};
 
@@ -6,10 +7,10 @@ const AMAZON: &str = "http://s3.amazonaws.com/doc/2006-03-01/";
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Document {
-    /// With Amazon's namespace, and without prefixes and attributes.
+    /// The complete document, rewritten with Amazon's namespace and without prefixes or attributes.
     Whole(String),
     CutOff,
-    /// Its root is not the expected element.
+    /// The document's root is not the expected element.
     Other,
 }
 
@@ -45,7 +46,7 @@ pub(super) fn normalize(xml: &str, root: &str) -> Document {
     }
 }
 
-/// The text of an element in an error of S3.
+/// The text of the element `name` in an S3 error document, or `-` if the element is missing.
 pub(super) fn element<'a>(xml: &'a str, name: &str) -> &'a str {
     let found = xml.split_once(&format!("<{name}>")).and_then(|(_, rest)| rest.split_once('<'));
     found.map_or("-", |(text, _)| text)
