@@ -1,19 +1,19 @@
-//! The words that people write beside a price or a quantity.
+//! Interprets the words that people write next to a price or a quantity, such as `incl. VAT` or `pcs`.
 
 use deunicode::deunicode;
 use money::split_price;
 
 use crate::{header::plain, values::is_digits};
 
-// Whole words, without accents, in the languages of `mapping/languages.rs`.
+// The lists below contain whole words, without accents, in the languages of `mapping/languages.rs`.
 const TAX: &str = "tax taxes vat gst mwst ust btw tva iva ttc ht brutto bruto netto";
-/// With one of these, an amount is what a buyer pays for one unit.
+/// Words that mark an amount as the final price that a buyer pays for one unit.
 const FINAL: &str = "incl including included inc inkl inklusive inclusief inclus incluse incluido incluida incluso inclusa with mit met \
                      avec con com ttc gross brutto bruto lordo each ea piece pc stuck stk stuk unit unite unidad unidade pezzo";
-/// These change nothing beside one of those.
+/// Words that may accompany a word of `FINAL` without changing its meaning.
 const NEUTRAL: &str = "tax taxes vat gst mwst ust btw tva iva per pro par por la le al";
 const AT_LEAST: &str = "over morethan atleast uber mehrals plusde masde piudi maisde meerdan";
-/// A longer text is no price, and is not searched.
+/// A text that is longer than this cannot be a price, and is not searched for words.
 const MAX_PRICE_BYTES: usize = 80;
 
 fn is_in(list: &str, word: &str) -> bool {
@@ -24,7 +24,7 @@ fn folded(text: &str) -> impl Iterator<Item = String> {
     text.split(|c: char| !c.is_alphabetic()).filter(|word| !word.is_empty()).map(|word| plain(&deunicode(word)))
 }
 
-/// Whether words have a number that is no percentage.
+/// Whether `words` contains a number that is not a percentage.
 fn has_figure(words: &str) -> bool {
     let is_of_rate = |c: char| c.is_ascii_digit() || matches!(c, '.' | ',');
     words.split_inclusive('%').any(|part| {
@@ -33,13 +33,13 @@ fn has_figure(words: &str) -> bool {
     })
 }
 
-/// Each way to divide a text into an amount and words after it, the longest amount first.
+/// All ways to split a text into an amount and the words after it, the longest amount first.
 pub fn divisions(text: &str) -> impl DoubleEndedIterator<Item = (&str, &str)> {
     let is_gap = |c: char| c.is_whitespace() || matches!(c, '/' | '+' | '(');
     let searched = if text.len() > MAX_PRICE_BYTES { "" } else { text };
     let parts = searched.rmatch_indices(is_gap).map(|(at, _)| (text[..at].trim_end(), text[at..].trim_start()));
     parts.filter(|(amount, words)| {
-        // As in `3 for 10.00`.
+        // In `3 for 10.00`, the leading number is a count and not the price.
         let may_be_count = is_digits(amount) && has_figure(words);
         amount.contains(|c: char| c.is_ascii_digit())
             && !may_be_count
@@ -48,7 +48,7 @@ pub fn divisions(text: &str) -> impl DoubleEndedIterator<Item = (&str, &str)> {
     })
 }
 
-/// Whether these words say that the amount before them is what a buyer pays, as `incl. 21% VAT` does.
+/// Whether these words mark the amount before them as the final price that a buyer pays, as `incl. 21% VAT` does.
 pub fn are_final(words: &str) -> bool {
     !words.contains('+')
         && !has_figure(words)
@@ -56,7 +56,8 @@ pub fn are_final(words: &str) -> bool {
         && folded(words).all(|word| is_in(FINAL, &word) || is_in(NEUTRAL, &word))
 }
 
-/// `€4.99` for `€4.99 plus VAT`. A text that does not speak of tax stays whole, and so does a rate such as `19% VAT`.
+/// Strips the words about tax from a price: `€4.99 plus VAT` becomes `€4.99`. A text that does not mention tax is
+/// returned unchanged, and so is a rate such as `19% VAT`.
 pub fn without_tax_words(text: &str) -> &str {
     let shortest = divisions(text).next_back().filter(|(_, words)| folded(words).any(|word| is_in(TAX, &word)));
     shortest
@@ -64,7 +65,8 @@ pub fn without_tax_words(text: &str) -> &str {
         .map_or(text, |(amount, _)| amount)
 }
 
-/// The number in `> 10`, `10+` or `10 pcs`. `< 10` has none, because that many units may not be there.
+/// Extracts the number from a quantity such as `> 10`, `10+` or `10 pcs`. Returns `None` for `< 10`, because that many
+/// units may not exist.
 pub fn quantity_among_words(text: &str) -> Option<&str> {
     let ([before, after], number) = split_price(text);
     let is_lower_bound = matches!(before, ">" | ">=" | "≥") || is_in(AT_LEAST, &folded(before).collect::<String>());
@@ -73,7 +75,7 @@ pub fn quantity_among_words(text: &str) -> Option<&str> {
     (fits && !number.contains(|c: char| c.is_alphabetic() || matches!(c, '-' | '/'))).then_some(number)
 }
 
-/// What all texts end in, whatever its case.
+/// The longest suffix that all texts share, ignoring ASCII case, in lower case.
 pub fn common_end<'a>(texts: impl Iterator<Item = &'a str>) -> String {
     let shared = |end: &'a str, text: &'a str| {
         let pairs = end.chars().rev().zip(text.chars().rev());

@@ -1,4 +1,5 @@
-//! The rows that have errors. They refuse their file, unless the user chooses to skip them.
+//! Collects the rows that have errors. Any such row makes the import refuse the file, unless the user chooses to skip
+//! bad rows.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -7,28 +8,29 @@ use crate::{
     write::{end, write_names, write_spreadsheet_text},
 };
 
-/// What is wrong with a row. Each cause is one question, in this order.
+/// The kind of error in a row. The user is asked one question for each kind, in the order of this declaration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(crate) enum Cause {
-    /// All rows have as many cells, and more than the header.
+    /// All rows have the same number of cells, which is more than the header has.
     ExtraCells,
     Fraction,
-    /// As `> 10` or `12 pcs`.
+    /// The quantity has words or signs, as in `> 10` or `12 pcs`.
     StockWords,
     NoQuantity,
     TooPrecise,
-    /// As `20.00 plus VAT`.
+    /// The price is followed by words, as in `20.00 plus VAT`.
     PriceWords,
     NoPrice,
     UnknownStatus,
-    /// It has no key, or that of an earlier row.
+    /// The row has no key, or repeats the key of an earlier row.
     NoOwnKey,
-    /// Only a correction of the file keeps the row.
+    /// An error that no import option can work around. The user must correct the file, or skip the row.
     Other,
 }
 
 impl Cause {
-    /// The answer that keeps the rows. It is never suggested: the rows may be right, and the column the wrong one.
+    /// The import option that would accept rows with this error. It is offered but never suggested, because the rows
+    /// may be right and the import may be reading the wrong column.
     fn repair(self) -> Option<Remedy> {
         let (option, value, condition) = match self {
             Self::ExtraCells => ("--extra-cells", "columns", "if the last columns only lack their headings"),
@@ -57,7 +59,8 @@ pub(crate) struct RowError {
 }
 
 impl RowError {
-    /// The letters of its message, if its answer drops the words of a cell.
+    /// The letters of the error message, if the remedy for the error would ignore words in a cell. Errors with the same
+    /// letters are about the same words.
     fn wording(&self) -> Option<String> {
         let drops_words = matches!(self.cause, Cause::StockWords | Cause::PriceWords);
         drops_words.then(|| self.why.chars().filter(|c| c.is_alphabetic()).collect())
@@ -70,15 +73,16 @@ impl From<String> for RowError {
     }
 }
 
-/// Rows with errors.
+/// The rows of a file that have errors, and whether the user has chosen to skip them.
 #[derive(Debug, Default)]
 pub struct BadRows {
     are_skipped: bool,
-    /// The answers that say that a column is not the stock, not the price, and does not say what is on sale.
+    /// The remedies that tell the import to skip the column it took for the stock, the price or the status,
+    /// respectively.
     pub(crate) wrong_stock: Option<Remedy>,
     pub(crate) wrong_price: Option<Remedy>,
     pub(crate) wrong_status: Option<Remedy>,
-    /// The name of each one's item, and its error, by line.
+    /// The item's name and the error of each bad row, by line number.
     rows: BTreeMap<u64, (String, RowError)>,
 }
 
@@ -91,11 +95,17 @@ impl BadRows {
         self.rows.insert(line, (item.to_owned(), error.into()));
     }
 
-    /// An item is skipped whole if it has a `bad_line`. Its other rows may have only a part of its stock, or the wrong one of two prices.
+    /// If bad rows are being skipped and the item of `line` has an error in `bad_line`, marks `line` as bad too and
+    /// returns true. An item is skipped entirely, because its other rows may have only part of its stock, or the wrong
+    /// one of two prices.
     pub(crate) fn skips_too(&mut self, line: u64, item: &str, bad_line: Option<&u64>) -> bool {
-        let Some(bad) = bad_line.filter(|_| self.are_skipped) else { return false };
-        self.add(line, item, format!("all rows of this item are left out, because line {bad} has an error"));
-        true
+        match bad_line {
+            Some(bad) if self.are_skipped => {
+                self.add(line, item, format!("all rows of this item are left out, because line {bad} has an error"));
+                true
+            }
+            _ => false,
+        }
     }
 
     pub(crate) fn are_skipped(&self) -> bool {
@@ -110,20 +120,21 @@ impl BadRows {
         self.rows.contains_key(&line)
     }
 
-    /// Whether one of them has any of these names.
+    /// Whether any bad row is about an item with one of these names.
     pub(crate) fn has_any_of<'a>(&self, mut items: impl Iterator<Item = &'a str>) -> bool {
         let names: HashSet<_> = self.rows.values().map(|(item, _)| item.as_str()).collect();
         items.any(|item| names.contains(item))
     }
 
-    /// Skipping is no way in if it leaves nothing.
+    /// Fails with a question for each kind of error, unless there are no bad rows or they are being skipped. Skipping
+    /// is neither allowed nor offered if no good rows would remain.
     pub(crate) fn check(&self, has_good_rows: bool) -> Result<(), Faults> {
         if self.are_skipped && has_good_rows {
             return Ok(());
         }
         let skip = has_good_rows.then(|| Remedy::new("--bad-rows", "skip", "to skip the rows with errors"));
         let mut questions = BTreeMap::new();
-        // One answer covers `12 pcs` and `2 weeks`, so each wording is listed before any is repeated.
+        // One answer would accept both `12 pcs` and `2 weeks`, so list each distinct wording before any repetition.
         let mut wordings = HashSet::new();
         let (firsts, repeats): (Vec<_>, Vec<_>) =
             self.rows.iter().partition(|(_, (_, error))| wordings.insert((error.cause, error.wording())));
@@ -148,19 +159,20 @@ impl BadRows {
         }
     }
 
-    /// The warning that counts them, and names the first `most`.
+    /// A warning that counts the skipped rows and lists the first `most`. `None` if there are no bad rows.
     pub fn warning(&self, most: usize) -> Option<String> {
         let mut text = format!("{WARNING}rows with errors, skipped: {}", self.rows.len());
         text.extend(self.rows.iter().take(most).map(|(line, (_, error))| format!("\n  line {line}: {}", error.why)));
         (!self.rows.is_empty()).then_some(text)
     }
 
-    /// Whether a file is such a list.
+    /// Whether a file that begins with `start` is a list of bad rows, as [`BadRows::csv`] writes it.
     pub fn is_list(start: &[u8]) -> bool {
         start.starts_with(&header())
     }
 
-    /// A list for spreadsheets. It is no item file, because a variant means nothing without the rows around it.
+    /// A CSV list of the bad rows and their errors, for a spreadsheet. It is not an importable item file, because a
+    /// variant's row is meaningless without the rows around it.
     pub fn csv(&self) -> Option<String> {
         let mut csv = header();
         for (line, (item, RowError { why, .. })) in &self.rows {

@@ -7,33 +7,36 @@ pub const COLUMNS: [&str; 5] = ["item_number", "title", "topic", "cost", "quanti
 pub const PROFILE_COLUMNS: [&str; 9] =
     ["sku", "barcode", "product", "options", "source_id", "attributes", "tracked", "on_sale", "opens_at"];
 
-/// Columns of an export, if an item has such units. They are no goods, so no other column includes them.
+/// The export columns for promised and owed units, written if any item has such units. These units do not physically
+/// exist, so no other column includes them.
 pub(crate) const BALANCE_COLUMNS: [&str; 2] = ["promised", "owed"];
 
-/// See [`Field::KeptForOwed`](crate::field::Field::KeptForOwed).
+/// The name of the export column for [`Field::KeptForOwed`](crate::field::Field::KeptForOwed).
 pub(crate) const KEPT_COLUMN: &str = "kept_for_owed";
 
-/// See [`Field::Unsold`](crate::field::Field::Unsold). With several locations, each has its own, such as `unsold:north`.
+/// The name of the export column for [`Field::Unsold`](crate::field::Field::Unsold). With several locations, there is
+/// one column for each, such as `unsold:north`.
 pub(crate) const UNSOLD_COLUMN: &str = "unsold";
 
-/// A column of an export that is made to be edited: see [`StoredItem::state`](crate::StoredItem::state).
+/// The column that holds each item's hash in an export meant for editing: see
+/// [`StoredItem::state`](crate::StoredItem::state).
 pub(crate) const STATE_COLUMN: &str = "exported_state";
 
-/// A column that the reader knows.
+/// A column that the streaming reader, [`Rows`](crate::Rows), understands.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Column {
     ItemNumber,
     Title,
     Topic,
     Cost,
-    /// Units on sale.
+    /// The units that are available for sale.
     Quantity,
-    /// Units in live holds.
+    /// The units that are reserved by active holds.
     Held,
-    /// The sum of `Quantity` and `Held`, which it can replace.
+    /// The sum of `Quantity` and `Held`. A file may have this column instead of those two.
     OnHand,
     PerCustomer,
-    /// Of `Cost`.
+    /// The currency of the `Cost` column.
     Currency,
 }
 

@@ -1,4 +1,5 @@
-//! Writes the list on which a location is counted. An import reads it back as that count.
+//! Writes the sheet on which staff record a stock count of one location. Importing the filled-in sheet applies the
+//! count.
 
 use crate::{
     For, StoredItem,
@@ -6,23 +7,24 @@ use crate::{
     write::{end, write_names, write_spreadsheet_text},
 };
 
-/// The sheet of the location with this code.
+/// A writer of the stock count sheet for the location with this code.
 #[derive(Debug, Clone)]
 pub struct CountSheet(pub String);
 
 impl CountSheet {
-    /// The names of items are under `label`, because a file with titles would be a list of products.
+    /// Writes the header row. Item names go in a column `label`, because an import treats a file with `title` as a list
+    /// of products.
     pub fn write_header(&self, to: &mut Vec<u8>, reader: For) {
         write_names(to, reader, &["item_number", "sku", "label", "expected", &format!("on_shelf:{}", self.0)]);
     }
 
-    /// Leaves out a kit, and an item that is not tracked.
+    /// Writes the row of one item. Kits and untracked items get no row.
     pub fn write_row(&self, to: &mut Vec<u8>, reader: For, item: &StoredItem) {
         if item.profile.untracked || item.is_kit() {
             return;
         }
         to.extend(format!("{},", item.item_number).bytes());
-        // People open it in a spreadsheet, however they have asked for it.
+        // Always escape the SKU for spreadsheets: people open a count sheet in one, whichever format they requested.
         item.profile.sku.iter().for_each(|sku| write_spreadsheet_text(to, &identifier(sku, reader)));
         to.push(b',');
         let label =

@@ -1,17 +1,19 @@
-//! Asks for the encoding of a text that does not state it.
+//! Builds the question that asks the user for the encoding of a file that does not declare one.
 
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use encoding_rs::{BIG5, EUC_KR, GBK, MACINTOSH, SHIFT_JIS, WINDOWS_1250, WINDOWS_1251, WINDOWS_1252, WINDOWS_1253};
 
 use crate::{Faults, Remedy, remarks::shown};
 
-/// How many words tell two encodings apart.
+/// The maximum number of non-ASCII words that are sampled to compare encodings.
 const MAX_WORDS: usize = 1000;
 const EXAMPLES: usize = 3;
 
-/// The first answer is the likeliest. It is suggested only for Western text, in which a wrong letter is easy to see.
+/// Asks which encoding `text` has, with the likeliest encoding first. An encoding is suggested only for Western text,
+/// in which a wrong letter is easy to spot.
 pub fn question(line: u64, why: String, text: &[u8]) -> Faults {
-    // No encoding that is offered has a byte below `@` within a letter.
+    // Splitting at bytes below `@` is safe: none of the offered encodings uses such a byte inside a multi-byte
+    // character.
     let words: Vec<_> = text.split(|byte| *byte < b'@').filter(|word| !word.is_ascii()).take(MAX_WORDS).collect();
     let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
     detector.feed(&[words.join(&b' '), b" ".to_vec()].concat(), true);

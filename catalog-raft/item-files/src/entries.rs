@@ -1,4 +1,4 @@
-//! Turns the rows of a sheet into entries: what the file says of each item.
+//! Turns the rows of a sheet into entries. An entry holds the values that the file gives for one item.
 
 mod composites;
 mod debts;
@@ -27,72 +27,78 @@ pub(crate) use self::entry::Debt;
 pub use self::entry::Entry;
 use self::{composites::Composites, locations::RowJoiner, numbers::Separators, own_keys::Claims, reader::Reader};
 use crate::{
-    AllLocations, BadRows, Faults, Options, Remedy, Sheet, WARNING, bad_rows::RowError, field::Field, formats::Rule,
-    notes::Notes, summary::Totals, table::Line,
+    AllLocations, BadRows, Faults, Options, Remedy, Sheet, WARNING, bad_rows::RowError, field::Field, notes::Notes,
+    summary::Totals, table::Line,
 };
 
 /// How prices are read.
 #[derive(Debug, Clone, Copy)]
 pub enum Pricing {
-    /// In the store's currency. Without one, a price is an error.
+    /// Prices are converted to the store's currency. If the store has no currency, any price is an error.
     Store(Option<Currency>),
-    /// Only their form is checked, and the entries' costs mean nothing.
+    /// Only the syntax of prices is checked. The costs of the resulting entries must not be used.
     FormOnly,
 }
 
-/// The items of a file, each with a unique key unless it is a delivery.
+/// The items of a file. Each has a unique key, unless the file is a delivery.
 #[derive(Debug)]
 pub struct Entries {
-    /// In the order of the file.
+    /// The entries, in the order of their rows in the file.
     pub entries: Vec<Entry>,
-    /// What the reader decided, each a sentence.
+    /// Sentences that tell the user how the file was interpreted.
     pub notes: Vec<String>,
-    /// The columns of the price, the stock and the barcode with their sums, and the skipped ones that could be one of them.
+    /// Sentences that name the columns read as price, stock and barcode, with their totals, and the skipped columns
+    /// that could have those meanings.
     pub summary: Vec<String>,
-    /// The column of its quantities, if they may be either a count or a delivery.
+    /// The name of the quantity column, if it could be either a stock count or a delivery.
     pub ambiguous_quantities: Option<String>,
-    /// Item numbers, each with a price that it had earlier. An export that cannot tell its age shows it by such a price.
+    /// Pairs of an item number and an earlier price of that item. In an export without `exported_state`, such a price
+    /// shows that the row is outdated.
     pub former_prices: HashSet<(u64, u64)>,
-    /// See [`Plan::doubts`](crate::Plan::doubts).
+    /// Questions about the file that do not stop a script: see [`Plan::doubts`](crate::Plan::doubts).
     pub(crate) doubts: Vec<Faults>,
     pub(crate) options: Options,
-    /// The rows that were skipped.
+    /// The rows that were skipped because of errors.
     pub bad_rows: BadRows,
-    /// Whether the counts will record missing units as owed. Otherwise a row that lacks some is one to skip.
+    /// Whether stock counts will record missing units as owed. Otherwise a row that counts fewer units than are sold or
+    /// held is a bad row.
     pub accepts_shortage: bool,
-    /// Whether the counts will end the holds that they leave no units for.
+    /// Whether stock counts will end the holds for which too few units remain.
     pub ends_holds: bool,
-    /// What was read of them. Their keys still count, or another row with the same SKU would take over their item.
+    /// The keys that could be read from the skipped rows. They still take part in matching, or another row with the
+    /// same SKU would take over a skipped row's item.
     pub(crate) skipped: Vec<Entry>,
     pub(crate) is_partial: bool,
     pub(crate) is_shelf: bool,
     pub(crate) is_without_committed: bool,
     pub(crate) is_own_format: bool,
-    /// Why its stock cannot be written, if its location is unknown.
+    /// The error to report if stock must be written, when the store's location for that stock is unknown.
     pub(crate) no_destination: Option<Faults>,
-    /// To whom its locations sell, and their priorities, by their names.
+    /// The `sells` setting and the priority of each location in the file, by the location's name.
     pub(crate) settings: HashMap<String, (Sells, Option<u32>)>,
 }
 
 impl Entries {
-    /// Whether it is an export of this store that does not say what its items were then.
+    /// Whether the file is in the store's own format but lacks `exported_state`, which would show which items have
+    /// changed since the export.
     pub fn is_export_without_state(&self) -> bool {
         self.is_own_format && self.entries.iter().all(|entry| entry.exported_state.is_none())
     }
 }
 
-/// A row that is an item.
+/// A row that describes an item, together with the row from which it inherits values.
 #[derive(Clone, Copy)]
 struct Variant<'a> {
     line: &'a Line,
-    /// The row that it inherits from. Without one, the row itself.
+    /// The product row that `line` inherits values from, or `line` itself if there is none.
     parent: &'a Line,
-    /// Its product's row is not in the file, so empty cells say nothing.
+    /// Whether the row of this variant's product is missing from the file. Then empty cells must not clear stored
+    /// values.
     is_orphan: bool,
 }
 
 impl Variant<'_> {
-    /// Whether it inherits from another row.
+    /// Whether this row inherits values from another row.
     fn is_child(&self) -> bool {
         !std::ptr::eq(self.line, self.parent)
     }
@@ -109,21 +115,21 @@ impl Sheet {
         mapping.check_doubts(header, &self.lines)?;
         let warning = match prices::check_currency(&self, &variants, pricing) {
             Err(other) if matches!(pricing, Pricing::Store(Some(_))) => return Err(other.into()),
-            // A missing currency is reported last, so that it hides no question.
+            // An error about the store's missing currency is reported last, so that it does not hide the questions
+            // about the file.
             checked => checked,
         };
         if self.options.separates_rows && bad_rows.has_any_of(variants.iter().map(|one| mapping.label(one.line))) {
-            // Without a row whose cells have slipped, the next one of that name would take over its item.
+            // Refuse to skip a malformed row here: the next row with the same name would take over its item.
             bad_rows.check(false)?;
         }
         let mut reader = Reader::new(&self, pricing, Separators::of(&self, &variants, pricing)?, notes, &variants);
         reader.composites = composites.unwrap_or_default().kits;
         let mut entries = Vec::with_capacity(variants.len());
         let mut keys = Claims::default();
-        let mut joiner =
-            mapping.all_locations.filter(|_| mapping.location_columns.is_empty()).map(|_| RowJoiner::default());
+        let mut joiner = mapping.has_location_rows().then(RowJoiner::default);
         if joiner.is_some() {
-            // A row whose cells have slipped may have a part of any item's stock.
+            // Refuse to skip malformed rows here: a row with shifted cells may hold part of any item's stock.
             bad_rows.check(false)?;
         }
         let mut bad_keys = HashMap::new();
@@ -132,7 +138,8 @@ impl Sheet {
             let mut add = |entry| -> Result<(), RowError> {
                 let first =
                     if let Some(joiner) = &mut joiner { joiner.join(&mut entries, entry)? } else { Some(entry) };
-                // A delivery may have an item in several cartons, and finds one without a key by its barcode.
+                // A delivery needs no unique keys: an item may come in several cartons, and a row without a key is
+                // matched by barcode.
                 if !mapping.is_delivery {
                     first.iter().try_for_each(|entry| keys.add(entry, mapping))?;
                 }
@@ -149,12 +156,11 @@ impl Sheet {
             }
         }
         if joiner.is_some() && mapping.all_locations == Some(AllLocations::Sum) && bad_keys.contains_key(&None) {
-            // A row without a key may be a part of any item's sum.
+            // Refuse to skip a bad row without a key: its units may belong to any item's sum over locations.
             bad_rows.check(false)?;
         }
-        skipped.extend(
-            entries.extract_if(.., |entry| bad_rows.skips_too(entry.line, entry.label(), bad_keys.get(&entry.key()))),
-        );
+        let has_bad_row = |entry: &mut Entry| bad_rows.skips_too(entry.line, entry.label(), bad_keys.get(&entry.key()));
+        skipped.extend(entries.extract_if(.., has_bad_row));
         let stock =
             [Field::Quantity, Field::OnHand].into_iter().find(|field| mapping.has(*field) && !mapping.is_delivery);
         bad_rows.wrong_stock = stock.and_then(|field| self.skipping(field, "is not the stock"));
@@ -195,11 +201,12 @@ impl Sheet {
         })
     }
 
-    /// The answer that a field's column means something else.
+    /// The remedy that tells the import to skip the column of `field`, for the case that the column means something
+    /// else.
     fn skipping(&self, field: Field, condition: &str) -> Option<Remedy> {
-        let column = self.mapping.fields.get(&field).filter(|_| !self.mapping.follows(Rule::Exact))?;
-        let condition = format!("if {} {condition}", self.mapping.quoted(&[*column], ""));
-        Some(Remedy::new("--column", format!("{}=", field.name()?), condition))
+        let condition = format!("if {} {condition}", self.mapping.quoted(&[*self.mapping.fields.get(&field)?], ""));
+        let remedy = Remedy::new("--column", format!("{}=", field.name()?), condition);
+        (!self.is_own_format()).then_some(remedy)
     }
 
     fn summary(&self, entries: &[Entry], pricing: Pricing) -> Vec<String> {
@@ -240,7 +247,7 @@ impl Sheet {
         if faults.count > 0 { Err(faults) } else { Ok(entries) }
     }
 
-    /// The rows that are items, and intact.
+    /// The well-formed rows that describe items. Malformed rows are added to `bad_rows`.
     fn variants(
         &self,
         composites: Option<&Composites>,

@@ -1,4 +1,5 @@
-//! Writes out prices and quantities that a spreadsheet has saved as `4.999E+01`.
+//! Converts prices and quantities that a spreadsheet has saved in scientific notation, such as `4.999E+01`, to plain
+//! numbers.
 
 use crate::{
     field::Field::*,
@@ -25,7 +26,8 @@ pub fn expand(mapping: &Mapping, lines: &mut [Line]) -> Notes {
     notes
 }
 
-/// `None` for `1.2E+05`, which lacks even some of its whole digits.
+/// Converts scientific notation to a plain number. Returns `None` for other texts, and for a number such as `1.2E+05`,
+/// which has lost digits before the decimal point.
 fn written_out(text: &str) -> Option<String> {
     let (digits, exponent) = text.split_once(['e', 'E']).filter(|(_, exponent)| exponent.starts_with(['+', '-']))?;
     let (first, rest) = digits.split_once(['.', ',']).unwrap_or((digits, ""));

@@ -1,4 +1,4 @@
-//! Writes items with the columns that are in use, so that they are read back as the same items.
+//! Writes an export with only the columns that are in use, such that importing it gives the same items.
 
 use std::collections::BTreeSet;
 
@@ -14,14 +14,14 @@ use crate::{
     write::{use_semicolons, write_cells, write_names, write_spreadsheet_text, write_text},
 };
 
-/// The columns of an export beyond the five that it always has.
+/// The optional columns that an export has in addition to its five fixed columns.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ExportColumns {
     stock: bool,
     profile: [bool; PROFILE_COLUMNS.len()],
     plain: BTreeSet<&'static str>,
     balances: bool,
-    /// Whether an item may have both a debt and goods.
+    /// Whether any item may have both owed units and units on hand.
     debts: bool,
     parts: bool,
     unsold: bool,
@@ -31,24 +31,20 @@ pub struct ExportColumns {
 }
 
 impl ExportColumns {
-    /// The columns of a store with this currency. Without it, another store could not tell what the costs mean.
+    /// Starts with no optional column except the currency, which another store needs to interpret the costs.
     pub fn new(currency: Option<Currency>) -> Self {
         Self { currency, ..Self::default() }
     }
 
-    /// All columns, for a writer that cannot see the items first.
+    /// Includes the optional columns of stock and item fields, for a caller that cannot scan the items before writing
+    /// the header.
     pub fn all(currency: Option<Currency>) -> Self {
         Self {
             stock: true,
             profile: [true; PROFILE_COLUMNS.len()],
             plain: plain_fields().map(|field| field.name).collect(),
-            balances: false,
-            debts: false,
-            parts: false,
             unsold: true,
-            currency,
-            locations: Vec::new(),
-            prices: None,
+            ..Self::new(currency)
         }
     }
 
@@ -58,38 +54,29 @@ impl ExportColumns {
         Self { locations: if locations.len() > 1 { locations } else { Vec::new() }, ..self }
     }
 
-    /// Adds the columns about promised and owed units, for a writer that cannot see the items first.
+    /// Sets whether to write the columns of promised and owed units, for a caller that cannot scan the items first.
     #[must_use]
     pub fn with_balances(self, balances: bool) -> Self {
         Self { balances, debts: balances, ..self }
     }
 
-    /// Adds the column `parts`, for a writer that cannot see the items first.
+    /// Sets whether to write the column `parts`, for a caller that cannot scan the items first.
     #[must_use]
     pub fn with_parts(self, parts: bool) -> Self {
         Self { parts, ..self }
     }
 
-    /// Writes prices as people do, if there is a currency. Spreadsheets that use a decimal comma expect semicolons.
+    /// Writes prices in major units with this decimal separator, if the store has a currency. A decimal comma also
+    /// makes semicolons separate the cells, as spreadsheets in such locales expect.
     #[must_use]
     pub fn with_prices(self, prices: Option<Decimal>) -> Self {
-        // The reader knows such a file by having all columns.
-        if self.currency.and(prices).is_some() {
-            Self {
-                prices,
-                balances: self.balances,
-                debts: self.debts,
-                parts: self.parts,
-                unsold: self.unsold,
-                locations: self.locations,
-                ..Self::all(self.currency)
-            }
-        } else {
-            self
-        }
+        // Include all columns, because that is how an import recognises an export with prices.
+        let Self { stock, profile, plain, .. } = Self::all(self.currency);
+        if self.currency.and(prices).is_some() { Self { prices, stock, profile, plain, ..self } } else { self }
     }
 
-    /// The exports for programs keep the columns that those expect.
+    /// Whether to write the column `exported_state`. Exports for programs omit it, so that they keep the columns that
+    /// programs expect.
     fn has_state(&self, reader: For) -> bool {
         reader == For::Spreadsheets || self.prices.is_some()
     }
@@ -124,7 +111,7 @@ impl ExportColumns {
     }
 
     pub fn write_header(&self, to: &mut Vec<u8>, reader: For) {
-        let stock = ["held", "per_customer"].into_iter().filter(|_| self.stock);
+        let stock = self.stock.then_some(["held", "per_customer"]).into_iter().flatten();
         let currency = self.currency.map(|_| "currency");
         let name = |Location { code, sells, .. }: &Location| match sells {
             Sells::Always => format!("on_hand:{code}"),
@@ -133,7 +120,9 @@ impl ExportColumns {
         let priorities = self.with_own_priority().map(|location| format!("priority:{}", location.code));
         let mut locations: Vec<_> = self.locations.iter().map(name).chain(priorities).collect();
         locations.extend(self.plain_in_use(false).map(|field| field.name.to_owned()));
-        locations.extend(BALANCE_COLUMNS.into_iter().filter(|_| self.balances).map(Into::into));
+        if self.balances {
+            locations.extend(BALANCE_COLUMNS.map(Into::into));
+        }
         locations.extend(self.parts.then(|| "parts".to_owned()));
         locations.extend(self.has_state(reader).then(|| STATE_COLUMN.to_owned()));
         locations.extend(self.has_kept_units().then(|| KEPT_COLUMN.to_owned()));
@@ -150,7 +139,8 @@ impl ExportColumns {
         self.separate(to, start);
     }
 
-    /// Writes an item that was included.
+    /// Writes the row of an item, which must have been passed to [`ExportColumns::include`] unless all columns are
+    /// written.
     pub fn write_row(&self, to: &mut Vec<u8>, reader: For, item: &StoredItem) {
         let price = match self.currency.zip(self.prices) {
             Some((currency, Decimal::Point)) => currency.major_sum(item.cost.into()),
@@ -208,7 +198,7 @@ impl ExportColumns {
         self.separate(to, start);
     }
 
-    /// The available and the held units that exist. An import adds both to the shelf.
+    /// The item's available and held units, without promised and owed units. An import adds both numbers to the stock.
     fn goods(&self, item: &StoredItem) -> (u64, u64) {
         if item.is_kit() {
             return (0, 0);
@@ -226,27 +216,26 @@ impl ExportColumns {
         (quantity, held)
     }
 
-    /// Either the first plain field or the later ones. Those come last, so that released columns keep their positions.
+    /// The plain fields in use: only the first plain field, or with `are_later` all the others. The later fields are
+    /// written at the end of a row, so that the columns of earlier releases keep their positions.
     fn plain_in_use(&self, are_later: bool) -> impl Iterator<Item = &'static ItemField> {
         let wanted = plain_fields().enumerate().filter(move |(at, _)| (*at > 0) == are_later);
         wanted.map(|(_, field)| field).filter(|field| self.plain.contains(field.name))
     }
 
-    /// The location of each column of unsold units, or `None` for the one column of a file without locations.
+    /// The location code of each column of unsold units. A file without locations has a single such column, given as
+    /// `None`.
     fn unsold_places(&self) -> impl Iterator<Item = Option<&str>> {
-        let mut places = Vec::new();
-        if self.unsold {
-            places.extend(self.locations.iter().map(|one| Some(&*one.code)));
-            places.extend(self.locations.is_empty().then_some(None));
-        }
-        places.into_iter()
+        let places = self.locations.iter().map(|one| Some(&*one.code)).chain(self.locations.is_empty().then_some(None));
+        self.unsold.then_some(places).into_iter().flatten()
     }
 
     fn has_kept_units(&self) -> bool {
         self.debts && self.pooled().count() > 1
     }
 
-    /// The exported units that the debts of other locations claim. What a hold lacks claims none: no hold is imported.
+    /// The number of exported units that are needed for units that other locations owe. Units that only a hold lacks do
+    /// not count, because holds are not imported.
     fn kept_units(&self, item: &StoredItem) -> u64 {
         let mut debt = 0;
         let mut goods = 0;

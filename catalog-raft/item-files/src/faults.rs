@@ -2,26 +2,27 @@
 
 /// The maximum number of errors that are listed.
 pub const TOLD: usize = 20;
-/// Up to so many rows with the same cause get a line each.
+/// Up to this many rows with the same error are listed on a line each. More are summarised in one line.
 const FEW: usize = 3;
 
-/// Why the rest of a file cannot be read.
+/// An error that stops the reading of a file, with its line number.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Unreadable {
     pub line: u64,
-    /// The reason, and what to do.
+    /// The error message: the cause, and what to do.
     pub why: String,
 }
 
-/// Options of the import that would settle an error.
+/// Import options that would resolve an error. They are offered to the user as one possible answer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Remedy {
     pub arguments: Vec<String>,
-    /// When they are the right ones: `if the file has no prices`.
+    /// When these options are the right answer, such as `if the file has no prices`.
     pub condition: String,
-    /// The first values of the column that they name.
+    /// The first values of the column that the options refer to.
     pub examples: Vec<String>,
-    /// Whether the file itself supports them, so that a command may have them without anybody's choice.
+    /// Whether the file's content supports this answer well enough to put it into a suggested command without asking
+    /// the user.
     pub is_suggested: bool,
 }
 
@@ -44,13 +45,14 @@ pub struct Faults {
     pub first: Vec<(u64, String)>,
     /// Number of rows with errors.
     pub count: u64,
-    /// Whether the first error stands for all, although their messages differ.
+    /// Whether all errors have the same cause, so that the first can represent the rest although their messages differ.
     pub has_one_cause: bool,
     /// Whether reading stopped before the end of the file.
     pub cut_short: bool,
-    /// If the file may be right, and only the user can say how to read it: the choices. A suggested one is the first.
+    /// The answers to choose from, if the file may be valid and only the user can decide how to read it. A suggested
+    /// answer comes first.
     pub remedies: Vec<Remedy>,
-    /// Other questions that are open whatever the answer is.
+    /// Other questions about the file, which are independent of the answer to this question.
     pub further: Vec<Faults>,
 }
 
@@ -66,7 +68,8 @@ impl Faults {
         Self { remedies, ..Unreadable { line, why }.into() }
     }
 
-    /// Fails with all of these that have an error.
+    /// Succeeds if none of `questions` has an error. Otherwise fails with the first that has, with the rest as its
+    /// `further` questions.
     pub fn ask_all(questions: impl IntoIterator<Item = Self>) -> Result<(), Self> {
         let mut open = questions.into_iter().filter(|question| question.count > 0);
         open.next().map_or(Ok(()), |first| Err(Self { further: open.collect(), ..first }))
@@ -87,8 +90,8 @@ impl Faults {
         self
     }
 
-    /// One line for each listed error, in the format of compilers, and one for the rest. A cause in many rows gets one
-    /// line.
+    /// Formats the listed errors as `file:line: message`, one per line, followed by a count of the unlisted ones. An
+    /// error that repeats in many rows is summarised.
     pub fn lines(&self, file: &str) -> String {
         let mut lines = Vec::new();
         let mut unlisted = self.count - self.first.len() as u64;

@@ -1,4 +1,4 @@
-//! What a column can mean, and how a user says so.
+//! The meanings that a column can have, and the syntax of `--column`, with which a user assigns them.
 
 use std::str::FromStr;
 
@@ -32,79 +32,79 @@ pub enum Field {
     InStock,
     OnSale,
     Location,
-    /// Simple, variation, bundle and so on.
+    /// The product type: simple, variation, bundle and so on.
     Type,
-    /// A JSON object.
+    /// The options of a variant, as a JSON object.
     Options,
-    /// A JSON object.
+    /// The attributes of an item, as a JSON object.
     Attributes,
-    /// A second condition for being on sale.
+    /// A status that must be positive, in addition to `OnSale`, for the item to be on sale.
     Status,
     Archived,
     Backorders,
-    /// If true, `Tracked` does not apply.
+    /// Whether the shop's default applies, in which case the item is tracked whatever `Tracked` says.
     TrackedByDefault,
-    /// Overrides `Quantity`.
+    /// A newly entered quantity, which overrides `Quantity`.
     NewQuantity,
-    /// A count that includes sold units, and so is not used.
+    /// A newly entered count that includes sold units. The import only warns that it is not used.
     NewOnHand,
-    /// Overrides `Price`.
+    /// The price at one location, which overrides `Price`.
     LocalPrice,
-    /// The only option, if there are no others.
+    /// The name of a variation. It becomes the item's only option if the row has no other options.
     Variation,
-    /// Separated by `|`.
+    /// The names of a product's options, separated by `|`.
     OptionNames,
     OptionValues,
-    /// `category:Tools|brand:Acme`.
+    /// Vendure's facets, such as `category:Tools|brand:Acme`. The category is used as the topic.
     Facets,
-    /// A row with a value here translates another row.
+    /// Magento's store view. A row with a value in this column only translates another row.
     StoreView,
-    /// Product, variant or image.
+    /// Whether the row describes a product, a variant or an image.
     RowKind,
-    /// A row with a value here is a part of the bundle that has its handle.
+    /// The SKU of a bundle's part. A row with a value in this column belongs to the bundle with the same handle.
     Component,
-    /// Its units in one bundle. With them, the bundle can become a kit.
+    /// The units of a `Component` in one bundle. A bundle can be imported as a kit only if this column exists.
     ComponentQuantity,
-    /// Whether a bundle is made in advance, and so has a stock of its own.
+    /// Whether a bundle is assembled in advance, and so has a stock of its own.
     Production,
-    /// `6 x CAN; 1 x BOX`.
+    /// The parts of a kit, such as `6 x CAN; 1 x BOX`.
     Parts,
-    /// Added to the price of the variant's product.
+    /// An amount that a variant costs more than its product.
     Surcharge,
-    /// Taken from the price, in percent or as an amount.
+    /// A reduction of the price, as a percentage or an amount according to `DiscountMode`.
     Discount,
     DiscountMode,
-    /// `Color=Red|Size=M`.
+    /// The options of a variant in one cell, such as `Color=Red|Size=M`.
     OptionList,
-    /// Variations that have no rows of their own.
+    /// A list of a product's variations that have no rows of their own.
     Choices,
-    /// Whether the other system lists the item online. One that it hides can still be bought there.
+    /// Whether the other system lists the item online. An item that is hidden there can still be bought there.
     Hidden,
     OpensAt,
     /// One of the [`plain_fields`], by its name.
     Plain(&'static str),
-    /// What the store had when a count sheet was made.
+    /// The stock that the store had when a count sheet was made.
     Expected,
     /// Whether the other system sells the item at its till.
     AtTill,
     /// Whether the price is entered at the till.
     OpenPrice,
-    /// Whether the shop stocks the item, only sells it, or only buys it.
+    /// Whether the shop keeps the item in stock, only sells it, or only buys it.
     Purpose,
-    /// Units that have not arrived. An import only warns of them.
+    /// Units that are offered for sale but have not arrived. An import only warns about them.
     Promised,
-    /// Units that are sold and not there. Likewise.
+    /// Units that are sold but missing. An import only warns about them.
     Owed,
-    /// Units in the columns of the locations that are not for sale, because another location owes them.
+    /// The units in the location columns that are not for sale, because they cover units that another location owes.
     KeptForOwed,
-    /// `6 of 10`: what the sales of an untracked item have left of its exported quantity. The second number shows an
-    /// import whether that quantity was edited.
+    /// The units of an untracked item that remain after its sales, and its exported quantity, as in `6 of 10`. The
+    /// second number lets an import detect whether the quantity was edited.
     Unsold,
-    /// See [`StoredItem::state`](crate::StoredItem::state).
+    /// The item's hash at the time of the export: see [`StoredItem::state`](crate::StoredItem::state).
     ExportedState,
 }
 
-/// The fields with rules of their own that `--column` can name.
+/// The names by which `--column` refers to fields. The [`plain_fields`] have their names in their own table.
 const NAMES: [(Field, &str); 29] = {
     use Field::*;
     [
@@ -140,7 +140,7 @@ const NAMES: [(Field, &str); 29] = {
     ]
 };
 
-/// The plain fields, each with the name of its column.
+/// The [`plain_fields`] as values of [`Field`], each with the name of its column.
 pub fn plain_columns() -> impl Iterator<Item = (Field, &'static str)> {
     plain_fields().map(|field| (Field::Plain(field.name), field.name))
 }
@@ -162,7 +162,7 @@ pub enum Target {
     Attribute(String),
 }
 
-/// The value of `--column`: `title=Bezeichnung`, `title=2`, or `title=` for no column.
+/// A parsed value of `--column`: `title=Bezeichnung` (by heading), `title=2` (by position), or `title=` (no column).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ColumnChoice {
     pub(crate) target: Target,

@@ -8,7 +8,7 @@ const YES: &str = "true yes y x wahr vrai verdadero vero waar ja oui si sí sì 
 const NO: &str = "false no n falsch faux falso onwaar nein nee non não nie нет inactive disabled draft archived private pending \
                   unpublished hidden outofstock soldout unavailable discontinued";
 
-/// `None` if the text is neither.
+/// Parses a word or digit that means yes or no. Returns `None` for any other text.
 pub fn flag(text: &str) -> Option<bool> {
     let word = plain(text);
     match text.trim_start_matches('\'').trim_end_matches(".0") {
@@ -19,12 +19,13 @@ pub fn flag(text: &str) -> Option<bool> {
     }
 }
 
-/// Whether a cell for a quantity says `OutOfStock` instead.
+/// Whether a quantity cell has a word such as `OutOfStock` instead of a number.
 pub fn is_sold_out(text: &str) -> bool {
     !text.starts_with(|c: char| c.is_ascii_digit()) && matches!(&*plain(text), "outofstock" | "soldout")
 }
 
-/// Whether a cell is neither empty nor a system's word for "no count here".
+/// Whether a cell should be parsed as a quantity: it is neither empty nor a word that systems write in place of a
+/// count, such as `unlimited`.
 pub fn has_quantity(text: &str) -> bool {
     let is_word = || matches!(&*plain(text), "notstocked" | "parent" | "unlimited" | "instock") || is_sold_out(text);
     text.starts_with(|c: char| c.is_ascii_digit()) || !text.is_empty() && !is_word()

@@ -1,4 +1,5 @@
-//! The formats, as declarations. To add one, declare it in `systems.rs`, list it here, and give it a test.
+//! The file formats that an import recognises. To add a format, declare it in `systems.rs`, list it in `FORMATS`, and
+//! give it a test.
 
 mod declaration;
 mod systems;
@@ -12,7 +13,8 @@ use crate::{
     field::Field::{self, *},
 };
 
-/// The first that fits is taken, and the last fits always.
+/// All formats, in the order in which they are tried. The first that matches the header is used, and the last always
+/// matches.
 pub const FORMATS: [&Format; 21] = {
     use systems::*;
     [
@@ -40,7 +42,7 @@ pub const FORMATS: [&Format; 21] = {
     ]
 };
 
-/// Files that are recognised by their signature and cannot be read, each with what to do instead.
+/// The header signatures of known files that cannot be imported, each with advice on what to do instead.
 pub const UNREADABLE: [(&[&str], &str); 5] = [
     (&["Lineitem name", "Lineitem quantity"], "a Shopify export of orders: export the products instead"),
     (
@@ -58,7 +60,8 @@ pub const UNREADABLE: [(&[&str], &str); 5] = [
     ),
 ];
 
-/// A file has either the first or the last.
+/// The columns of the store's own format. A file has either `cost` or `price`, which must stay the first and the last
+/// entry.
 const OWN_FIELDS: &[(Field, &str)] = &[
     (Cost, "cost"),
     (ItemNumber, "item_number"),
@@ -94,7 +97,8 @@ const OWN: Format = Format {
     ..BASE
 };
 
-/// Its signature is longer, because people's own tables have the first five columns too.
+/// The store's own format with prices in major units. Its signature has extra columns, because users' own tables often
+/// have the first five too.
 const OWN_WITH_PRICES: Format = Format {
     signature: &["item_number", "title", "topic", "price", "quantity|on_hand|on_shelf", "options", "requires_shipping"],
     fields: OWN_FIELDS.split_at(1).1,

@@ -9,7 +9,7 @@ use crate::{
     split::Split,
 };
 
-/// The separators that common programs write.
+/// The cell separators that common programs write.
 const SEPARATORS: [u8; 3] = *b",;\t";
 /// The maximum number of non-empty lines above the header.
 pub const MAX_ABOVE: usize = 20;
@@ -19,11 +19,11 @@ pub struct Header {
     pub separator: u8,
     /// The position of each of [`Column::ALL`] that the file has.
     pub places: [Option<usize>; Column::ALL.len()],
-    /// Number of columns, with unnamed ones at the end.
+    /// The number of columns, including unnamed columns at the end.
     pub fields: usize,
-    /// Number of columns, without unnamed ones at the end.
+    /// The number of columns, excluding unnamed columns at the end.
     pub width: usize,
-    /// Names of columns that items do not have.
+    /// The names of the columns that are not in [`Column::ALL`].
     pub others: Vec<String>,
     /// Number of non-empty lines above the header.
     pub above: usize,
@@ -39,16 +39,16 @@ impl Header {
     }
 }
 
-/// Why a line is not a header with a given separator.
+/// Why a line is not a valid header when it is split at a given separator.
 struct Miss {
     known: usize,
     why: String,
 }
 
-/// Reads up to the header.
+/// Reads lines up to and including the header, and returns the parsed header.
 pub fn find<R: Read>(split: &mut Split<R>) -> Result<Header, Unreadable> {
     let expected = format!("the header is {}", COLUMNS.join(","));
-    // The line with the most known columns.
+    // The invalid candidate with the most known columns. Its error is reported if no header is found.
     let mut nearest: Option<(u64, Miss)> = None;
     let mut above = 0;
     while above <= MAX_ABOVE
@@ -74,7 +74,7 @@ pub fn find<R: Read>(split: &mut Split<R>) -> Result<Header, Unreadable> {
     })
 }
 
-/// Normalizes a name: `Item Number` equals `item_number`.
+/// Normalizes a name to its lower-case letters and digits, so that `Item Number` equals `item_number`.
 pub fn plain(name: &str) -> String {
     name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }

@@ -1,4 +1,5 @@
-//! Finds the header among the first lines of a table: by the names that it has, or else by the rows below it.
+//! Finds the header among the first lines of a table: by its known column names, or else by comparing it with the rows
+//! below.
 
 use std::cmp::Reverse;
 
@@ -8,19 +9,21 @@ use crate::{
     table::{Kind, Line},
 };
 
-/// How many lines show what a row is like.
+/// The number of lines that are sampled to find the usual size of a row.
 const SAMPLE: usize = 200;
 
-/// The position of the header, and whether it has the shape of one. `score` counts the known names in a line.
+/// The index of the header in `lines`, and whether that line also has the shape of a header. `score` counts the known
+/// column names in a line.
 pub fn find(lines: &[Line], score: impl Fn(&Line) -> usize) -> Option<(usize, bool)> {
     let shaped = by_shape(lines);
-    // A single known word may as well be a title above the header, or a value.
+    // One known name ranks no higher than none, because a single word may as well be a title above the header, or a
+    // value.
     let rank = |at: &usize| (score(&lines[*at]).max(1), shaped == Some(*at), lines[*at].width().min(2), Reverse(*at));
     (0..lines.len().min(MAX_ABOVE + 1)).max_by_key(rank).map(|at| (at, shaped == Some(at)))
 }
 
-/// The fullest line of words above the first row that looks like an item. A letterhead has fewer cells, and so has a
-/// category.
+/// The index of the line with the most cells and no numbers, above the first row that looks like an item. Letterheads
+/// and category headings have fewer cells than the header.
 fn by_shape(lines: &[Line]) -> Option<usize> {
     let size = |line: &Line| line.filled().count();
     let has_number = |line: &Line| line.filled().any(|cell| cell.kind == Kind::Number || is_price(cell.text()));

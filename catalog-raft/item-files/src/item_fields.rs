@@ -1,31 +1,32 @@
-//! The texts and switches of an item, as files, catalogctl and the forms of the page know them. A new one needs only
-//! its row here.
+//! Declares the text and on/off fields of an item once, for item files, catalogctl and the forms of the web page. A new
+//! field needs only an entry in `ITEM_FIELDS`.
 
 use std::sync::Arc;
 
 use catalog_model::v2::{Profile, ProfilePatch};
 
-/// A field of a [`Profile`] that is one text or one switch.
+/// Describes a field of a [`Profile`] that is a single text or an on/off switch.
 #[derive(Debug)]
 pub struct ItemField {
-    /// In JSON, as a column, and with hyphens as an option.
+    /// The field's name in JSON and as a column. With hyphens, it is also the name of the command-line option.
     pub name: &'static str,
-    /// In `--help`.
+    /// The option's description in `--help`.
     pub help: &'static str,
-    /// In `catalogctl show`: at most nine characters.
+    /// The field's label in `catalogctl show`, of at most nine characters.
     pub term: &'static str,
-    /// In a form, with the hint below it.
+    /// The field's label in a form. `hint` is shown below it.
     pub label: &'static str,
     pub hint: &'static str,
     pub form: Form,
-    /// Whether a kit takes it from its parts, and so cannot be given one.
+    /// Whether a kit derives this field from its parts, so that it cannot be set on a kit.
     pub follows_parts: bool,
-    /// Whether its column means just what it says. The others have rules of their own in `entries`, as keys do.
+    /// Whether an import copies the field's column as it is. Other fields, such as keys, have their own rules in
+    /// `entries`.
     pub is_plain: bool,
     pub access: Access,
 }
 
-/// When the forms of an item offer a field.
+/// When the web page's forms for an item show a field.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Form {
     Always,
@@ -35,9 +36,9 @@ pub enum Form {
 
 #[derive(Debug)]
 pub enum Access {
-    /// At most `MAX_IDENTIFIER` bytes, and absent by default.
+    /// A text of at most `MAX_IDENTIFIER` bytes, which is absent by default.
     Text { get: fn(&Profile) -> Option<Arc<str>>, set: fn(&mut ProfilePatch, Option<Arc<str>>) },
-    /// On by default.
+    /// A switch that is on by default. `when_off` describes it to the user when it is off.
     Switch { get: fn(&Profile) -> bool, set: fn(&mut ProfilePatch, bool), when_off: &'static str },
 }
 
@@ -53,7 +54,7 @@ const PLAIN: ItemField = ItemField {
     access: Access::Text { get: |_| None, set: |_, _| () },
 };
 
-/// A new field goes at the end, because exports have their columns in this order.
+/// The text and switch fields of an item. Add a new field at the end, because exports have their columns in this order.
 pub const ITEM_FIELDS: &[ItemField] = &[
     ItemField {
         name: "sku",
@@ -139,13 +140,14 @@ pub const ITEM_FIELDS: &[ItemField] = &[
     },
 ];
 
-/// The fields whose columns need no rule.
+/// The fields whose columns an import copies as they are, without special rules.
 pub fn plain_fields() -> impl Iterator<Item = &'static ItemField> {
     ITEM_FIELDS.iter().filter(|field| field.is_plain)
 }
 
 impl ItemField {
-    /// Its text, or what a switch that is off means. `None` at its default.
+    /// The field's value for display: its text, or `when_off` for a switch that is off. `None` if it has its default
+    /// value.
     pub fn describe(&self, profile: &Profile) -> Option<Arc<str>> {
         match self.access {
             Access::Text { get, .. } => get(profile),
@@ -153,7 +155,7 @@ impl ItemField {
         }
     }
 
-    /// Puts its value `after` a change into a patch, if it was another `before`.
+    /// Sets this field in `patch` to its value in `after`, if that differs from its value in `before`.
     pub(crate) fn put_change(&self, before: &Profile, after: &Profile, patch: &mut ProfilePatch) {
         match self.access {
             Access::Text { get, set } if get(before) != get(after) => set(patch, get(after)),

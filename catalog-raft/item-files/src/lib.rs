@@ -1,14 +1,15 @@
-//! Reads and writes items in files, as people, spreadsheets and shop systems save them.
+//! Reads and writes item files, in the forms in which people, spreadsheets and shop systems save them.
 //!
-//! [`Rows`] streams a CSV file with our five columns, one row at a time. Every other file is held in memory, because its
-//! rows depend on each other: [`Sheet`] recognises its format and reads its [`Entries`], and a [`Plan`] compares those
-//! with a store. To add a format, declare it in `formats.rs`.
+//! [`Rows`] streams a CSV file with the store's five columns, one row at a time. Every other file is held in memory,
+//! because its rows depend on each other: [`Sheet`] recognises its format and reads its [`Entries`], and a [`Plan`]
+//! compares those with a store. To add a format, declare it in `formats.rs`.
 //!
-//! The reader accepts what has only one meaning: several separators, UTF-16, titles above the header, empty rows. It
-//! refuses what is ambiguous, with the line, the cause and the remedy: unmatched quotes, decimals, other encodings. It never
-//! guesses about prices, stock or what is on sale: see `mapping/doubts.rs`, and `mapping/support.rs` for what it suggests.
+//! The reader accepts whatever is unambiguous: several separators, UTF-16, titles above the header, empty rows. It
+//! refuses whatever is ambiguous, and gives the line, the cause and the remedy: unmatched quotes, unclear decimals,
+//! other encodings. It never guesses about prices, stock or what is on sale: `mapping/doubts.rs` decides when to ask,
+//! and `mapping/support.rs` which answer to suggest.
 //!
-//! Rows are split here because CSV libraries accept unmatched quotes.
+//! This crate splits rows itself, because CSV libraries accept unmatched quotes.
 
 mod amount_words;
 mod bad_rows;

@@ -9,12 +9,13 @@ use catalog_model::v2::{
 use crate::{Entries, Faults, Unreadable, WARNING, header::plain, remarks::shown};
 
 impl Entries {
-    /// Whether any stock is for a certain location.
+    /// Whether the file assigns any stock to a specific location.
     pub fn has_locations(&self) -> bool {
         self.entries.iter().any(|entry| !entry.locations.is_empty())
     }
 
-    /// The store's `main` with the file's settings, if only the file has it closed. A store without items can take those.
+    /// The store's location `main` with the file's settings, if `main` has `sells: always` in the store but not in the
+    /// file. These settings may be applied to a store that has no items.
     pub fn closed_main(&self, store: &[Location]) -> Option<Location> {
         let &(sells, priority) = self.settings.get(MAIN).filter(|(sells, _)| *sells != Sells::Always)?;
         let mut main = store.iter().find(|one| *one.code == *MAIN && one.sells == Sells::Always)?.clone();
@@ -23,22 +24,26 @@ impl Entries {
         Some(main)
     }
 
-    /// As [`Entries::place`], in a store that gets this `main`. It comes last, because another location must sell before it closes.
+    /// Calls [`Entries::place`] as if the store had this `main`, and returns the locations to write. `main` comes last,
+    /// because another location must have `sells: always` before `main` can lose it.
     ///
     /// # Errors
-    /// As [`Entries::place`].
+    /// The same as [`Entries::place`].
     pub fn place_with(&mut self, store: &[Location], main: Option<Location>) -> Result<Vec<Location>, Faults> {
         let changed = |one: &Location| main.clone().filter(|main| main.code == one.code).unwrap_or_else(|| one.clone());
         let missing = self.place(&store.iter().map(changed).collect::<Vec<_>>())?;
         Ok(missing.into_iter().chain(main).collect())
     }
 
-    /// Gives each location of the file the code of the store's with that code or name. Returns those that the store lacks.
+    /// Replaces each location name in the entries with the code of the store's location that has that code or name.
+    /// Returns the locations that the store lacks, which must be created.
     ///
     /// # Errors
-    /// If two would become one, there are too many, or stock that the file sets aside would be for sale.
+    /// If two locations of the file would get the same code, if there would be too many locations, or if stock that the
+    /// file sets aside would be for sale.
     pub fn place(&mut self, store: &[Location]) -> Result<Vec<Location>, Faults> {
-        let (mut codes, mut missing) = (BTreeMap::<LocationCode, LocationCode>::new(), Vec::new());
+        let mut codes = BTreeMap::<LocationCode, LocationCode>::new();
+        let mut missing = Vec::new();
         for entry in &mut self.entries {
             let refuse = |why| Err(Unreadable { line: entry.line, why }.into());
             for (name, _) in &mut entry.locations {
@@ -46,26 +51,22 @@ impl Entries {
                     let (sells, priority) = self.settings.get(&**name).copied().unwrap_or_default();
                     let known = find(store, name).cloned();
                     let location = known.clone().unwrap_or_else(|| new_location(name, sells, priority));
-                    if let Some(priority) = priority.filter(|priority| *priority != location.priority) {
+                    let Location { code, priority: kept, .. } = &location;
+                    if let Some(priority) = priority.filter(|priority| priority != kept) {
                         self.notes.push(format!(
-                            "{WARNING}{} keeps its priority {}, although the file has {priority}",
-                            location.code, location.priority
+                            "{WARNING}{code} keeps its priority {kept}, although the file has {priority}"
                         ));
                     }
-                    if let Some((other, _)) = codes.iter().find(|(_, code)| **code == location.code) {
-                        return refuse(format!(
-                            "\"{}\" and \"{}\" would be one location: rename one",
-                            shown(other),
-                            shown(name)
-                        ));
+                    if let Some((other, _)) = codes.iter().find(|(_, taken)| *taken == code) {
+                        let names = format!("\"{}\" and \"{}\"", shown(other), shown(name));
+                        return refuse(format!("{names} would be one location: rename one"));
                     }
                     if location.sells == Sells::Always && sells != Sells::Always {
                         return refuse(format!(
-                            "{} sells always in the store, but not in the file: change one of them",
-                            location.code
+                            "{code} sells always in the store, but not in the file: change one of them"
                         ));
                     }
-                    codes.insert(name.clone(), location.code.clone());
+                    codes.insert(name.clone(), code.clone());
                     missing.extend(known.is_none().then_some(location));
                     if store.len() + missing.len() > MAX_LOCATIONS {
                         return refuse(format!(
@@ -80,9 +81,10 @@ impl Entries {
     }
 }
 
-/// A row without a location is at main.
+/// Finds the store's location that has this code or name. An empty name means `main`.
 pub(crate) fn find<'a>(store: &'a [Location], name: &str) -> Option<&'a Location> {
-    let (name, code) = (if name.is_empty() { MAIN } else { name }, code_of(name));
+    let code = code_of(name);
+    let name = if name.is_empty() { MAIN } else { name };
     let by = |is_it: &dyn Fn(&Location) -> bool| store.iter().find(|location| is_it(location));
     by(&|one| *one.code == *name)
         .or_else(|| by(&|one| plain(&one.name) == plain(name)))
@@ -97,7 +99,7 @@ fn new_location(name: &str, sells: Sells, priority: Option<u32>) -> Location {
     location
 }
 
-/// `Köln Outlet` becomes `koln-outlet`.
+/// Derives a location code from a name: `Köln Outlet` becomes `koln-outlet`.
 fn code_of(name: &str) -> LocationCode {
     if is_location_code(name) {
         return name.into();

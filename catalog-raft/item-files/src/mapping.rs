@@ -28,7 +28,7 @@ use crate::{
     table::{Cell, Line},
 };
 
-/// Where an option has its name.
+/// Where the name of a variant's option comes from: a fixed text, or the cell in a column.
 #[derive(Debug)]
 pub enum OptionName {
     Fixed(String),
@@ -39,40 +39,41 @@ pub enum OptionName {
 #[derive(Debug)]
 pub struct Mapping {
     pub format: &'static Format,
-    /// That of the format, unless the rows show another.
+    /// How variants find their product's row. This is the format's way, unless the rows reveal another.
     pub variants: Variants,
-    /// In a table without handles: the titles that several variants share.
+    /// The titles that several variants share, in a table that has no column of handles.
     pub product_titles: HashSet<String>,
     pub is_delivery: bool,
     is_probe: bool,
     pub names: Vec<String>,
     normalized: Vec<String>,
     pub fields: BTreeMap<Field, usize>,
-    /// Further columns for a field, which give its value where the first is empty.
+    /// Further columns for a field, which supply its value in rows where its main column is empty.
     fallbacks: BTreeMap<Field, Vec<usize>>,
-    /// Each option, with the column of its value.
+    /// The name of each option of a variant, with the column of its value.
     pub options: Vec<(OptionName, usize)>,
     pub attributes: BTreeMap<String, Vec<usize>>,
-    /// The fields that the user has named a column for, or none.
+    /// The fields that the user has decided with `--column`, whether by naming a column or by choosing no column.
     chosen: Vec<Field>,
-    /// Whether titles identify the items, because nothing else does.
+    /// Whether titles are used as the items' keys, because the file has no other key.
     pub is_title_key: bool,
     is_translated: bool,
-    /// Whether item numbers have leading zeros, which only a SKU can keep.
+    /// Whether some item numbers have leading zeros. The numbers then also become SKUs, which can keep the zeros.
     pub are_numbers_codes: bool,
-    /// What becomes of all locations, unless one was picked.
+    /// How the stock of several locations is imported. `None` if only one location is read.
     pub all_locations: Option<AllLocations>,
-    /// With that: the locations that have columns of their own.
+    /// The locations that have stock columns of their own. Empty unless `all_locations` is set.
     pub location_columns: Vec<LocationColumns>,
-    /// Whether the units were counted on the shelf, where sold ones lie until they are shipped.
+    /// Whether the quantities were counted on the shelf, and so include units that are sold but not yet shipped.
     pub is_shelf: bool,
-    /// Whether they are known to leave those out.
+    /// Whether the quantities are known to exclude units that are sold but not yet shipped.
     pub is_without_committed: bool,
-    /// The store's location that gets all stock, unless the file says nothing of it. An error matters only if stock is written.
+    /// The store's location that receives all of the file's stock, or `None` if no location is specified. An error is
+    /// reported only if stock is written.
     pub destination: Result<Option<LocationCode>, Faults>,
-    /// The file's location that was picked.
+    /// The name of the one location in the file whose stock is read.
     location: Option<String>,
-    /// The warning about stock at other locations.
+    /// The warning that the file's stock at other locations is left out.
     left_out: Option<String>,
 }
 
@@ -83,7 +84,8 @@ pub fn currency_in(name: &str) -> Option<&str> {
     code.or_else(|| name.matches(|c| money::is_symbol(c) || c == '¢').next())
 }
 
-/// A column's name as it is compared: without case, punctuation, a price's currency, and the `g:` of feeds.
+/// Normalizes a column's name for comparison: removes case, punctuation, the currency after `price`, and the prefix
+/// `g:` of feeds.
 pub fn normalize(name: &str) -> String {
     let whole = plain(name.strip_prefix("g:").unwrap_or(name));
     let price =
@@ -92,7 +94,8 @@ pub fn normalize(name: &str) -> String {
 }
 
 impl Mapping {
-    /// Also removes the rows of other locations. `header` is the line of the names.
+    /// Recognises the format and assigns meanings to the columns. If only one location is read, removes the rows of
+    /// other locations from `lines`. `header` is the line number of `names`.
     pub fn new(
         names: Vec<String>,
         header: u64,
@@ -104,10 +107,9 @@ impl Mapping {
         let refuse = |why| Faults::from(Unreadable { line: header, why });
         let mut normalized: Vec<_> = names.iter().map(|name| normalize(name)).collect();
         let recognise = |normalized: &[String]| {
-            let fitting = FORMATS
-                .into_iter()
-                .find(|format| Format::fits(format.signature, normalized) && !format.is_contradicted(normalized));
-            fitting.expect("the last one fits always")
+            let fits =
+                |format: &&Format| Format::fits(format.signature, normalized) && !format.is_contradicted(normalized);
+            FORMATS.into_iter().find(fits).expect("the last format always fits")
         };
         let mut format = recognise(&normalized);
         if (format.is_generic()
@@ -165,7 +167,7 @@ impl Mapping {
         if options.is_delivery {
             mapping.chosen.extend([Field::Price, Field::SalePrice, Field::OnSale, Field::Tracked]);
         }
-        // A question about locations or keys is easier to answer with what is known so far.
+        // Fill in the outline now, so that a question about locations or keys comes with the meanings found so far.
         mapping.fill_in(outline);
         let ask = |(why, remedies)| Faults::question(header, why, remedies);
         let options = &mapping.with_store_locations(lines, options, store);
@@ -211,12 +213,17 @@ impl Mapping {
         self.has_any(&[Field::Quantity, Field::OnHand, Field::NewQuantity]) || !self.location_columns.is_empty()
     }
 
+    /// Whether all locations are read, from a file that has a row for each item and location.
+    pub fn has_location_rows(&self) -> bool {
+        self.all_locations.is_some() && self.location_columns.is_empty()
+    }
+
     pub fn has_options(&self) -> bool {
         !self.options.is_empty()
             || self.has_any(&[Field::Variation, Field::OptionValues, Field::OptionList, Field::Options])
     }
 
-    /// A cell with a visible value.
+    /// The cell of `field` in a row, or `None` if the file lacks the field or the cell is blank.
     pub fn cell<'a>(&self, line: &'a Line, field: Field) -> Option<&'a Cell> {
         let filled = |column: &usize| line.cell(*column).filter(|cell| !cell.text().is_empty());
         filled(self.fields.get(&field)?).or_else(|| self.fallbacks.get(&field)?.iter().find_map(filled))
@@ -224,7 +231,7 @@ impl Mapping {
 
     /// The columns of a field, the preferred one first.
     pub fn columns(&self, field: Field) -> impl Iterator<Item = usize> {
-        let fallbacks = self.fallbacks.get(&field).filter(|_| self.has(field));
+        let fallbacks = if self.has(field) { self.fallbacks.get(&field) } else { None };
         self.fields.get(&field).into_iter().chain(fallbacks.into_iter().flatten()).copied()
     }
 
@@ -232,13 +239,13 @@ impl Mapping {
         self.cell(line, field).map_or("", Cell::text)
     }
 
-    /// What a person would call the item of a row.
+    /// The name of a row's item, for messages: its title, or else its SKU or another identifier.
     pub fn label<'a>(&self, line: &'a Line) -> &'a str {
         let fields = [Field::Title, Field::Sku, Field::Product, Field::Variation, Field::ItemNumber];
         fields.into_iter().find_map(|field| self.cell(line, field)).map_or("", Cell::text)
     }
 
-    /// The start of a message about a cell.
+    /// Formats `COLUMN is "VALUE"`, to begin a message about a cell.
     pub fn quote(&self, cell: &Cell) -> String {
         format!("{} is \"{}\"", self.name_of(cell.column), shown(cell.text()))
     }
@@ -253,7 +260,7 @@ impl Mapping {
         self.normalized[cell.column] == plain(name)
     }
 
-    /// The columns with any of these names, in the order of the names.
+    /// The columns that have any of these `|`-separated names, in the order of the names.
     fn find(&self, names: &str) -> Vec<usize> {
         let named = |name: String| (0..self.names.len()).filter(move |column| self.normalized[*column] == name);
         names.split('|').map(plain).flat_map(named).collect()
@@ -261,7 +268,8 @@ impl Mapping {
 
     fn declare(&mut self) -> Result<(), String> {
         let has_own_names = self.format.is_generic() || self.follows(Rule::Exact);
-        let declared = self.format.fields.iter().copied().chain(plain_columns().filter(|_| has_own_names));
+        let declared =
+            self.format.fields.iter().copied().chain(has_own_names.then(plain_columns).into_iter().flatten());
         for (field, names) in declared.filter(|(field, _)| !self.chosen.contains(field)) {
             let columns = self.find(names);
             let Some((&first, others)) = columns.split_first() else { continue };
@@ -272,7 +280,8 @@ impl Mapping {
                 return Err(format!("the column {name} is there twice: remove one{}", choose.unwrap_or_default()));
             }
             self.fields.insert(field, first);
-            // In a table of no known system, two prices compete.
+            // A generic table gets no fallback for its title or price. Two price columns there are ambiguous, so the
+            // import asks.
             if matches!(field, Field::Topic | Field::Barcode)
                 || matches!(field, Field::Title | Field::Price) && !self.format.is_generic()
             {
@@ -300,7 +309,7 @@ impl Mapping {
         Ok(())
     }
 
-    /// Makes sure that something identifies the items: their barcodes or their titles, if nothing else.
+    /// Ensures that a column identifies the items. If the file has no proper key, barcodes or titles are used.
     fn find_key(&mut self, lines: &[Line]) -> Result<(), &'static str> {
         use Field::*;
         let has_handle = self.has(Product) && self.variants != Variants::NamedParent;
@@ -332,7 +341,8 @@ impl Mapping {
         lines.iter().any(|line| self.cell(line, field).is_some())
     }
 
-    /// The prices and titles of a delivery note are the supplier's.
+    /// For a delivery, drops all fields except keys and quantities, because a delivery note has the supplier's prices
+    /// and titles.
     fn limit_if_delivery(&mut self) {
         use Field::*;
         if self.is_delivery {
@@ -345,7 +355,8 @@ impl Mapping {
         }
     }
 
-    /// A file without titles is applied without being asked to update, so it changes only stock and prices.
+    /// For a file without titles, drops all fields except keys, stock and prices, because such a file updates existing
+    /// items without `--existing update`.
     fn limit_if_partial(&mut self) {
         use Field::*;
         if !self.has(Title) && !self.is_delivery {
@@ -358,9 +369,8 @@ impl Mapping {
 
     /// The columns that are read.
     pub fn used(&self) -> Vec<usize> {
-        let fallbacks = self.fallbacks.iter().filter(|(field, _)| self.has(**field)).flat_map(|(_, columns)| columns);
-        let mut used: Vec<_> =
-            self.fields.values().chain(self.attributes.values().flatten()).chain(fallbacks).copied().collect();
+        let mut used: Vec<_> = self.fields.keys().flat_map(|field| self.columns(*field)).collect();
+        used.extend(self.attributes.values().flatten());
         for location in &self.location_columns {
             used.extend(location.columns.iter().chain(&location.priority).chain(&location.unsold));
         }

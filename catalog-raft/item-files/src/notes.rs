@@ -1,8 +1,8 @@
-//! Counts the rows for which the reader made a decision that the user should know of.
+//! Collects notes for the user about decisions that the import made, and counts the rows that each note applies to.
 
 use crate::TOLD;
 
-/// What a note begins with if it can cost money: it is about prices, stock, or what is on sale.
+/// The prefix of a note about something that can cost money: prices, stock, or what is on sale.
 pub const WARNING: &str = "warning: ";
 
 #[derive(Debug, Default)]
@@ -14,7 +14,7 @@ struct Note {
     what: &'static str,
     count: usize,
     first_line: u64,
-    /// A line for each of the first rows.
+    /// The list of the first affected rows, one per line.
     names: String,
 }
 
@@ -27,7 +27,7 @@ impl Notes {
         self.count(WARNING, what, line);
     }
 
-    /// A warning that lists its first rows.
+    /// Adds a row to the warning `what`, which lists its first rows by `name`.
     pub fn warn_of(&mut self, what: &'static str, line: u64, name: &str) {
         let note = self.count(WARNING, what, line);
         if note.count <= TOLD {
@@ -35,7 +35,7 @@ impl Notes {
         }
     }
 
-    /// The same, with the figures of each row.
+    /// Adds a row to the warning `what`, which lists its first rows by `name`, each with its `figures`.
     pub fn warn_with(&mut self, what: &'static str, line: u64, name: &str, figures: &str) {
         let note = self.count(WARNING, what, line);
         if note.count <= TOLD {

@@ -1,57 +1,57 @@
-//! What the user says about a file, where the file does not say it.
+//! The import options, with which the user specifies what a file leaves unclear.
 
 use encoding_rs::Encoding;
 use money::Decimal;
 
 use crate::ColumnChoice;
 
-/// What the user says about a file.
+/// The user's options for reading a file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Options {
     pub columns: Vec<ColumnChoice>,
-    /// The encoding of a text without a byte-order mark.
+    /// The encoding of a text file that has no byte-order mark.
     pub encoding: Option<&'static Encoding>,
     pub decimal: Option<Decimal>,
-    /// The location whose stock counts.
+    /// The one location in the file whose stock is read.
     pub location: Option<String>,
-    /// What to do with all locations instead.
+    /// How to import the stock of all locations, as an alternative to `location`.
     pub locations: Option<AllLocations>,
-    /// The sheet of a workbook.
+    /// The name of the workbook's sheet to read.
     pub sheet: Option<String>,
-    /// The store's location that gets the stock, whatever the file calls it.
+    /// The store's location that receives the stock, regardless of the location's name in the file.
     pub into: Option<String>,
     pub count: Option<CountKind>,
-    /// Whether headers in other languages are read even if the file can be imported without them.
+    /// Whether headings in other languages are recognised even if the file could be imported without them.
     pub translates: bool,
-    /// Whether a quantity of 9.4 is 9.
+    /// Whether fractional quantities are rounded down, so that 9.4 becomes 9.
     pub rounds_down: bool,
     pub skips_bad_rows: bool,
-    /// Whether a price of 11.888 is 11.89.
+    /// Whether prices with too many decimals are rounded, so that 11.888 becomes 11.89.
     pub rounds_prices: bool,
-    /// Whether a row is not on sale if its status is neither a yes nor a no.
+    /// Whether a row whose status is neither yes nor no is imported as not on sale.
     pub hides_unknown_status: bool,
     pub blank_stock: Option<BlankStock>,
     pub changed_items: Option<ChangedItems>,
-    /// Whether the quantities have arrived, and are added to the stock. Nothing else is read then.
+    /// Whether the file is a delivery: its quantities are added to the stock, and no other values are imported.
     pub is_delivery: bool,
-    /// Whether the units of a delivery are those that were promised.
+    /// Whether a delivery contains the units that were already on sale as promised (preorder) units.
     pub has_arrived: Option<bool>,
     pub zero_price: Option<ZeroPrice>,
-    /// Whether rows that repeat a key, or have only a title, are items of their own.
+    /// Whether rows that repeat a key, or have only a title, are imported as separate items.
     pub separates_rows: bool,
-    /// Whether `20.00 plus VAT` is a price of 20.00.
+    /// Whether words after a price are ignored, so that `20.00 plus VAT` is read as 20.00.
     pub ignores_price_words: bool,
-    /// Whether `> 10` is a stock of 10.
+    /// Whether words and signs around a quantity are ignored, so that `> 10` is read as 10.
     pub ignores_stock_words: bool,
-    /// Whether a row comes in without its price or stock if that is no number.
+    /// Whether a row whose price or quantity is not a number is imported without that value.
     pub clears_bad_values: bool,
-    /// Whether cells beyond the end of a text file's header are columns without headings.
+    /// Whether cells to the right of a text file's last heading are accepted as columns without headings.
     pub reads_extra_cells: bool,
-    /// Whether the columns that are in question were left out, only to find further questions.
+    /// Whether this is a trial reading that skips the columns in question, only to discover further questions.
     pub is_probe: bool,
 }
 
-/// What a price of 0 means.
+/// How an import interprets a price of 0.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ZeroPrice {
     Free,
@@ -59,14 +59,14 @@ pub enum ZeroPrice {
     Missing,
 }
 
-/// What a new item gets whose cell for the stock is empty.
+/// How an import treats a new item whose stock cell is empty.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum BlankStock {
     Zero,
     Untracked,
 }
 
-/// What becomes of an item that was changed after the export that is now imported.
+/// What an import of an export does with an item that has changed in the store since the export.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ChangedItems {
     Keep,
@@ -80,10 +80,10 @@ pub enum CountKind {
     WithoutCommitted,
 }
 
-/// How a file's stock at several locations comes in.
+/// How a file's stock at several locations is imported.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum AllLocations {
-    /// Each at the store's location of that name.
+    /// Each location's stock goes to the store's location with the same name.
     Each,
     Sum,
 }

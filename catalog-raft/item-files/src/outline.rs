@@ -1,20 +1,20 @@
-//! What a form needs to let somebody choose the columns of a file.
+//! The information that a form needs to let the user assign a file's columns.
 
 use crate::table::Line;
 
-/// The characters of an example value.
+/// The maximum number of characters of an example value.
 const EXAMPLE_LENGTH: usize = 40;
-/// How many rows are searched for an example.
+/// How many rows are searched for a column's example value.
 const EXAMPLE_ROWS: usize = 100;
 
-/// The columns of a file, as far as it could be read.
+/// The columns, sheets and locations of a file, as far as the file could be read.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Outline {
-    /// The name of each, and the start of its first value.
+    /// The heading of each column, and the start of its first value.
     pub columns: Vec<(String, String)>,
-    /// What kind of file it is.
+    /// The name of the recognised file format.
     pub format: Option<&'static str>,
-    /// What a [`ColumnChoice`](crate::ColumnChoice) can name and has a column, with the index of that.
+    /// Each recognised meaning, named as in a [`ColumnChoice`](crate::ColumnChoice), with the index of its column.
     pub meanings: Vec<(String, usize)>,
     pub is_translated: bool,
     pub sheets: Vec<String>,

@@ -1,6 +1,7 @@
-//! The parts of a kit as a person types them: `6 x CAN; 1 x BOX`.
+//! Parses and writes the parts of a kit in the notation that people type: `6 x CAN; 1 x BOX`.
 //!
-//! A part is named by its SKU, or as `#12` by its item number. A SKU that could be misread is a JSON string.
+//! A part is named by its SKU, or by its item number as in `#12`. A SKU that could be misread is written as a JSON
+//! string.
 
 use catalog_model::{
     MAX_NUMBER,
@@ -15,10 +16,10 @@ use crate::{
 const SEPARATORS: [char; 3] = [';', '\n', '\r'];
 const TIMES: [char; 4] = ['x', 'X', '×', '*'];
 
-/// Reads a list of parts, which may be empty.
+/// Parses a list of a kit's parts, which may be empty.
 ///
 /// # Errors
-/// What is wrong or ambiguous, and how to write it.
+/// A message that says what is wrong or ambiguous, and how to write it correctly.
 pub fn parse_parts(text: &str) -> Result<Vec<NewPart>, String> {
     let mut parts = Vec::new();
     let mut rest = text;
@@ -41,13 +42,13 @@ pub fn parse_parts(text: &str) -> Result<Vec<NewPart>, String> {
     }
 }
 
-/// Writes parts so that [`parse_parts`] reads the same.
+/// Formats a kit's parts so that [`parse_parts`] reads them back unchanged.
 pub fn write_parts(parts: &[NewPart]) -> String {
     let written: Vec<_> = parts.iter().map(|part| format!("{} x {}", part.quantity, name_of(part))).collect();
     written.join("; ")
 }
 
-/// Whether a row gives its item parts, which must exist by then.
+/// Whether an import row gives its item parts. The parts must exist before such a row is applied.
 pub fn sets_parts(row: &NewItem) -> bool {
     row.profile.as_ref().and_then(|patch| patch.parts.as_ref()).is_some_and(|parts| !parts.is_empty())
 }
@@ -66,7 +67,7 @@ pub(crate) fn by_sku(sku: &str, quantity: u64) -> NewPart {
     part
 }
 
-/// Whether any part of a list begins like `6 x`.
+/// Whether any part in a list begins with a multiplier such as `6 x`.
 pub(crate) fn has_multiplier(text: &str) -> bool {
     text.split(SEPARATORS).any(|part| split_multiplier(part).is_some())
 }
@@ -79,7 +80,8 @@ fn up_to_separator(text: &str) -> (&str, &str) {
     text.split_at(text.find(SEPARATORS).unwrap_or(text.len()))
 }
 
-/// What looks like a number before an `x`, and the text after that.
+/// Splits a text such as `6 x CAN` into the number before the `x` and the text after the `x`. The number is not
+/// validated.
 fn split_multiplier(text: &str) -> Option<(&str, &str)> {
     let text = text.trim_start_matches(is_space);
     let end = text.find(|c: char| !c.is_ascii_digit() && !matches!(c, '.' | ',' | '-' | '/'))?;
@@ -124,6 +126,6 @@ fn read_bare(text: &str, quantity: u64) -> Result<(NewPart, &str), String> {
         return Ok((by_sku(name, quantity), rest));
     };
     let wrong = || format!("{} is no item number: if it is a SKU, quote it", shown(name));
-    let item_number = whole_number(digits).filter(|_| !digits.starts_with('0')).ok_or_else(wrong)?;
-    Ok((NewPart::new(item_number, quantity), rest))
+    let item_number = if digits.starts_with('0') { None } else { whole_number(digits) };
+    Ok((NewPart::new(item_number.ok_or_else(wrong)?, quantity), rest))
 }

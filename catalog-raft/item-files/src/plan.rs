@@ -1,4 +1,5 @@
-//! Compares the entries of a file with a store's items, and decides what to add, change and count.
+//! Compares the entries of a file with a store's items, and decides which items to add, which to change, and which
+//! stock to set.
 
 mod broken_kits;
 mod counts;
@@ -30,45 +31,50 @@ const DEFAULT_TOPIC: &str = "Other";
 #[derive(Debug)]
 pub struct Step<'a> {
     pub line: u64,
-    /// The item that it changes.
+    /// The existing item that the row changes, or `None` if the row adds an item.
     pub before: Option<&'a StoredItem>,
-    /// For an existing item, its number and only what differs.
+    /// The row to send to the store. For an existing item, it has the item's number and only the values that differ.
     pub row: NewItem,
 }
 
-/// What an import does: the receipts of a delivery, or else first the counts, then the releases, then the steps, each in order.
+/// The changes that an import makes. A delivery has only `receipts`. Any other import applies first `counts`, then
+/// `releases`, then `steps`, each in order.
 #[derive(Debug, Default)]
 pub struct Plan<'a> {
-    /// Stock to add, by item number. A plan that has some has no counts and no steps.
+    /// The stock that a delivery adds, sorted by item number. A plan with receipts has no counts and no steps.
     pub receipts: Vec<Receipt<'a>>,
-    /// Stock to set.
+    /// The stock counts, which set the stock of existing items.
     pub counts: Vec<Count<'a>>,
-    /// These take SKUs from items before other items get them, which may be in another batch.
+    /// Steps that remove SKUs from items. They run before the steps that give those SKUs to other items, which may be
+    /// in another batch.
     pub releases: Vec<Step<'a>>,
-    /// Rows with a number come first, so that the store does not give their numbers to other rows.
-    /// Kits come after their parts.
+    /// The rows that add or change items. Rows with an item number come first, so that the store does not assign their
+    /// numbers to other rows. Kits come after their parts.
     pub steps: Vec<Step<'a>>,
-    /// The number of existing items that have a count or a receipt, and no step.
+    /// The number of existing items of which only the stock changes.
     pub only_counted: u64,
-    /// The number of those that have neither.
+    /// The number of the file's existing items that do not change at all.
     pub kept: u64,
-    /// The line and key of each row of a partial file that matches no item.
+    /// The line and key of each row that matches no item, in a file without titles, which cannot add items.
     pub unknown: Vec<(u64, String)>,
-    /// The line and SKU of each row that comes in without it, because another has it.
+    /// The line and SKU of each row that is imported without its SKU, because another item has that SKU.
     pub repeated_skus: Vec<(u64, String)>,
-    /// The rows that were skipped.
+    /// The rows that were skipped because of errors.
     pub bad_rows: BadRows,
-    /// What was decided, each a sentence.
+    /// Sentences that tell the user what the import decided.
     pub notes: Vec<String>,
-    /// The question to ask first, if the counts presume that the file leaves out units that are sold and not shipped.
+    /// The question whether the file's quantities include units that are sold and not shipped, if that matters and is
+    /// unknown. The counts assume that such units are not included.
     pub unclear: Option<Faults>,
-    /// Questions for a person. The plan has the reading that scripts rely on, and a warning about it.
+    /// Questions to ask an interactive user. For scripts, the plan already follows the default answer and has a warning
+    /// about it.
     pub doubts: Vec<Faults>,
 }
 
 impl<'a> Plan<'a> {
-    /// `store` must have at least the items that share a number, a source id or the [`loose_key`] of a SKU with an entry.
-    /// For a file with kits, it must have their parts and all other kits too.
+    /// Plans the import of `file`. `store` must contain at least the items that share an item number, a source id or
+    /// the [`loose_key`] of a SKU with an entry. If the file has kits, `store` must also contain their parts and all
+    /// other kits.
     pub fn new(
         mut file: Entries,
         store: &'a [StoredItem],
@@ -92,7 +98,8 @@ impl<'a> Plan<'a> {
             plan.unknown = unknown.map(|(entry, _)| (entry.line, entry.key().unwrap_or_default().1)).collect();
             rows.iter_mut().for_each(|(entry, _)| entry.profile = ProfilePatch::default());
         }
-        // A part that seems withdrawn could be in a row that was skipped.
+        // Handle kits with withdrawn parts only if no row was skipped, because a part that seems withdrawn could be in
+        // a skipped row.
         if file.is_own_format && plan.bad_rows.is_empty() {
             broken_kits::settle(&mut rows, store, &mut notes);
         }
@@ -107,7 +114,9 @@ impl<'a> Plan<'a> {
         plan.kept += left_out.count() as u64;
         let writes_stock =
             |(entry, item): &(Entry, Option<_>)| entry.on_hand.is_some() && (sets_stock || item.is_none());
-        if let Some(question) = file.no_destination.filter(|_| rows.iter().any(writes_stock)) {
+        if let Some(question) = file.no_destination
+            && rows.iter().any(writes_stock)
+        {
             return Err(question);
         }
         index.assign_skus(&mut rows, &mut plan);
@@ -129,9 +138,11 @@ impl<'a> Plan<'a> {
                         entry.profile.tracked.get_or_insert(true);
                     }
                     let counts = counter.count(&entry, item, &mut notes);
-                    if let Some(why) = counter.shortage(&counts).filter(|_| plan.bad_rows.are_skipped()) {
+                    if plan.bad_rows.are_skipped()
+                        && let Some(why) = counter.shortage(&counts)
+                    {
                         plan.bad_rows.add(line, &item.title, why);
-                        // It gets no new SKU, so it must keep its old one.
+                        // The skipped item gets no new SKU, so it must keep its old SKU.
                         plan.releases.retain(|release| release.before != Some(item));
                         continue;
                     }
@@ -152,18 +163,20 @@ impl<'a> Plan<'a> {
         Ok(plan)
     }
 
-    /// The number of existing items that get another price.
+    /// The number of existing items whose price changes.
     pub fn changed_prices(&self) -> u64 {
         self.steps.iter().filter(|step| step.before.is_some() && !step.row.keep_cost).count() as u64
     }
 }
 
-/// Whether a new price looks like a slip, such as cents for euros or a lost separator.
+/// Whether a price changes by a factor of 5 or more, which suggests a mistake such as cents for euros or a lost
+/// separator.
 pub fn is_large_change(before: u64, after: u64) -> bool {
     before > 0 && before.max(after) / 5 >= before.min(after)
 }
 
-/// Drops the longest attributes until the rest fit beside those that the item keeps. Returns whether it dropped any.
+/// Drops the longest attributes from `patch` until the rest fit together with the attributes that the item keeps.
+/// Returns whether any were dropped.
 fn fit_attributes(patch: &mut ProfilePatch, before: &Profile) -> bool {
     let count = patch.attributes.len();
     patch.attributes.sort_by_key(|(name, value)| value.as_ref().map(|value| name.len() + value.len()));
@@ -191,18 +204,14 @@ fn addition(entry: Entry, notes: &mut Notes) -> NewItem {
     let topic = entry.topic.unwrap_or_else(|| DEFAULT_TOPIC.into());
     let mut row = NewItem::new(entry.item_number, title, topic, entry.cost.unwrap_or(0), entry.on_hand.unwrap_or(0));
     row.per_customer = entry.per_customer.filter(Option::is_some);
-    row.elsewhere = entry
-        .locations
-        .into_iter()
-        .filter_map(|(code, units)| Some((code, units?)))
-        .filter(|(code, units)| **code != *MAIN && *units > 0)
-        .collect();
+    let stock = entry.locations.into_iter().filter_map(|(code, units)| Some((code, units?)));
+    row.elsewhere = stock.filter(|(code, units)| **code != *MAIN && *units > 0).collect();
     row.quantity -= row.elsewhere.iter().map(|(_, units)| units).sum::<u64>();
     row.profile = difference(&Profile::default(), &profile, entry.profile.parts);
     row
 }
 
-/// A row that changes nothing.
+/// An import row that leaves `item` as it is.
 fn unchanged(item: &StoredItem) -> NewItem {
     let mut row =
         NewItem::new(Some(item.item_number), item.title.as_str().into(), item.topic.as_str().into(), item.cost, 0);
@@ -214,29 +223,31 @@ fn unchanged(item: &StoredItem) -> NewItem {
 
 fn update(mut entry: Entry, item: &StoredItem, notes: &mut Notes) -> Option<NewItem> {
     if item.profile.product.is_some() && (entry.has_derived_product || entry.profile.product.is_none()) {
-        // A table without handles must not take a variant from its product, nor the options from its title.
+        // A table without handles must neither move a variant out of its product nor strip the options from the
+        // variant's title.
         entry.profile.product = None;
-        let options: Vec<_> = entry.profile.options.iter().flatten().map(|(_, value)| &**value).collect();
-        entry.title.take_if(|title| item.title == format!("{title} - {}", options.join(" / ")));
+        let options = entry.option_values().join(" / ");
+        entry.title.take_if(|title| item.title == format!("{title} - {options}"));
     }
     let mut profile = item.profile.patched(&entry.profile);
     if item.profile.off_sale && item.cost == 0 {
-        // It may never have had a price, and must not become free.
+        // An item that is off sale at a cost of 0 may never have had a price. It stays off sale unless the file has a
+        // price, so that it does not become free.
         profile.off_sale |= entry.cost.is_none();
         if entry.cost > Some(0) && entry.profile.on_sale.is_none() {
             notes.add("items that get their first price, but are still not on sale", entry.line);
         }
     }
     if item.profile.off_sale && !profile.off_sale {
-        // A restore pauses limited sales, and the file of another system knows nothing of that.
-        notes.warn(
-            "existing items that go on sale, which resumes a paused sale (--column on_sale= keeps them as they are)",
-            entry.line,
-        );
+        // Warn, because a restore takes limited sales off sale on purpose, and another system's file would resume them
+        // unknowingly.
+        let what =
+            "existing items that go on sale, which resumes a paused sale (--column on_sale= keeps them as they are)";
+        notes.warn(what, entry.line);
     }
     let is_past = |at_ms: u64| at_ms.cast_signed() <= Timestamp::now().as_millisecond();
     if profile.opens_at_ms != item.profile.opens_at_ms && profile.opens_at_ms.is_some_and(is_past) {
-        // An old file must not open a sale that was postponed since.
+        // Ignore an opening time in the past, so that an old file does not open a sale that has since been postponed.
         notes.add("opening times that have passed, not used", entry.line);
         profile.opens_at_ms = item.profile.opens_at_ms;
     }
@@ -262,7 +273,8 @@ fn update(mut entry: Entry, item: &StoredItem, notes: &mut Notes) -> Option<NewI
     (row != same).then_some(row)
 }
 
-/// The smallest patch from one profile to another. The new `parts` come apart, because a profile lacks their SKUs.
+/// The smallest patch that turns `before` into `after`, or `None` if they are equal. The new `parts` are passed
+/// separately, because a profile does not have the SKUs of its parts.
 fn difference(before: &Profile, after: &Profile, parts: Option<Vec<NewPart>>) -> Option<Box<ProfilePatch>> {
     fn changed<T: PartialEq + Clone>(before: &T, after: &T) -> Option<T> {
         (before != after).then(|| after.clone())

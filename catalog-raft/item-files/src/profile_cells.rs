@@ -1,4 +1,4 @@
-//! An item's profile as the cells of an export.
+//! Formats an item's profile (its identifiers, options, attributes and switches) as the cells of an export.
 
 use std::sync::Arc;
 
@@ -16,7 +16,8 @@ pub(crate) fn cells(profile: &Profile, reader: For) -> [String; PROFILE_COLUMNS.
         object(&profile.options),
         id(&profile.source_id),
         object(&profile.attributes),
-        // A kit's tracking follows its parts, and must not look like an edit of the kit.
+        // A kit's `tracked` cell stays empty: the value is derived from its parts, and a change there must not look
+        // like an edit of the kit.
         if profile.parts.is_empty() { (!profile.untracked).to_string() } else { String::new() },
         (!profile.off_sale).to_string(),
         profile.opens_at_ms.and_then(time).unwrap_or_default(),
@@ -27,7 +28,8 @@ fn time(time_ms: u64) -> Option<String> {
     Some(Timestamp::from_millisecond(time_ms.try_into().ok()?).ok()?.to_string())
 }
 
-/// An apostrophe protects what our reader would alter, and what a spreadsheet may take for a formula, number or date.
+/// Formats an identifier for an export. An apostrophe is prefixed if the import would otherwise alter the text, or if a
+/// spreadsheet could take it for a formula, a number or a date.
 pub(crate) fn identifier(text: &str, reader: For) -> String {
     let is_altered =
         text.starts_with('\'') || text.starts_with("=\"") || values::is_destroyed(text) || values::looks_damaged(text);

@@ -2,14 +2,14 @@
 
 use std::ops::Range;
 
-/// A row of a file.
+/// One row of a delimited text file, and the state of parsing it.
 #[derive(Debug, Default)]
 pub struct Record {
     /// The text of all values, concatenated.
     bytes: Vec<u8>,
     values: Vec<Value>,
     state: State,
-    /// Where the current value starts.
+    /// The offset in `bytes` where the current value starts.
     began: usize,
     is_quoted: bool,
 }
@@ -23,18 +23,18 @@ struct Value {
 /// The position of the parser within a value.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 enum State {
-    /// Before its first character.
+    /// Before the value's first character.
     #[default]
     Before,
     Plain,
     Quoted,
-    /// After a quote within quotes. It closes them unless another quote follows.
+    /// After a quote inside a quoted value. That quote closes the value unless another quote follows.
     Quote,
-    /// After the closing quote.
+    /// After the closing quote of a quoted value.
     Behind,
 }
 
-/// The effect of a byte.
+/// The result of parsing one byte.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Step {
     /// The row continues.
@@ -109,7 +109,7 @@ impl Record {
         begin..self.values[index].end
     }
 
-    /// A value, without its quotes.
+    /// The value at `index`, without its quotes.
     pub fn get(&self, index: usize) -> &[u8] {
         &self.bytes[self.place(index)]
     }
@@ -119,14 +119,14 @@ impl Record {
         self.values[index].is_quoted
     }
 
-    /// Number of values, without empty ones at the end.
+    /// The number of values, not counting empty values at the end.
     pub fn filled(&self) -> usize {
         let is_filled = |index: &usize| !self.get(*index).iter().all(|byte| matches!(byte, b' ' | b'\t'));
         (0..self.len()).rev().find(is_filled).map_or(0, |last| last + 1)
     }
 
-    /// Replaces line breaks within values by `\n` if they equal the end of the row. Then the program that saved the
-    /// file has converted all of them.
+    /// Replaces each occurrence of `row_end` inside a value with `\n`. A line break that equals the row's own ending
+    /// shows that the program that saved the file has converted all line breaks.
     pub fn unify_breaks(&mut self, row_end: &[u8]) {
         if row_end == b"\n" || !self.bytes.windows(row_end.len()).any(|window| window == row_end) {
             return;
@@ -146,7 +146,7 @@ impl Record {
         self.bytes = bytes;
     }
 
-    /// Why the quotes of this row are ambiguous, if they are.
+    /// An error message if the quoting of this row is ambiguous.
     pub fn doubt(&self, separator: u8) -> Option<&'static str> {
         const BACKSLASH: &str = "a quote is written as \\\" here: write it as \"\", inside a quoted text";
         let mut ends_in_backslash = false;
@@ -155,7 +155,7 @@ impl Record {
             let value = self.get(index);
             if self.is_quoted(index) {
                 ends_in_backslash |= value.ends_with(b"\\");
-                // An export marks a text that only looks so.
+                // An export prefixes an apostrophe to a text that only looks like several rows.
                 if !value.starts_with(b"'") && swallows_rows(value, separator) {
                     return Some("a quote opens here and is not closed in its row: close it, or write it as \"\"");
                 }
@@ -170,7 +170,8 @@ impl Record {
     }
 }
 
-/// Whether a quoted value contains the end of one row and the start of another. It does if it has all numbers of a row.
+/// Whether a quoted value seems to contain the end of one row and the start of another, because of an unclosed quote.
+/// The test is that its first and last lines have three numeric cells, as a row does.
 pub fn swallows_rows(value: &[u8], separator: u8) -> bool {
     let is_break = |byte: &u8| matches!(byte, b'\r' | b'\n');
     let (Some(first), Some(last)) = (value.iter().position(is_break), value.iter().rposition(is_break)) else {

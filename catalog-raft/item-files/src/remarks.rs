@@ -5,18 +5,18 @@ use crate::{
     header::{Header, plain},
 };
 
-/// The warning about a file with our five columns and a price.
+/// The warning for a file that has both the store's five columns and a column `price`.
 pub const COST_AND_PRICE: &str = "warning: the file has both cost and price, and items sell at cost, in minor units; to sell at \
                                   price, add --column price=price";
 
-/// A warning about a text.
+/// A kind of warning about the text in a cell.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Remark {
     /// An apostrophe that marks a text for spreadsheets was removed.
     Apostrophe,
-    /// It contains the replacement character, so a character was lost.
+    /// The text contains the Unicode replacement character, so a character was lost.
     Lost,
-    /// It looks like UTF-8 that was decoded as Windows-1252: `CafÃ©`.
+    /// The text looks like UTF-8 that was decoded as Windows-1252, as in `CafÃ©`.
     Garbled,
 }
 
@@ -24,7 +24,7 @@ pub enum Remark {
 #[derive(Debug, Default)]
 pub struct Remarks {
     header: Vec<String>,
-    /// For each kind of warning, their number and the first line.
+    /// For each kind of [`Remark`], how often it occurred and the line of the first occurrence.
     texts: [(u64, u64); 3],
 }
 
@@ -64,7 +64,7 @@ impl Remarks {
         *count += 1;
     }
 
-    /// All warnings, each a sentence.
+    /// All warnings, as one sentence each.
     pub fn sentences(&self) -> Vec<String> {
         const WHAT: [&str; 3] = [
             "an apostrophe before = + - @ or # only marks text for spreadsheets, and was removed",

@@ -1,4 +1,5 @@
-//! Reads items row by row, each with its line or with everything that is wrong with it.
+//! Streams the rows of a file in the store's own format. Each row is returned with its line number, as an item or as a
+//! list of errors.
 
 use std::io::Read;
 
@@ -19,28 +20,28 @@ use crate::{
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Row {
-    /// From 1 to `MAX_NUMBER`.
+    /// The item's number, from 1 to `MAX_NUMBER`.
     pub item_number: u64,
-    /// 1 to [`MAX_TITLE`] bytes.
+    /// The item's title, of 1 to [`MAX_TITLE`] bytes.
     pub title: String,
-    /// 1 to [`MAX_TOPIC`] bytes.
+    /// The item's category, of 1 to [`MAX_TOPIC`] bytes.
     pub topic: String,
-    /// At most `MAX_NUMBER`.
+    /// The selling price in minor units, at most `MAX_NUMBER`.
     pub cost: u64,
     /// Units on hand: the column `on_hand`, or `quantity` plus `held`. At most `MAX_NUMBER`.
     pub quantity: u64,
 }
 
-/// A row and its line.
+/// The result of reading one row, with its line number.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Found {
     /// The line where the row starts, from 1.
     pub line: u64,
-    /// The row, or everything that is wrong with it.
+    /// The parsed row, or a message with all of its errors.
     pub row: Result<Row, String>,
 }
 
-/// Reads the rows of a file.
+/// A streaming reader of a CSV file with the store's five columns.
 #[derive(Debug)]
 pub struct Rows<R> {
     split: Split<R>,
@@ -53,7 +54,7 @@ pub struct Rows<R> {
 }
 
 impl<R: Read> Rows<R> {
-    /// Reads up to the header.
+    /// Reads `source` up to and including the header.
     pub fn new(source: R) -> Result<Self, Unreadable> {
         let mut split = Split::new(source)?;
         let header = header::find(&mut split)?;
@@ -69,7 +70,7 @@ impl<R: Read> Rows<R> {
         })
     }
 
-    /// The next row. Skips empty ones.
+    /// Reads the next non-empty row. Returns `None` at the end of the file.
     pub fn read(&mut self) -> Option<Result<Found, Unreadable>> {
         let separator = self.header.separator;
         loop {
@@ -113,22 +114,22 @@ impl<R: Read> Rows<R> {
         self.header.has(Column::PerCustomer)
     }
 
-    /// The limit for each customer in the last valid row, if it has one.
+    /// The purchase limit per customer in the last valid row, if that row has a limit.
     pub fn per_customer(&self) -> Option<u64> {
         self.per_customer
     }
 
-    /// The currency that the rows so far name for their costs.
+    /// The currency of the costs, if any row read so far has named one.
     pub fn currency(&self) -> Option<&str> {
         self.currency.as_deref()
     }
 
-    /// Warnings about what was skipped or looks damaged, each a sentence.
+    /// Sentences that warn about skipped content and about texts that look damaged.
     pub fn remarks(&self) -> Vec<String> {
         self.remarks.sentences()
     }
 
-    /// The columns of the price and the stock, with the sums of the rows so far.
+    /// Sentences that name the columns of the price and the stock, with the totals of the rows read so far.
     pub fn summary(&self) -> Vec<String> {
         let stock = match [Column::Quantity, Column::Held].map(|column| self.header.has(column)) {
             [true, true] => "\"quantity\" and \"held\"",
@@ -138,17 +139,17 @@ impl<R: Read> Rows<R> {
         self.totals.sentences(["\"cost\" in minor units", stock, ""].map(Into::into), |cost| cost.to_string())
     }
 
-    /// The source of the file.
+    /// The underlying reader of the file.
     pub fn source(&self) -> &R {
         self.split.source()
     }
 
     fn check_width(&self) -> Result<(), String> {
-        let record = &self.record;
-        let header = &self.header;
+        let Self { record, header, .. } = self;
         let filled = record.filled();
         let width = header.width;
-        // Cells that may be empty can hide a surplus separator: `1,200,,` would be read as quantity 1 and held 200.
+        // Optional cells can hide an extra separator: `1,200,,` would be read as quantity 1 and held 200. So count
+        // empty cells too.
         let may_be_empty = header.has(Column::Held) || header.has(Column::PerCustomer);
         if filled > width || may_be_empty && record.len() > header.fields {
             let (count, width) = if filled > width { (filled, width) } else { (record.len(), header.fields) };
@@ -165,9 +166,7 @@ impl<R: Read> Rows<R> {
 
     fn row(&mut self, line: u64) -> Result<Row, String> {
         self.check_width()?;
-        let record = &self.record;
-        let remarks = &mut self.remarks;
-        let header = &self.header;
+        let Self { record, remarks, header, .. } = self;
         let cell = |column| header.place(column).map(|place| record.get(place));
         let number = |column: Column, least| values::number(column.name(), cell(column).unwrap_or_default(), least);
         let mut text = |column: Column, most| {
@@ -196,12 +195,13 @@ impl<R: Read> Rows<R> {
     }
 }
 
-/// Collects an error, so that a row is reported with all of them.
+/// Moves an error into `faults` and returns a default value, so that all errors of a row can be reported together.
 fn or_fault<T: Default>(value: Result<T, String>, faults: &mut Vec<String>) -> T {
     value.map_err(|why| faults.push(why)).unwrap_or_default()
 }
 
-/// The units on hand of a row. A file that gives them in both ways must agree with itself.
+/// The units on hand of a row. If the row has both `on_hand` and `quantity`, then `on_hand` must equal `quantity` plus
+/// `held`.
 pub(crate) fn on_hand<'a>(cell: impl Fn(Column) -> Option<&'a [u8]>) -> Result<u64, String> {
     let number = |column: Column| values::number(column.name(), cell(column).unwrap_or_default(), 0);
     if cell(Column::Quantity).is_none() {

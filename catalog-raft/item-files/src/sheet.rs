@@ -1,4 +1,4 @@
-//! Opens a file of any format: finds its table, its header, and what its columns mean.
+//! Opens a file of any format: finds its table, its header, and the meanings of its columns.
 
 use std::{borrow::Cow, collections::HashSet, io::Read, sync::LazyLock};
 
@@ -20,20 +20,20 @@ static KNOWN_NAMES: LazyLock<HashSet<String>> = LazyLock::new(|| {
     FORMATS.iter().flat_map(|format| format.fields).flat_map(|(_, names)| names.split('|')).map(plain).collect()
 });
 
-/// The rows of a file whose columns are understood.
+/// The rows of a file, with the meanings of its columns.
 #[derive(Debug)]
 pub struct Sheet {
     pub(crate) lines: Vec<Line>,
     pub(crate) mapping: Mapping,
-    /// The line of the header, and its number of fields.
+    /// The header's line number, and its number of fields if the file is delimited text.
     pub(crate) header: (u64, Option<usize>),
     pub(crate) options: Options,
-    /// See [`Plan::doubts`](crate::Plan::doubts).
+    /// Questions about the file that do not stop a script: see [`Plan::doubts`](crate::Plan::doubts).
     pub(crate) doubts: Vec<Faults>,
     notes: Vec<String>,
 }
 
-/// The header and the rows of a file, before its columns have meanings.
+/// The header and the rows of a file, before meanings are assigned to its columns.
 pub struct RawSheet {
     names: Vec<String>,
     sheets: Vec<String>,
@@ -55,7 +55,8 @@ impl RawSheet {
                 KNOWN_NAMES.contains(*name) || named.contains(name) || translates && languages::knows(name)
             };
             let known = names.iter().filter(is_known).count();
-            // Values such as "visible" and "parent" are names of columns too, but a header has hardly any numbers.
+            // Values such as "visible" and "parent" are also known column names. So a line with many numbers scores
+            // low, because a header has hardly any.
             let numbers = line.cells.iter().filter(|cell| cell.text().parse::<f64>().is_ok()).count();
             if known > numbers { known } else { known.min(1) }
         };
@@ -64,9 +65,8 @@ impl RawSheet {
             table(source, options, score_with)?;
         let doubts = Vec::from_iter(lacks_encoding.then(|| doubt_about_encoding(&lines)).transpose()?.flatten());
         let Some((above, is_shaped)) = header_line::find(&lines, score) else {
-            return Err(
-                Unreadable { line: 1, why: format!("the file is empty: the header is {}", COLUMNS.join(",")) }.into()
-            );
+            let why = format!("the file is empty: the header is {}", COLUMNS.join(","));
+            return Err(Unreadable { line: 1, why }.into());
         };
         let first = &lines[above];
         let has_header = chosen.is_empty() || !named.is_empty() || is_header(first, &chosen, score(first), is_shaped);
@@ -78,9 +78,9 @@ impl RawSheet {
             let names = (0..width).map(|column| first.text(column).to_owned()).collect();
             let starts = lines[..above].iter().filter_map(|line| line.filled().next());
             let starts: Vec<_> = starts.map(|cell| format!("\"{}\"", shown(cell.text()))).collect();
-            notes.extend(
-                (above > 0).then(|| format!("lines above the header were skipped: {above} ({})", starts.join(", "))),
-            );
+            if above > 0 {
+                notes.push(format!("lines above the header were skipped: {above} ({})", starts.join(", ")));
+            }
             lines.drain(..=above);
             names
         } else {
@@ -93,11 +93,13 @@ impl RawSheet {
         Ok(Self { names, sheets, lines, header, doubts, notes })
     }
 
-    /// Finds the meanings for a store with these locations, and fills in `outline` as far as it gets.
+    /// Assigns meanings to the columns, for a store with these locations. `outline` is filled in as far as possible,
+    /// even if this fails.
     pub fn recognise(self, options: &Options, store: &[Location], outline: &mut Outline) -> Result<Sheet, Faults> {
         let Self { names, sheets, mut lines, header, doubts, mut notes } = self;
         *outline = Outline { sheets, ..Outline::of(&names, &lines) };
-        // A file that needs no translation gets none: another key would add its items again, and titles would stop its count.
+        // Translate headings only if the file cannot be imported without that. A newly recognised key would add the
+        // items again, and newly recognised titles would turn a stock count into a list of products.
         let is_stuck = || {
             let mut lines = lines.clone();
             let mapping = Mapping::new(names.clone(), header.0, &mut lines, options, store, &mut Outline::default());
@@ -117,17 +119,17 @@ impl Sheet {
         RawSheet::read(source, options)?.recognise(options, &[], &mut Outline::default())
     }
 
-    /// What was recognised and what was skipped, each a sentence.
+    /// Sentences that tell the user what was recognised and what was skipped.
     pub fn notes(&self) -> &[String] {
         &self.notes
     }
 
-    /// Whether it has prices in major units, which need a currency.
+    /// Whether the file has prices in major units, which can only be read if the store has a currency.
     pub fn has_prices(&self) -> bool {
         self.mapping.has_any(&[Field::Price, Field::SalePrice, Field::LocalPrice])
     }
 
-    /// Whether it names the currency of its amounts.
+    /// Whether the file has a column that names the currency of its amounts.
     pub fn has_currency(&self) -> bool {
         self.mapping.has(Field::Currency)
     }
@@ -136,50 +138,49 @@ impl Sheet {
         self.mapping.has_stock()
     }
 
-    /// Whether those were counted on the shelf, with the units that are sold and not shipped.
+    /// Whether the quantities were counted on the shelf, and so include units that are sold and not shipped.
     pub fn is_shelf(&self) -> bool {
         self.mapping.is_shelf
     }
 
-    /// Whether they are known to leave those out.
+    /// Whether the quantities are known to exclude units that are sold and not shipped.
     pub fn is_without_committed(&self) -> bool {
         self.mapping.is_without_committed
     }
 
-    /// Whether it has no titles, and so can only change existing items.
+    /// Whether the file has no titles, and so can only change existing items.
     pub fn is_partial(&self) -> bool {
         !self.mapping.has(Field::Title)
     }
 
-    /// Whether it has our five columns.
+    /// Whether the file is in the store's own format, with its five standard columns.
     pub fn is_own_format(&self) -> bool {
         self.mapping.follows(Rule::Exact)
     }
 
-    /// The columns that may have its titles, if none was recognised.
+    /// An answer for each column that may hold the titles, if no title column was recognised.
     pub fn title_choices(&self) -> Vec<Remedy> {
         self.mapping.title_choices(&self.lines)
     }
 
-    /// The names of its columns, for a message.
+    /// The file's column names, as a list for a message.
     pub fn columns(&self) -> String {
         self.mapping.found()
     }
 }
 
-/// Whether cells beyond the last heading are columns too. In a text they may have slipped there, unless the header has
-/// room for them.
+/// Whether cells to the right of the last heading are real columns. In delimited text they may have shifted there,
+/// unless all rows have as many fields as the header.
 fn has_intact_rows(table: &[Line], has_commas: bool) -> bool {
     table.iter().all(|line| line.fields == table[0].fields) && !(has_commas && table[1..].iter().all(may_be_split))
 }
 
-/// Whether two cells may be one price with a decimal comma.
+/// Whether two adjacent cells may be one price that was split at its decimal comma.
 fn may_be_split(line: &Line) -> bool {
     line.cells.windows(2).any(|pair| {
-        let ([before, after], is_bare) =
-            ([&pair[0], &pair[1]].map(Cell::text), pair.iter().all(|cell| cell.kind == Kind::Bare));
+        let [before, after] = [&pair[0], &pair[1]].map(Cell::text);
         let whole = money::split_price(before).1;
-        is_bare
+        pair.iter().all(|cell| cell.kind == Kind::Bare)
             && is_digits(whole)
             && before.ends_with(whole)
             && after.starts_with(|c: char| c.is_ascii_digit())
@@ -187,16 +188,18 @@ fn may_be_split(line: &Line) -> bool {
     })
 }
 
-/// The number of fields of the rows, if most have as many, and none has a value beyond the header's `width`. Some programs end each
-/// row with a separator. But `8,90,` may also be a price with a decimal comma before an empty cell.
+/// The number of fields per row, if most rows have that many and no row has a value beyond the header's `width`. This
+/// accepts programs that end each row with a separator. Returns `None` if rows such as `8,90,` may instead have a
+/// decimal comma before an empty cell.
 fn with_empty_end(lines: &[Line], width: usize, has_commas: bool) -> Option<usize> {
     let fields = lines.iter().map(|line| line.fields).max()?;
     let longest = || lines.iter().filter(|line| line.fields == fields);
     let is_regular = longest().count() * 2 > lines.len() && lines.iter().all(|line| line.width() <= width);
-    fields.filter(|_| is_regular && !(has_commas && longest().all(may_be_split)))
+    if is_regular && !(has_commas && longest().all(may_be_split)) { fields } else { None }
 }
 
-/// With columns given by position, a header is a row that has words where numbers belong.
+/// Whether the first row is a header, when the user has given columns by position. It is if it has several known names,
+/// or words in the numeric columns.
 fn is_header(first: &Line, chosen: &[&ColumnChoice], score: usize, is_shaped: bool) -> bool {
     use Field::{Cost, ItemNumber, OnHand, Price, Quantity};
     let numeric =
@@ -206,7 +209,8 @@ fn is_header(first: &Line, chosen: &[&ColumnChoice], score: usize, is_shaped: bo
     score > 1 || !cells.is_empty() && cells.iter().all(is_word)
 }
 
-/// Western text stops no script, because it was read correctly before there was this question.
+/// Asks for the encoding of a workbook that does not declare one. For Western text the question is returned as `Ok` and
+/// does not stop a script, because earlier releases read such text correctly without asking.
 fn doubt_about_encoding(lines: &[Line]) -> Result<Option<Faults>, Faults> {
     let cells = lines.iter().flat_map(|line| line.cells.iter().map(|cell| (line.number, &cell.raw)));
     let mut foreign = cells.filter(|(_, text)| !text.is_ascii()).peekable();
@@ -217,7 +221,8 @@ fn doubt_about_encoding(lines: &[Line]) -> Result<Option<Faults>, Faults> {
     if question.remedies.iter().any(|remedy| remedy.is_suggested) { Ok(Some(question)) } else { Err(question) }
 }
 
-/// `score` counts the known headers in a row, with or without those in other languages.
+/// Reads a workbook, a feed or delimited text into a table, with an optional note for the user. `score` counts the
+/// known headings in a row, including foreign ones if its second argument is true.
 fn table(
     source: impl Read,
     options: &Options,
@@ -231,14 +236,8 @@ fn table(
     }
     let has_items =
         |table: &Table, translates| table.lines.iter().take(MAX_ABOVE + 1).any(|line| score(line, translates) > 1);
-    if let Some(found) = workbook::read(
-        &bytes,
-        options.sheet.as_deref(),
-        options.encoding,
-        |table| has_items(table, false),
-        |table| has_items(table, true),
-    )
-    .map_err(refuse)?
+    if let Some(found) =
+        workbook::read(&bytes, options.sheet.as_deref(), options.encoding, has_items).map_err(refuse)?
     {
         return Ok(found);
     }

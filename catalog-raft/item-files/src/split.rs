@@ -8,8 +8,8 @@ use crate::{
     text::Text,
 };
 
-/// The maximum length of a row, in bytes. Otherwise, a quote that is never closed would make the rest of the file one
-/// value.
+/// The default limit on the length of a row, in bytes. Without a limit, an unclosed quote would make the rest of the
+/// file one value.
 const MAX_ROW: usize = 64 << 10;
 
 /// Splits a text into rows.
@@ -19,7 +19,7 @@ pub struct Split<R> {
     /// The current line, from 1.
     line: u64,
     was_cr: bool,
-    /// How the last row ended.
+    /// The line ending of the previous row.
     row_end: &'static [u8],
     /// The maximum length of a row, in bytes.
     pub max_row: usize,
@@ -31,12 +31,13 @@ impl<R: Read> Split<R> {
         Ok(Self { text, line: 1, was_cr: false, row_end: b"\n", max_row: MAX_ROW })
     }
 
-    /// The source of the text.
+    /// The underlying reader of the text.
     pub fn source(&self) -> &R {
         self.text.source()
     }
 
-    /// Reads a line without its end, whatever it contains. `None` after the last line.
+    /// Reads one line without parsing quotes. Returns its number and its content without the line ending, or `None`
+    /// after the last line.
     pub fn line(&mut self) -> Result<Option<(u64, Vec<u8>)>, Unreadable> {
         let mut line = Vec::new();
         let (number, has_ended) = self.walk(|byte| {
@@ -67,8 +68,8 @@ impl<R: Read> Split<R> {
         Ok(Some(line))
     }
 
-    /// Passes bytes to `take` until the end of a row or of the text. Returns the line of the first byte, and whether
-    /// the row has ended.
+    /// Passes bytes to `take` until the row or the text ends. Returns the line number of the first byte, and whether
+    /// the row had a line ending.
     fn walk(&mut self, mut take: impl FnMut(u8) -> Step) -> Result<(u64, bool), Unreadable> {
         let began = self.line;
         let at = |why: String| Unreadable { line: began, why };
@@ -94,10 +95,8 @@ impl<R: Read> Split<R> {
             self.text.consume(read);
             length += read;
             if length > self.max_row {
-                return Err(at(format!(
-                    "a row of more than {} bytes begins here: is a quote not closed?",
-                    self.max_row
-                )));
+                let why = format!("a row of more than {} bytes begins here: is a quote not closed?", self.max_row);
+                return Err(at(why));
             }
             match step {
                 Step::On => {}
@@ -115,7 +114,7 @@ impl<R: Read> Split<R> {
         }
     }
 
-    /// Skips the `\n` of a `\r\n`.
+    /// Records the line ending of the row that has just ended, and skips the `\n` of a `\r\n`.
     fn end_row(&mut self) -> Result<(), String> {
         self.row_end = b"\n";
         if self.was_cr {

@@ -1,4 +1,4 @@
-//! An item of a store, as an export writes it and an import compares it.
+//! A store's item, in the form that exports write and that imports compare a file with.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -7,32 +7,33 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::{For, parts::by_sku, plain_fields, profile_cells::cells};
 
-/// An item as a store has it.
+/// An existing item of a store, with its stock.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct StoredItem {
     pub item_number: u64,
     pub title: String,
     pub topic: String,
-    /// Its price in minor units.
+    /// The selling price in minor units.
     pub cost: u64,
-    /// Units that are available.
+    /// The units that are available for sale.
     pub quantity: u64,
     pub held: u64,
-    /// The limit for each customer.
+    /// The maximum number of units that one customer may buy.
     pub per_customer: Option<u64>,
-    /// Its identifiers, texts and switches.
+    /// The item's identifiers, options, attributes and switches.
     pub profile: Profile,
     /// Units that are sold and not shipped.
     pub committed: u64,
-    /// Its stock at each location, if the store has any.
+    /// The item's stock at each location. Empty if the store does not use locations.
     pub locations: Vec<LocationStock>,
-    /// Units that are sold and not there.
+    /// Units that are sold but missing.
     pub owed: u64,
-    /// Units that have not arrived yet. They are included in the free, held and committed units.
+    /// Units that are on sale but have not arrived yet. They are included in the available, held and committed units.
     pub promised: u64,
-    /// The SKUs of its parts, by item number.
+    /// The SKUs of a kit's parts, by the parts' item numbers.
     pub part_skus: BTreeMap<u64, Arc<str>>,
-    /// For an untracked item, the units that tracking would put on sale at each location. Empty if they match its quantity.
+    /// For an untracked item, the units that would be available at each location if tracking were turned on. Empty if
+    /// they equal the item's quantity.
     pub unsold: BTreeMap<String, u64>,
 }
 
@@ -41,7 +42,7 @@ impl StoredItem {
         !self.profile.parts.is_empty()
     }
 
-    /// Its parts, each named by its SKU if it has one.
+    /// The parts of a kit. Each is named by its SKU if it has one, and otherwise by its item number.
     pub fn parts(&self) -> Vec<NewPart> {
         let parts = self.profile.parts.iter().map(|part| match self.part_skus.get(&part.item_number) {
             Some(sku) => by_sku(sku, part.quantity),
@@ -50,13 +51,14 @@ impl StoredItem {
         parts.collect()
     }
 
-    /// Its units on hand, or on the shelf, at one location or at all. Promised and owed units are neither.
+    /// The item's units on hand, or with `is_shelf` on the shelf, at one location or at all locations. Promised and
+    /// owed units are not counted.
     pub fn units(&self, location: Option<&str>, is_shelf: bool) -> u64 {
         let goods = |there: &LocationStock| (there.available + there.held).saturating_sub(there.promised + there.owed);
         self.stock(location).iter().map(|there| if is_shelf { there.on_shelf() } else { goods(there) }).sum()
     }
 
-    /// Its units on hand once it is tracked, at one location or at all.
+    /// The units that the item would have on hand if it were tracked, at one location or at all locations.
     pub(crate) fn unsold_units(&self, location: Option<&str>) -> u64 {
         match location {
             _ if self.unsold.is_empty() => self.units(location, false),
@@ -65,10 +67,12 @@ impl StoredItem {
         }
     }
 
-    /// A hash of all that an import can overwrite, except the stock. It tells an import that the item has changed since the export.
-    /// The letter before it keeps a spreadsheet from taking it for a number.
+    /// A hash of all fields that an import can overwrite, except the stock. An import compares it to detect that the
+    /// item has changed since the export. The hash starts with a letter, so that spreadsheets do not take it for a
+    /// number.
     pub fn state(&self) -> String {
-        // Items without a later field must keep the hashes that are in earlier exports.
+        // Fields added in later releases are hashed only if they are set, so that the hashes in earlier exports stay
+        // valid.
         let mut plain = plain_fields().map(|field| (field.name, field.describe(&self.profile)));
         let has_first = plain.next().is_some_and(|(_, value)| value.is_some());
         let profile = cells(&self.profile, For::Programs);
@@ -79,7 +83,8 @@ impl StoredItem {
         format!("s{:012x}", xxh3_64(text.as_bytes()) >> 16)
     }
 
-    /// Its stock at one location or at each. A kit has none: its quantity only repeats that of its parts.
+    /// The item's stock at one location, or at each location. Empty for a kit, whose quantity is only derived from its
+    /// parts.
     pub(crate) fn stock(&self, location: Option<&str>) -> Vec<LocationStock> {
         if self.is_kit() {
             return Vec::new();

@@ -1,10 +1,10 @@
-//! Sums up what a file says of prices, stock and barcodes, so that a person notices a wrong column.
+//! Summarises the prices, stock and barcodes of a file, so that the user notices if a wrong column was read.
 
 use crate::{remarks::shown, table::Line};
 
 const EXAMPLES: usize = 3;
 
-/// The first different values of a column.
+/// The first few distinct values of a column, shortened for a message.
 pub fn examples(lines: &[Line], column: usize) -> Vec<String> {
     let mut found = Vec::new();
     for text in lines.iter().map(|line| line.text(column)).filter(|text| !text.is_empty()) {
@@ -18,10 +18,10 @@ pub fn examples(lines: &[Line], column: usize) -> Vec<String> {
     found.into_iter().map(shown).collect()
 }
 
-/// The sums of the rows that are imported.
+/// The price range, total units and number of barcodes of the imported rows.
 #[derive(Debug, Default)]
 pub struct Totals {
-    /// The lowest and the highest.
+    /// The lowest and the highest price.
     prices: Option<(u64, u64)>,
     units: u128,
     barcodes: u64,
@@ -36,7 +36,8 @@ impl Totals {
         self.barcodes += u64::from(has_barcode);
     }
 
-    /// A sentence for the price, the stock and the barcode. Each of the `columns` is empty if none is read.
+    /// One sentence each for the price, the stock and the barcode. `columns` has the column names in that order, with
+    /// an empty string where no column is read.
     pub fn sentences(&self, columns: [String; 3], price: impl Fn(u64) -> String) -> Vec<String> {
         let prices = match self.prices {
             None => "no row has one".to_owned(),
@@ -46,14 +47,9 @@ impl Totals {
         let units = format!("{} unit{} in all", self.units, if self.units == 1 { "" } else { "s" });
         let barcodes = format!("for {} item{}", self.barcodes, if self.barcodes == 1 { "" } else { "s" });
         let parts = [("price", prices), ("stock", units), ("barcode", barcodes)].into_iter().zip(columns);
-        parts
-            .map(|((meaning, sum), columns)| {
-                if columns.is_empty() {
-                    format!("{meaning}: no column")
-                } else {
-                    format!("{meaning}: {columns}, {sum}")
-                }
-            })
-            .collect()
+        let sentences = parts.map(|((meaning, sum), columns)| {
+            if columns.is_empty() { format!("{meaning}: no column") } else { format!("{meaning}: {columns}, {sum}") }
+        });
+        sentences.collect()
     }
 }

@@ -1,4 +1,4 @@
-//! The cells of a file, whatever its container.
+//! The rows and cells of a file, independent of whether it is delimited text, a workbook or a feed.
 
 pub mod delimited;
 pub mod product_feed;
@@ -12,12 +12,12 @@ pub const MAX_BYTES: usize = 2 << 30;
 /// The maximum number of columns, as in spreadsheets.
 pub const MAX_COLUMNS: usize = 16_384;
 
-/// How the file wrote a value.
+/// How a cell's value is represented in the file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     Bare,
     Quoted,
-    /// A typed number. Its text has a decimal point, whatever the file's locale.
+    /// A numeric cell. Its text always uses a decimal point, whatever the file's locale.
     Number,
     Date,
     /// A formula whose value was not stored.
@@ -42,11 +42,11 @@ impl Cell {
 #[derive(Debug, Clone, Default)]
 pub struct Line {
     pub number: u64,
-    /// Sorted by column.
+    /// The non-empty cells, sorted by column.
     pub cells: Vec<Cell>,
     /// In delimited text, the number of cells including empty ones.
     pub fields: Option<usize>,
-    /// Why its quotes look wrong.
+    /// An error message if the row's quoting looks wrong.
     pub doubt: Option<&'static str>,
 }
 
@@ -64,21 +64,21 @@ impl Line {
         self.cells.iter().filter(|cell| !cell.text().is_empty())
     }
 
-    /// The number of columns up to the last visible value.
+    /// The number of columns up to and including the last non-blank cell.
     pub fn width(&self) -> usize {
         self.cells.iter().rfind(|cell| !cell.text().is_empty()).map_or(0, |cell| cell.column + 1)
     }
 }
 
-/// Rows, within the limits on size.
+/// The rows of a file. Adding a row enforces the limits on size.
 #[derive(Debug, Default)]
 pub struct Table {
     pub lines: Vec<Line>,
-    /// All sheets of its workbook.
+    /// The names of all sheets, if the file is a workbook.
     pub sheets: Vec<String>,
-    /// Whether commas separate its cells.
+    /// Whether the file is delimited text with commas as separators.
     pub has_commas: bool,
-    /// Whether each character stands for a byte in an unknown encoding.
+    /// Whether the file's encoding is unknown. Each character of the cells then stands for one undecoded byte.
     pub lacks_encoding: bool,
     bytes: usize,
 }
@@ -96,7 +96,7 @@ impl Table {
         match line.width() {
             0 => {}
             1..=MAX_COLUMNS => self.lines.push(line),
-            _ => return refuse(format!("a row has more than {MAX_COLUMNS} columns: is this a table?")),
+            _ => return refuse(format!("a row has more than {MAX_COLUMNS} columns: check the file's separators")),
         }
         Ok(())
     }

@@ -18,14 +18,14 @@ const UTF8_MARK: &[u8] = b"\xEF\xBB\xBF";
 pub struct Text<R> {
     source: R,
     raw: Vec<u8>,
-    /// The bytes of `raw` from here to `to` are not consumed yet.
+    /// The start of the unconsumed bytes in `raw`, which end at `to`.
     from: usize,
     to: usize,
     has_ended: bool,
-    /// Only for UTF-16.
+    /// The decoder for a UTF-16 file. `None` for UTF-8, which is passed through.
     decoder: Option<Decoder>,
     decoded: Vec<u8>,
-    /// How much of `decoded` is consumed.
+    /// The number of bytes of `decoded` that have been consumed.
     at: usize,
     /// Whether the whole file is decoded.
     is_decoded: bool,
@@ -39,7 +39,7 @@ impl<R> fmt::Debug for Text<R> {
 }
 
 impl<R: Read> Text<R> {
-    /// Detects the type of the file.
+    /// Reads the first bytes of `source` to detect its encoding. Fails for files that are not text, such as workbooks.
     pub fn new(source: R) -> Result<Self, String> {
         let mut text = Self {
             source,
@@ -62,27 +62,33 @@ impl<R: Read> Text<R> {
         Ok(text)
     }
 
-    /// The source of the file.
+    /// The underlying reader of the file.
     pub fn source(&self) -> &R {
         &self.source
     }
 
-    /// The next bytes, as many as are available; empty at the end.
+    /// Returns the next buffered bytes of UTF-8, reading more if needed. The result is empty at the end of the file.
     pub fn fill(&mut self) -> Result<&[u8], String> {
         if self.decoder.is_some() {
             self.decode()?;
             return Ok(&self.decoded[self.at..]);
         }
-        if self.from == self.to && !self.has_ended {
-            self.from = 0;
-            self.to = 0;
-            self.read_more()?;
-        }
+        self.refill()?;
         Ok(&self.raw[self.from..self.to])
     }
 
     pub fn consume(&mut self, count: usize) {
         if self.decoder.is_some() { self.at += count } else { self.from += count }
+    }
+
+    /// Reads from the source again if all bytes of `raw` are consumed.
+    fn refill(&mut self) -> Result<(), String> {
+        if self.from == self.to && !self.has_ended {
+            self.from = 0;
+            self.to = 0;
+            self.read_more()?;
+        }
+        Ok(())
     }
 
     fn read_more(&mut self) -> Result<(), String> {
@@ -102,11 +108,7 @@ impl<R: Read> Text<R> {
             if self.is_broken {
                 return Err("the file is not UTF-16 throughout: save the file as UTF-8".to_owned());
             }
-            if self.from == self.to && !self.has_ended {
-                self.from = 0;
-                self.to = 0;
-                self.read_more()?;
-            }
+            self.refill()?;
             let Some(decoder) = &mut self.decoder else { break };
             self.at = 0;
             // Two bytes of UTF-16 become at most three of UTF-8.
@@ -131,7 +133,7 @@ fn recognise(beginning: &[u8]) -> Result<(Option<&'static Encoding>, usize), Str
         [b'P', b'K', 3, 4, ..] if has(b"opendocument") => "a LibreOffice workbook: save it as CSV",
         [b'P', b'K', 3, 4, ..] if has(b".csv") || has(b".txt") => "a ZIP archive: take the file out of it",
         [b'P', b'K', 3, 4, ..] | [0xD0, 0xCF, 0x11, 0xE0, ..] => "an Excel workbook: save it as CSV",
-        // The first record of Excel 2 to 5, without the container of later versions.
+        // The first record of an Excel 2 to 5 file, which lacks the container format of later versions.
         [9, 0 | 2 | 4 | 8, 4..=16, 0, ..] if beginning[2] < b'\t' || beginning[1] > 0 => {
             "an old Excel format: save it as .xlsx"
         }
@@ -140,7 +142,7 @@ fn recognise(beginning: &[u8]) -> Result<(Option<&'static Encoding>, usize), Str
         [0xFF, 0xFE, 0, 0, ..] | [0, 0, 0xFE, 0xFF, ..] => "in UTF-32: save it as UTF-8",
         [0xFF, 0xFE, ..] => return Ok((Some(UTF_16LE), 2)),
         [0xFE, 0xFF, ..] => return Ok((Some(UTF_16BE), 2)),
-        // UTF-16 without a mark: the header is ASCII, so every second byte is zero.
+        // UTF-16 without a byte-order mark: the header is ASCII, so every second byte is zero.
         [1..=255, 0, 1..=255, 0, ..] => return Ok((Some(UTF_16LE), 0)),
         [0, 1..=255, 0, 1..=255, ..] => return Ok((Some(UTF_16BE), 0)),
         _ => return Ok((None, if beginning.starts_with(UTF8_MARK) { UTF8_MARK.len() } else { 0 })),

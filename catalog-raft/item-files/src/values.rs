@@ -20,27 +20,28 @@ pub fn is_formula(text: &str) -> bool {
     text.starts_with(['\t', '\r', '\n']) || text.trim_start().starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠'])
 }
 
-/// Whether the reader would refuse this text as a sign of a damaged file, unless an apostrophe stands before it.
+/// Whether an import would refuse this text as a sign of a damaged file, unless it is prefixed with an apostrophe.
 pub fn looks_damaged(text: &str) -> bool {
     let trimmed = text.trim_matches(is_blank);
     is_error(trimmed) || trimmed.is_empty() && !text.is_empty() || swallows_rows(text.as_bytes(), b',')
 }
 
-/// Whether the reader would remove an apostrophe from the start of this text.
+/// Whether this text starts with an escaping apostrophe, which an import removes.
 pub fn is_marked(text: &str) -> bool {
     let rest = text.trim_start_matches('\'');
     text.starts_with('\'') && (is_formula(rest) || looks_damaged(rest))
 }
 
-/// Whether a spreadsheet wrote this in place of a value.
+/// Whether this text is an error value that a spreadsheet writes, such as `#REF!`.
 pub fn is_error(text: &str) -> bool {
     ["#NAME?", "#REF!", "#VALUE!", "#DIV/0!", "#N/A", "#NULL!", "#NUM!", "#SPILL!", "#CALC!"].contains(&text)
 }
 
-/// Compares the currency that a file names for its costs with the store's. Returns a warning if the store has none.
+/// Compares the currency that a file names for its costs with the store's currency. Returns a warning if the store has
+/// no currency.
 ///
 /// # Errors
-/// If they differ: the same number is another amount in each.
+/// If the currencies differ, because the same number would mean a different amount.
 pub fn check_cost_currency(code: &str, store: Option<Currency>) -> Result<Option<String>, String> {
     let code = Currency::from_code(code).map_or_else(|| shown(code), |currency| currency.to_string());
     match store {
@@ -61,7 +62,8 @@ pub fn is_destroyed(text: &str) -> bool {
     is_error(text) || parts.is_some_and(|(digits, power)| is_digits(power) && digits.split(['.', ',']).all(is_digits))
 }
 
-/// Parses a text. Quoted texts keep the spaces around them.
+/// Validates the text in a cell of `column`, which must have 1 to `most` bytes. Surrounding spaces are removed unless
+/// the cell was quoted.
 pub fn text(
     column: &str,
     bytes: &[u8],
@@ -114,12 +116,12 @@ pub fn number(column: &str, bytes: &[u8], least: u64) -> Result<u64, String> {
     }
 }
 
-/// Whether a cell has nothing visible.
+/// Whether a cell is empty or has only invisible characters.
 pub fn is_empty(bytes: &[u8]) -> bool {
     std::str::from_utf8(bytes).is_ok_and(|text| text.chars().all(is_blank))
 }
 
-/// Parses a limit for each customer. 0 is refused: it could mean "no limit" or "not for sale".
+/// Parses a purchase limit per customer. 0 is refused, because it could mean either "no limit" or "not for sale".
 pub fn limit(bytes: &[u8]) -> Result<Option<u64>, String> {
     if is_empty(bytes) || bytes.trim_ascii().eq_ignore_ascii_case(b"none") {
         return Ok(None);
@@ -135,7 +137,8 @@ fn without_zeros(text: &str, is_price: bool) -> Option<&str> {
     (is_whole && is_digits(whole)).then_some(whole)
 }
 
-/// The digits of `7.4E+01`. Refuses `1.2E+05`, whose last digits may have been dropped.
+/// Converts scientific notation such as `7.4E+01` to digits. Returns `None` for a number such as `1.2E+05`, whose last
+/// digits may have been dropped.
 fn without_exponent(text: &str) -> Option<String> {
     let (digits, exponent) = text.split_once(['e', 'E'])?;
     let (whole, decimals) = digits.split_once(['.', ',']).unwrap_or((digits, ""));
@@ -145,11 +148,16 @@ fn without_exponent(text: &str) -> Option<String> {
     (is_whole && is_digits(whole)).then(|| format!("{whole}{decimals}"))
 }
 
+/// Removes a suffix in square brackets: `Red[#f00]` becomes `Red`.
+pub fn without_brackets(text: &str) -> &str {
+    text.strip_suffix(']').and_then(|rest| rest.rsplit_once('[')).map_or(text, |(start, _)| start)
+}
+
 pub fn is_digits(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// What is wrong with a number, and what to do.
+/// The end of the error message for an invalid number: what is wrong with it, and what to do.
 fn fault(column: &str, text: &str, least: u64) -> String {
     let not_whole = format!("not a whole number from {least} to 2^53");
     let is_space = |c: char| c.is_whitespace() || matches!(c, '\'' | '’' | '_');

@@ -1,16 +1,17 @@
-//! Writes rows so that [`crate::Rows`] reads the same values.
+//! Writes rows so that [`crate::Rows`] reads back the same values.
 
 use crate::{
     columns::COLUMNS,
     values::{is_formula, is_marked, looks_damaged},
 };
 
-/// The reader of the file.
+/// Whether an export is meant to be read by programs or by spreadsheets.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum For {
-    /// Programs: UTF-8 and LF.
+    /// For programs: UTF-8, with LF as the line ending.
     Programs,
-    /// Spreadsheets: a byte-order mark, CR LF, and an apostrophe before texts that look like formulas.
+    /// For spreadsheets: with a byte-order mark, CR LF as the line ending, and an apostrophe before texts that look
+    /// like formulas.
     Spreadsheets,
 }
 
@@ -38,14 +39,14 @@ pub(crate) fn write_cells(to: &mut Vec<u8>, reader: For, item_number: u64, [titl
         to.push(b',');
     }
     to.extend(rest.bytes());
-    // If a value contains `\r\n`, the row ends in `\n`. Otherwise, the reader would convert the breaks within the
-    // value.
+    // If a value contains `\r\n`, end the row with `\n`. Otherwise an import would convert the line breaks inside the
+    // value to `\n`.
     end(to, reader, [title, topic, rest].iter().any(|text| text.contains("\r\n")));
 }
 
 /// Writes one cell that a spreadsheet shows as text, even if it looks like a formula.
 pub fn write_spreadsheet_text(to: &mut Vec<u8>, text: &str) {
-    // LibreOffice also splits unquoted text at semicolons and tabs.
+    // Quote texts with semicolons or tabs, because LibreOffice splits unquoted text at those too.
     if is_formula(text) || text.contains([';', '\t']) {
         write_quoted(to, text, if is_formula(text) { "'" } else { "" });
     } else {
@@ -74,7 +75,7 @@ fn write_quoted(to: &mut Vec<u8>, text: &str, before: &str) {
     to.extend(format!("\"{before}{}\"", text.replace('"', "\"\"")).bytes());
 }
 
-/// Puts semicolons between the cells of the row that begins at `start`.
+/// Replaces the commas between cells with semicolons, in the row that begins at offset `start`.
 pub(crate) fn use_semicolons(to: &mut Vec<u8>, start: usize) {
     let row = to.split_off(start);
     let mut is_quoted = false;

@@ -1,6 +1,8 @@
-//! Reads Loyverse's composite items. An item's row has its first part, and each further part has a row below it.
+//! Reads Loyverse's composite items as kits. An item's row has its first part, and each further part has a row below
+//! it.
 //!
-//! One that cannot be a kit is left out with a warning, and stops nothing: a café's file is full of recipes.
+//! A composite item that cannot be a kit is left out with a warning instead of stopping the import, because a café's
+//! file is full of recipes.
 
 use std::collections::{HashMap, HashSet};
 
@@ -22,14 +24,15 @@ const DETACHED: &str =
 /// The composite items of a file.
 #[derive(Default)]
 pub(super) struct Composites {
-    /// The parts of those that become kits, by line.
+    /// The parts of each composite item that becomes a kit, by the item's line number.
     pub kits: HashMap<u64, Vec<NewPart>>,
-    /// The lines of further parts, and of items that are left out.
+    /// The line numbers of rows that do not become items: further parts, and composite items that are left out.
     pub no_items: HashSet<u64>,
 }
 
 impl Composites {
-    /// `None` if the file's composite items are not read.
+    /// Finds the composite items among `lines`. Returns `None` if the file lacks the needed columns, or the user has
+    /// chosen a column for parts.
     pub fn find(mapping: &Mapping, lines: &[Line], notes: &mut Notes) -> Option<Self> {
         if !mapping.has(Field::ComponentQuantity) || !mapping.has(Field::Title) || mapping.is_chosen(Field::Parts) {
             return None;
@@ -40,7 +43,8 @@ impl Composites {
         let is_produced = |line: &Line| flag(mapping.text(line, Field::Production)) == Some(true);
         let groups = lines.chunk_by(|above, line| has(above, Field::Component) && is_further(line));
         let groups: Vec<_> = groups.filter(|rows| has(&rows[0], Field::Component)).collect();
-        // Any item may be the one that lacks such a part.
+        // If any part's row is separated from its item, every composite item is left out, because the part could belong
+        // to any of them.
         let has_detached = groups.iter().any(|rows| {
             let handles = ["", mapping.text(&rows[0], Field::Product)];
             is_further(&rows[0]) || rows.iter().any(|row| !handles.contains(&mapping.text(row, Field::Product)))
@@ -75,7 +79,8 @@ fn code<'a>(mapping: &Mapping, line: &'a Line, field: Field) -> &'a str {
     text.strip_prefix('\'').unwrap_or(text)
 }
 
-/// Loyverse writes `1.000` for one. `1,000` is that only where the prices have decimal commas.
+/// The decimal separator of the quantities of parts. Loyverse writes one unit as `1.000`. `1,000` means one only if the
+/// prices have decimal commas.
 fn decimal_separator(mapping: &Mapping, lines: &[Line]) -> char {
     let prices = lines.iter().flat_map(|line| [Field::Price, Field::LocalPrice].map(|field| mapping.text(line, field)));
     let mut shown = prices.filter_map(money::Decimal::shown_by);

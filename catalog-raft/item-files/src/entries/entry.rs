@@ -1,4 +1,4 @@
-//! What a file says of one item.
+//! The values that a file gives for one item.
 
 use std::sync::Arc;
 
@@ -6,63 +6,67 @@ use catalog_model::v2::{NewPart, Profile, ProfilePatch};
 
 use crate::{Access, ITEM_FIELDS};
 
-/// What the orders of the exported store claim of a row's stock.
+/// The part of a row's stock that the exported store needs for units that it has sold but lacks (owed units).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Debt {
-    /// The row's units at the locations that sell always.
+    /// The row's units at locations with `sells: always`.
     pub pooled: u64,
-    /// How many of those are claimed. Without `shares`, this is an upper bound.
+    /// How many of the `pooled` units are needed for owed units. If `shares` is `None`, this is only an upper bound.
     pub units: u64,
-    /// The claimed units of each location that has a quantity. `None` if the file has only `owed`, which also counts
-    /// debts that claim nothing: those of holds, and of locations that do not sell always.
+    /// The number of units needed for owed units, at each location that has a quantity. `None` if the file has only the
+    /// column `owed`, which also counts debts that need no stock here: the debts of holds, and of locations without
+    /// `sells: always`.
     pub shares: Option<Vec<u64>>,
 }
 
-/// What a file says of one item. `None` means that it says nothing.
+/// The values that a file gives for one item. `None` means that the file does not specify the value.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Entry {
-    /// The line where its row starts.
+    /// The number of the line where the item's row starts.
     pub line: u64,
     pub item_number: Option<u64>,
     pub(crate) title: Option<Arc<str>>,
     pub(crate) topic: Option<Arc<str>>,
     pub(crate) cost: Option<u64>,
     pub(crate) on_hand: Option<u64>,
-    /// The parts of `on_hand` at each location, by its name, and by its code after [`Entries::place`](super::Entries::place).
+    /// The share of `on_hand` at each location. Locations have their names from the file, until
+    /// [`Entries::place`](super::Entries::place) replaces those with the store's codes.
     pub(crate) locations: Vec<(Arc<str>, Option<u64>)>,
     pub(crate) debt: Option<Debt>,
-    /// Whether its stock is from the [unsold units](crate::field::Field::Unsold) of an export.
+    /// Whether the stock was read from an export's column of [unsold units](crate::field::Field::Unsold).
     pub(crate) is_stock_unsold: bool,
-    /// See [`Field::Expected`](crate::field::Field::Expected).
+    /// The stock that the store had when the count sheet was made: see
+    /// [`Field::Expected`](crate::field::Field::Expected).
     pub(crate) expected: Option<u64>,
     pub(crate) in_stock: Option<bool>,
     pub(crate) per_customer: Option<Option<u64>>,
     pub(crate) profile: ProfilePatch,
-    /// As the file names them. The plan puts them into `profile` if they change.
+    /// The parts of a kit, as the file names them. The plan copies them into `profile` if they differ from the stored
+    /// parts.
     pub parts: Option<Vec<NewPart>>,
-    /// Whether those are another system's, which allows more than a kit does.
+    /// Whether `parts` come from another system's composite item, which may break the rules for kits.
     pub(crate) is_composite: bool,
-    /// The SKU that it gets if it is new and the file has none.
+    /// The SKU to give the item if it is new and the file has no SKU for it.
     pub(crate) default_sku: Option<Arc<str>>,
-    /// Whether its source id is made of names, which can change: its handle or title, and its options.
+    /// Whether the source id was derived from names that can change: the item's handle or title, and its options.
     pub(crate) has_derived_id: bool,
-    /// Whether its product is only the title that it shares with other rows.
+    /// Whether the product (variant group) was derived only from a title that the row shares with other rows.
     pub(crate) has_derived_product: bool,
-    /// Whether a table has a column for the stock, and says nothing of this item's.
+    /// Whether the file is a generic table with a stock column, but this row says nothing about its stock.
     pub(crate) is_stock_blank: bool,
-    /// See [`StoredItem::state`](crate::StoredItem::state).
+    /// The item's hash at the time of the export: see [`StoredItem::state`](crate::StoredItem::state).
     pub(crate) exported_state: Option<Box<str>>,
-    /// The source id that its item has if an earlier file had no ids.
+    /// The source id that the item would have been given by an earlier import of a file without ids.
     pub former_id: Option<Arc<str>>,
 }
 
 impl Entry {
-    /// Its identity in the system that it comes from.
+    /// The item's id in the system that the file comes from.
     pub fn source_id(&self) -> Option<&str> {
         self.profile.source_id.as_ref()?.as_deref()
     }
 
-    /// The SKU that it asks for.
+    /// The SKU from the file, or the default SKU if the file has no SKU column.
     pub fn sku(&self) -> Option<&str> {
         self.profile.sku.as_ref().unwrap_or(&self.default_sku).as_deref()
     }
@@ -71,24 +75,36 @@ impl Entry {
         self.profile.barcode.as_ref()?.as_deref()
     }
 
-    /// Whether the file marks it as not open yet, or turns off a switch such as `on_sale`.
+    /// Whether the file gives the item an opening time, or turns off a switch such as `on_sale`.
     pub fn has_switch_off(&self) -> bool {
         let profile = Profile::default().patched(&self.profile);
         ITEM_FIELDS.iter().any(|field| matches!(field.access, Access::Switch { get, .. } if !get(&profile)))
             || self.profile.opens_at_ms.is_some()
     }
 
-    /// Whether the file gives it parts.
+    /// Whether the file lists parts for the item, which makes it a kit.
     pub fn is_kit(&self) -> bool {
         self.parts.as_ref().is_some_and(|parts| !parts.is_empty())
     }
 
-    /// What a person would call it.
+    /// The units at each location for which the row has a quantity, or the row's total if it names no location.
+    pub(crate) fn stock(&self) -> impl Iterator<Item = (Option<Arc<str>>, u64)> {
+        let located = self.locations.iter().map(|(code, units)| (Some(code.clone()), *units));
+        let whole = self.locations.is_empty().then_some((None, self.on_hand));
+        located.chain(whole).filter_map(|(location, units)| Some((location, units?)))
+    }
+
+    /// The values of the item's options, without their names.
+    pub(crate) fn option_values(&self) -> Vec<&str> {
+        self.profile.options.iter().flatten().map(|(_, value)| &**value).collect()
+    }
+
+    /// The item's name for messages: its title, or else its SKU.
     pub(crate) fn label(&self) -> &str {
         self.title.as_deref().or(self.sku()).unwrap_or_default()
     }
 
-    /// The kind and value of its key.
+    /// The kind and value of the key that identifies the item: its item number, or else its source id, or else its SKU.
     pub(crate) fn key(&self) -> Option<(&'static str, String)> {
         let text = self.source_id().map(|id| ("source_id", id)).or(self.sku().map(|sku| ("sku", sku)));
         self.item_number.map(|number| ("item", number.to_string())).or(text.map(|(kind, text)| (kind, text.to_owned())))

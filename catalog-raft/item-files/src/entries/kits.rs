@@ -1,4 +1,4 @@
-//! Reads the parts of a row.
+//! Reads the parts of a kit from its row.
 
 use super::{Entry, Reader};
 use crate::{field::Field, parts::parse_parts, table::Line};

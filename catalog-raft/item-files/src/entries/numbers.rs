@@ -1,4 +1,5 @@
-//! Finds the decimal separators. A whole column decides what its points and commas mean.
+//! Detects the decimal separators of a file. Whether a point or a comma marks decimals is decided from whole columns,
+//! not from single cells.
 
 use money::{Decimal, PriceError, split_price};
 
@@ -15,14 +16,15 @@ pub(super) const PRICES: [Field; 3] = [Field::Price, Field::SalePrice, Field::Lo
 const AMOUNTS: [Field; 5] = [Field::Price, Field::SalePrice, Field::LocalPrice, Field::Surcharge, Field::Discount];
 pub(super) const QUANTITIES: [Field; 4] = [Field::Quantity, Field::NewQuantity, Field::OnHand, Field::Held];
 
-/// The decimal separators of a file, as far as it shows them.
+/// The decimal separators of a file's prices and quantities. `None` where the file does not reveal the separator.
 #[derive(Default)]
 pub(super) struct Separators {
     pub prices: Option<Decimal>,
     pub quantities: Option<Decimal>,
 }
 
-/// The cells of some fields, in the rows of items and of their products.
+/// The non-empty cells of `fields` with their line numbers, from the rows of items and of the products that they
+/// inherit from.
 pub(super) fn cells<'a>(
     sheet: &'a Sheet,
     variants: &'a [Variant<'a>],
@@ -37,7 +39,7 @@ pub(super) fn cells<'a>(
 
 impl Separators {
     pub fn of(sheet: &Sheet, variants: &[Variant<'_>], pricing: Pricing) -> Result<Self, Faults> {
-        // Our own format has whole numbers, with errors of their own.
+        // Skip the quantities of the store's own format, which must be whole numbers and have their own error messages.
         let quantities = if sheet.mapping.follows(Rule::Exact) { &[] } else { &QUANTITIES[..] };
         let at_locations = variants.iter().flat_map(|Variant { line, .. }| {
             let columns = sheet.mapping.location_columns.iter().flat_map(|location| &location.columns);
@@ -46,7 +48,8 @@ impl Separators {
             cells.map(|cell| (line.number, cell))
         });
         let prices = decide(sheet, cells(sheet, variants, &AMOUNTS), |text| {
-            // Only in a currency such as the dinar do prices have three decimals.
+            // A price such as `1.250` is likely to have three decimals only in a currency that has three, such as the
+            // dinar.
             let are_decimals = matches!(pricing, Pricing::Store(Some(currency)) if currency.decimals() >= 3);
             Err(if text.contains('.') == are_decimals { Decimal::Point } else { Decimal::Comma })
         })?;
@@ -67,7 +70,9 @@ fn ask(line: u64, why: String, likely: Decimal) -> Faults {
     Faults::question(line, why, remedies.into())
 }
 
-/// For a number such as `1.250`, `in_doubt` gives the separator, or fails with the one to offer first. None is suggested.
+/// Determines the decimal separator of `cells`, or fails with a question. For an ambiguous number such as `1.250`,
+/// `in_doubt` returns the separator to use, or as an error the separator to offer first. The question suggests no
+/// answer.
 fn decide<'a>(
     sheet: &Sheet,
     cells: impl Iterator<Item = (u64, &'a Cell)> + Clone,
@@ -82,16 +87,14 @@ fn decide<'a>(
         let is_ambiguous =
             |cell: &Cell| money::scaled(split_price(cell.text()).1, None, 0) == Err(PriceError::Ambiguous);
         let Some((line, cell)) = texts.find(|(_, cell)| is_ambiguous(cell)) else { return Ok(None) };
-        let why = format!(
-            "{}, which {}: add --decimal point or --decimal comma",
-            sheet.mapping.quote(cell),
-            PriceError::Ambiguous
-        );
+        let quoted = sheet.mapping.quote(cell);
+        let why = format!("{quoted}, which {}: add --decimal point or --decimal comma", PriceError::Ambiguous);
         return in_doubt(cell.text()).map(Some).map_err(|likely| ask(line, why, likely));
     };
     let Some((_, line, cell)) = evidence.find(|(other, ..)| *other != decimal) else { return Ok(Some(decimal)) };
     if sheet.mapping.follows(Rule::Exact) {
-        // Somebody has typed into our export in their own way, so each price must show its separator.
+        // Mixed separators in the store's own export come from manual edits, so each price is read by its own
+        // separator.
         return Ok(None);
     }
     let this = sheet.mapping.quote(cell);

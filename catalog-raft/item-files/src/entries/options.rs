@@ -1,4 +1,4 @@
-//! Reads the options of a variant, in the ways in which systems write them.
+//! Reads the options of a variant, such as colour and size, in the notations of the various shop systems.
 
 use std::fmt;
 
@@ -31,11 +31,8 @@ impl Reader<'_> {
         }
         let mut options = self.object(line, Field::Options)?;
         for (name, value) in pairs {
-            let name = if name.trim().is_empty() {
-                format!("Option {}", options.len() + 1).into()
-            } else {
-                name.trim().into()
-            };
+            let name = name.trim();
+            let name = if name.is_empty() { format!("Option {}", options.len() + 1).into() } else { name.into() };
             options.push((name, self.unescaped(if values::is_marked(value) { &value[1..] } else { value.trim() })));
         }
         Ok(options)
@@ -52,28 +49,25 @@ impl Reader<'_> {
     }
 }
 
-/// The names and values in `Color=Red|Size=M`, or in BigCommerce's `Type=Swatch|Name=Color|Value=Red[#f00]Type=…`.
+/// Parses option names and values from `Color=Red|Size=M`, or from BigCommerce's
+/// `Type=Swatch|Name=Color|Value=Red[#f00]Type=…`.
 fn listed(text: &str) -> Vec<(&str, &str)> {
     if !text.contains("|Name=") {
         return text.split('|').filter_map(|pair| pair.split_once('=')).collect();
     }
     let pairs = text.split("|Name=").skip(1).filter_map(|option| option.split_once("|Value="));
     let pairs = pairs.map(|(name, rest)| (name, rest.rsplit_once("Type=").map_or(rest, |(value, _)| value).trim()));
-    pairs
-        .map(|(name, value)| {
-            (name, value.rsplit_once('[').filter(|_| value.ends_with(']')).map_or(value, |(value, _)| value))
-        })
-        .collect()
+    pairs.map(|(name, value)| (name, values::without_brackets(value))).collect()
 }
 
-/// `Black` for `#000000:Black`, `rgb(0,0,0):Black` or `black:Black`.
+/// Strips a colour code from an option value: `#000000:Black`, `rgb(0,0,0):Black` and `black:Black` all become `Black`.
 fn without_swatch(value: &str) -> &str {
     let is_colour =
         |text: &str| text.starts_with('#') || text.ends_with(')') || text.chars().all(|c| c.is_ascii_lowercase());
     value.split_once(':').filter(|(colour, _)| is_colour(colour)).map_or(value, |(_, name)| name)
 }
 
-/// Reads a JSON object of texts without sorting it.
+/// A serde visitor that reads a JSON object of strings, keeping the order of its members.
 struct InOrder;
 
 impl<'de> Visitor<'de> for InOrder {

@@ -1,4 +1,4 @@
-//! Makes sure that each row has a key of its own.
+//! Ensures that each row has a unique key.
 
 use std::collections::HashMap;
 
@@ -17,7 +17,7 @@ use crate::{
 
 const ADVICE: &str = "give each row its own, or name a column that has one with --column source_id=COLUMN";
 
-/// The line that has claimed each key.
+/// The number of the line that first used each key.
 #[derive(Default)]
 pub(super) struct Claims(HashMap<(&'static str, String), u64>);
 
@@ -30,7 +30,7 @@ impl Claims {
         let beside_number = entry.item_number.and(entry.source_id()).map(|id| ("source_id", id.to_owned()));
         for key in [key].into_iter().chain(beside_number) {
             if let Some(first) = self.0.get(&key) {
-                let title = entry.title.as_deref().filter(|_| mapping.is_title_key);
+                let title = if mapping.is_title_key { entry.title.as_deref() } else { None };
                 let (kind, value) = title.map_or((key.0, &*key.1), |title| ("title", title));
                 return Err(cause.with(format!("duplicate {kind} {}, first on line {first}: {ADVICE}", shown(value))));
             }
@@ -40,17 +40,17 @@ impl Claims {
     }
 }
 
-/// Rows for the locations of one item share its key, and only a title can make a row a new item.
+/// Whether `--separate-rows` may turn this row into an item of its own. That needs a title column, and is not possible
+/// where rows share a key on purpose, as the rows for one item's locations do.
 fn may_separate(mapping: &Mapping, entry: &Entry) -> bool {
-    let has_location_rows = mapping.all_locations.is_some() && mapping.location_columns.is_empty();
     mapping.has(Field::Title)
         && entry.item_number.is_none()
-        && !(has_location_rows || mapping.is_delivery || mapping.follows(Rule::Exact))
+        && !(mapping.has_location_rows() || mapping.is_delivery || mapping.follows(Rule::Exact))
 }
 
 impl Reader<'_> {
-    /// Gives a row without a key its title as one, and numbers the repetitions of a key. Stores keep these ids, so
-    /// their form must never change. No other derived id has `%#`.
+    /// With `--separate-rows`, derives a source id from the title for a row without a key, and numbers the repetitions
+    /// of a key. Stores keep these ids, so their form must never change. No other derived id contains `%#`.
     pub(super) fn separate(&mut self, line: &Line, entry: &mut Entry) {
         if !self.options.separates_rows || !may_separate(self.mapping, entry) {
             return;
@@ -60,7 +60,7 @@ impl Reader<'_> {
             let id = variant_id(title, entry.profile.options.as_ref().unwrap_or(&Vec::new()));
             entry.profile.source_id = Some(Some(id));
             entry.has_derived_id = true;
-            self.notes.add("rows without a key, which their titles identify", line.number);
+            self.notes.add("rows without a key, identified by their titles", line.number);
         }
         let Some(key) = entry.key() else { return };
         let repetition = self.repetitions.entry(key.clone()).or_default();
@@ -68,8 +68,8 @@ impl Reader<'_> {
         if *repetition > 1 {
             entry.profile.source_id = Some(Some(bounded(&format!("{}%#{repetition}", key.1))));
             entry.former_id = None;
-            self.notes
-                .warn("rows that only their order tells from an earlier one, so keep it in later files", line.number);
+            let what = "rows that only their order tells from an earlier one, so keep that order in later files";
+            self.notes.warn(what, line.number);
         }
     }
 }

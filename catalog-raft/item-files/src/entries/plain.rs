@@ -1,12 +1,12 @@
-//! Reads the fields whose columns need no rule.
+//! Reads the item fields whose cells are copied as they are, without special rules.
 
 use super::{Entry, Reader};
 use crate::{Access, field::Field, plain_fields, table::Line};
 
 impl Reader<'_> {
-    /// An empty cell removes a text, and says nothing of a switch.
+    /// Reads the [`plain_fields`] of a row. An empty cell removes a text, but leaves a switch unchanged.
     pub(super) fn read_plain_fields(&self, line: &Line, entry: &mut Entry) -> Result<(), String> {
-        // WooCommerce has no column for this.
+        // WooCommerce has no column for shipping. It gives the type `virtual` to products that need none.
         if self.mapping.text(line, Field::Type).split(',').any(|name| name.trim() == "virtual") {
             entry.profile.requires_shipping = Some(false);
         }

@@ -20,26 +20,30 @@ use crate::{
     values,
 };
 
-/// The most decimals of any currency.
+/// The largest number of decimals that any currency has.
 pub(super) const MAX_DECIMALS: u8 = 4;
-/// 100 percent, with [`MAX_DECIMALS`].
+/// 100 percent, scaled by [`MAX_DECIMALS`] decimal places.
 const WHOLE: i128 = 1_000_000;
 
-/// Refuses prices if the store has no currency, or the file names another one anywhere. Returns a warning about costs.
+/// Fails if the file has prices and the store has no currency, or if the file names another currency anywhere. Returns
+/// a warning if the file names the currency of its `cost` column and the store has no currency.
 pub(super) fn check_currency(
     sheet: &Sheet,
     variants: &[Variant<'_>],
     pricing: Pricing,
 ) -> Result<Option<String>, Unreadable> {
     let Pricing::Store(currency) = pricing else { return Ok(None) };
-    let named = cells(sheet, variants, &[Field::Currency]).map(|(line, cell)| (line, cell.text()));
+    let mut named = cells(sheet, variants, &[Field::Currency]).map(|(line, cell)| (line, cell.text()));
     let Some((first, _)) = cells(sheet, variants, &PRICES).next() else {
-        return named.filter(|_| sheet.mapping.has(Field::Cost)).try_fold(None, |_, (line, code)| {
+        if !sheet.mapping.has(Field::Cost) {
+            return Ok(None);
+        }
+        return named.try_fold(None, |_, (line, code)| {
             values::check_cost_currency(code, currency).map_err(|why| Unreadable { line, why })
         });
     };
     let names = PRICES.iter().filter_map(|field| Some(&sheet.mapping.names[*sheet.mapping.fields.get(field)?]));
-    // `Price [Tea Cup]` names a location, not the Cuban peso.
+    // In a heading such as `Price [Tea Cup]`, the brackets name a location. `Cup` must not be read as the Cuban peso.
     let has_locations = matches!(sheet.mapping.format.locations, Locations::Prefixed(_));
     let names = names.filter(|name| !(has_locations && name.ends_with(']'))).filter_map(|name| currency_in(name));
     let in_prices =
@@ -63,7 +67,7 @@ pub(super) fn check_currency(
 }
 
 impl Reader<'_> {
-    /// What a buyer pays, in minor units.
+    /// The price that a buyer pays for the row's item, in minor units. `None` if the row has no price.
     pub(super) fn cost(&mut self, variant: Variant<'_>) -> Result<Option<u64>, RowError> {
         let mapping = self.mapping;
         let line = variant.line;
@@ -89,12 +93,10 @@ impl Reader<'_> {
         if mapping.follows(Rule::ProductRow) && own_sale.is_none_or(|sale| sale == 0) {
             let of_product = self.price(variant.parent, Field::SalePrice)?.filter(|sale| *sale > 0);
             if of_product.is_some() && !inherits {
-                self.notes.warn(
-                    "variants with a price of their own, which their product's sale price does not change",
-                    line.number,
-                );
+                let what = "variants with a price of their own, which their product's sale price does not change";
+                self.notes.warn(what, line.number);
             }
-            sale = of_product.filter(|_| inherits);
+            sale = if inherits { of_product } else { None };
         }
         if mapping.has(Field::SaleActive) && self.flag(line, Field::SaleActive)? != Some(true) {
             sale = None;
@@ -130,7 +132,7 @@ impl Reader<'_> {
         regular
     }
 
-    /// A price with the variant's surcharge, less its product's discount.
+    /// Adds the variant's surcharge to a price, and subtracts its product's discount.
     fn adjusted(&mut self, price: u64, Variant { line, parent, .. }: Variant<'_>) -> Result<u64, RowError> {
         let mapping = self.mapping;
         let mut price = i128::from(price);
@@ -150,11 +152,8 @@ impl Reader<'_> {
                 ("amount", _) => price - i128::from(self.amount(cell, cell.text())?),
                 ("percent", Ok(percent @ ..=WHOLE)) => (price * (WHOLE - percent) + WHOLE / 2).div_euclid(WHOLE),
                 _ => {
-                    return Err(format!(
-                        "{}, which is neither an AMOUNT nor a PERCENT of the price",
-                        mapping.quote(cell)
-                    )
-                    .into());
+                    let cell = mapping.quote(cell);
+                    return Err(format!("{cell}, which is neither an AMOUNT nor a PERCENT of the price").into());
                 }
             };
             if price != before {
@@ -166,12 +165,12 @@ impl Reader<'_> {
     }
 
     fn price(&mut self, line: &Line, field: Field) -> Result<Option<u64>, RowError> {
-        // Square's word for a price that is entered at the till.
+        // Square writes "variable" for a price that is entered at the till.
         let cell = self.mapping.cell(line, field).filter(|cell| !cell.text().eq_ignore_ascii_case("variable"));
         cell.map(|cell| self.amount(cell, cell.text().trim_start_matches('\''))).transpose()
     }
 
-    /// The minor units of `text`, which is from `cell`.
+    /// Parses `text`, which comes from `cell`, as an amount in minor units.
     fn amount(&mut self, cell: &Cell, text: &str) -> Result<u64, RowError> {
         let decimal = separator(cell, self.separators.prices);
         let mut amount = self.minor_units(text, decimal);
@@ -196,7 +195,8 @@ impl Reader<'_> {
         })
     }
 
-    /// Words that only some rows have may set those apart from the others, so they need an answer whatever they say.
+    /// Fails unless the `words` after an amount can be ignored, or the user has chosen to ignore them. Words that only
+    /// some rows have may mark those prices as different, so they always need the user's decision.
     fn drop_words(&mut self, cell: &Cell, words: &str) -> Result<(), RowError> {
         let is_clear = self.end_of_prices.ends_with(&words.to_ascii_lowercase()) && are_final(words);
         if !is_clear && !self.options.ignores_price_words {
@@ -223,7 +223,7 @@ impl Reader<'_> {
     }
 }
 
-/// A `number` that has more than so many `decimals`, in minor units. A half is rounded up.
+/// Rounds `number`, which has more than `decimals` decimal places, to minor units. Halves are rounded up.
 fn rounded(number: &str, decimal: Option<Decimal>, decimals: u8) -> Result<u64, PriceError> {
     let (whole, fraction) = number.rsplit_once(['.', ',']).ok_or(PriceError::Malformed)?;
     let (kept, rest) = fraction.split_at_checked(decimals.into()).ok_or(PriceError::Malformed)?;

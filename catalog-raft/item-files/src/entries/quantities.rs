@@ -27,7 +27,7 @@ impl Reader<'_> {
         if has_quantity(mapping.text(line, Field::NewOnHand)) {
             self.notes.warn("values of On hand (new), not used because the count is Available", line.number);
         }
-        // Square's way to stop counting an item.
+        // Square writes "No" to turn off stock tracking for an item.
         if mapping.text(line, Field::NewQuantity).eq_ignore_ascii_case("no") {
             return Ok(None);
         }
@@ -52,15 +52,12 @@ impl Reader<'_> {
     }
 
     pub(super) fn units_in(&mut self, line: &Line, cell: Option<&Cell>) -> Result<Option<u64>, RowError> {
-        let Some(cell) = cell.filter(|cell| has_quantity(cell.text())) else {
-            return Ok(None);
-        };
+        let Some(cell) = cell.filter(|cell| has_quantity(cell.text())) else { return Ok(None) };
         let text = cell.text().trim_start_matches('\'');
         let number = quantity_among_words(text);
         if number.is_some() && !self.options.ignores_stock_words {
             return Err(Cause::StockWords.with(format!("{}, not a plain number of units", self.mapping.quote(cell))));
-        }
-        if number.is_some() {
+        } else if number.is_some() {
             self.notes.warn("quantities with words or signs, taken as their number", line.number);
         }
         let text = number.unwrap_or(text);
@@ -88,7 +85,8 @@ impl Reader<'_> {
                 let why = format!("{}, not a whole number of units", self.mapping.quote(cell));
                 Err(match error {
                     PriceError::TooPrecise(_) => Cause::Fraction.with(format!("{why}, but a fraction")),
-                    // Without this value, a delivery or a sum of locations would be wrong.
+                    // `--bad-values clear` is not offered here: without this quantity, a delivery or a sum over
+                    // locations would be wrong.
                     _ if self.mapping.is_delivery || self.mapping.all_locations.is_some() => why.into(),
                     _ => Cause::NoQuantity.with(why),
                 })

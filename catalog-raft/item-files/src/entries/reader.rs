@@ -1,4 +1,4 @@
-//! Reads one row after another into entries. The neighbouring modules have the methods for each kind of cell.
+//! Reads the rows of a sheet into entries, one by one. The sibling modules have the methods for each kind of cell.
 
 use std::collections::{HashMap, HashSet};
 
@@ -20,6 +20,11 @@ use crate::{
     values,
 };
 
+const PROMISED: &str =
+    "rows with promised units, which are not imported (add-stock --promised offers them in a new store)";
+const OWED: &str =
+    "rows with owed units, which are not imported (their orders wait for them in the store that was exported)";
+
 pub(super) struct Reader<'a> {
     pub mapping: &'a Mapping,
     pub pricing: Pricing,
@@ -27,19 +32,19 @@ pub(super) struct Reader<'a> {
     pub options: &'a Options,
     /// Whether an amount of the current row was rounded.
     pub has_rounded: bool,
-    /// Whether one was followed by words.
+    /// Whether an amount of the current row was followed by words that were ignored.
     pub has_dropped_words: bool,
-    /// What all prices end in, in small letters.
+    /// The suffix that all prices in the file share, in lower case.
     pub end_of_prices: String,
     /// How many rows so far have had each key.
     pub repetitions: HashMap<(&'static str, String), u64>,
-    /// The field of the last status that was not understood.
+    /// The field in which an unrecognised status was last found.
     pub unknown_status: Option<Field>,
     pub notes: Notes,
     pub remarks: Remarks,
-    /// If titles are the keys: those of several rows.
+    /// The titles that occur in several rows. Empty unless titles are used as keys.
     pub repeated_titles: HashSet<&'a str>,
-    /// The parts of composite items, by line.
+    /// The parts of each composite item (another system's kit), by line number.
     pub composites: HashMap<u64, Vec<NewPart>>,
 }
 
@@ -53,7 +58,8 @@ impl<'a> Reader<'a> {
     ) -> Self {
         let mapping = &sheet.mapping;
         let mut seen = HashSet::new();
-        let titles = variants.iter().filter(|_| mapping.is_title_key).map(|one| mapping.text(one.line, Field::Title));
+        let keyed_by_title = if mapping.is_title_key { variants } else { &[] };
+        let titles = keyed_by_title.iter().map(|one| mapping.text(one.line, Field::Title));
         let repeated_titles = titles.filter(|title| !seen.insert(*title)).collect();
         Self {
             mapping,
@@ -72,7 +78,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Reads the rest of an entry that has its keys.
+    /// Reads the remaining fields of an entry whose keys have already been read.
     pub fn complete(&mut self, variant: Variant<'_>, mut entry: Entry) -> Result<Entry, RowError> {
         let mapping = self.mapping;
         let line = variant.line;
@@ -107,16 +113,7 @@ impl<'a> Reader<'a> {
         }
         self.describe(variant, &mut entry)?;
         entry.exported_state = mapping.cell(line, Field::ExportedState).map(|cell| cell.text().into());
-        for (field, what) in [
-            (
-                Field::Promised,
-                "rows with promised units, which are not imported (add-stock --promised offers them in a new store)",
-            ),
-            (
-                Field::Owed,
-                "rows with owed units, which are not imported (their orders wait for them in the store that was exported)",
-            ),
-        ] {
+        for (field, what) in [(Field::Promised, PROMISED), (Field::Owed, OWED)] {
             if mapping.text(line, field).contains(|digit| matches!(digit, '1'..='9')) {
                 self.notes.warn_of(what, line.number, entry.label());
             }
@@ -141,16 +138,13 @@ impl<'a> Reader<'a> {
         Ok(entry)
     }
 
-    /// `None` for a price or a stock that is no number, if the user has chosen to do without those.
+    /// Turns the error for a non-numeric price or quantity into a warning and `None`, if the user has chosen
+    /// `--bad-values clear`.
     fn unless_cleared<T>(&mut self, value: Result<T, RowError>, line: &Line) -> Result<Option<T>, RowError> {
         match value {
             Err(RowError { cause: Cause::NoPrice | Cause::NoQuantity, why }) if self.options.clears_bad_values => {
-                self.notes.warn_with(
-                    "values that are no numbers, left out",
-                    line.number,
-                    self.mapping.label(line),
-                    &why,
-                );
+                let label = self.mapping.label(line);
+                self.notes.warn_with("values that are no numbers, left out", line.number, label, &why);
                 Ok(None)
             }
             other => other.map(Some),

@@ -1,4 +1,5 @@
-//! Refuses rows whose cells cannot be trusted: those that have slipped into other columns, and formulas without values.
+//! Refuses rows whose cells cannot be trusted: cells that have shifted into other columns, and formulas without stored
+//! values.
 
 use super::Variant;
 use crate::{
@@ -9,8 +10,8 @@ use crate::{
 };
 
 impl Sheet {
-    /// Refuses a formula without a value in a column that is read, or may have to be. It would pass for an empty cell
-    /// or for 0.
+    /// Refuses a formula without a stored value, which would be mistaken for an empty cell or for 0. Checks the columns
+    /// that are read, and those that may turn out to be the price or the stock.
     pub(super) fn check_formulas(&self, variants: &[Variant<'_>]) -> Result<(), Faults> {
         let used = [self.mapping.used(), self.mapping.open_columns()].concat();
         let lines = variants.iter().flat_map(|variant| [variant.parent, variant.line]);
@@ -27,8 +28,8 @@ impl Sheet {
         Err(Unreadable { line, why }.into())
     }
 
-    /// Refuses a row whose cells may have slipped into other columns, as after an unquoted `12,50`.
-    /// `is_regular` says that all rows have as many cells.
+    /// Refuses a row whose cells may have shifted into other columns, as after an unquoted `12,50`. `is_regular` is
+    /// true if all rows have the same number of cells.
     pub(super) fn check_shape(&self, line: &Line, is_regular: bool) -> Result<(), RowError> {
         let (Some(fields), Some(expected)) = (line.fields, self.header.1) else { return Ok(()) };
         let width = self.mapping.names.len();
@@ -40,14 +41,16 @@ impl Sheet {
         if self.mapping.fields.values().any(|column| *column >= fields) {
             return Err(format!("{fields} fields, not {width}: an empty cell needs its separator too").into());
         }
-        // Descriptions may contain anything.
+        // Only titles and topics are checked for signs of broken quoting, because descriptions may contain anything.
         let is_suspect = |field| self.mapping.text(line, field).contains(['\n', '\r', '\\']);
-        let doubt = line.doubt.filter(|_| [Field::Title, Field::Topic].into_iter().any(is_suspect));
-        doubt.map_or(Ok(()), |why| Err(why.to_owned().into()))
+        match line.doubt {
+            Some(why) if is_suspect(Field::Title) || is_suspect(Field::Topic) => Err(why.to_owned().into()),
+            _ => Ok(()),
+        }
     }
 }
 
-/// The name of a column in a spreadsheet: A to Z, AA, and so on.
+/// The letters that a spreadsheet shows for a zero-based column index: A to Z, AA, and so on.
 fn column_letters(column: usize) -> String {
     let last = char::from(b'A' + (column % 26) as u8);
     if column < 26 { last.to_string() } else { format!("{}{last}", column_letters(column / 26 - 1)) }

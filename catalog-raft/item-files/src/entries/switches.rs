@@ -14,7 +14,8 @@ use crate::{
 
 impl Reader<'_> {
     pub(super) fn read_tracking(&mut self, variant: Variant<'_>, entry: &mut Entry) -> Result<(), String> {
-        let (mapping, Variant { line, parent, .. }) = (self.mapping, variant);
+        let mapping = self.mapping;
+        let Variant { line, parent, .. } = variant;
         let quantity = mapping.text(line, Field::Quantity);
         entry.in_stock = if is_sold_out(quantity) { Some(false) } else { self.flag(line, Field::InStock)? };
         entry.profile.tracked = self.tracked(variant)?;
@@ -60,7 +61,8 @@ impl Reader<'_> {
         }
     }
 
-    /// An item is on sale if it has a price, and neither its row nor its product's says otherwise.
+    /// Reads whether an item is on sale, and its opening time. An item is on sale if it has a price, and neither its
+    /// row nor its product's row disables it.
     pub(super) fn read_visibility(&mut self, variant: Variant<'_>, entry: &mut Entry) -> Result<(), RowError> {
         let mapping = self.mapping;
         let mut on_sale = None;
@@ -99,17 +101,15 @@ impl Reader<'_> {
         } else if on_sale == Some(false) {
             self.notes.add("drafts and unpublished rows, not on sale", entry.line);
         } else if is_hidden {
-            self.notes.warn(
-                "rows that are hidden in the other shop but can be bought there, and are listed here",
-                entry.line,
-            );
+            let what = "rows that are hidden in the other shop but can be bought there, and are listed here";
+            self.notes.warn(what, entry.line);
         }
         entry.profile.on_sale = on_sale.filter(|on_sale| !(*on_sale && variant.is_orphan));
         if entry.cost.is_none() && mapping.has_any(&[Field::Price, Field::Cost]) {
             self.notes.warn("rows without a price, not on sale", entry.line);
             entry.profile.on_sale = Some(false);
         }
-        // An empty cell says nothing: to remove an opening time would open the sale, which cannot be undone.
+        // An empty cell keeps the stored opening time. Removing that time would open the sale, which cannot be undone.
         if let Some(cell) = mapping.cell(variant.line, Field::OpensAt) {
             let time_ms = cell.text().parse::<Timestamp>().ok().and_then(|time| time.as_millisecond().try_into().ok());
             let wrong =
@@ -123,7 +123,7 @@ impl Reader<'_> {
         let Some(cell) = self.mapping.cell(line, field) else { return Ok(None) };
         let is_visibility = matches!(field, Field::OnSale | Field::Status);
         match (cell.text().trim_start_matches('\'').trim_end_matches(".0"), &*plain(cell.text())) {
-            // WooCommerce's draft and pending, and Magento's disabled.
+            // WooCommerce and Magento write these numbers for draft, pending and disabled products.
             ("-1" | "2", _) if is_visibility => Ok(Some(false)),
             (_, "outofstock") if is_visibility => Ok(None),
             (_, "inherit") => Ok(None),

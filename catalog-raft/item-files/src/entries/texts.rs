@@ -17,15 +17,15 @@ use crate::{
     values,
 };
 
-/// Spreadsheets keep this many digits of a number.
+/// The number of digits that spreadsheets store exactly. A longer number has lost its last digits.
 const EXACT_DIGITS: usize = 15;
 
 impl Reader<'_> {
-    /// Reads all that can be part of a key.
+    /// Reads all fields that can be part of an item's key: its item number, SKU, source id, product and options.
     pub(super) fn identify(&mut self, variant: Variant<'_>, entry: &mut Entry) -> Result<(), String> {
         let mapping = self.mapping;
         let line = variant.line;
-        let style = self.mapping.variants;
+        let style = mapping.variants;
         if let Some(cell) = mapping.cell(line, Field::ItemNumber) {
             let hint = |why| format!("{why}; if these are your own codes, add --column sku={}", cell.column + 1);
             entry.item_number = Some(values::number("item_number", cell.raw.as_bytes(), 1).map_err(hint)?);
@@ -38,7 +38,8 @@ impl Reader<'_> {
             self.identifier(if style == Variants::RowAbove { variant.parent } else { line }, Field::Product)?;
         let product = product.or_else(|| shared_title.map(|title| bounded(title)));
         entry.has_derived_product = shared_title.is_some();
-        // The attributes of a simple product describe it, and are no choice.
+        // In WooCommerce, the attributes of a product without variants only describe it, so they are not read as
+        // options.
         let mut options =
             if style == Variants::NamedParent && product.is_none() { Vec::new() } else { self.options(variant)? };
         let is_product_row = mapping.follows(Rule::ProductRow)
@@ -46,10 +47,8 @@ impl Reader<'_> {
             && !variant.is_orphan
             && mapping.cell(line, Field::Variation).is_none();
         if is_product_row && !std::mem::take(&mut options).is_empty() || mapping.cell(line, Field::Choices).is_some() {
-            self.notes.warn(
-                "products whose variations have no rows, each one item with one price and one stock",
-                line.number,
-            );
+            let what = "products whose variations have no rows, each one item with one price and one stock";
+            self.notes.warn(what, line.number);
         }
         if mapping.follows(Rule::IdIsSku) && source_id.is_some() {
             entry.default_sku.clone_from(&source_id);
@@ -61,14 +60,17 @@ impl Reader<'_> {
         if mapping.is_title_key {
             let title = mapping.text(line, Field::Title);
             let mut parts = options.clone();
-            parts.extend(sku.clone().filter(|_| self.repeated_titles.contains(title)).map(|sku| ("".into(), sku)));
+            if self.repeated_titles.contains(title) {
+                parts.extend(sku.clone().map(|sku| ("".into(), sku)));
+            }
             source_id = (!title.is_empty()).then(|| variant_id(title, &parts));
             entry.has_derived_id = true;
         } else if source_id.is_none() && (prefers_handle || sku.is_none() && entry.item_number.is_none()) {
             source_id = product.as_deref().map(|handle| variant_id(handle, &options));
             entry.has_derived_id = source_id.is_some();
         }
-        // After the id was made of them: stores keep those of earlier imports.
+        // Decode HTML entities only after the id was derived from the options, so that it still matches the ids of
+        // earlier imports.
         for (_, value) in options.iter_mut().filter(|(_, value)| value.contains('&')) {
             *value = self.without_entities(value).into();
         }
@@ -84,7 +86,8 @@ impl Reader<'_> {
     }
 
     pub(super) fn describe(&mut self, variant: Variant<'_>, entry: &mut Entry) -> Result<(), String> {
-        let (mapping, Variant { line, parent, .. }) = (self.mapping, variant);
+        let mapping = self.mapping;
+        let Variant { line, parent, .. } = variant;
         self.read_barcode(line, entry);
         entry.title = self.title(variant, entry)?;
         entry.topic = self.topic(variant)?;
@@ -94,7 +97,8 @@ impl Reader<'_> {
                 self.object(line, Field::Attributes)?.into_iter().map(|(name, value)| (name, Some(value))).collect();
         }
         for (name, columns) in &mapping.attributes {
-            // With shared handles, only the first column is the variant's own: the images of a product are spread over its rows.
+            // Where variants share a handle, only an attribute's first column belongs to the variant. For the other
+            // columns the product's row is preferred, because a product's images are spread over its rows.
             let rows = |at| {
                 if at > 0 && mapping.variants == Variants::SameHandle { [parent, line] } else { [line, parent] }
             };
@@ -107,7 +111,8 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// Takes the first column that has one. Tills write 0 for none.
+    /// Reads the barcode from the first barcode column that has a value. Zeros count as empty, because tills write 0
+    /// for no barcode.
     pub(super) fn read_barcode(&mut self, line: &Line, entry: &mut Entry) {
         let mapping = self.mapping;
         let is_code =
@@ -130,23 +135,22 @@ impl Reader<'_> {
         let mapping = self.mapping;
         let is_variant =
             matches!(entry.profile.product, Some(Some(_))) && !variant.is_orphan && !mapping.follows(Rule::Exact);
-        let options: Vec<&str> =
-            entry.profile.options.iter().flatten().filter(|_| is_variant).map(|(_, value)| &**value).collect();
+        let options = if is_variant { entry.option_values() } else { Vec::new() };
         let rows = if options.is_empty() { [variant.line, variant.parent] } else { [variant.parent, variant.line] };
         let Some(cell) = rows.into_iter().find_map(|row| mapping.cell(row, Field::Title)) else { return Ok(None) };
         let title = self.text("title", cell, entry.line)?;
         let options = options.join(" / ");
-        // In a text feed, who wrote the title stands before it.
-        let content =
-            title.split_once(':').filter(|(source, _)| matches!(*source, "" | "default" | "trained_algorithmic_media"));
-        let content =
-            content.filter(|_| mapping.is_in(cell, "structured_title")).map(|(_, text)| text.trim_matches('"'));
-        let title = self.without_entities(content.unwrap_or(&title)).into_owned();
-        let title = if options.is_empty() || title.ends_with(&format!(" - {options}")) {
-            title
-        } else {
-            format!("{title} - {options}")
+        // In a text feed, Google's `structured_title` has its origin as a prefix, such as `default:`. Strip the prefix.
+        let content = match title.split_once(':') {
+            Some(("" | "default" | "trained_algorithmic_media", text)) if mapping.is_in(cell, "structured_title") => {
+                text.trim_matches('"')
+            }
+            _ => &title,
         };
+        let mut title = self.without_entities(content).into_owned();
+        if !options.is_empty() && !title.ends_with(&format!(" - {options}")) {
+            title = format!("{title} - {options}");
+        }
         if title.len() > MAX_TITLE {
             return Err(format!("title has {} bytes, not 1 to {MAX_TITLE}", title.len()));
         }
@@ -190,7 +194,7 @@ impl Reader<'_> {
         if cell.kind == Kind::Quoted && self.mapping.follows(Rule::Exact) { &cell.raw } else { cell.text() }
     }
 
-    /// Shops that keep their texts as HTML export `&amp;` for `&`.
+    /// Decodes HTML entities. Shops that store their texts as HTML export `&amp;` for `&`.
     fn without_entities<'a>(&self, text: &'a str) -> Cow<'a, str> {
         let mut parts = text.split('&');
         let first = parts.next().unwrap_or_default();
@@ -217,7 +221,8 @@ impl Reader<'_> {
         self.mapping.cell(line, field).map_or(Ok(None), |cell| self.identifier_in(cell, field))
     }
 
-    /// One leading apostrophe only tells spreadsheets that it is text.
+    /// Reads an identifier such as a SKU from a cell. One leading apostrophe is removed, because it only marks the
+    /// value as text for spreadsheets.
     fn identifier_in(&self, cell: &Cell, field: Field) -> Result<Option<Arc<str>>, String> {
         self.check_no_date(cell)?;
         let text = self.content(cell);
@@ -234,13 +239,15 @@ impl Reader<'_> {
     }
 }
 
-/// The first element of a list. A separator within one has a backslash before it, or ends an entity such as `&amp;`.
+/// The first element of a list. A separator is part of an element if it follows a backslash, or ends the entity
+/// `&amp;`.
 fn first_of(list: &str, separator: char) -> &str {
     let is_within = |start: &str| start.ends_with('\\') || start.ends_with("&amp");
     list.match_indices(separator).map(|(at, _)| &list[..at]).find(|start| !is_within(start)).unwrap_or(list)
 }
 
-/// Without the slash before Squarespace's paths, and the token of 24 characters that Square adds to names that repeat.
+/// Cleans up a category name: removes the slash before Squarespace's paths, and the token of 24 characters that Square
+/// appends to duplicate names.
 fn category_name(text: &str) -> &str {
     let is_token =
         |token: &str| token.len() == 24 && token.bytes().all(|byte| byte.is_ascii_uppercase() || byte.is_ascii_digit());
@@ -248,14 +255,14 @@ fn category_name(text: &str) -> &str {
     parts.filter(|(_, token)| is_token(token)).map_or(text, |(name, _)| name).trim().trim_start_matches('/')
 }
 
-/// `shirt/Blue/L`. Stores keep these, so the form must never change. Option names are left out, because stock files
-/// may lack them.
+/// Derives a source id from a handle and option values, such as `shirt/Blue/L`. Stores keep these ids, so the form must
+/// never change. Option names are left out, because stock files may lack them.
 pub(super) fn variant_id(handle: &str, options: &NamedTexts) -> Arc<str> {
     let parts = [handle].into_iter().chain(options.iter().map(|(_, value)| &**value));
     bounded(&parts.map(|part| part.replace('%', "%25").replace('/', "%2F")).collect::<Vec<_>>().join("/"))
 }
 
-/// Replaces the end of an identifier that is too long by a hash of the whole.
+/// Shortens an identifier that is too long, by replacing its end with a hash of the whole text.
 pub(super) fn bounded(text: &str) -> Arc<str> {
     if text.len() <= MAX_IDENTIFIER {
         return text.into();

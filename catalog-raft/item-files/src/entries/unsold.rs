@@ -1,4 +1,5 @@
-//! Reads what is left of an untracked item. Its sales do not lower its quantity, so that would offer sold units again.
+//! Reads the unsold units of an untracked item from an export. Sales do not lower an untracked item's quantity, so
+//! importing that quantity would offer sold units again.
 
 use catalog_model::MAX_NUMBER;
 
@@ -11,7 +12,8 @@ const EDITED: &str = "rows whose quantity was edited since the export, so it is 
     unsold is not used (check that the quantity leaves out the sold units)";
 
 impl Reader<'_> {
-    /// Replaces each quantity that is still the exported one. The entry must have its locations.
+    /// Replaces each quantity that is unedited since the export with the unsold units. `entry.locations` must already
+    /// be filled in.
     pub(super) fn read_unsold(&mut self, line: &Line, entry: &mut Entry) -> Result<(), String> {
         let mapping = self.mapping;
         let Some(quantity) = entry.on_hand else { return Ok(()) };
@@ -39,7 +41,8 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// The units in a cell such as `6 of 10`, unless the row has another quantity now.
+    /// Reads the unsold units from a cell such as `6 of 10`. Returns `None` if the cell is empty, or if `quantity` was
+    /// edited and no longer equals the second number.
     fn unsold(&mut self, line: &Line, column: Option<usize>, quantity: u64) -> Result<Option<u64>, String> {
         let Some(cell) = column.and_then(|column| line.cell(column)).filter(|cell| !cell.text().is_empty()) else {
             return Ok(None);

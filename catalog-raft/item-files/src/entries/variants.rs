@@ -1,4 +1,4 @@
-//! Finds the rows that are items, and the row that each inherits from.
+//! Finds the rows that describe items, and the product row from which each inherits values.
 
 use std::collections::{HashMap, HashSet};
 
@@ -39,7 +39,7 @@ pub(super) fn find<'a>(
     let mut parents = HashMap::new();
     let mut with_variants = HashSet::new();
     let mut bundles = HashSet::new();
-    // Backwards, so that the first row wins.
+    // Iterate backwards, so that the first row with a given key overwrites the later ones.
     for line in lines.iter().rev() {
         if style == Variants::SameHandle {
             parents.extend(has_title(line).then(|| (text(line, Field::Product).to_owned(), line)));
@@ -77,7 +77,8 @@ pub(super) fn find<'a>(
             parent.is_some_and(|parent| std::ptr::eq(parent, line)) && !with_variants.contains(handle);
         let is_bundle =
             if handle.is_empty() { mapping.cell(line, Field::Component).is_some() } else { bundles.contains(handle) };
-        // In the export of a system, a variant may have no other text than its handle or its option.
+        // In a known system's export, only the last row can be a total, because a variant's only text may be its handle
+        // or option.
         let may_be_total = mapping.format.is_generic()
             || lines.last().is_some_and(|last| last.number == line.number)
                 && mapping.cell(line, Field::Variation).is_none()
@@ -108,27 +109,23 @@ pub(super) fn find<'a>(
     }
     if mapping.follows(Rule::ProductRow) {
         let parents: HashSet<_> = variants.iter().filter(|one| one.is_child()).map(|one| one.parent.number).collect();
-        variants
-            .extract_if(.., |one| {
-                parents.contains(&one.line.number) && mapping.cell(one.line, Field::Variation).is_none()
-            })
-            .for_each(|one| notes.add(PARENTS, one.line.number));
+        let is_parent = |line: &Line| parents.contains(&line.number) && mapping.cell(line, Field::Variation).is_none();
+        variants.extract_if(.., |one| is_parent(one.line)).for_each(|one| notes.add(PARENTS, one.line.number));
     }
     Ok(variants)
 }
 
-/// Whether a row of a prepared form was never filled in. Columns that are not read may have defaults, or the zeros of
-/// formulas.
+/// Whether a row of a pre-numbered form was never filled in. Columns that are not read are ignored, because they may
+/// have defaults or the zeros of formulas.
 fn is_only_numbered(mapping: &Mapping, line: &Line, above: &[Line]) -> bool {
     let is_untitled = mapping.has(Field::Title) && mapping.cell(line, Field::Title).is_none();
-    let Some(before) = above.last().filter(|_| is_untitled) else { return false };
+    let Some(before) = above.last() else { return false };
     let number = |text: &str| text.trim_end_matches(".0").trim_end_matches('.').parse::<u64>().ok();
     let is_running = |cell: &Cell| {
         number(cell.text()).is_some_and(|own| own > 0 && number(before.text(cell.column)) == Some(own - 1))
     };
-    let used = mapping.used();
     let mut cells = line.filled();
-    cells.next().is_some_and(is_running) && cells.all(|cell| !used.contains(&cell.column))
+    is_untitled && cells.next().is_some_and(is_running) && cells.all(|cell| !mapping.used().contains(&cell.column))
 }
 
 fn no_item(types: &str) -> Option<&'static str> {
@@ -140,10 +137,12 @@ fn no_item(types: &str) -> Option<&'static str> {
     })
 }
 
-/// Whether the only text in a row is a word such as "Total". An item of that name has a SKU or a topic besides.
+/// Whether the only text in a row is a word such as "Total". A real item with that name would also have a SKU or a
+/// topic.
 fn is_total(mapping: &Mapping, line: &Line) -> bool {
     let names = [Field::ItemNumber, Field::SourceId, Field::Sku, Field::Barcode, Field::Title, Field::Topic];
-    // A spreadsheet adds up SKUs that are numbers too.
+    // In a row without a title, a numeric SKU does not count as text, because a spreadsheet may have summed that column
+    // too.
     let lacks_title = mapping.has(Field::Title) && mapping.cell(line, Field::Title).is_none();
     let is_text = |column: usize, text: &str| {
         !(lacks_title && is_digits(text)) && names.iter().any(|field| mapping.fields.get(field) == Some(&column))

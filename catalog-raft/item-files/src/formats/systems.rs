@@ -1,4 +1,4 @@
-//! The exports of shop systems.
+//! Declares the export formats of shop systems.
 
 use super::declaration::{BASE, Concern, Format, Locations, Rule, Variants};
 use crate::field::Field::*;
@@ -47,7 +47,7 @@ pub const SHOPIFY_INVENTORY: Format = Format {
         (Product, "Handle"),
         (Sku, "SKU"),
         (Location, "Location"),
-        // "On hand" includes committed units, which are sold.
+        // Read "Available", because "On hand" includes committed units, which are already sold.
         (Quantity, "Available|Available (not editable)"),
         (NewOnHand, "On hand (new)"),
     ],
@@ -194,7 +194,8 @@ pub const VENDURE: Format = Format {
     ..BASE
 };
 
-/// Both of Wix's catalogues. The older has surcharges and discounts, the newer a price for each variant.
+/// Covers both versions of Wix's catalogue. The older has surcharges and discounts, and the newer has a price for each
+/// variant.
 pub const WIX: Format = Format {
     name: "a Wix product export",
     signature: &["handleId|handle", "fieldType"],
@@ -245,7 +246,7 @@ pub const SQUARESPACE: Format = Format {
     ..BASE
 };
 
-/// Its categories are numbers without names, so they give no topic.
+/// BigCommerce exports categories as numbers without names, so no column is read as the topic.
 pub const BIGCOMMERCE: Format = Format {
     name: "a BigCommerce product export",
     signature: &["Item", "ID", "Name", "Inventory Tracking|Is Visible|Options"],
@@ -331,7 +332,7 @@ pub const LIGHTSPEED_R: Format = Format {
     ..BASE
 };
 
-/// A listing has one row, with one price and one quantity for all its variations.
+/// An Etsy listing has one row, with one price and one quantity for all its variations.
 pub const ETSY: Format = Format {
     name: "an Etsy download of listings",
     signature: &["TITLE|TITEL", "CURRENCY_CODE|WÄHRUNGSCODE", "IMAGE1|BILD1|VARIATION 1 TYPE|MATERIALS"],

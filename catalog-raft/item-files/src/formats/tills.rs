@@ -1,4 +1,4 @@
-//! The exports of tills and bookkeeping programs.
+//! Declares the export formats of tills and bookkeeping programs.
 
 use super::declaration::{BASE, Format, Locations, Rule, Variants};
 use crate::field::Field::*;
@@ -26,7 +26,7 @@ pub const SUMUP: Format = Format {
     numbered_options: Some(["Option set #", "Option #"]),
     variants: Variants::RowAbove,
     rules: &[Rule::ProductRow, Rule::InheritedTracking, Rule::TitleWasKey],
-    // "On sale" means reduced, and the price is the reduced one already.
+    // In SumUp, "On sale" means reduced, and the price column already has the reduced price.
     ignored: "On sale in Online Store?|Display colour in POS checkout|Display service in Bookings? (Yes/No)",
     ..BASE
 };
@@ -57,7 +57,8 @@ pub const LOYVERSE: Format = Format {
     ..BASE
 };
 
-/// Zoho Inventory and Zoho Books. `Opening Stock` is that of the day when the books were opened.
+/// Zoho Inventory and Zoho Books. `Opening Stock` is not read, because it is the stock on the day when the books were
+/// opened.
 pub const ZOHO: Format = Format {
     name: "a Zoho item export",
     signature: &[

@@ -1,11 +1,12 @@
 //! Gives the columns of a translated WooCommerce export their English names.
 //!
-//! WooCommerce translates the header, but neither the values nor the order of the columns. So a complete export is read in any
-//! language, and one with selected columns in those whose names are listed here.
+//! WooCommerce translates the header, but changes neither the values nor the order of the columns. So a complete export
+//! can be read in any language. An export of selected columns can be read in the languages listed in `TRANSLATIONS`.
 
 use crate::{header::plain, table::Line};
 
-/// The columns from the name on, in two runs. Between them, newer versions have `Low stock amount`.
+/// The columns of a complete export from `Name` to `Stock`. Newer versions have `Low stock amount` between these and
+/// `FROM_BACKORDERS`.
 const FROM_NAME: &str = "Name|Published|Is featured?|Visibility in catalog|Short description|Description|Date sale price starts|\
                          Date sale price ends|Tax status|Tax class|In stock?|Stock";
 const FROM_BACKORDERS: &str = "Backorders allowed?|Sold individually?|Weight|Length|Width|Height|Allow customer reviews?|\
@@ -52,25 +53,28 @@ const TRANSLATIONS: [(&str, &str); 16] = [
     ("Parent", "Übergeordnetes Produkt|Superior|Genitore|Hoofd|Ascendente|Pai|Nadrzędny|Родительский"),
 ];
 
-/// The column whose values are WooCommerce's types of products.
+/// Finds the column in which most values are WooCommerce product types.
 pub fn type_column(width: usize, lines: &[Line]) -> Option<usize> {
     let kind = |line: &Line, column| line.text(column).split(',').next().unwrap_or_default().to_owned();
     let is_usual = |kind: &str| matches!(kind, "simple" | "variable" | "variation" | "grouped" | "external");
-    // Plug-ins add types of their own.
+    // A majority of known types is enough, because plug-ins add types of their own.
     (0..width).find(|column| lines.iter().filter(|line| is_usual(&kind(line, *column))).count() * 2 > lines.len())
 }
 
-/// The normalized English names, if the file is such an export. Columns that do not matter keep their names.
+/// The normalized English column names, if the file is a translated WooCommerce export. Columns that the import does
+/// not use may keep their names.
 pub fn translate(names: &[String], normalized: &[String], lines: &[Line]) -> Option<Vec<String>> {
     let types = type_column(names.len(), lines)?;
-    let mut english = by_position(names, lines).filter(|_| types == 1).or_else(|| by_name(normalized))?;
+    let positioned = if types == 1 { by_position(names, lines) } else { None };
+    let mut english = positioned.or_else(|| by_name(normalized))?;
     english.extend_from_slice(&normalized[english.len()..]);
     english[types] = plain("Type");
     name_attributes(names, &mut english);
     Some(english)
 }
 
-/// The names of the columns that every complete export has. The values of two of them, and the units in four names, prove it.
+/// The English names of the standard columns, if the file is a complete export. This is verified by the values of two
+/// columns, and by the units in the headings for weight and size.
 fn by_position(names: &[String], lines: &[Line]) -> Option<Vec<String>> {
     let has_only = |column, values: &[&str]| lines.iter().all(|line| values.contains(&line.text(column)));
     let layouts = [(true, true), (false, true), (false, false), (true, false)].map(|(has_barcode, has_low_stock)| {
@@ -96,8 +100,8 @@ fn by_name(normalized: &[String]) -> Option<Vec<String>> {
     (english != normalized && english.contains(&plain("Regular price"))).then_some(english)
 }
 
-/// The columns of an attribute stand together and have its number: name, values, and in a complete export two or three more. Those
-/// of a download are fewer.
+/// Gives the columns of product attributes their English names. An attribute's columns are adjacent and share its
+/// number: name, values, and in a complete export two or three more. Downloads have numbered columns too, but fewer.
 fn name_attributes(names: &[String], english: &mut [String]) {
     let number = |name: &String| {
         let digits: String = name.chars().filter(char::is_ascii_digit).collect();
@@ -107,7 +111,9 @@ fn name_attributes(names: &[String], english: &mut [String]) {
     for group in names.chunk_by(|one, next| number(one).is_some() && number(one) == number(next)) {
         let is_named =
             ["atribut", "attribut", "eigenschap", "atrybut"].iter().any(|stem| plain(&group[0]).contains(stem));
-        if let Some(number) = number(&group[0]).filter(|_| group.len() >= 4 || group.len() >= 2 && is_named) {
+        if let Some(number) = number(&group[0])
+            && (group.len() >= 4 || group.len() >= 2 && is_named)
+        {
             english[start] = plain(&format!("Attribute {number} name"));
             english[start + 1] = plain(&format!("Attribute {number} value(s)"));
         }

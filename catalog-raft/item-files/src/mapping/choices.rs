@@ -1,4 +1,4 @@
-//! Applies the columns that the user has chosen.
+//! Applies the user's `--column` choices to the mapping.
 
 use super::{Mapping, OptionName};
 use crate::{
@@ -25,7 +25,8 @@ impl Mapping {
     pub(super) fn choose(&mut self, choice: &ColumnChoice) -> Result<(), String> {
         use Field::*;
         let column = (!choice.column.is_empty()).then(|| self.column_of(choice)).transpose()?;
-        // A column loses its usual meaning, except that a title or barcode can serve as a key too.
+        // The chosen column loses its previous meaning, except that a column such as the title or barcode can also
+        // serve as a key.
         let is_key = matches!(choice.target, Target::Field(Sku | SourceId | Product));
         self.fields
             .retain(|field, at| Some(*at) != column || self.chosen.contains(field) || is_key && *field != ItemNumber);

@@ -1,4 +1,4 @@
-//! Says how a file was read: which columns have a meaning, and which were skipped.
+//! Describes to the user how a file was read: which columns have a meaning, and which were skipped.
 
 use super::{
     Mapping, languages,
@@ -13,7 +13,7 @@ use crate::{
     table::Line,
 };
 
-/// The most skipped columns that are named with their values, for one meaning.
+/// The maximum number of skipped columns that are listed, with example values, as candidates for one meaning.
 const MAX_NAMED: usize = 40;
 
 impl Mapping {
@@ -30,7 +30,7 @@ impl Mapping {
         self.list(0..self.names.len(), 200)
     }
 
-    /// What was recognised, each a sentence.
+    /// Sentences that tell the user which format, columns and location were recognised.
     pub fn describe(&self) -> Vec<String> {
         let mut sentences = vec![format!("read as {}", self.format.name)];
         let is_guessed = self.format.is_generic();
@@ -38,12 +38,10 @@ impl Mapping {
             let pair = |(field, column): (&Field, &usize)| Some(format!("{}={}", field.name()?, self.name_of(*column)));
             sentences[0] += &format!(" with {}", self.fields.iter().filter_map(pair).collect::<Vec<_>>().join(", "));
         }
-        sentences.extend(
-            self.location.iter().filter(|name| !name.is_empty()).map(|name| format!("the location is {}", shown(name))),
-        );
-        sentences.extend(
-            self.destination.iter().flatten().map(|code| format!("the stock is that of the store's location {code}")),
-        );
+        let location = self.location.iter().filter(|name| !name.is_empty());
+        sentences.extend(location.map(|name| format!("the location is {}", shown(name))));
+        let destination = self.destination.iter().flatten();
+        sentences.extend(destination.map(|code| format!("the stock is that of the store's location {code}")));
         sentences.extend(self.left_out.clone());
         if self.is_title_key && !self.is_delivery {
             sentences.push(
@@ -69,7 +67,8 @@ impl Mapping {
         sentences
     }
 
-    /// The columns of the price, of the stock and of the barcode, in quotes. Empty ones are left out if another has values.
+    /// The quoted names of the columns read as price, as stock and as barcode. Empty columns are omitted if another
+    /// column with the same meaning has values.
     pub fn essential_columns(&self, lines: &[Line]) -> [String; 3] {
         use Field::*;
         let of = |fields: &[Field]| fields.iter().flat_map(|field| self.columns(*field)).collect::<Vec<_>>();
@@ -86,7 +85,7 @@ impl Mapping {
         })
     }
 
-    /// The skipped columns that could be the price, the stock or the barcode, with some of their values.
+    /// Sentences that list the skipped columns that could be the price, the stock or the barcode, with example values.
     pub fn skipped_candidates(&self, lines: &[Line]) -> Vec<String> {
         let is_generic = self.format.is_generic();
         let could_be = |concern, name: &str, values: &[&str]| {
@@ -110,18 +109,18 @@ impl Mapping {
             }
         }
         let lists = ["price", "stock", "barcode"].into_iter().zip(found).filter(|(_, list)| !list.is_empty());
-        lists
-            .map(|(meaning, list)| {
-                let rest = if list.len() > MAX_NAMED { ", and more" } else { "" };
-                format!("skipped, but could be the {meaning}: {}{rest}", list[..list.len().min(MAX_NAMED)].join(", "))
-            })
-            .collect()
+        let sentences = lists.map(|(meaning, list)| {
+            let rest = if list.len() > MAX_NAMED { ", and more" } else { "" };
+            format!("skipped, but could be the {meaning}: {}{rest}", list[..list.len().min(MAX_NAMED)].join(", "))
+        });
+        sentences.collect()
     }
 
-    /// The name of a table's column of quantities, if that may as well have the units of a delivery.
+    /// The quoted name of a generic table's quantity column, if it could hold the units of a delivery instead of a
+    /// stock count.
     pub fn ambiguous_quantities(&self) -> Option<String> {
         let is_open = self.format.is_generic() && !self.is_delivery && !self.is_shelf;
-        let column = self.fields.get(&Field::Quantity).filter(|_| is_open)?;
-        (!support::speaks_of_holdings(&self.names[*column])).then(|| self.quoted(&[*column], ""))
+        let column = self.fields.get(&Field::Quantity)?;
+        (is_open && !support::speaks_of_holdings(&self.names[*column])).then(|| self.quoted(&[*column], ""))
     }
 }

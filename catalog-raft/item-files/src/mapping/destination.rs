@@ -1,6 +1,8 @@
-//! Decides which of the store's locations a file counts, and whether its quantities include sold units.
+//! Decides which of the store's locations receives a file's stock, and whether the file's quantities include sold
+//! units.
 //!
-//! A store that has only `main` takes the stock of any one location there, because other systems always name theirs.
+//! If the store has only `main`, the stock of any single location in the file goes there, because other systems always
+//! name their location.
 
 use std::collections::BTreeSet;
 
@@ -15,14 +17,15 @@ use crate::{
     table::Line,
 };
 
-/// `source_code` is Magento's.
+/// Further headings that mark a column of locations. Magento uses `source_code`.
 const OTHER_NAMES: &str =
     "location|location code|location name|source_code|warehouse code|warehouse name|outlet|branch";
-/// The most locations that a question offers.
+/// The maximum number of locations that a question offers as answers.
 const MAX_OFFERED: usize = 10;
 
 impl Mapping {
-    /// The options, with what follows from the names that the store knows.
+    /// Returns `options` with the location settings that can be inferred by comparing the file with the store's
+    /// locations.
     pub(super) fn with_store_locations(&mut self, lines: &[Line], options: &Options, store: &[Location]) -> Options {
         if store.len() > 1
             && let Some(column) = self.other_location_column(lines, store)
@@ -45,13 +48,13 @@ impl Mapping {
         options
     }
 
-    /// A column that would be skipped, although its name or a value says that it has locations.
+    /// Finds an otherwise skipped column that holds locations, judging by its heading or its first value.
     fn other_location_column(&self, lines: &[Line], store: &[Location]) -> Option<usize> {
         let is_open = !self.has(Field::Location) && !self.is_chosen(Field::Location) && self.has_stock();
         if !is_open || !(self.format.is_generic() || self.follows(Rule::Exact)) {
             return None;
         }
-        // A number may equal a code by chance.
+        // A location name must contain a letter here, because a number may equal a location code by chance.
         let is_known = |name: &str| name.contains(char::is_alphabetic) && find(store, name).is_some();
         let named = self.find(OTHER_NAMES);
         self.unused()
@@ -70,11 +73,11 @@ impl Mapping {
         let add = || Remedy::new("--locations", "all", "to add it as a new location");
         let is_each = self.all_locations == Some(AllLocations::Each);
         if let Some(name) = &options.into {
+            if is_each {
+                let why = "--into takes one location of the file: add --location, or --locations sum";
+                return Err((why.to_owned(), Vec::new()));
+            }
             return match find(store, name) {
-                _ if is_each => Err((
-                    "--into takes one location of the file: add --location, or --locations sum".to_owned(),
-                    Vec::new(),
-                )),
                 Some(location) => Ok(Some(location.code.clone())),
                 None => Err((unknown(name, "name one of those, or add it first"), Vec::new())),
             };
@@ -82,7 +85,7 @@ impl Mapping {
         if store.len() <= 1 {
             return Ok(None);
         }
-        // An export brings its locations along, but in a count a new name is more likely a typo.
+        // An export may add new locations, but in a stock count an unknown location is more likely a typo.
         if let Some(new) = self.location_columns.iter().find(|one| find(store, &one.name).is_none())
             && is_each
             && options.locations.is_none()
@@ -110,15 +113,11 @@ impl Mapping {
         let name_of = |field| self.fields.get(&field).map_or("", |column| &self.normalized[*column]);
         let says_shelf = self.is_shelf || name_of(Field::OnHand) == "onshelf";
         let says_unsold = name_of(Field::Quantity).starts_with("available") && !says_shelf;
-        (self.is_shelf, self.is_without_committed) = match options.count {
-            Some(CountKind::WithoutCommitted) if says_shelf => {
-                return Err(
-                    "a column on_shelf includes the units that are sold and not shipped: leave out --count".to_owned()
-                );
-            }
-            Some(kind) => (kind == CountKind::OnShelf, kind == CountKind::WithoutCommitted),
-            None => (says_shelf, says_unsold),
-        };
+        if says_shelf && options.count == Some(CountKind::WithoutCommitted) {
+            return Err("a column on_shelf includes the units that are sold and not shipped: leave out --count".into());
+        }
+        self.is_shelf = options.count.map_or(says_shelf, |kind| kind == CountKind::OnShelf);
+        self.is_without_committed = options.count.map_or(says_unsold, |kind| kind == CountKind::WithoutCommitted);
         Ok(())
     }
 }

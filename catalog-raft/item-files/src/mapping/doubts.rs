@@ -1,11 +1,14 @@
-//! The import never guesses about prices, stock or what is on sale. It refuses a file, and offers the possible readings, if
+//! The import never guesses about prices, stock or what is on sale. It refuses a file, and offers the possible
+//! interpretations, if
 //!
-//! * no column with values was found for one of them, while a skipped column looks like it, or
-//! * in a table of no known system, a skipped column competes with the one that was found.
+//! - no column with values was found for one of these meanings, but a skipped column looks as if it has that meaning,
+//!   or
+//! - in a table from no known system, a skipped column is as plausible as the column that was found.
 //!
-//! It also asks about a skipped column that may say whose stock is tracked.
+//! The import also asks about a skipped column that may say which items have tracked stock.
 //!
-//! A `--column` for the field, with or without a column, settles the doubt. No column is always one of the answers.
+//! A `--column` for the field answers the question, whether or not it names a column. "No column" is always one of the
+//! offered answers.
 
 use super::{
     Mapping, languages,
@@ -21,7 +24,7 @@ use crate::{
     table::Line,
 };
 
-/// The most columns that one doubt offers.
+/// The maximum number of columns that one question offers as answers.
 pub(super) const MAX_OFFERED: usize = 12;
 
 struct Doubt {
@@ -30,7 +33,7 @@ struct Doubt {
 }
 
 impl Mapping {
-    /// Refuses a file that can be read in more than one way. `header` is the line of the names.
+    /// Refuses a file that can be interpreted in more than one way. `header` is the line number of the column names.
     pub fn check_doubts(&self, header: u64, lines: &[Line]) -> Result<(), Faults> {
         use Field::*;
         if !self.follows(Rule::Exact) && !self.format.essential.is_empty() {
@@ -51,7 +54,7 @@ impl Mapping {
         Err(Faults::question(header, why, self.title_choices(lines)))
     }
 
-    /// The skipped columns of a table whose names allow them to be its missing price or stock.
+    /// The skipped columns of a generic table whose headings allow them to be the missing price or stock.
     pub fn open_columns(&self) -> Vec<usize> {
         let is_missing =
             |concern: &Concern| !concern.fields().iter().any(|field| self.has(*field) || self.is_chosen(*field));
@@ -74,8 +77,8 @@ impl Mapping {
         }))
     }
 
-    /// The question whether a table's price is what the shop pays, because a higher one is recommended beside it. Many shops sell
-    /// below that, so it does not stop a script.
+    /// Asks whether a table's price is really the shop's purchase price, because another column has a higher
+    /// recommended price. Many shops sell below the recommended price, so this question does not stop a script.
     pub fn doubt_about_trade_prices(&self, header: u64, lines: &[Line]) -> Option<Faults> {
         let is_open = self.format.is_generic() && !self.is_chosen(Field::Price);
         let price =
@@ -97,7 +100,8 @@ impl Mapping {
         if self.has(Field::Tracked) || self.is_chosen(Field::Tracked) || !self.has(Field::Title) {
             return None;
         }
-        // A column that agrees with the quantities would change nothing.
+        // A tracking column matters only if it contradicts the default, which is that exactly the rows with a quantity
+        // are tracked.
         let matters = |column: usize, line: &Line| {
             let is_counted = self.cell(line, Field::Quantity).or(self.cell(line, Field::OnHand)).is_some();
             !line.text(column).is_empty()
@@ -119,8 +123,9 @@ impl Mapping {
         (!columns.is_empty()).then_some(Doubt { why, remedies })
     }
 
-    /// A column that modifies a price or a stock has no rival by which it would be missed, and neither has the second of two
-    /// prices if variants fall back on their product's. So this looks for its name in others.
+    /// Returns an error message if a known format's column seems to have been renamed: a skipped column's heading
+    /// contains the expected name. This covers the columns whose absence no other check notices: modifiers of a price
+    /// or a stock, and the second of two price columns where variants inherit their product's price.
     fn renamed_column(&self, lines: &[Line]) -> Option<String> {
         use Field::*;
         let modifiers = self.format.fields.iter().filter(|(field, names)| {
@@ -130,9 +135,9 @@ impl Mapping {
                 Price => self.follows(Rule::ProductRow) && names.contains('|') && self.has(Price),
                 _ => false,
             };
-            is_missed && !self.is_chosen(*field)
+            is_missed && !self.is_chosen(*field) && !self.format.is_generic()
         });
-        let names = modifiers.filter(|_| !self.format.is_generic()).flat_map(|(_, names)| names.split('|'));
+        let names = modifiers.flat_map(|(_, names)| names.split('|'));
         names.filter(|name| !self.normalized.contains(&plain(name))).find_map(|name| {
             let is_like =
                 |column: &usize| self.normalized[*column].contains(&plain(name)) && !values(lines, *column).is_empty();
@@ -153,7 +158,8 @@ impl Mapping {
         if is_settled || concern.fields().iter().any(|field| self.is_chosen(*field)) {
             return None;
         }
-        // The export of a known system has its columns whether the shop uses them or not.
+        // A known system exports all its columns even if the shop does not use them, so an empty column there is no
+        // sign of a mistake.
         let has_values = |column: &usize| !self.format.is_generic() || says_something(&values(lines, *column), concern);
         let found = concern.fields().iter().filter_map(|field| self.fields.get(field)).copied().find(has_values);
         match found {
@@ -173,7 +179,7 @@ impl Mapping {
             let name = &self.names[*column];
             let values = values(lines, *column);
             let is_named = looks::is_named(name, concern)
-                // Beside no other price, a "sale price" is what the item sells for.
+                // If the file has no other price, a "sale price" may be the normal selling price.
                 || concern == Concern::Price && looks::is_named(name, Concern::SalePrice);
             let is_plausible = looks::has_values_of(&values, concern);
             let matters = match concern {
@@ -181,7 +187,8 @@ impl Mapping {
                 _ => says_something(&values, concern),
             };
             let has_states = matches!(concern, Concern::Stock | Concern::Visibility) && looks::has_few_values(&values);
-            // Words such as "yes" add nothing to a column that says so already.
+            // Once the user has chosen the `in_stock` column, another column without numbers adds no information about
+            // the stock.
             let is_answered = concern == Concern::Stock
                 && self.is_chosen(Field::InStock)
                 && !values.iter().any(|text| looks::is_count(text));
@@ -206,26 +213,29 @@ impl Mapping {
                 && !(looks::is_about_tracking(&self.names[*column]) && has_flags(lines, *column))
         };
         let mut columns: Vec<_> = self.unused().filter(is_open).filter(|at| is_candidate(at, by_values)).collect();
-        // In a file without titles, only a name raises the doubt. But the answer may be any column.
+        // In a file without titles, only a heading can raise the question. But once it is raised, every column with
+        // fitting values is offered.
         if !columns.is_empty() && self.format.is_generic() && self.format.essential.contains(&concern) {
             columns = self.unused().filter(is_open).filter(|at| is_candidate(at, true)).collect();
         }
-        // Beside counts, a column of yes and no is not the stock. As an answer it would leave the question open.
+        // If any candidate has numbers, drop the yes/no columns. Choosing one of those would leave the quantity
+        // unknown.
         let has_counts = |column: &usize| values(lines, *column).into_iter().any(looks::is_count);
         if concern == Concern::Stock && columns.iter().any(has_counts) {
             columns.retain(has_counts);
         }
-        if concern == Concern::Price {
-            columns.extend(self.fields.get(&Field::SalePrice).filter(|_| !columns.is_empty()));
+        if concern == Concern::Price && !columns.is_empty() {
+            columns.extend(self.fields.get(&Field::SalePrice));
         }
         let supported = self.supported(concern, &columns, lines);
-        // Prices tend to have two decimals, and quantities do not.
+        // Rank candidates by their decimals: prices tend to have two, and quantities do not.
         let has_cents =
             |text: &str| money::split_price(text).1.rsplit_once(['.', ',']).is_some_and(|(_, cents)| cents.len() == 2);
         let is_unlikely = |column| values(lines, column).into_iter().any(has_cents) != (concern == Concern::Price);
         columns.sort_by_cached_key(|column| (looks::is_unknown(&self.names[*column]), is_unlikely(*column)));
         columns.truncate(MAX_OFFERED);
-        // Unknown words raise the doubt, but could not be read.
+        // A column of unrecognised words raises the question, but is not offered as an answer, because its values could
+        // not be parsed.
         let is_readable = |column: &&usize| match concern {
             Concern::Price | Concern::SalePrice => true,
             Concern::Stock => has_flags(lines, **column) || values(lines, **column).into_iter().any(looks::is_count),
@@ -265,14 +275,11 @@ impl Mapping {
         };
         let differs = |line: &Line, column: usize| {
             let text = line.text(column);
+            let is_other = |amount| Some(amount) != looks::amount(line.text(found));
             match concern {
                 Concern::Visibility => flag(text) == Some(looks::hides(&self.names[column])) && is_on_sale(line),
-                Concern::Stock => {
-                    looks::amount(text).is_some_and(|units| Some(units) != looks::amount(line.text(found)))
-                }
-                _ => {
-                    looks::amount(text).is_some_and(|price| price > 0 && Some(price) != looks::amount(line.text(found)))
-                }
+                Concern::Stock => looks::amount(text).is_some_and(is_other),
+                _ => looks::amount(text).is_some_and(|price| price > 0 && is_other(price)),
             }
         };
         let is_rival = |column: &usize| {
@@ -284,18 +291,16 @@ impl Mapping {
                 && lines.iter().any(|line| differs(line, *column))
         };
         let columns: Vec<_> = [found].into_iter().chain(self.unused().filter(is_rival)).take(MAX_OFFERED).collect();
+        let offers = columns.iter().map(|column| self.offer(concern, *column, lines));
         (columns.len() > 1).then(|| Doubt {
             why: format!("{} disagree about {}", self.quoted(&columns, " and "), concern.noun()),
-            remedies: columns
-                .iter()
-                .map(|column| self.offer(concern, *column, lines))
-                .chain([concern.none()])
-                .collect(),
+            remedies: offers.chain([concern.none()]).collect(),
         })
     }
 }
 
-/// Nobody imports a catalogue of which nothing is on sale, so such a column of an unknown name says something else.
+/// Whether several values are all "no". Nobody imports a catalogue in which nothing is on sale, so such a column with
+/// an unknown heading is not the status.
 fn is_always_no(values: &[&str]) -> bool {
     values.len() > 1 && values.iter().all(|text| flag(text) == Some(false))
 }
@@ -304,7 +309,7 @@ fn has_flags(lines: &[Line], column: usize) -> bool {
     lines.iter().any(|line| flag(line.text(column)).is_some())
 }
 
-/// A column of prices that are all 0 says as little as an empty one.
+/// Whether a column has informative values. A price column that has only zeros counts as empty.
 fn says_something(values: &[&str], concern: Concern) -> bool {
     values.iter().any(|text| !matches!(concern, Concern::Price | Concern::SalePrice) || looks::amount(text) != Some(0))
 }

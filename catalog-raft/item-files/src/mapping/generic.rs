@@ -1,4 +1,4 @@
-//! Settles the names that mean different things in different people's tables.
+//! Resolves the column names that mean different things in different users' tables.
 
 use std::collections::HashSet;
 
@@ -10,7 +10,8 @@ use crate::{
     table::Line,
 };
 
-/// A number with more digits is another system's id. As an item number it would make all later ones as long.
+/// An item number with more digits than this is treated as another system's id. As an item number, it would make all
+/// later item numbers equally long.
 const MAX_NUMBER_DIGITS: usize = 9;
 
 impl Mapping {
@@ -22,11 +23,11 @@ impl Mapping {
         self.settle_sale_price(lines);
         self.settle_on_sale();
         self.settle_item_numbers(lines);
-        let Some(types) = woocommerce::type_column(self.names.len(), lines).filter(|_| !self.is_chosen(Field::Type))
-        else {
+        if self.is_chosen(Field::Type) {
             return Ok(());
-        };
-        // Otherwise the parents of variants would be items.
+        }
+        let Some(types) = woocommerce::type_column(self.names.len(), lines) else { return Ok(()) };
+        // The type column must be read, or the parent rows of variants would be imported as items.
         self.fields.insert(Field::Type, types);
         if self.has_any(&[Field::Price, Field::Quantity]) && !self.is_translated || !options.columns.is_empty() {
             return Ok(());
@@ -35,7 +36,8 @@ impl Mapping {
             .to_owned())
     }
 
-    /// Numbers are counts, even if all are 0 or 1. Only beside another count are those a flag.
+    /// Decides whether a column such as `In stock` is a quantity or a yes/no flag. Numbers are quantities even if all
+    /// are 0 or 1, unless the file has another quantity column.
     fn settle_in_stock(&mut self, lines: &[Line]) {
         let has_count = self.has_any(&[Field::Quantity, Field::OnHand]) || self.is_chosen(Field::Quantity);
         let is_count =
@@ -48,7 +50,7 @@ impl Mapping {
         }
     }
 
-    /// A `Sale price` in every row, beside no other price, is what the items sell for, and no reduction.
+    /// Reads `Sale price` as the regular price, if every row has one and the file has no other price.
     fn settle_sale_price(&mut self, lines: &[Line]) {
         use Field::*;
         let is_alone = !self.has_any(&[Price, SaleActive, SaleStart, SaleEnd])
@@ -64,8 +66,8 @@ impl Mapping {
         }
     }
 
-    /// `On Sale` means "listed" here, and "reduced" in many other systems. Where that stays open, the column is skipped and so
-    /// raises a doubt.
+    /// Decides what a column `On Sale` means: "listed" as in this store, or "reduced" as in many other systems. If the
+    /// meaning is unclear, the column is skipped, which makes the import ask.
     fn settle_on_sale(&mut self) {
         let Some(&column) = self.find("on_sale").first() else { return };
         let has_visibility = self.has_any(&[Field::OnSale, Field::Status]) || self.is_chosen(Field::OnSale);
@@ -81,7 +83,8 @@ impl Mapping {
     fn settle_item_numbers(&mut self, lines: &[Line]) {
         let Some(&column) = self.fields.get(&Field::ItemNumber) else { return };
         if self.is_delivery && self.names[column] != "item_number" {
-            // A supplier's numbers would equal the store's by chance. As SKUs they match only where the shop uses them.
+            // A supplier's item numbers could equal the store's by chance. Read as SKUs, they match only if the shop
+            // uses them too.
             self.fields.remove(&Field::ItemNumber);
             self.fields.entry(Field::Sku).or_insert(column);
             return;
@@ -98,7 +101,8 @@ impl Mapping {
         }
     }
 
-    /// In a list of products that names each once, a location is a shelf.
+    /// Ignores the location column of a product list in which each item appears only once. There, the column names
+    /// shelves and not stock locations.
     pub(super) fn settle_location(&mut self, lines: &[Line]) {
         let ids = [Field::ItemNumber, Field::SourceId, Field::Sku, Field::Barcode];
         let key_fields = if self.has_any(&ids) { &ids[..] } else { &[Field::Title] };

@@ -1,4 +1,4 @@
-//! Offers the columns that may be titles or SKUs, in a table where none was recognised.
+//! Offers the columns that may hold titles or SKUs, for a table in which no such column was recognised.
 
 use std::collections::HashSet;
 
@@ -11,14 +11,14 @@ use super::{
 use crate::{Faults, Remedy, field::Field, flags::flag, formats::Concern, table::Line};
 
 impl Mapping {
-    /// `why` says that nothing identifies the items.
+    /// Builds the question for a file in which no column identifies the items. `why` is the message if SKUs and titles
+    /// are not asked about separately.
     pub(super) fn ask_for_key(&self, header: u64, why: String, lines: &[Line]) -> Faults {
         let codes = self.candidates(Field::Sku).into_iter().filter(|column| self.has_codes(*column, lines));
         let codes: Vec<_> = codes.take(MAX_OFFERED).collect();
         let mut skus = self.choices("sku", &codes, "has the SKUs", support::is_name_of_skus, lines);
-        skus.extend(
-            (!skus.is_empty()).then(|| Remedy::new("--column", "sku=", "if none of these: the items have no SKUs")),
-        );
+        let none = || Remedy::new("--column", "sku=", "if none of these: the items have no SKUs");
+        skus.extend((!skus.is_empty()).then(none));
         let titles = self.title_choices(lines);
         if skus.is_empty() || titles.is_empty() {
             return Faults::question(header, why, [skus, titles].concat());
@@ -39,7 +39,7 @@ impl Mapping {
                 && !self.has_codes(*column, lines)
         };
         let mut columns: Vec<_> = self.candidates(Field::Title).into_iter().filter(has_names).collect();
-        // Categories and brands repeat.
+        // Rank columns with many repeated values last, because they are likely to be categories or brands.
         columns.sort_by_cached_key(|column| distinct(lines, *column) * 2 <= lines.len());
         columns.truncate(MAX_OFFERED);
         let mut titles = self.choices("title", &columns, "has the titles", support::is_name_of_titles, lines);
@@ -48,7 +48,8 @@ impl Mapping {
         titles
     }
 
-    /// The values of all `columns` fit, so one is suggested if its name is the only one that does.
+    /// Offers each of `columns` for `field`. The values of all of them fit, so a column is suggested only if its
+    /// heading is the only one that passes `is_name`.
     fn choices(
         &self,
         field: &str,
@@ -65,11 +66,12 @@ impl Mapping {
     }
 
     fn candidates(&self, field: Field) -> Vec<usize> {
-        // A first row with a number may be an item, which would be lost as a header.
+        // If the first row has a number, it may be an item and not a header. Offer no columns then, because that item
+        // would be lost.
         let has_header = !self.names.iter().any(|name| looks::is_count(name));
         let is_open = has_header && self.format.is_generic() && !self.has(field) && !self.is_chosen(field);
         let descriptions = self.attributes.get("description").into_iter().flatten().copied();
-        self.unused().chain(descriptions).filter(|_| is_open).collect()
+        if is_open { self.unused().chain(descriptions).collect() } else { Vec::new() }
     }
 
     fn has_codes(&self, column: usize, lines: &[Line]) -> bool {

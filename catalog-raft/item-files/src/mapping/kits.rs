@@ -1,4 +1,5 @@
-//! Decides whether a column `parts` has the parts of kits. It may as well have the pieces of a puzzle, or spare parts.
+//! Decides whether a column named `parts` lists the parts of kits. It could also mean the pieces of a puzzle, or spare
+//! parts.
 
 use std::collections::HashSet;
 
@@ -15,7 +16,8 @@ use crate::{
 };
 
 impl Mapping {
-    /// Reads the column without being asked only where the file shows what it is.
+    /// Reads a column `parts` as the parts of kits without asking the user, but only if the file's content confirms
+    /// that meaning.
     pub(super) fn settle_parts(&mut self, lines: &[Line]) {
         let [column] = self.open_parts_columns()[..] else { return };
         let cells = values(lines, column);
@@ -24,7 +26,7 @@ impl Mapping {
         let has_kits = if self.follows(Rule::Exact) {
             names_rows || has_our_name && (cells.is_empty() || cells.iter().any(|text| has_multiplier(text)))
         } else {
-            // An item with stock of its own is made of its parts, and not sold as them.
+            // A row with both parts and its own stock is an assembled product, not a kit that is sold from its parts.
             let is_assembled = |line: &Line| !line.text(column).is_empty() && self.has_units(line);
             self.format.is_generic() && names_rows && !lines.iter().any(is_assembled)
         };
@@ -33,7 +35,7 @@ impl Mapping {
         }
     }
 
-    /// The question about a skipped column that looks like parts. It does not stop a script.
+    /// Asks about a skipped column that looks like the parts of kits. This question does not stop a script.
     pub fn doubt_about_parts(&self, header: u64, lines: &[Line]) -> Option<Faults> {
         let column = self.open_parts_columns().into_iter().find(|column| {
             let cells = values(lines, *column);
@@ -48,7 +50,7 @@ impl Mapping {
         Some(Faults::question(header, why, remedies))
     }
 
-    /// Whether any cell of a row's stock has a number other than 0.
+    /// Whether any stock cell of a row has a number other than 0.
     pub fn has_units(&self, line: &Line) -> bool {
         let totals = [Field::Quantity, Field::NewQuantity, Field::OnHand, Field::Held];
         let at_locations = self.location_columns.iter().flat_map(|location| &location.columns);
@@ -56,7 +58,7 @@ impl Mapping {
         columns.any(|column| line.text(*column).contains(|digit| matches!(digit, '1'..='9')))
     }
 
-    /// Whether the file has item numbers that its rows will not get.
+    /// Whether the file has a column `item_number` that is not being read as item numbers.
     pub fn skips_item_numbers(&self) -> bool {
         !self.has(Field::ItemNumber) && !self.find("item_number").is_empty()
     }
@@ -68,7 +70,8 @@ impl Mapping {
         self.unused().filter(|column| self.normalized[*column] == "parts").collect()
     }
 
-    /// The cells that name a row of the file. A lone number would do so by chance.
+    /// The `cells` that list a part which is another row of the file. A cell that is only a number does not count,
+    /// because it could match by chance.
     fn naming_rows<'a>(&self, cells: &[&'a str], lines: &[Line]) -> Vec<&'a str> {
         let [skus, numbers] = [Field::Sku, Field::ItemNumber].map(|field| {
             lines.iter().map(|line| self.text(line, field).trim_start_matches('\'')).collect::<HashSet<_>>()

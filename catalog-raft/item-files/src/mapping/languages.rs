@@ -1,4 +1,4 @@
-//! The everyday headers of tables in other languages.
+//! Recognises common column headings in languages other than English.
 
 use std::{collections::HashSet, sync::LazyLock};
 
@@ -17,8 +17,8 @@ enum Meaning {
     Choice(&'static str),
 }
 
-/// German, French, Spanish, Italian, Portuguese and Dutch. The first name that a file has wins. Net prices are left out, so
-/// that the import asks about them.
+/// The headings for each meaning in German, French, Spanish, Italian, Portuguese and Dutch. The first listed heading
+/// that a file has is used. Net prices are left out on purpose, so that the import asks about them.
 const HEADERS: &[(Meaning, [&str; 6])] = &[
     (
         Field(Sku),
@@ -134,7 +134,7 @@ const HEADERS: &[(Meaning, [&str; 6])] = &[
     (Choice("Size"), ["Größe", "Taille", "Talla", "Taglia", "Tamanho", "Maat"]),
 ];
 
-/// A header without its currency, accents, case and punctuation.
+/// Normalizes a heading by removing its currency, accents, case and punctuation.
 fn folded(name: &str) -> String {
     plain(&deunicode(&currency_in(name).map_or_else(|| name.to_owned(), |sign| name.replace(sign, ""))))
 }
@@ -155,7 +155,8 @@ pub fn means(name: &str, wanted: field::Field) -> bool {
 }
 
 impl Mapping {
-    /// Gives skipped columns the meanings that have none yet.
+    /// Assigns meanings to skipped columns by their foreign-language headings. A field that already has a column keeps
+    /// it.
     pub(super) fn translate(&mut self) {
         let names: Vec<_> = self.names.iter().map(|name| folded(name)).collect();
         for (meaning, languages) in HEADERS {

@@ -1,4 +1,4 @@
-//! Finds the locations of a file that has rows or columns for several, and picks one or takes all.
+//! Finds the locations of a file that has rows or columns for several, and reads either one location or all of them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,20 +18,22 @@ use crate::{
     table::Line,
 };
 
-/// Why no location can be picked, and the choices.
+const ELSEWHERE: &str = "left out, because they are at other locations";
+
+/// The error when the import cannot decide about locations: a message, and the answers to offer.
 pub(super) type Undecided = (String, Vec<Remedy>);
 
-/// A location that has its stock in columns.
+/// A location whose stock has its own columns in the file.
 #[derive(Debug)]
 pub struct LocationColumns {
     pub name: String,
-    /// As our own files say it.
+    /// The location's `sells` setting, which only the store's own format can specify.
     pub sells: Sells,
-    /// The first with a value counts.
+    /// The columns with the location's stock. In each row, the first that has a value is used.
     pub columns: Vec<usize>,
-    /// The column with its priority.
+    /// The column with the location's priority.
     pub priority: Option<usize>,
-    /// The column with its [unsold units](Field::Unsold).
+    /// The column with the location's [unsold units](Field::Unsold).
     pub unsold: Option<usize>,
 }
 
@@ -47,7 +49,7 @@ impl Mapping {
         }
     }
 
-    /// The first locations that the file names.
+    /// The names of the file's locations, sorted, and at most 100.
     pub(super) fn location_names(&self, lines: &[Line]) -> Vec<String> {
         let columns = self.local_columns();
         let mut names: BTreeSet<_> = lines.iter().map(|line| self.text(line, Field::Location)).collect();
@@ -56,16 +58,15 @@ impl Mapping {
         names.into_iter().filter(|name| !name.is_empty()).take(100).map(Into::into).collect()
     }
 
-    /// Our own columns, such as `on_hand:berlin` and `on_hand:returns:never`.
+    /// Finds the location columns of the store's own format, such as `on_hand:berlin` and `on_hand:returns:never`.
     fn own_columns(&mut self) -> Result<Vec<LocationColumns>, String> {
         let mut found: Vec<LocationColumns> = Vec::new();
         for column in self.unused().collect::<Vec<_>>() {
             let Some((figure, rest)) = own_column(&self.names[column]) else { continue };
             let (name, sells) = rest.split_once(':').unwrap_or((rest, Sells::Always.name()));
-            let sells = Sells::ALL.into_iter().find(|known| known.name() == sells);
             let is_odd = !found.is_empty() && self.is_shelf != (figure == "on_shelf")
                 || found.iter().any(|one| one.name == name);
-            let Some(sells) = sells.filter(|_| !is_odd) else {
+            let Some(sells) = Sells::ALL.into_iter().find(|known| !is_odd && known.name() == sells) else {
                 return Err(format!(
                     "the column {} does not fit: give each location one column, on_hand:CODE or on_shelf:CODE in all, with \
                      :when-named or :never after it if it does not sell always",
@@ -109,8 +110,8 @@ impl Mapping {
         columns.sort_by_key(|(_, field, _)| *field != Field::NewQuantity);
         let prices: Vec<_> =
             columns.iter().filter(|(_, field, _)| *field == Field::LocalPrice).map(|(.., column)| *column).collect();
-        if let Some(first) = prices.first().filter(|_| !self.is_chosen(Field::Price) && !self.is_chosen(Field::Cost)) {
-            self.fields.entry(Field::Price).or_insert(*first);
+        if !prices.is_empty() && !self.is_chosen(Field::Price) && !self.is_chosen(Field::Cost) {
+            self.fields.entry(Field::Price).or_insert(prices[0]);
         }
         for (name, field, column) in columns {
             let differs = |line: &Line| {
@@ -119,12 +120,10 @@ impl Mapping {
             if field == Field::LocalPrice && !self.is_chosen(Field::Price) && lines.iter().any(differs) {
                 let base = self.fields.get(&Field::Price).filter(|base| !prices.contains(base));
                 let offers = base.into_iter().chain(&prices).map(|column| self.offer(Concern::Price, *column, lines));
-                let remedies = offers.chain([Concern::Price.none()]);
-                let why = format!(
-                    "\"{}\" has prices of its own, and an item has one price: say which with --column",
-                    shown(&name)
-                );
-                return Err((why, remedies.collect()));
+                let name = shown(&name);
+                let why =
+                    format!("\"{name}\" has prices of its own, and an item has one price: say which with --column");
+                return Err((why, offers.chain([Concern::Price.none()]).collect()));
             }
             if matches!(field, Field::Quantity | Field::NewQuantity) {
                 match self.location_columns.iter_mut().find(|one| one.name == name) {
@@ -140,17 +139,15 @@ impl Mapping {
             }
         }
         if self.location_columns.is_empty() {
-            return Err((
-                "the file has no locations: leave out --locations, or add --column location=COLUMN".to_owned(),
-                Vec::new(),
-            ));
+            let why = "the file has no locations: leave out --locations, or add --column location=COLUMN";
+            return Err((why.to_owned(), Vec::new()));
         }
         self.chosen.push(Field::Quantity);
         Ok(())
     }
 
     fn pick_one(&mut self, lines: &mut Vec<Line>, wanted: Option<&str>) -> Result<(), Undecided> {
-        // Whether each location has values.
+        // For each location's name, whether the file has any values for that location.
         let mut locations = BTreeMap::<&str, bool>::new();
         if self.has(Field::Location) {
             for line in lines.iter() {
@@ -159,7 +156,7 @@ impl Mapping {
                 *locations.entry(self.text(line, Field::Location)).or_default() |= has_value;
             }
             self.location = pick(&locations, wanted).map_err(|(why, mut remedies)| {
-                // In a list of products, the column may name shelves.
+                // Suggest no answer for a list of products, because its location column may only name shelves.
                 remedies.iter_mut().for_each(|remedy| remedy.is_suggested &= !self.has(Field::Title));
                 remedies.extend((wanted.is_none() && self.has(Field::Title)).then(shelves_remedy));
                 (why, remedies)
@@ -169,12 +166,8 @@ impl Mapping {
             let others: Vec<_> = lines.extract_if(.., is_elsewhere).collect();
             let count = |line| self.cell(line, Field::Quantity).or(self.cell(line, Field::OnHand));
             let units = sum(others.iter().filter_map(count).map(|cell| cell.text()));
-            self.left_out = (!others.is_empty()).then(|| {
-                format!(
-                    "{WARNING}left out, because they are at other locations: rows: {}, units: {units}",
-                    others.len()
-                )
-            });
+            self.left_out =
+                (!others.is_empty()).then(|| format!("{WARNING}{ELSEWHERE}: rows: {}, units: {units}", others.len()));
             return Ok(());
         }
         let mut columns = self.local_columns();
@@ -193,16 +186,16 @@ impl Mapping {
         let others =
             columns.iter().filter(|(name, field, _)| *field == Field::Quantity && Some(name) != self.location.as_ref());
         let units = sum(others.flat_map(|(.., column)| lines.iter().map(|line| line.text(*column))));
-        self.left_out =
-            (units > 0).then(|| format!("{WARNING}left out, because they are at other locations: units: {units}"));
-        // A location without any value is still the file's column for stock.
+        self.left_out = (units > 0).then(|| format!("{WARNING}{ELSEWHERE}: units: {units}"));
+        // Even if no location has a value, these columns are the file's stock columns, so the import must not ask for
+        // another.
         if self.location.is_none() && !columns.is_empty() {
             self.chosen.push(Field::Quantity);
         }
         Ok(())
     }
 
-    /// The location, meaning and position of each column that belongs to a location.
+    /// The location name, meaning and position of each column that belongs to a location.
     pub(super) fn local_columns(&self) -> Vec<(String, Field, usize)> {
         match self.format.locations {
             Locations::AllBut(names) if !self.has(Field::Quantity) => {
@@ -237,13 +230,14 @@ pub(super) fn shelves_remedy() -> Remedy {
     Remedy::new("--column", "location=", "if the column names shelves or bins")
 }
 
-/// The figure, in small letters, and the rest of the name of one of our own columns.
+/// Splits a heading such as `on_hand:berlin` into its prefix (`on_hand` or `on_shelf`, in lower case) and the rest.
+/// `None` for other headings.
 pub(super) fn own_column(name: &str) -> Option<(String, &str)> {
     let (figure, rest) = name.split_once(':')?;
     Some((figure.to_lowercase(), rest)).filter(|(figure, _)| figure == "on_hand" || figure == "on_shelf")
 }
 
-/// The units in some cells. Negative ones count as 0, as they do in an import.
+/// The sum of the units in `cells`. Negative quantities count as 0, as they do in an import.
 fn sum<'a>(cells: impl Iterator<Item = &'a str>) -> u64 {
     let positive = cells.filter(|text| !text.trim_start_matches('\'').starts_with(['-', '−']));
     positive.filter_map(amount).map(|units| units / 10_000).fold(0, u64::saturating_add)
@@ -271,13 +265,12 @@ fn pick(locations: &BTreeMap<&str, bool>, wanted: Option<&str>) -> Result<Option
             };
             let all = [("all", "to keep the stock of each location"), ("sum", "to add them up")];
             let all = all.map(|(how, condition)| Remedy::new("--locations", how, condition).suggested(how == "all"));
-            let remedies =
-                all.into_iter().chain(several.iter().take(10).map(remedy)).filter(|_| wanted.is_none()).collect();
+            let remedies = all.into_iter().chain(several.iter().take(10).map(remedy));
             let why = format!(
                 "several locations have values: add --locations all, --locations sum, or --location with one of {}",
                 names()
             );
-            Err((why, remedies))
+            Err((why, if wanted.is_none() { remedies.collect() } else { Vec::new() }))
         }
     }
 }

@@ -1,5 +1,5 @@
-//! What a skipped column looks like, by its name and by its values. This never gives a column a meaning: it only makes the
-//! import ask.
+//! Heuristics for what a skipped column may mean, based on its heading and its values. They never assign a meaning:
+//! they only make the import ask the user.
 
 use std::collections::HashSet;
 
@@ -13,7 +13,8 @@ use crate::{
     table::Line,
 };
 
-// A stem of five or more bytes counts anywhere in a name, a shorter one only as a whole word.
+// In the lists below, a stem of five or more bytes matches anywhere in a heading, and a shorter stem only as a whole
+// word.
 const PRICE: &str = "price prices preis prix precio prezzo preço preco prijs pris cena cijena цена ціна hinta fiyat harga tarif \
                      retail pvp vk 价格 價格 価格 가격 售价 ราคา";
 const SALE_PRICE: &str = "sale special discount reduced promo offer deal clearance angebot aktion rabatt rebaj oferta offerta \
@@ -26,7 +27,8 @@ const VISIBILITY: &str = "visib publish active enabled status online listed live
 const INVISIBILITY: &str =
     "hidden hide inactive disabled archiv draft discontinued deleted unpublished invisible versteckt inaktiv oculto";
 
-/// These make a column something else, whatever else its name has: `Cost price`, `Minimum stock`, `Tax status`.
+/// Words that rule a column out as price, stock or status, whatever else its heading contains, as in `Minimum stock` or
+/// `Shipping price`.
 const QUALIFIERS: &str = "id ids code sku no nr location warehouse date time updated created min minimum minimal mindest max maximum \
                           low reorder restock threshold alert safety shipping versand image video meta metafield metafields label url \
                           note notes policy tracker tracking track tracked manage type class condition seo google lagerort lagerplatz \
@@ -36,7 +38,7 @@ const NO_SELLING_PRICE: &str = "cost costs purchase buying supply supplier whole
 const NO_COUNT: &str = "sold sales ordered order incoming committed reserved unavailable pack package case box per step increment value \
                         review reviews view views word page pages keeping country discount account measure carton moq vpe";
 const NO_VISIBILITY: &str = "tax stock inventory order payment sync name price attribute option";
-/// Names of numbers and flags that are neither price, stock nor visibility.
+/// Words in the headings of numbers and flags that are neither a price, a stock nor a status.
 const OTHER: &str = "number num ref reference ean upc gtin isbn asin barcode mpn model row line index weight gewicht peso poids gram grams \
                      kg lb lbs oz length width height depth size volume dimension cm mm year jahr month day days age edition version \
                      position sort rank rating score tax taxable vat mwst iva tva featured gift new virtual downloadable download \
@@ -47,7 +49,7 @@ const TRACKING: &str = "track manage control verfolg führ führen führung verw
                         traccia rastre bijhouden beheer";
 const NO_TRACKING: &str = "batch serial lot bin number url shipping shipment delivery manager";
 
-/// Words that make a column something else in some names, and not in others: `Stock no.` and `No. in stock`.
+/// Words that rule a column out as the stock in some headings but not in others, as in `Stock no.` and `No. in stock`.
 const UNDECIDED_IN_STOCK: &str = "total no nr num number warehouse location new shelf per updated";
 const UNDECIDED_IN_PRICE: &str = "per list new";
 const NUMBERING: &str = "no nr num number";
@@ -57,12 +59,12 @@ const BARCODE: &str = "ean upc gtin isbn barcode barras strichcode";
 const DELIVERED: &str =
     "delivered shipped received supplied geliefert liefermenge livré entregad recibid consegnat geleverd";
 
-/// The values that a column has.
+/// The non-empty values of a column.
 pub(super) fn values(lines: &[Line], column: usize) -> Vec<&str> {
     lines.iter().map(|line| line.text(column)).filter(|text| !text.is_empty()).collect()
 }
 
-/// `minQty` and `Min. qty` have the same words.
+/// Splits a heading into normalized words, also at camel case, so that `minQty` and `Min. qty` give the same words.
 pub(super) fn words(name: &str) -> Vec<String> {
     let mut spaced = String::new();
     for c in name.chars() {
@@ -74,7 +76,7 @@ pub(super) fn words(name: &str) -> Vec<String> {
     spaced.split(|c: char| !c.is_alphabetic()).filter(|word| !word.is_empty()).map(plain).collect()
 }
 
-/// Whether a name has one of these stems.
+/// Whether a heading contains one of the space-separated `stems`.
 pub(super) fn has(name: &str, stems: &str) -> bool {
     let words = words(name);
     let whole = plain(name);
@@ -83,7 +85,7 @@ pub(super) fn has(name: &str, stems: &str) -> bool {
         .any(|stem| if stem.len() > 4 { whole.contains(stem) } else { words.iter().any(|word| word == stem) })
 }
 
-/// Whether a column may be the price or the stock, because its values fit and nothing in its name rules that out.
+/// Whether a column may be the price or the stock, because its values fit and nothing in its heading rules that out.
 pub fn may_be(name: &str, values: &[&str], concern: Concern) -> bool {
     let undecided = if concern == Concern::Stock { UNDECIDED_IN_STOCK } else { UNDECIDED_IN_PRICE };
     let mut rest = words(name);
@@ -104,12 +106,13 @@ pub fn may_be(name: &str, values: &[&str], concern: Concern) -> bool {
     is_open && has_values_of(values, concern)
 }
 
-/// Whether a column has the price that the maker recommends. Beside it, a plain price may be what the shop pays.
+/// Whether a heading means the maker's recommended price. If a file has such a column, its plain price may be the
+/// shop's purchase price.
 pub fn is_recommended_price(name: &str) -> bool {
     has(name, RECOMMENDED_PRICE)
 }
 
-/// Whether a column of a delivery note has what came, which may be less than what was ordered.
+/// Whether a heading of a delivery note means the delivered quantity, which may be less than the ordered quantity.
 pub fn is_delivered(name: &str) -> bool {
     has(name, DELIVERED) && !has(name, QUALIFIERS)
 }
@@ -119,7 +122,7 @@ pub fn may_be_barcode(name: &str, values: &[&str]) -> bool {
     has(name, BARCODE) || is_unknown(name) && values.iter().filter(is_code).count() * 2 > values.len()
 }
 
-/// Whether a column's name speaks of a concern.
+/// Whether a heading has a word for `concern`, and no word that rules that meaning out.
 pub fn is_named(name: &str, concern: Concern) -> bool {
     !has(name, QUALIFIERS)
         && match concern {
@@ -130,12 +133,12 @@ pub fn is_named(name: &str, concern: Concern) -> bool {
         }
 }
 
-/// Whether a yes in a column of this name would take an item off sale.
+/// Whether a "yes" in a column with this heading would take an item off sale.
 pub fn hides(name: &str) -> bool {
     has(name, INVISIBILITY)
 }
 
-/// Whether a column's name speaks of counting an item's stock or not.
+/// Whether a heading is about turning stock tracking on or off.
 pub fn is_about_tracking(name: &str) -> bool {
     let is_alone =
         matches!(&*plain(name), "track" | "tracking" | "istracked" | "untracked" | "trackitem" | "nottracked");
@@ -146,12 +149,12 @@ pub fn is_negated(name: &str) -> bool {
     has(name, "not don dont untrack unmanage disable nicht kein keine pas sin non não niet")
 }
 
-/// A number, which may have a unit after it. `A1` and `19%` are none.
+/// Whether a text is a number, optionally followed by a unit. `A1` and `19%` do not count.
 pub fn is_count(text: &str) -> bool {
     is_price(text) && text.trim_start_matches(['\'', '-', '−', '>', '≥', ' ']).starts_with(|c: char| c.is_ascii_digit())
 }
 
-/// A number, which may have a currency.
+/// Whether a text is a number, optionally with a currency.
 pub fn is_price(text: &str) -> bool {
     let ([before, after], number) = split_price(text);
     let is_sign =
@@ -160,22 +163,25 @@ pub fn is_price(text: &str) -> bool {
     amount(text).is_some() && after != "%" && !is_code
 }
 
-/// Whether a name tells nothing about its column.
+/// Whether a heading has none of the known words, and so gives no hint about its column.
 pub fn is_unknown(name: &str) -> bool {
     let known = [PRICE, SALE_PRICE, STOCK, VISIBILITY, INVISIBILITY, QUALIFIERS, NO_SELLING_PRICE, NO_COUNT, OTHER];
     name != "#" && !known.iter().any(|stems| has(name, stems))
 }
 
-/// A cell's number in ten-thousandths, whatever its currency, unit or sign.
+/// Parses a cell's number in ten-thousandths, ignoring its currency, unit and sign.
 pub fn amount(text: &str) -> Option<u64> {
     let (signs, digits) = split_price(without_tax_words(text).trim_start_matches(['\'', '-', '−']));
-    let digits = Some(digits).filter(|_| signs.iter().all(|sign| sign.chars().count() <= 4 && !sign.contains('-')))?;
+    if signs.iter().any(|sign| sign.chars().count() > 4 || sign.contains('-')) {
+        return None;
+    }
     money::scaled(digits, Decimal::shown_by(digits).or(Some(Decimal::Point)), 4).ok()
 }
 
-/// Whether a column's values could be those of a concern.
+/// Whether a column's values are plausible for `concern`: prices, quantities or yes/no flags.
 pub fn has_values_of(values: &[&str], concern: Concern) -> bool {
-    /// No shop has ten million of an item, but ids and barcodes are that large.
+    /// The limit of a plausible quantity, in ten-thousandths. No shop has ten million of an item, but ids and barcodes
+    /// are that large.
     const MAX_COUNT: u64 = 10_000_000 * 10_000;
     let fits = |text: &&&str| match concern {
         Concern::Price | Concern::SalePrice => amount(text).is_some() && !text.ends_with('%'),
@@ -185,12 +191,12 @@ pub fn has_values_of(values: &[&str], concern: Concern) -> bool {
         }
         Concern::Visibility => flag(text).is_some(),
     };
-    // A column of flags has nothing else: 0, 18, 1, 0 are counts.
+    // A status column must have only yes/no values, because a column such as 0, 18, 1, 0 holds quantities.
     let fitting = values.iter().filter(fits).count();
     if concern == Concern::Visibility { fitting == values.len() } else { fitting * 2 > values.len() }
 }
 
-/// Whether a column has only a few different values, as one of states does.
+/// Whether a column has at most four distinct values, as a status column would.
 pub fn has_few_values(values: &[&str]) -> bool {
     let mut seen = HashSet::new();
     values.iter().all(|text| {

@@ -1,4 +1,4 @@
-//! Words the answers that a question about columns offers.
+//! Builds the answers that a question about columns offers to the user.
 
 use super::{
     Mapping,
@@ -14,7 +14,7 @@ use crate::{
 };
 
 impl Concern {
-    /// The first is the one to offer.
+    /// The fields that can supply this meaning. Questions offer the first of them.
     pub(super) fn fields(self) -> &'static [Field] {
         match self {
             Self::Price => &[Field::Price, Field::Cost, Field::LocalPrice],
@@ -37,7 +37,7 @@ impl Concern {
         }
     }
 
-    /// The answer that names no column.
+    /// The answer that no column has this meaning.
     pub fn none(self) -> Remedy {
         let result = match self {
             Self::Price => "new items are not on sale",
@@ -64,7 +64,8 @@ impl Mapping {
         self.remedy(field, column, condition, lines)
     }
 
-    /// Names the column, or gives its position if the name would not find it.
+    /// The answer `--column FIELD=COLUMN`. It gives the column by its heading, or by its position if the heading would
+    /// be ambiguous or unusable.
     pub(super) fn remedy(&self, field: &str, column: usize, condition: &str, lines: &[Line]) -> Remedy {
         let name = &self.names[column];
         let is_unique = self.names.iter().filter(|other| *other == name).count() == 1;

@@ -1,7 +1,9 @@
-//! Decides whether a column's name and values both support a meaning. Only then does the import suggest that column.
+//! Decides whether both a column's heading and its values support a meaning. Only then does the import suggest that
+//! column.
 //!
-//! `looks.rs` raises a doubt unless a word rules a column out. No such list is complete, so a suggestion needs the opposite:
-//! every word of the name must be known to fit. `Stock total` is supported, and `Stock per pallet` is not.
+//! `looks.rs` asks about a column unless a word in its heading rules it out. No list of such words is complete, so a
+//! suggestion needs the opposite: every word of the heading must be known to fit. `Stock total` is supported, and
+//! `Stock per pallet` is not.
 
 use deunicode::deunicode;
 
@@ -11,21 +13,21 @@ use super::{
 };
 use crate::{flags::flag, formats::Concern, header::plain, table::Line};
 
-// Whole words, without accents.
+// The lists below contain whole words, without accents.
 const FILLERS: &str =
     "the of in on at for is im am de del da do di en em no la le el al op item product article artikel";
-/// These speak of what a shop has.
+/// Words that clearly mean the stock that a shop has.
 const HOLDING: &str = "stock stocks instock inventory onhand hand shelf available qoh soh bestand lagerbestand lagermenge lager vorrat \
                        inventario inventaire existencia existencias disponible disponibles giacenza giacenze voorraad estoque stok \
                        остаток остатки 库存 庫存 在庫 在庫数 재고";
-/// These may as well speak of a delivery or of a pack.
+/// Words for a quantity that could also be the size of a delivery or of a pack.
 const QUANTITY: &str = "qty quantity qtd qtde qte qta quantite quantita menge anzahl stuckzahl cantidad quantidade aantal antal ilosc \
                         количество 数量";
 const WITH_STOCK: &str = "total current actual level units count pieces pcs left remaining free main now aktuell aktueller gesamt \
                           atual actuel attuale totale totaal";
 const PRICE: &str = "price preis verkaufspreis vk prix precio prezzo preco prijs verkoopprijs pris cena cijena цена ціна hinta fiyat \
                      harga pvp retail 价格 價格 価格 가격 售价";
-/// These tell a selling price from one that a supplier asks.
+/// Words that distinguish a selling price from a supplier's price.
 const SELLING: &str = "selling sell sale sales retail shop store web online our customer verkauf verkaufspreis vk vente venta venda \
                        vendita verkoop verkoopprijs pvp";
 const WITH_PRICE: &str =
@@ -37,9 +39,10 @@ const TITLE: &str = "name title description designation bezeichnung ware nom nom
                      descricao descrizione omschrijving название наименование";
 const SKU: &str = "sku code kod codigo codice ref reference referencia nummer number nr art artikelnummer артикул";
 
-/// What is in square brackets names a store: `Price [Main street]`.
+/// Splits a heading into normalized words without accents. A suffix in square brackets is ignored, because it names a
+/// branch, as in `Price [Main street]`.
 fn words(name: &str) -> Vec<String> {
-    let name = name.split_once('[').filter(|_| name.ends_with(']')).map_or(name, |(start, _)| start);
+    let name = name.strip_suffix(']').and_then(|rest| rest.split_once('[')).map_or(name, |(start, _)| start);
     let is_latin = |word: &String| word.chars().all(|c| c < '\u{250}');
     looks::words(name).into_iter().map(|word| if is_latin(&word) { plain(&deunicode(&word)) } else { word }).collect()
 }
@@ -52,14 +55,14 @@ fn has_word(name: &str, list: &str) -> bool {
     words(name).iter().any(|word| is_in(word, &[list]))
 }
 
-/// Whether a name has a word of `main`, and otherwise only words of `others` and fillers.
+/// Whether a heading has a word from `main`, and otherwise only words from `others` and filler words.
 fn is_made_of(name: &str, main: &[&str], others: &[&str]) -> bool {
     let words = words(name);
     words.iter().any(|word| is_in(word, main))
         && words.iter().all(|word| is_in(word, main) || is_in(word, others) || is_in(word, &[FILLERS]))
 }
 
-/// Whether a column's name says that it is what the shop has, and so is no delivery.
+/// Whether a heading clearly means the stock that the shop has, so that the column cannot be a delivery.
 pub fn speaks_of_holdings(name: &str) -> bool {
     has_word(name, HOLDING) || has_word(name, "count counted left")
 }
@@ -73,7 +76,7 @@ pub fn is_name_of(name: &str, concern: Concern) -> bool {
     match concern {
         Concern::Price => is_made_of(name, &[PRICE], &[SELLING, WITH_PRICE, &currency]),
         Concern::SalePrice => has_word(name, PRICE) && is_made_of(name, &[REDUCED], &[PRICE, WITH_PRICE, &currency]),
-        // `Number in stock` is a count, and `Stock number` a code.
+        // The last word matters: `Number in stock` is a quantity, but `Stock number` is a code.
         Concern::Stock => {
             !words(name).last().is_some_and(|last| is_in(last, &["no nr number"]))
                 && is_made_of(name, &[HOLDING, QUANTITY], &[WITH_STOCK, "nr number"])
@@ -91,11 +94,12 @@ pub fn is_name_of_skus(name: &str) -> bool {
 }
 
 impl Mapping {
-    /// The one of the `candidates` that can be suggested. There is none if another one's name speaks of the concern too.
+    /// The candidate column that can be suggested for `concern`. Returns `None` unless exactly one candidate has a
+    /// meaningful heading.
     pub(super) fn supported(&self, concern: Concern, candidates: &[usize], lines: &[Line]) -> Option<usize> {
         let name = |column: &usize| &*self.names[*column];
         let mut named = candidates.iter().filter(|column| !looks::is_unknown(name(column)));
-        let column = named.next().filter(|_| named.next().is_none())?;
+        let (Some(column), None) = (named.next(), named.next()) else { return None };
         let values = values(lines, *column);
         let fits = |text: &&str| match concern {
             Concern::Price | Concern::SalePrice => looks::is_price(text),

@@ -1,6 +1,7 @@
-//! Finds the variants in a table of no known system: rows that repeat their product's title, or leave it out.
+//! Finds the variants in a table from no known system: rows that repeat their product's title, or leave the title
+//! empty.
 //!
-//! A table in which each row has a title of its own is left alone. A size does not make a mug a variant.
+//! If each row has a different title, no variants are formed: having a size does not make a mug a variant.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -25,7 +26,8 @@ impl Mapping {
             }
         }
         let has_untitled = by_title.remove("").is_some();
-        // Rows with the same options differ in something else, such as their brand.
+        // Rows with the same title and the same options are not variants. They differ in something else, such as their
+        // brand.
         by_title.retain(|_, rows| rows.len() > 1 && rows.iter().collect::<HashSet<_>>().len() == rows.len());
         if !has_untitled && by_title.is_empty() {
             return;
@@ -36,7 +38,9 @@ impl Mapping {
         }
         let handle = self.fields.get(&Field::Product).copied();
         if !has_untitled {
-            self.product_titles.extend(by_title.into_keys().filter(|_| handle.is_none()).map(str::to_owned));
+            if handle.is_none() {
+                self.product_titles.extend(by_title.into_keys().map(str::to_owned));
+            }
         } else if let Some(handle) = handle.or_else(|| self.unused().find(|column| links(lines, *column, title))) {
             self.fields.insert(Field::Product, handle);
             self.variants = Variants::SameHandle;
@@ -46,7 +50,7 @@ impl Mapping {
         }
     }
 
-    /// Pairs of columns such as `Option 1 name` and `Option 1 value`.
+    /// Finds pairs of columns such as `Option 1 name` and `Option 1 value`.
     fn numbered_options(&self) -> Vec<(OptionName, usize)> {
         let mut pairs = BTreeMap::<String, [Option<usize>; 2]>::new();
         for column in self.unused().filter(|column| looks::has(&self.names[*column], OPTION)) {
@@ -58,7 +62,8 @@ impl Mapping {
         pairs.into_values().filter_map(|[name, value]| Some((OptionName::Column(name?), value?))).collect()
     }
 
-    /// Whether each variant without a title follows another variant. Otherwise it may be a product whose title was forgotten.
+    /// Whether each row without a title continues the product above it: both that row and the previous row have
+    /// options. Otherwise the row may be a product whose title was forgotten.
     fn continues_products(&self, lines: &[Line], title: usize) -> bool {
         let has_options = |line: &Line| self.options.iter().any(|(_, column)| !line.text(*column).is_empty());
         let is_untitled = |line: &Line| line.text(title).is_empty();
@@ -69,7 +74,7 @@ impl Mapping {
     }
 }
 
-/// Whether a column's values lead from each row without a title to exactly one row that has one.
+/// Whether `column` works as a handle: its value in each row without a title matches exactly one row that has a title.
 fn links(lines: &[Line], column: usize, title: usize) -> bool {
     let (untitled, titled): (Vec<_>, Vec<_>) = lines.iter().partition(|line| line.text(title).is_empty());
     let handles: HashSet<_> = titled.iter().map(|line| line.text(column)).filter(|text| !text.is_empty()).collect();

@@ -1,7 +1,8 @@
-//! Takes in the exported kits that have a withdrawn part.
+//! Imports exported kits that have a withdrawn part.
 //!
-//! An export names such a part by its number, and has no row for it. No store accepts that part for a kit, and the other
-//! parts alone would be another product. So a new item gets no parts, and has neither units nor a place on sale.
+//! An export names a withdrawn part by its item number, and has no row for it. No store accepts that part in a kit, and
+//! the remaining parts alone would be a different product. So a new item is imported without parts, with no stock, and
+//! not on sale.
 
 use std::collections::HashSet;
 
@@ -31,9 +32,10 @@ pub(super) fn settle(rows: &mut [Matched<'_>], store: &[StoredItem], notes: &mut
                 }
                 continue;
             }
-            // The row is refused, because a mistyped part must not stop the sale of an item.
+            // Leave the row to be refused later: a mistyped part must not take an existing item off sale.
             Some(item) if !item.profile.off_sale => continue,
-            // An earlier import of this file may have added it.
+            // An existing item that is off sale may have been added by an earlier import of this file, so treat it the
+            // same way.
             Some(_) => {}
             None => entry.on_hand = Some(0),
         }

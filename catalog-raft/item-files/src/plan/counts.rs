@@ -1,21 +1,22 @@
-//! Decides which quantities of a file become counts of existing items.
+//! Decides which quantities in a file become stock counts of existing items.
 
 use catalog_model::v2::{LocationCode, MAIN};
 
 use crate::{Entries, Entry, Faults, Remedy, StoredItem, notes::Notes};
 
-/// A row that sets the stock of its existing item.
+/// A stock count: a row that sets the stock of an existing item.
 #[derive(Debug)]
 pub struct Count<'a> {
     pub line: u64,
     pub before: &'a StoredItem,
-    /// The units in the file: on hand, or on the shelf if the file counts that.
+    /// The number of units in the file. It includes sold, unshipped units only if the file is a shelf count.
     pub on_hand: u64,
-    /// The same in the store.
+    /// The store's current number of units, measured in the same way as `on_hand`.
     pub stored: u64,
-    /// Where, if the file says so.
+    /// The location that was counted, if the file names one.
     pub location: Option<LocationCode>,
-    /// What a count sheet expects, so that the store can refuse the row if a parcel leaves before it arrives.
+    /// The units on the shelf that a count sheet expects. The store refuses the count if that number has changed, as
+    /// when a parcel leaves during the import.
     pub if_on_shelf: Option<u64>,
 }
 
@@ -25,10 +26,11 @@ impl Count<'_> {
     }
 }
 
+#[derive(Default)]
 pub(super) struct Counter {
     sets_stock: bool,
     is_shelf: bool,
-    /// Whether the file says if its quantities include committed units.
+    /// Whether it is known if the file's quantities include units that are sold and not shipped.
     is_clear: bool,
     is_own_format: bool,
     accepts_shortage: bool,
@@ -41,19 +43,11 @@ impl Counter {
     pub fn new(file: &Entries, sets_stock: bool) -> Self {
         let &Entries { is_shelf, is_without_committed, is_own_format, accepts_shortage, ends_holds, .. } = file;
         let is_clear = is_shelf || is_without_committed;
-        Self {
-            sets_stock,
-            is_shelf,
-            is_clear,
-            is_own_format,
-            accepts_shortage,
-            ends_holds,
-            unclear: None,
-            outdated: Faults::default(),
-        }
+        Self { sets_stock, is_shelf, is_clear, is_own_format, accepts_shortage, ends_holds, ..Self::default() }
     }
 
-    /// The question about committed units, if one is open.
+    /// Fails if rows of a count sheet are outdated. Otherwise returns the question whether the quantities include sold,
+    /// unshipped units, if it must be asked.
     pub fn finish(self) -> Result<Option<Faults>, Faults> {
         if self.outdated.count > 0 { Err(self.outdated) } else { Ok(self.unclear) }
     }
@@ -65,9 +59,8 @@ impl Counter {
         {
             notes.warn("existing items whose availability differs, left alone because the row has no quantity", line);
         }
-        let whole = entry.locations.is_empty().then_some((None, entry.on_hand));
-        let parts = entry.locations.iter().map(|(code, units)| (Some(code.clone()), *units)).chain(whole);
-        // Like is compared with like, so that an export changes nothing in its own store.
+        // Measure the stored stock in the same way as the file does, so that importing an export into its own store
+        // changes nothing.
         let stored = |location: Option<&str>| {
             if entry.is_stock_unsold && !self.is_shelf {
                 before.unsold_units(location)
@@ -75,15 +68,10 @@ impl Counter {
                 before.units(location, self.is_shelf)
             }
         };
-        let counts = parts.filter_map(|(location, on_hand)| {
-            Some(Count {
-                line,
-                before,
-                on_hand: on_hand?,
-                stored: stored(location.as_deref()),
-                location,
-                if_on_shelf: entry.expected.filter(|_| self.is_shelf),
-            })
+        let if_on_shelf = if self.is_shelf { entry.expected } else { None };
+        let counts = entry.stock().map(|(location, on_hand)| {
+            let stored = stored(location.as_deref());
+            Count { line, before, on_hand, stored, location, if_on_shelf }
         });
         let mut counts: Vec<_> = counts.collect();
         let differs = |count: &Count<'_>| count.on_hand != count.stored;
@@ -93,14 +81,14 @@ impl Counter {
             }
             return Vec::new();
         }
-        // An equal number would differ as a count of the shelf. Only in our own export is it known to be what the store said.
+        // Ask even if the number is unchanged, because as a shelf count it would mean different stock. Only in the
+        // store's own export is an unchanged number known to be the stored value.
         let is_open =
             |count: &&Count<'_>| !self.is_clear && count.committed() > 0 && (differs(count) || !self.is_own_format);
         if let Some(count) = counts.iter().find(is_open) {
-            notes.warn(
-                "counted items with units that are sold and not shipped (if the count has those, add --count on-shelf)",
-                line,
-            );
+            let what =
+                "counted items with units that are sold and not shipped (if the count has those, add --count on-shelf)";
+            notes.warn(what, line);
             self.unclear.get_or_insert_with(|| question(count));
         }
         counts.retain(|count| differs(count) && self.is_current(count, entry.expected, notes));
@@ -110,9 +98,12 @@ impl Counter {
         counts
     }
 
-    /// Why the store would refuse these counts for lack of sold or held units.
+    /// The error message if the store would refuse these counts, because they are lower than the sold or held units.
     pub fn shortage(&self, counts: &[Count<'_>]) -> Option<String> {
-        counts.iter().filter(|_| !self.accepts_shortage).find_map(|Count { before, on_hand, location, .. }| {
+        if self.accepts_shortage {
+            return None;
+        }
+        counts.iter().find_map(|Count { before, on_hand, location, .. }| {
             let there = before.stock(Some(location.as_deref().unwrap_or(MAIN))).pop()?;
             let (sold, absent) = if self.is_shelf { (there.committed, there.promised + there.owed) } else { (0, 0) };
             let needed = (sold + if self.ends_holds { 0 } else { there.held }).saturating_sub(absent);
@@ -125,7 +116,8 @@ impl Counter {
         })
     }
 
-    /// A row of a count sheet must not undo what has arrived or left since the sheet was made.
+    /// Whether the stock is unchanged since the count sheet was made. An outdated row is not applied, because it would
+    /// undo the arrivals and departures since then.
     fn is_current(
         &mut self,
         &Count { line, on_hand, stored, .. }: &Count<'_>,
@@ -134,10 +126,8 @@ impl Counter {
     ) -> bool {
         let Some(expected) = expected.filter(|expected| *expected != stored) else { return true };
         if on_hand == expected {
-            notes.warn(
-                "unedited rows whose stock has changed since the sheet was made, left as the store has them",
-                line,
-            );
+            let what = "unedited rows whose stock has changed since the sheet was made, left as the store has them";
+            notes.warn(what, line);
         } else {
             let why = format!(
                 "the stock has gone from {expected} to {stored} since the sheet was made: check that {on_hand} are there now, \

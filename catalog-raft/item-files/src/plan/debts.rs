@@ -1,6 +1,7 @@
-//! Leaves out the units that an exported store keeps for its debts. Like committed units, they belong to its orders.
+//! Leaves out of an import the units that the exported store needs to cover its owed units. Like sold units, they
+//! belong to that store's orders.
 //!
-//! The columns of the locations include these units, so that the export remains a true count for its own store.
+//! The location columns include these units, so that the export remains a correct stock count for its own store.
 
 use crate::{Entry, StoredItem, entries::Debt, notes::Notes};
 
@@ -11,12 +12,13 @@ const OFFERED: &str = "rows that offer units which the exported store may have k
 
 pub(super) fn settle(entry: &mut Entry, before: Option<&StoredItem>, sets_stock: bool, notes: &mut Notes) {
     let Some(Debt { pooled, units, shares }) = entry.debt.take() else { return };
-    // A store that has the debt keeps the units off sale by itself.
+    // If the store already owes these units, it keeps them off sale by itself.
     if entry.on_hand.is_none() || before.is_some_and(|item| item.owed >= units) {
         return;
     }
     let rest = pooled - units;
-    // A second import of the file must not add what the first has left out.
+    // Reduce the stock of a new item, or of an item that already has the reduced stock: a second import must not add
+    // what the first left out.
     let applies = |reduced: &Entry| before.is_none_or(|item| has_stock_of(item, reduced));
     if let Some(reduced) = shares.map(|shares| without(entry, &shares)).filter(applies) {
         *entry = reduced;
@@ -32,7 +34,7 @@ fn without(entry: &Entry, shares: &[u64]) -> Entry {
     let mut entry = entry.clone();
     entry.on_hand = entry.on_hand.map(|units| units - shares.iter().sum::<u64>());
     match &mut entry.locations[..] {
-        // The file's locations may have been added up into this one.
+        // A single location may hold the sum of the file's locations, so it gets the reduced total.
         [(_, units)] => *units = entry.on_hand,
         locations => {
             for ((_, units), share) in locations.iter_mut().zip(shares) {

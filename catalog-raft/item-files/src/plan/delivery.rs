@@ -17,18 +17,20 @@ use crate::{Entries, Entry, Faults, Remedy, StoredItem, notes::Notes, remarks::s
 /// The units of an item that have arrived at a location.
 #[derive(Debug)]
 pub struct Receipt<'a> {
-    /// The first of its rows.
+    /// The line of the first row for this item and location.
     pub line: u64,
     pub item: &'a StoredItem,
-    /// Where, if the store has several locations.
+    /// The location where the units arrived, if the store has several.
     pub location: Option<LocationCode>,
     pub units: u64,
-    /// Whether these are promised units. `None` if the item has none there.
+    /// Whether these units were already on sale as promised (preorder) units. `None` if the item has no promised units
+    /// at the location.
     pub arrived: Option<bool>,
 }
 
 impl Entries {
-    /// Names a delivery by what it brings, so that another encoding or order of the rows gives the same name.
+    /// Derives a name for a delivery from its keys and quantities, so that the name does not depend on the file's
+    /// encoding or row order.
     pub fn fingerprint(&self) -> String {
         let row = |entry: &Entry| {
             serde_json::json!([entry.key(), entry.barcode(), parts(entry).collect::<Vec<_>>()]).to_string()
@@ -40,13 +42,12 @@ impl Entries {
 }
 
 fn parts(entry: &Entry) -> impl Iterator<Item = (Option<LocationCode>, u64)> {
-    let whole = entry.locations.is_empty().then_some((None, entry.on_hand));
-    let parts = entry.locations.iter().map(|(code, units)| (Some(code.clone()), *units)).chain(whole);
-    parts.filter_map(|(location, units)| Some((location, units.filter(|units| *units > 0)?)))
+    entry.stock().filter(|(_, units)| *units > 0)
 }
 
 impl<'a> Plan<'a> {
-    /// `store` must have the items that [`Plan::new`] needs, and those that have the barcode of an entry.
+    /// Plans a delivery. `store` must contain the items that [`Plan::new`] needs, and also the items that have the
+    /// barcode of an entry.
     pub fn of_delivery(file: Entries, store: &'a [StoredItem]) -> Result<Self, Faults> {
         file.no_destination.map_or(Ok(()), Err)?;
         let mut plan = Self { bad_rows: file.bad_rows, ..Self::default() };
@@ -67,7 +68,8 @@ impl<'a> Plan<'a> {
                 }
             }
         };
-        // The codes of a delivery note may be the supplier's, and equal ours by chance.
+        // Check a matched item against the row's barcode, because a supplier's code may equal one of the store's keys
+        // by chance.
         let confirm = |entry: &Entry, item: &'a StoredItem| {
             let owners = entry.barcode().and_then(|barcode| barcodes.get(barcode));
             let Some([other, ..]) = owners.filter(|owners| !owners.contains(&item)).map(Vec::as_slice) else {
@@ -81,11 +83,8 @@ impl<'a> Plan<'a> {
         };
         let mut receipts = BTreeMap::new();
         for entry in file.entries.iter().filter(|entry| parts(entry).next().is_some()) {
-            let item = match index
-                .find(entry, &claims, true)
-                .transpose()
-                .map_or_else(|| by_barcode(entry), |found| confirm(entry, found?))
-            {
+            let by_key = index.find(entry, &claims, true).transpose();
+            let item = match by_key.map_or_else(|| by_barcode(entry), |found| confirm(entry, found?)) {
                 Ok(item) if item.is_kit() => {
                     let why =
                         format!("\"{}\" is a kit, which has no stock: list its parts instead", shown(&item.title));
@@ -116,7 +115,7 @@ impl<'a> Plan<'a> {
             }
             let units: u64 =
                 item.stock(Some(location.as_deref().unwrap_or(MAIN))).iter().map(|there| there.promised).sum();
-            *arrived = file.options.has_arrived.filter(|_| units > 0);
+            *arrived = if units > 0 { file.options.has_arrived } else { None };
             if units > 0 && arrived.is_none() {
                 promised
                     .add(*line, format!("\"{}\" has {units} promised, which are on sale already", shown(&item.title)));

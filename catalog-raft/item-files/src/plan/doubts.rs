@@ -1,11 +1,11 @@
-//! Finds the rows whose usual reading may not be what a person wants: an empty stock, a price of 0, and an export that
-//! is out of date.
+//! Finds the rows whose default interpretation may not be what the user wants: an empty stock cell, a price of 0, and a
+//! row of an outdated export.
 
 use std::collections::HashSet;
 
 use crate::{BlankStock, ChangedItems, Entries, Entry, Faults, Remedy, StoredItem, notes::Notes, remarks::shown};
 
-/// The warning about an export without states whose prices are former ones.
+/// The warning for rows that would restore an item's earlier price, in an export without the column `exported_state`.
 pub const REVERTED_PRICES: &str =
     "rows that set a price back to an earlier one, as an outdated export does (--changed-items keep leaves them out)";
 
@@ -32,10 +32,11 @@ impl Doubts {
         }
     }
 
-    /// Decides about the stock of a new item whose row has none.
+    /// Applies `--blank-stock` to a new item whose stock cell is empty, or records a question if the option was not
+    /// given.
     pub fn settle_stock(&mut self, entry: &mut Entry) {
-        match self.blank_stock.filter(|_| entry.is_stock_blank) {
-            Some(BlankStock::Zero) => entry.on_hand = Some(0),
+        match self.blank_stock {
+            Some(BlankStock::Zero) if entry.is_stock_blank => entry.on_hand = Some(0),
             None if entry.is_stock_blank => {
                 let why =
                     format!("the stock of \"{}\" is empty, which may mean none or unlimited", shown(entry.label()));
@@ -45,7 +46,8 @@ impl Doubts {
         }
     }
 
-    /// Notes a row that would put an item on sale for nothing, unless it is so already.
+    /// Records a question if the row would put an item on sale at a price of 0, unless the item is already on sale for
+    /// free.
     pub fn check_price(&mut self, entry: &Entry, item: Option<&StoredItem>) {
         let was_on_sale = item.is_none_or(|item| !item.profile.off_sale);
         let was_free = item.is_some_and(|item| item.cost == 0) && was_on_sale;
@@ -56,12 +58,14 @@ impl Doubts {
         }
     }
 
-    /// Whether the file or the journal can tell that a row is out of date.
+    /// Whether it is possible to detect that this row is outdated, from its `exported_state` or from the journal's
+    /// earlier prices.
     pub fn may_concern(&self, entry: &Entry) -> bool {
         entry.exported_state.is_some() || !self.former_prices.is_empty()
     }
 
-    /// Whether a row that differs from its item may change it.
+    /// Whether a row that differs from its item is allowed to change it. An outdated row follows `--changed-items`.
+    /// Without that option, it is allowed with a warning and a question.
     pub fn may_change(&mut self, entry: &Entry, item: &StoredItem, notes: &mut Notes) -> bool {
         let is_outdated = entry.exported_state.as_deref().is_some_and(|state| state != item.state());
         let is_reverted =
@@ -70,11 +74,8 @@ impl Doubts {
             _ if !is_outdated && !is_reverted => return true,
             Some(ChangedItems::Overwrite) => return true,
             Some(ChangedItems::Keep) => {
-                notes.warn_of(
-                    "rows that were left out, because their items have changed since the export",
-                    entry.line,
-                    &item.title,
-                );
+                let warning = "rows that were left out, because their items have changed since the export";
+                notes.warn_of(warning, entry.line, &item.title);
                 return false;
             }
             None if is_outdated => (

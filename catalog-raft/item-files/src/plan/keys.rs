@@ -1,4 +1,5 @@
-//! Matches entries with items by their keys, and decides who gets a SKU that several ask for.
+//! Matches a file's entries with the store's items by their keys, and decides which row gets a SKU that several rows
+//! have.
 
 use std::{
     collections::{HashMap, HashSet},
@@ -10,18 +11,18 @@ use catalog_model::{Existing, v2::ProfilePatch};
 use super::{Plan, Step, unchanged};
 use crate::{BadRows, Entry, Faults, Remedy, StoredItem, notes::Notes, remarks::shown, values::is_blank};
 
-/// An entry, and its item if it has one.
+/// An entry, and the existing item that it matches, if any.
 pub(super) type Matched<'a> = (Entry, Option<&'a StoredItem>);
 
 pub(super) struct Index<'a> {
     numbers: HashMap<u64, &'a StoredItem>,
     source_ids: HashMap<&'a str, &'a StoredItem>,
     skus: HashMap<&'a str, &'a StoredItem>,
-    /// By [`loose_key`].
+    /// The items by the [`loose_key`] of their SKU.
     similar_skus: HashMap<String, Vec<&'a StoredItem>>,
 }
 
-/// The keys of all rows of a file.
+/// The source ids and SKUs of all rows of a file.
 pub(super) struct Claims {
     source_ids: HashSet<Arc<str>>,
     /// How many rows have each SKU.
@@ -36,15 +37,15 @@ impl Claims {
     }
 }
 
-/// What SKUs have in common that differ only in case, or in spaces around them.
+/// Normalizes a SKU, so that SKUs that differ only in case or in surrounding spaces become equal.
 pub fn loose_key(sku: &str) -> String {
     sku.trim_matches(is_blank).to_lowercase()
 }
 
-/// The line and the key of each entry that has no item.
+/// The line and the key of each entry that matches no item.
 type Unmatched = Vec<(u64, String)>;
 
-/// The items of some entries, and the entries that have none.
+/// Looks up the item of each entry in `store`. Returns the items that were found, and the entries that match none.
 pub fn find_items<'a>(entries: &[Entry], store: &'a [StoredItem]) -> Result<(Vec<&'a StoredItem>, Unmatched), Faults> {
     let index = Index::of(store);
     let claims = Claims::of(entries.iter());
@@ -105,10 +106,8 @@ impl<'a> Index<'a> {
             let fault = match item.as_ref().map(|item| item.map(|item| item.item_number)) {
                 Err(why) => Some(why.clone()),
                 Ok(Some(n)) if existing == Existing::Refuse => {
-                    faults.add(
-                        entry.line,
-                        format!("item {n} is there already: add --existing update or --existing keep"),
-                    );
+                    let why = format!("item {n} is there already: add --existing update or --existing keep");
+                    faults.add(entry.line, why);
                     None
                 }
                 Ok(Some(n)) => {
@@ -135,7 +134,8 @@ impl<'a> Index<'a> {
         if faults.count > 0 { Err(faults) } else { Ok(rows) }
     }
 
-    /// The item with a SKU. Files lose the spaces around one, so those do not count unless they tell two items apart.
+    /// Finds the item with this SKU. Files lose the spaces around a SKU, so an item whose SKU has such spaces matches
+    /// too, if it is the only such item and no row has its exact SKU.
     fn with_sku(&self, sku: &str, claims: &Claims) -> Option<&'a StoredItem> {
         self.skus.get(sku).copied().or_else(|| {
             let is_claimed =
@@ -148,11 +148,12 @@ impl<'a> Index<'a> {
     pub fn find(&self, entry: &Entry, claims: &Claims, is_partial: bool) -> Result<Option<&'a StoredItem>, String> {
         let by_id = entry.source_id().and_then(|id| self.source_ids.get(id).copied());
         let by_sku = entry.sku().and_then(|sku| self.with_sku(sku, claims));
-        // A new item would have the stock of the old one a second time.
+        // A row with an unknown source id may still match an item by SKU. Adding it as a new item would duplicate the
+        // old item's stock.
         let is_same = |item: &&StoredItem| {
             let is_only_row = entry.sku().is_some_and(|sku| claims.skus[sku] == 1);
             match &item.profile.source_id {
-                // Items that were entered by SKU have no id that could contradict it.
+                // An item that was created with only a SKU has no source id that could contradict the row's.
                 None => is_partial || is_only_row,
                 Some(id) => {
                     entry.has_derived_id && is_only_row && !claims.source_ids.contains(id) && is_renamed(entry, item)
@@ -173,7 +174,8 @@ impl<'a> Index<'a> {
                 owner.item_number
             ));
         }
-        // Ids that only count the rows shift when one is inserted. Then everything else in a row points at another item.
+        // Detect renumbered rows. Ids that merely count the rows shift when a row is inserted, and then a row's SKU and
+        // title belong to a different item than its id.
         if let (Some(item), Some(owner)) = (item, by_sku.filter(is_other))
             && entry.profile.sku.is_some()
             && item.profile.sku.is_some()
@@ -192,9 +194,11 @@ impl<'a> Index<'a> {
         Ok(item)
     }
 
-    /// A SKU stays with the item that has it, else goes to the row whose key it is, else to its first row.
+    /// Decides which row gets each SKU. A SKU stays with the item that has it. Otherwise it goes to the row that uses
+    /// it as its key, or else to the first row that has it.
     pub fn assign_skus(&self, rows: &mut [Matched<'a>], plan: &mut Plan<'a>) {
-        let (mut given_up, mut winners) = (HashMap::new(), HashMap::<Arc<str>, usize>::new());
+        let mut given_up = HashMap::new();
+        let mut winners = HashMap::<Arc<str>, usize>::new();
         for (at, (entry, item)) in rows.iter_mut().enumerate() {
             if item.is_none() && entry.profile.sku.is_none() {
                 entry.profile.sku = Some(entry.default_sku.take());
@@ -230,7 +234,7 @@ fn is_padded(item: &StoredItem, sku: &str) -> bool {
     item.profile.sku.as_deref().is_some_and(|own| own != sku && own.trim_matches(is_blank) == sku)
 }
 
-/// Whether an entry with the SKU of an item differs from it in its options or in its handle, but not in both.
+/// Whether an entry that has an item's SKU is that item under a new name: its product or its title must be unchanged.
 fn is_renamed(entry: &Entry, item: &StoredItem) -> bool {
     entry.profile.product.clone().flatten() == item.profile.product || entry.title.as_deref() == Some(&item.title)
 }

@@ -1,4 +1,5 @@
-//! Checks the kits of a file against the store as it will be after the import, so that no batch is refused halfway.
+//! Validates the kits of a file against the store as it will be after the import, so that the store does not refuse a
+//! batch halfway through.
 
 use std::{
     collections::{HashMap, HashSet},
@@ -23,7 +24,7 @@ pub const KIT_QUANTITIES: &str = "quantities of kits, skipped because a kit has 
 const DISSOLVED: &str =
     "kits without parts in the file, which become ordinary items with 0 units (count them afterwards)";
 
-/// Drops what a row says of the stock of an item that is a kit now.
+/// Discards a row's stock values if its existing item is a kit, because a kit has no stock of its own.
 pub(super) fn skip_stock((entry, item): &mut Matched<'_>, notes: &mut Notes) {
     let Some(kit) = item.filter(|item| item.is_kit()) else { return };
     if entry.on_hand.take() > Some(0) {
@@ -36,19 +37,21 @@ pub(super) fn skip_stock((entry, item): &mut Matched<'_>, notes: &mut Notes) {
     }
 }
 
-/// Whether a row names other parts than an export of its item would.
+/// Whether a row lists different parts than an export of its item would.
 pub(super) fn differ(entry: &Entry, item: &StoredItem) -> bool {
     entry.parts.as_ref().is_some_and(|parts| *parts != item.parts())
 }
 
-/// The order of the steps. Parts come before their kits, and no number is given away before its row has claimed it.
+/// The order in which an import's steps are sent. Parts come before their kits, and rows with an item number come
+/// before the store could assign that number to another row.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Turn {
     NumberedItem,
     NumberedNewKit,
     UnnumberedItem,
     ChangedKit,
-    /// An item can become a kit only after the changed kits have given it up.
+    /// All other new kits. They come last, because an item can become a kit only after the changed kits have dropped it
+    /// as a part.
     OtherKit,
 }
 
@@ -64,7 +67,7 @@ impl Turn {
     }
 }
 
-/// Puts the parts that change into the patches of their rows, and takes out the rows that the store would refuse.
+/// Copies changed parts into the patches of their rows, and removes the rows whose parts the store would refuse.
 pub(super) fn settle<'a>(
     rows: &mut Vec<Matched<'a>>,
     store: &'a [StoredItem],
@@ -100,11 +103,11 @@ pub(super) fn settle<'a>(
     plan.bad_rows.check(!rows.is_empty() || plan.kept > 0)
 }
 
-/// An item of the store or of the file.
+/// Identifies an item that is in the store or in the file.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Id {
     Number(u64),
-    /// The store will choose the number of the row in this line.
+    /// A new item without an item number, identified by the line of its row.
     Line(u64),
 }
 
@@ -119,14 +122,15 @@ struct Facts {
     sku: Option<Arc<str>>,
 }
 
-/// The items after the import.
+/// The store's items as they will be after the import.
 #[derive(Default)]
 struct Catalog {
     items: HashMap<Id, Facts>,
-    /// A SKU that the file takes from an item, and gives to no other, still names that item.
+    /// The item that each SKU refers to. A SKU that the file removes from an item, and gives to no other item, still
+    /// refers to that item.
     skus: HashMap<Arc<str>, Id>,
     repeated_skus: HashSet<String>,
-    /// How many kits each item is a part of.
+    /// For each item, the number of kits that contain it.
     uses: HashMap<Id, usize>,
 }
 
@@ -154,7 +158,8 @@ impl Catalog {
         self.items.insert(id, facts);
     }
 
-    /// The parts to send, unless the item has them already.
+    /// Validates an entry's parts, and records them in this catalog. Returns the parts to send, or `None` if the item
+    /// already has them.
     fn change(&mut self, entry: &Entry, item: Option<&StoredItem>) -> Result<Option<Vec<NewPart>>, String> {
         let stored = item.iter().flat_map(|item| &item.profile.parts);
         let before: Vec<_> = stored.map(|part| (Id::Number(part.item_number), part.quantity)).collect();
@@ -172,7 +177,7 @@ impl Catalog {
             if self.uses.get(&id) >= Some(&MAX_KITS_OF_PART) && before.iter().all(|(old, _)| *old != id) {
                 return Err(format!("the part {name} is in {MAX_KITS_OF_PART} kits already: remove it from one"));
             }
-            // The part comes first, and the store could give it the kit's number.
+            // The unnumbered part would be created first, and the store could assign it the number that the kit wants.
             if matches!(id, Id::Line(_)) && item.is_none() && entry.item_number.is_some() {
                 return Err(format!("this new kit has an item number, so its new part {name} needs one too"));
             }
@@ -187,7 +192,7 @@ impl Catalog {
         Ok(Some(parts))
     }
 
-    /// Adds up the quantities of an item that is named twice, as the store does.
+    /// Resolves each part to its item. The quantities of an item that is listed twice are added up, as the store does.
     fn resolve(&self, parts: &[NewPart]) -> Result<Vec<(Id, u64)>, String> {
         let mut resolved: Vec<(Id, u64)> = Vec::new();
         for part in parts {
@@ -206,7 +211,8 @@ impl Catalog {
     fn find(&self, part: &NewPart) -> Result<Id, String> {
         let name = shown(&name_of(part));
         let Some(sku) = part.sku.as_deref() else {
-            // An export uses a number only for an item without a SKU.
+            // An export writes `#12` only for an item without a SKU. If item 12 has a SKU and another item has the SKU
+            // `#12`, the part is ambiguous.
             let id = Id::Number(part.item_number);
             let has_sku = self.items.get(&id).is_some_and(|facts| facts.sku.is_some());
             if has_sku && self.skus.get(&*name).is_some_and(|owner| *owner != id) {
@@ -222,7 +228,8 @@ impl Catalog {
         })
     }
 
-    /// Names an item as the store will know it.
+    /// Builds the part to send for an item: by the SKU that it has after the import, or else by its item number. Fails
+    /// for an unknown item or a kit.
     fn part(&self, id: Id, quantity: u64) -> Result<NewPart, String> {
         let facts = self.items.get(&id);
         let mut part = NewPart::new(0, quantity);

@@ -3,18 +3,20 @@
 use super::{Cell, Kind, Line, Table};
 use crate::{Faults, Unreadable, encodings, header::MAX_ABOVE, record::Record, split::Split};
 
-/// In a tie the later one wins, because commas also occur in texts and prices.
+/// The cell separators to try. In a tie the later one wins, which ranks commas low because they also occur in texts and
+/// prices.
 const SEPARATORS: [u8; 5] = *b"~|,;\t";
-/// The maximum length of a row, in bytes. Descriptions may embed images.
+/// The maximum length of a row, in bytes. It is large because descriptions may embed images.
 const MAX_ROW: usize = 8 << 20;
 /// How many bytes are searched for the control characters of a binary file.
 const BEGINNING: usize = 512;
 
-/// `score` tells how many known column names a row has.
+/// Reads delimited text with the separator that fits best. `score` counts the known column names in a row.
 pub fn read(bytes: &[u8], score: impl Fn(&Line) -> usize) -> Result<Table, Faults> {
     let rank = |separator: &u8| {
         let mut start = Table::default();
-        // A wrong separator often causes an error. That of the right one is reported below.
+        // Ignore errors while probing, because a wrong separator often causes one. An error with the chosen separator
+        // is reported by the full read.
         let _ = fill(&mut start, bytes, *separator, true);
         let widest = start.lines.iter().map(|line| line.fields).max().flatten().filter(|fields| *fields > 1);
         let regular = start.lines.iter().filter(|line| line.fields == widest).count();

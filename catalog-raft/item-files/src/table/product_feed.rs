@@ -13,7 +13,8 @@ pub fn is_feed(bytes: &[u8]) -> bool {
     ["<?xml", "<rss", "<feed", "<rdf:", "<!--", "<!DOCTYPE"].iter().any(|tag| start.starts_with(tag.as_bytes()))
 }
 
-/// The encoding of a feed that is not in UTF-8, by its first bytes or its declaration.
+/// Detects the encoding of a feed from its first bytes or its XML declaration. Returns `None` for UTF-8, and for a file
+/// that is not a feed.
 pub fn encoding_of(bytes: &[u8]) -> Option<&'static Encoding> {
     let start = &bytes[..bytes.len().min(200)];
     let wide =
@@ -30,13 +31,15 @@ pub fn read(bytes: &[u8]) -> Result<Table, Unreadable> {
     let not_utf8 = |_| Unreadable { line: 1, why: "the feed is not UTF-8: name its --encoding".to_owned() };
     let xml = std::str::from_utf8(bytes).map_err(not_utf8)?.trim_start_matches('\u{feff}');
     let mut reader = Reader::from_str(xml);
-    let (mut table, mut columns) = (Table::default(), HashMap::<String, usize>::new());
+    let mut table = Table::default();
+    let mut columns = HashMap::<String, usize>::new();
     let mut line = 1;
     let mut counted = 0;
     let mut depth = 0_usize;
-    // The depth of the open item, and its row.
+    // The nesting depth of the item element that is being read, and its row so far.
     let mut item: Option<(usize, Line)> = None;
-    // The text of the open column, and the part of it that is in a child `content`.
+    // The text of the column element that is being read, and the range of that text that is inside a child element
+    // `content`.
     let mut text = String::new();
     let mut content = 0..0;
     loop {
@@ -64,15 +67,17 @@ pub fn read(bytes: &[u8]) -> Result<Table, Unreadable> {
                 text.push_str(&unescape(&entity).unwrap_or(entity.as_str().into()));
             }
             Event::End(tag) => {
-                // Deeper elements are no columns: `shipping` has a `price` of its own.
+                // Only an item's direct children are columns. For example, `shipping` has a nested `price` that is not
+                // the item's price.
                 if let Some((_, row)) = item.as_mut().filter(|(at, _)| depth == at + 1) {
                     let next = columns.len();
                     let column = *columns.entry(tag.local_name().as_ref().to_owned()).or_insert(next);
-                    // Google's `structured_title` also says who wrote it.
+                    // Prefer the child `content`, because Google's `structured_title` also has a child that names the
+                    // title's origin.
                     let value = if content.is_empty() { &text[..] } else { &text[content.clone()] };
                     let cell = Cell { column, raw: value.trim().into(), kind: Kind::Quoted };
                     match row.cells.binary_search_by_key(&column, |cell| cell.column) {
-                        // Atom has an `id` of its own beside the product's.
+                        // Atom entries have their own `id`. The product's namespaced id, such as `g:id`, replaces it.
                         Ok(at) if tag.name().as_ref().ends_with(":id") => row.cells[at] = cell,
                         Ok(_) => {}
                         Err(at) => row.cells.insert(at, cell),

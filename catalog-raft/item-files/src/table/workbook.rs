@@ -1,4 +1,4 @@
-//! Reads a sheet of an `.xlsx`, `.xls` or `.ods` workbook into a table, after checking how large the workbook is unpacked.
+//! Reads one sheet of an `.xlsx`, `.xls` or `.ods` workbook into a table, after checking the workbook's unpacked size.
 
 use std::{
     error::Error,
@@ -15,26 +15,29 @@ use crate::remarks::{escaped, shown};
 
 /// The maximum size of an unpacked workbook.
 const MAX_UNPACKED: u64 = 256 << 20;
-/// The maximum size of the cells in memory. A few bytes can repeat a long shared text in any number of cells.
+/// The maximum size of the cells in memory. This needs its own limit, because a small file can repeat a long shared
+/// string in any number of cells.
 const MAX_CELL_BYTES: usize = 512 << 20;
 
 type Fallible<T> = Result<T, Box<dyn Error>>;
 
 struct Workbook<'a> {
     sheets: Sheets<Cursor<&'a [u8]>>,
-    /// Whether the zeros that it stores for formulas may be placeholders.
+    /// Whether the workbook's formulas may never have been calculated, so that a stored result of 0 may be a
+    /// placeholder.
     is_stale: bool,
     lacks_encoding: bool,
 }
 
-/// The wanted sheet, or the first visible one that `has_items`, with a note if there are others. `None` if the file is
-/// no workbook. Failing that, the first that `may_have_items` is read.
+/// Reads one sheet, and returns it with a note if there are other sheets. Returns `None` if the file is not a workbook.
+///
+/// The sheet is the `wanted` one, or else the first visible sheet that `has_items` by its English headings. Failing
+/// that, it is the first that `has_items` when the second argument allows foreign headings.
 pub fn read(
     bytes: &[u8],
     wanted: Option<&str>,
     encoding: Option<&'static Encoding>,
-    has_items: impl Fn(&Table) -> bool,
-    may_have_items: impl Fn(&Table) -> bool,
+    has_items: impl Fn(&Table, bool) -> bool,
 ) -> Result<Option<(Table, Option<String>)>, String> {
     let damaged = |error: Box<dyn Error>| {
         format!("the workbook cannot be read ({}): save it again, or as CSV", escaped(&error.to_string()))
@@ -42,12 +45,14 @@ pub fn read(
     let Some(mut workbook) = open(bytes, encoding).map_err(damaged)? else { return Ok(None) };
     let sheets = workbook.sheets.sheets_metadata().to_vec();
     let names = sheets.iter().map(|sheet| shown(&sheet.name)).collect::<Vec<_>>().join(", ");
-    let (mut chosen, mut room): (Option<(Table, &str)>, _) = (None, MAX_CELL_BYTES);
+    let mut chosen: Option<(Table, &str)> = None;
+    let mut room = MAX_CELL_BYTES;
     for sheet in sheets.iter().filter(|sheet| sheet.typ == SheetType::WorkSheet) {
         if wanted.map_or(sheet.visible == SheetVisible::Visible, |name| name == sheet.name) {
             let table = cells(&mut workbook, &sheet.name, &mut room).map_err(damaged)?;
-            let is_found = has_items(&table);
-            let is_better = |first: &Table| first.lines.is_empty() || !may_have_items(first) && may_have_items(&table);
+            let is_found = has_items(&table, false);
+            let is_better =
+                |first: &Table| first.lines.is_empty() || !has_items(first, true) && has_items(&table, true);
             if is_found || chosen.as_ref().is_none_or(|(first, _)| is_better(first)) {
                 chosen = Some((table, &sheet.name));
             }
@@ -64,13 +69,14 @@ pub fn read(
     Ok(Some((table, (sheets.len() > 1 && wanted.is_none()).then_some(note))))
 }
 
-/// Only the formats before Excel 97 have another `encoding` than Unicode.
+/// Opens a workbook, or returns `None` if the file is not one. `encoding` applies only to formats before Excel 97,
+/// because later formats use Unicode.
 fn open<'a>(bytes: &'a [u8], encoding: Option<&'static Encoding>) -> Fallible<Option<Workbook<'a>>> {
     if bytes.starts_with(&[0xD0, 0xCF, 0x11, 0xE0]) {
         let facts = XlsFacts::of(bytes)?;
         let mut options = XlsOptions::default();
         options.max_cells = MAX_CELL_BYTES / size_of::<Data>();
-        options.force_codepage = encoding.filter(|_| !facts.is_unicode).and_then(codepage::from_encoding);
+        options.force_codepage = if facts.is_unicode { None } else { encoding.and_then(codepage::from_encoding) };
         let lacks_encoding = !facts.is_unicode && !facts.has_code_page && options.force_codepage.is_none();
         let sheets = Sheets::Xls(Xls::new_with_options(Cursor::new(bytes), options)?);
         return Ok(Some(Workbook { sheets, is_stale: !facts.is_calculated, lacks_encoding }));
@@ -85,7 +91,7 @@ fn open<'a>(bytes: &'a [u8], encoding: Option<&'static Encoding>) -> Fallible<Op
     }
     let mut left = MAX_UNPACKED;
     for index in 0..archive.len() {
-        // The sizes that an archive states may be wrong.
+        // Measure each part by unpacking it, because the sizes that a ZIP archive declares may be wrong.
         let mut part = archive.by_index(index)?.take(left + 1);
         let expanded = expanded_size(&mut part);
         io::copy(&mut part, &mut io::sink())?;
@@ -94,7 +100,7 @@ fn open<'a>(bytes: &'a [u8], encoding: Option<&'static Encoding>) -> Fallible<Op
     }
     let mut settings = String::new();
     if let Ok(mut part) = archive.by_name(if is_ods { "meta.xml" } else { "xl/workbook.xml" }) {
-        // A part that is no text says nothing.
+        // Ignore errors: if the settings are not valid text, they are treated as empty.
         let _ = part.read_to_string(&mut settings);
     }
     let has_any = |texts: &[&str]| texts.iter().any(|text| settings.contains(text));
@@ -107,7 +113,8 @@ fn open<'a>(bytes: &'a [u8], encoding: Option<&'static Encoding>) -> Fallible<Op
     Ok(Some(Workbook { sheets, is_stale, lacks_encoding: false }))
 }
 
-/// The memory that counts in a part claim: calamine reserves room for shared strings, and expands repeated cells.
+/// Estimates the memory that calamine will allocate for the counts declared in one XML part of a workbook: it reserves
+/// room for shared strings, and expands repeated cells.
 fn expanded_size(part: impl Read) -> u64 {
     const CELL: f64 = size_of::<Data>() as f64;
     let count = |tag: &BytesStart<'_>, name: &str| {
@@ -124,10 +131,15 @@ fn expanded_size(part: impl Read) -> u64 {
             Ok(Event::Start(tag) | Event::Empty(tag)) => match tag.local_name().as_ref() {
                 "sst" => return (count(&tag, "uniqueCount") * CELL) as u64,
                 "worksheet" => return 0,
-                "table" => (size, row, width, area) = (size + area, 0.0, 0.0, 0.0),
+                "table" => {
+                    size += area;
+                    row = 0.0;
+                    width = 0.0;
+                    area = 0.0;
+                }
                 "table-row" => {
                     rows = count(&tag, "table:number-rows-repeated");
-                    row = row + rows;
+                    row += rows;
                     column = 0.0;
                 }
                 "table-cell" | "covered-table-cell" => {
@@ -136,7 +148,7 @@ fn expanded_size(part: impl Read) -> u64 {
                     if tag.contains("office:") || tag.contains("table:formula") {
                         width = width.max(column);
                         area = row * width * CELL;
-                        size = size + tag.len() as f64 * rows * columns;
+                        size += tag.len() as f64 * rows * columns;
                     } else {
                         columns = 0.0;
                     }
@@ -151,7 +163,8 @@ fn expanded_size(part: impl Read) -> u64 {
     }
 }
 
-/// `room` is what is left of [`MAX_CELL_BYTES`].
+/// Reads the cells of one sheet. `room` is the unused part of [`MAX_CELL_BYTES`], and is reduced by the size of these
+/// cells.
 fn cells(workbook: &mut Workbook<'_>, sheet: &str, room: &mut usize) -> Fallible<Table> {
     let is_stale = workbook.is_stale;
     let workbook = &mut workbook.sheets;
@@ -172,7 +185,7 @@ fn cells(workbook: &mut Workbook<'_>, sheet: &str, room: &mut usize) -> Fallible
         Ok(())
     };
     if let Sheets::Xlsx(workbook) = workbook {
-        // Cell by cell, because a range takes memory for all empty cells up to the last stray one.
+        // Read cell by cell, because a calamine `Range` allocates memory for all empty cells up to the last used one.
         let mut reader = workbook.worksheet_cells_reader(sheet)?;
         while let Some(cell) = reader.next_cell_with_formula_metadata()? {
             let data = Data::from(cell.value);
@@ -182,10 +195,11 @@ fn cells(workbook: &mut Workbook<'_>, sheet: &str, room: &mut usize) -> Fallible
     } else {
         let range = workbook.worksheet_range(sheet)?;
         let formulas = if is_stale { workbook.worksheet_formula(sheet)? } else { Range::empty() };
-        // One real result shows that a program has calculated them all.
+        // If any formula has a real result, a spreadsheet has calculated all of them, so zeros are not placeholders.
         let is_placeholder = |at| range.get_value(at).is_none_or(|data| matches!(&*data.to_string(), "" | "0"));
         let lack_results = positioned(&formulas).all(|(at, _)| is_placeholder(at));
-        let mut open = positioned(&formulas).map(|(at, _)| at).filter(|_| lack_results).peekable();
+        let formulas = if lack_results { formulas } else { Range::empty() };
+        let mut open = positioned(&formulas).map(|(at, _)| at).peekable();
         for (at, data) in positioned(&range) {
             while let Some(earlier) = open.next_if(|formula| *formula < at) {
                 add(earlier, uncomputed())?;
@@ -198,7 +212,7 @@ fn cells(workbook: &mut Workbook<'_>, sheet: &str, room: &mut usize) -> Fallible
     Ok(table)
 }
 
-/// The cells that are not empty, each with its row and column in the sheet.
+/// The non-empty cells of a range, each with its row and column in the sheet.
 fn positioned<T: CellType>(range: &Range<T>) -> impl Iterator<Item = ((u32, u32), &T)> {
     let (top, left) = range.start().unwrap_or_default();
     range.used_cells().map(move |(row, column, cell)| ((top + row as u32, left + column as u32), cell))
@@ -211,12 +225,13 @@ fn uncomputed() -> Option<(String, Kind)> {
 fn value(data: &Data) -> Option<(String, Kind)> {
     Some(match data {
         Data::Empty => return None,
-        // Spreadsheets show 15 digits. What follows is the noise of binary fractions, as in 19.989999999999998.
+        // Round to the 15 digits that spreadsheets show. Further digits are floating-point noise, as in
+        // 19.989999999999998.
         Data::Float(number) if number.fract() != 0.0 => {
             (format!("{number:.14e}").parse().unwrap_or(*number).to_string(), Kind::Number)
         }
         Data::Float(_) | Data::Int(_) => (data.to_string(), Kind::Number),
-        // A price that was taken for a date must not be read as the number of its day.
+        // Mark dates, so that a price that the spreadsheet mistook for a date is not read as the date's serial number.
         Data::DateTime(_) | Data::DateTimeIso(_) | Data::DurationIso(_) => ("(a date)".to_owned(), Kind::Date),
         Data::String(_) | Data::Bool(_) | Data::Error(_) => (data.to_string(), Kind::Quoted),
     })

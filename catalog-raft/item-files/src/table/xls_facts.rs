@@ -1,23 +1,24 @@
-//! What the first records of an `.xls` workbook say about the program that wrote it. calamine does not tell.
+//! Reads from the first records of an `.xls` workbook how it was written: its encoding, and whether its formulas were
+//! calculated. calamine does not expose this.
 
 use std::io::{self, BufReader, Cursor, Read};
 
 use cfb::CompoundFile;
 
-// The records, by their names in Microsoft's specification [MS-XLS].
+// Record types, named as in Microsoft's specification [MS-XLS].
 const BOF: u16 = 0x0809;
 const EOF: u16 = 0x000A;
 const CODE_PAGE: u16 = 0x0042;
 const RECALC_ID: u16 = 0x01C1;
-/// The version in `BOF` from Excel 97 on.
+/// The version number in the `BOF` record of files from Excel 97 and later.
 const BIFF8: [u8; 2] = [0, 6];
 
 #[derive(Debug, Default)]
 pub struct XlsFacts {
     pub is_unicode: bool,
     pub has_code_page: bool,
-    /// Whether a spreadsheet has calculated its formulas. Excel and LibreOffice say so, and libraries that only write
-    /// do not.
+    /// Whether a spreadsheet program has calculated the workbook's formulas. Excel and LibreOffice record that, but
+    /// libraries that only write files do not.
     pub is_calculated: bool,
 }
 
@@ -28,7 +29,7 @@ impl XlsFacts {
         let mut facts = Self::default();
         let mut head = [0; 4];
         let mut body = Vec::new();
-        // calamine reports a stream that ends early.
+        // A stream that ends early just ends this loop, because calamine reports that error later.
         while records.read_exact(&mut head).is_ok() {
             body.clear();
             records.by_ref().take(u16::from_le_bytes([head[2], head[3]]).into()).read_to_end(&mut body)?;
