@@ -1,30 +1,34 @@
-//! How much an import sends at once. Orders wait behind its batches on the links between the replicas, so it sends what those carry in
-//! a fraction of a second.
+//! Decides how much an import sends at once. Orders queue behind the import's batches on the links between the
+//! replicas, so a batch is limited to what those links carry in a fraction of a second.
 //!
-//! A late response does not prove a narrow link: distance and slow disks delay small batches as much as large ones. So batches also
-//! grow for as long as they take little more time than the smallest. The page has the same rule in `admin/batch-size.js`.
+//! A slow response does not prove low bandwidth: distance and slow disks delay small batches as much as large ones. So
+//! batches also grow as long as they take little more time than the smallest batch. The web page has the same rule in
+//! `admin/batch-size.js`.
 
 use std::time::Duration;
 
 use crate::BATCH_BYTES;
 
-/// The first and smallest limit. A full batch of stock counts, or of items without descriptions, is about as large.
+/// The initial and smallest limit on a batch, in bytes. A full batch of stock counts, or of items without descriptions,
+/// is about this large.
 const MIN_BYTES: usize = 100_000;
-/// How long a batch should take.
+/// The target response time for a batch.
 const TARGET: Duration = Duration::from_millis(250);
-/// How long it may take anyway, as a multiple of the time of the smallest.
+/// How long a batch may take even above the target time, as a multiple of the time that the smallest batch takes.
 const TOLERANCE: f64 = 1.5;
-/// The most growth in one step. A link may let a short burst pass faster than it can sustain.
+/// The maximum factor by which the batch size grows in one step. A link may pass a short burst faster than it can
+/// sustain.
 const MAX_GROWTH: f64 = 2.0;
-/// By how much one late batch of the smallest size raises the allowed time. A disk stays slow, while an election passes.
+/// The maximum factor by which one slow batch of the smallest size raises the allowed time. It is small, so that a slow
+/// disk raises the time gradually but a brief election hardly does.
 const MAX_RISE: f64 = 1.125;
 
-/// The size of an import's next batch, from the times of earlier ones.
+/// Chooses the size of an import's next batch from the response times of earlier batches.
 #[derive(Debug, Clone)]
 pub struct BatchSize {
-    /// The bytes that may be in flight.
+    /// The number of bytes that may be in flight.
     window: usize,
-    /// How long a batch may take.
+    /// The response time that a batch is currently allowed. `None` before the first response.
     allowed: Option<Duration>,
 }
 
@@ -35,24 +39,26 @@ impl Default for BatchSize {
 }
 
 impl BatchSize {
-    /// Starts with the smallest size.
+    /// Starts with the smallest batch size.
     pub fn new() -> Self {
         Self { window: MIN_BYTES, allowed: None }
     }
 
-    /// The largest JSON body of the next batch, if no other is in flight.
+    /// The maximum size of the next batch's JSON body, if no other batch is in flight.
     pub fn bytes(&self) -> usize {
         self.window.min(BATCH_BYTES)
     }
 
-    /// The same while so many bytes are `in_flight`. `None` if the batch must wait.
+    /// The maximum size of the next batch's JSON body while `in_flight` bytes await a response. `None` if the batch
+    /// must wait.
     pub fn bytes_beside(&self, in_flight: usize) -> Option<usize> {
         let room = self.window.saturating_sub(in_flight);
-        // Rounds up, because the window grows only if it is filled.
+        // Round up to the smallest batch size, because the window grows only if it is filled.
         (room >= MIN_BYTES / 4).then(|| room.clamp(MIN_BYTES, BATCH_BYTES))
     }
 
-    /// Records a response. `bytes` are those of its batch, and of all that were in flight when it left.
+    /// Records the response time of a batch. `bytes` is the size of that batch plus all batches that were in flight
+    /// when it was sent.
     pub fn record(&mut self, bytes: usize, took: Duration) {
         let is_smallest = bytes <= MIN_BYTES + MIN_BYTES / 8;
         let rise = if is_smallest { MAX_RISE } else { 1.0 };

@@ -1,11 +1,11 @@
-//! Makes the plan of a file, and decides which of its doubts are questions and which are warnings.
+//! Makes the import plan for a file, and decides which ambiguities become questions and which only warnings.
 
 use catalog_model::Existing;
 use item_files::{Entries, Faults, Plan, Remedy, Sheet, StoredItem, WARNING};
 
 use crate::{Choices, PastDeliveries, Shape, words};
 
-/// What is kept of a sheet to compare its entries with a store.
+/// The facts about a sheet that are still needed when its entries are compared with a store.
 #[derive(Debug)]
 pub struct Comparison {
     pub shape: Shape,
@@ -15,12 +15,12 @@ pub struct Comparison {
 }
 
 impl Comparison {
-    /// `is_strict` is the shop's `strict_stock`.
+    /// Collects the facts about `sheet`. `is_strict` is the shop's setting `strict_stock`.
     pub fn of(sheet: &Sheet, is_strict: bool) -> Self {
         Self { shape: Shape::of(sheet, is_strict), is_strict, columns: sheet.columns(), titles: sheet.title_choices() }
     }
 
-    /// The plan, and the name of the delivery if it is one. Only a delivery needs the `past` ones.
+    /// Returns the import plan, and the delivery's name if the file is a delivery. `past` is used only for deliveries.
     pub fn plan<'a>(
         self,
         file: Entries,
@@ -36,10 +36,10 @@ impl Comparison {
                 plan.receipts.chunk_by(|one, next| one.item.item_number == next.item.item_number).count() as u64;
             return Ok((plan, Some(choices.delivery.clone().unwrap_or(fingerprint))));
         }
-        let ((existing, sets_stock), rows) =
-            (self.shape.modes(choices.existing, choices.sets_stock), file.entries.len());
+        let (existing, sets_stock) = self.shape.modes(choices.existing, choices.sets_stock);
+        let rows = file.entries.len();
         let is_open = choices.sets_stock.is_none() && existing != Existing::Keep;
-        let quantities = file.ambiguous_quantities.clone().filter(|_| is_open);
+        let quantities = if is_open { file.ambiguous_quantities.clone() } else { None };
         let mut plan = Plan::new(file, items, existing, sets_stock).map_err(|mut faults| {
             let exists = faults.remedies.first().is_some_and(|remedy| remedy.arguments[0] == "--existing");
             faults.remedies.extend((exists && quantities.is_some()).then(as_delivery));
@@ -47,16 +47,17 @@ impl Comparison {
         })?;
         words::check_useful(&plan, rows, &self.columns, self.titles)?;
         let [_, updated, kept] = words::sums(&plan);
-        if let Some(column) = quantities.filter(|_| updated + kept > 0) {
+        if let Some(column) = quantities
+            && updated + kept > 0
+        {
             if choices.asks {
-                // The other doubts do not concern a delivery.
+                // Ask this question alone, because the plan's other questions do not apply if the file is a delivery.
                 return Err(count_or_delivery(&column, choices));
             }
-            plan.notes.extend(sets_stock.then(|| {
-                format!(
-                    "{WARNING}{column} is taken as a count, which replaces the stock; for a delivery, add --stock add"
-                )
-            }));
+            if sets_stock {
+                let why = "is taken as a count, which replaces the stock; for a delivery, add --stock add";
+                plan.notes.push(format!("{WARNING}{column} {why}"));
+            }
         }
         if choices.asks {
             Faults::ask_all(std::mem::take(&mut plan.doubts))?;

@@ -1,8 +1,9 @@
-//! Keeps a delivery from being added twice.
+//! Prevents a delivery from being added twice.
 //!
-//! Its journal entries have the reason `delivery NAME`, so the store itself remembers it, whoever has imported it and wherever.
-//! An item that has such an entry is left out, which is also how an interrupted delivery continues. A request that is still in
-//! flight has no entries yet, so each request's idempotency key is made of its body.
+//! A delivery's journal entries have the reason `delivery NAME`, so the store itself records the delivery, whoever
+//! imported it and from where. An item that already has such an entry is left out, which also lets an interrupted
+//! delivery resume. A request that is still in flight has no entries yet, so each request's idempotency key is derived
+//! from its body.
 
 use std::{
     cmp::Reverse,
@@ -17,10 +18,11 @@ use xxhash_rust::xxh3::xxh3_128;
 use crate::{BATCH_ROWS, requests::request, words::quoted};
 
 const REASON_PREFIX: &str = "delivery ";
-/// Among this many of the last deliveries, one with mostly the same rows may be an earlier version of the file.
+/// The number of recent deliveries that are searched for one with mostly the same rows, which may be an earlier version
+/// of the file.
 const RECENT: usize = 20;
 
-/// The deliveries that the journal has, by their names.
+/// The earlier deliveries that the journal records, by their names.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct PastDeliveries {
     by_name: BTreeMap<String, PastDelivery>,
@@ -30,20 +32,21 @@ pub struct PastDeliveries {
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 struct PastDelivery {
-    /// Of its last entry.
+    /// The time of the delivery's last journal entry.
     time: String,
-    /// How many deliveries are newer.
+    /// The number of deliveries that are newer than this delivery.
     age: usize,
-    /// By item number.
+    /// The units that the delivery added, by item number.
     units: BTreeMap<u64, u64>,
 }
 
 impl PastDeliveries {
-    /// The kinds of entries to read, the newest first. The arrival of promised units is no adjustment.
+    /// The kinds of journal entries to read, which must be read newest first. The arrival of promised units has its own
+    /// kind, and is not an adjustment.
     pub const KINDS: &str = "adjustment,promised";
     const MAX_PAGES: usize = 100;
 
-    /// Takes in a page of the journal. Returns whether to read the next.
+    /// Records the deliveries in one page of the journal. Returns whether the next page should be read.
     pub fn add(&mut self, entries: &[JournalEntry], has_more: bool) -> bool {
         for entry in entries {
             let Some(name) = entry.reason.as_deref().and_then(|reason| reason.strip_prefix(REASON_PREFIX)) else {
@@ -60,12 +63,13 @@ impl PastDeliveries {
                 }
             }
         }
-        self.pages = self.pages + 1;
+        self.pages += 1;
         self.has_more = has_more;
         has_more && self.pages < Self::MAX_PAGES
     }
 
-    /// Leaves out of a plan what has been added before, or asks. `name` is the user's, and `fingerprint` stands in for it.
+    /// Removes from `plan` the items that this delivery has already added, or fails with a question if the file may be
+    /// a duplicate. The delivery is identified by `name` if the user gave one, and otherwise by `fingerprint`.
     pub(crate) fn compare(&self, plan: &mut Plan<'_>, name: Option<&str>, fingerprint: &str) -> Result<(), Faults> {
         let mut wanted = BTreeMap::<u64, u64>::new();
         plan.receipts.iter().for_each(|receipt| *wanted.entry(receipt.item.item_number).or_default() += receipt.units);
@@ -76,7 +80,7 @@ impl PastDeliveries {
         }
         let own_name = name.unwrap_or(fingerprint);
         let Some(past) = self.by_name.get(own_name) else {
-            return self.similar(&wanted, fingerprint).filter(|_| name.is_none()).map_or(Ok(()), Err);
+            return if name.is_some() { Ok(()) } else { self.similar(&wanted, fingerprint).map_or(Ok(()), Err) };
         };
         let another = || {
             let free = (2..).map(|number| format!("{own_name}-{number}")).find(|name| !self.by_name.contains_key(name));
@@ -85,7 +89,8 @@ impl PastDeliveries {
         let mut differing = Faults { remedies: another(), ..Faults::default() };
         let mut done = BTreeSet::new();
         for Receipt { line, item, .. } in &plan.receipts {
-            let (Some(added), units) = (past.units.get(&item.item_number), wanted[&item.item_number]) else { continue };
+            let Some(added) = past.units.get(&item.item_number) else { continue };
+            let units = wanted[&item.item_number];
             if done.insert(item.item_number) && *added != units {
                 let why = format!(
                     "the delivery {} has added {added} of {} already, not {units}: remove the row, and correct the stock by hand",
@@ -102,17 +107,15 @@ impl PastDeliveries {
         }
         plan.receipts.retain(|receipt| !done.contains(&receipt.item.item_number));
         plan.kept = done.len() as u64;
-        plan.notes.extend((!done.is_empty()).then(|| {
-            format!(
-                "{WARNING}items that are left out, because this delivery has added them at {}: {}",
-                past.time,
-                done.len()
-            )
-        }));
+        if plan.kept > 0 {
+            let what = "items that are left out, because this delivery has added them";
+            plan.notes.push(format!("{WARNING}{what} at {}: {}", past.time, plan.kept));
+        }
         Ok(())
     }
 
-    /// The question about a recent delivery that shares most of its rows with this one, as a file does with its corrected copy.
+    /// Asks about a recent delivery that shares most of its rows with this delivery, as a file does with its corrected
+    /// copy.
     fn similar(&self, wanted: &BTreeMap<u64, u64>, fingerprint: &str) -> Option<Faults> {
         let recent = self.by_name.iter().filter(|(_, past)| past.age < RECENT);
         let shared =
@@ -134,7 +137,8 @@ impl PastDeliveries {
     }
 }
 
-/// The requests that add the receipts of the delivery with this name. An item's locations stay in one, so it is added whole.
+/// The requests that add the receipts of the delivery `name`. All locations of one item go into the same request, so
+/// that the item is added completely or not at all.
 pub fn delivery_requests(receipts: &[Receipt<'_>], name: &str) -> Vec<PreviewRequest> {
     let mut batches: Vec<Vec<&Receipt<'_>>> = Vec::new();
     for of_item in receipts.chunk_by(|one, next| one.item.item_number == next.item.item_number) {

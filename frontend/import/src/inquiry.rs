@@ -1,15 +1,17 @@
-//! Collects the questions about a file, by reading it again with presumed answers. Nothing is imported with those.
+//! Collects all questions about a file, by reading it repeatedly with assumed answers. Nothing is imported with the
+//! assumed answers.
 //!
-//! A suggestion is a claim, so a command gets only the answers that the file supports. Each other question leaves a placeholder,
-//! with which the command does not run.
+//! Users trust a suggested command, so it contains only answers that the file's content supports. For every other
+//! question the command has a placeholder, and does not run until the user replaces it.
 
 use item_files::{Faults, Remedy};
 
 use crate::{Choices, PLACEHOLDER};
 
-/// Bounds how often a file is read.
+/// The maximum number of times that a file is read to collect questions.
 const MAX_READINGS: usize = 12;
-/// The parameters whose first answer can be presumed: it is by far the likeliest, or changes only single rows.
+/// The parameters for which the first offered answer can be assumed, because that answer is by far the likeliest or
+/// affects only single rows.
 const PRESUMED: [&str; 12] = [
     "bad_rows",
     "bad_values",
@@ -25,14 +27,14 @@ const PRESUMED: [&str; 12] = [
     "zero_price",
 ];
 
-/// The questions about a file so far.
+/// The questions about a file that have been found so far.
 #[derive(Debug)]
 pub struct Inquiry {
-    /// The user's choices, with the presumed answers.
+    /// The user's choices, plus the answers that were assumed to find further questions.
     pub choices: Choices,
-    /// Those without remedies need a correction.
+    /// The questions found. A question without remedies can only be resolved by correcting the file.
     pub questions: Vec<Faults>,
-    /// The suggested answers and the placeholders, as options of catalogctl.
+    /// The suggested answers and the placeholders for the other answers, as options of catalogctl.
     pub arguments: Vec<String>,
     readings: usize,
 }
@@ -42,9 +44,11 @@ impl Inquiry {
         Self { choices, questions: Vec::new(), arguments: Vec::new(), readings: 0 }
     }
 
-    /// Adds what a reading has asked. Returns whether another reading gets further.
+    /// Records the questions from one reading of the file, and assumes answers to them. Returns whether another reading
+    /// could find more questions.
     pub fn presume(&mut self, mut faults: Faults, is_translated: bool) -> bool {
-        // An answer could make the file readable without its other headers.
+        // Keep translating the headings explicitly. Otherwise an answer could make the file readable without
+        // translation, and its other foreign columns would be skipped.
         if is_translated && !std::mem::replace(&mut self.choices.reading.translates, true) {
             self.arguments.extend(["--headers", "translated"].map(Into::into));
         }
@@ -54,7 +58,8 @@ impl Inquiry {
         for mut question in [faults].into_iter().chain(further) {
             question.remedies.retain(|remedy| self.choices.existing.is_none() || parameter(remedy).0 != "existing");
             goes_on &= self.answer(&question.remedies);
-            // While a column is open, the errors of the rows may be those of a reading that nobody has asked for.
+            // While a column is undecided, record only questions about columns. Row errors may come from an assumed
+            // answer that the user would not choose.
             let decides_columns = |first: &Remedy| is_about_column(first) || parameter(first).0 == "extra_cells";
             if !before.reading.is_probe || question.remedies.first().is_some_and(decides_columns) {
                 let words = in_command(&question.remedies);
@@ -68,7 +73,8 @@ impl Inquiry {
         goes_on && self.choices != before && self.readings < MAX_READINGS
     }
 
-    /// Presumes an answer, and returns whether there is one that leaves the other questions as they will be.
+    /// Assumes an answer to a question. Returns false if no answer can be assumed without affecting the later
+    /// questions.
     fn answer(&mut self, remedies: &[Remedy]) -> bool {
         let (Some(first), Some(last)) = (remedies.first(), remedies.last()) else { return false };
         let reading = &mut self.choices.reading;
@@ -76,14 +82,16 @@ impl Inquiry {
             _ if first.is_suggested => first,
             (name, _) if PRESUMED.contains(&&*name) => first,
             (name, _) if name == "decimal" => {
-                // The wrong separator makes fractions that the file does not have.
+                // Allow rounding too, because a wrongly assumed separator would cause errors about fractions that the
+                // file does not have.
                 reading.rounds_down = true;
                 reading.rounds_prices = true;
                 first
             }
             (name, value) if name == "column" && !reading.is_delivery => {
                 reading.is_probe = true;
-                // A column of numbers may still be needed as the price or the stock, so it is left out.
+                // Assume a column only for SKUs or titles, and only if it has text. A numeric column may still be
+                // needed as the price or the stock, so assume the last answer, "no column".
                 let has_texts = first.examples.iter().any(|text| text.contains(char::is_alphabetic));
                 let names_items = ["sku=", "title="].iter().any(|field| value.starts_with(field));
                 if names_items && has_texts { first } else { last }
@@ -99,22 +107,26 @@ fn is_about_column(remedy: &Remedy) -> bool {
     parameter(remedy).0 == "column"
 }
 
-/// Whether a question has an answer other than to skip its rows.
+/// Whether a question has an answer other than skipping its rows.
 pub fn keeps_rows(remedies: &[Remedy]) -> bool {
     remedies.iter().any(|remedy| parameter(remedy).0 != "bad_rows")
 }
 
-/// The suggested answer, or else the option of the first one with a placeholder.
+/// The arguments for a suggested command: the suggested answer, or else the first answer's option with a placeholder as
+/// its value.
 fn in_command(remedies: &[Remedy]) -> Vec<String> {
-    let Some(first) = remedies.first().filter(|_| keeps_rows(remedies)) else { return Vec::new() };
+    if !keeps_rows(remedies) {
+        return Vec::new();
+    }
+    let first = &remedies[0];
     if first.is_suggested {
         return first.arguments.clone();
     }
-    let field = first.arguments[1].split_inclusive('=').next().filter(|_| is_about_column(first));
+    let field = if is_about_column(first) { first.arguments[1].split_inclusive('=').next() } else { None };
     vec![first.arguments[0].clone(), format!("{}{PLACEHOLDER}", field.unwrap_or_default())]
 }
 
-/// The name and value of a remedy in a query.
+/// A remedy as the name and value of a query parameter.
 pub(crate) fn parameter(Remedy { arguments, .. }: &Remedy) -> (String, &str) {
     (arguments[0].trim_start_matches('-').replace('-', "_"), &arguments[1])
 }

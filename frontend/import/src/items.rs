@@ -1,4 +1,4 @@
-//! The items of a store that a file is compared with.
+//! Selects and converts the store's items that a file is compared with.
 
 use std::collections::{BTreeMap, HashSet};
 
@@ -6,15 +6,9 @@ use catalog_model::v2;
 use http_api::json::{Item, LocationStock};
 use item_files::{Entry, StoredItem, loose_key};
 
-/// An item as item files know it.
+/// Converts an item from the API into the form that imports and exports use.
 pub fn stored(item: Item) -> StoredItem {
-    let profile = item.profile();
-    let held = item.held.unwrap_or(0);
-    let part_skus =
-        item.parts.iter().filter_map(|part| Some((part.item_number, part.sku.as_deref()?.into()))).collect();
-    let unsold = unsold(&item);
-    let Item { item_number, title, topic, cost, quantity, per_customer, committed, locations, owed, promised, .. } =
-        item;
+    let part_skus = item.parts.iter().filter_map(|part| Some((part.item_number, part.sku.as_deref()?.into())));
     let stock = |there: LocationStock| {
         let mut stock =
             v2::LocationStock::new(there.location.into(), there.available, there.held, there.committed.unwrap_or(0));
@@ -22,25 +16,21 @@ pub fn stored(item: Item) -> StoredItem {
         stock.promised = there.promised.unwrap_or(0);
         stock
     };
-    let committed = committed.unwrap_or(0);
-    let locations = locations.into_iter().map(stock).collect();
-    let owed = owed.unwrap_or(0);
-    let promised = promised.unwrap_or(0);
     StoredItem {
-        item_number,
-        title,
-        topic,
-        cost,
-        quantity,
-        held,
-        per_customer,
-        profile,
-        committed,
-        locations,
-        owed,
-        promised,
-        part_skus,
-        unsold,
+        profile: item.profile(),
+        part_skus: part_skus.collect(),
+        unsold: unsold(&item),
+        item_number: item.item_number,
+        title: item.title,
+        topic: item.topic,
+        cost: item.cost,
+        quantity: item.quantity,
+        held: item.held.unwrap_or(0),
+        per_customer: item.per_customer,
+        committed: item.committed.unwrap_or(0),
+        locations: item.locations.into_iter().map(stock).collect(),
+        owed: item.owed.unwrap_or(0),
+        promised: item.promised.unwrap_or(0),
     }
 }
 
@@ -52,7 +42,7 @@ fn unsold(item: &Item) -> BTreeMap<String, u64> {
     }
 }
 
-/// The keys of the entries of a file.
+/// The item numbers, source ids, SKUs and barcodes that occur in a file.
 #[derive(Debug)]
 pub struct Keys<'a> {
     numbers: HashSet<u64>,
@@ -63,13 +53,14 @@ pub struct Keys<'a> {
 }
 
 impl<'a> Keys<'a> {
-    /// The keys of these entries.
+    /// Collects the keys of these entries and of their parts.
     pub fn of(entries: &'a [Entry]) -> Self {
         let mut keys = Self {
             numbers: entries.iter().filter_map(|entry| entry.item_number).collect(),
             source_ids: entries
                 .iter()
-                .flat_map(|entry| entry.source_id().into_iter().chain(entry.former_id.as_deref()))
+                .flat_map(|entry| [entry.source_id(), entry.former_id.as_deref()])
+                .flatten()
                 .collect(),
             skus: entries.iter().filter_map(Entry::sku).map(loose_key).collect(),
             barcodes: entries.iter().filter_map(Entry::barcode).collect(),
@@ -77,14 +68,15 @@ impl<'a> Keys<'a> {
         };
         for part in entries.iter().flat_map(|entry| entry.parts.iter().flatten()) {
             keys.numbers.insert(part.item_number);
-            // The plan asks about `#12` if that is a SKU too.
+            // For a part such as `#12`, also look for an item with the SKU `#12`, so that the plan can report the
+            // ambiguity.
             keys.skus.insert(part.sku.as_deref().map_or_else(|| format!("#{}", part.item_number), loose_key));
         }
         keys
     }
 
-    /// Those of `items` that share a number, source id, SKU or barcode with an entry or its parts, and all kits if
-    /// the file has any. A plan needs no others.
+    /// Selects the `items` that share an item number, source id, SKU or barcode with an entry or its parts, and all
+    /// kits if the file has any. A plan needs no other items.
     pub fn related(&self, items: Vec<Item>) -> impl Iterator<Item = StoredItem> {
         let is_related = |item: &Item| {
             self.numbers.contains(&item.item_number)

@@ -1,5 +1,6 @@
-//! What an import of an item file does to a store, without I/O. item-files reads the file and compares it with the items. This
-//! package turns that plan into the documents of the API and into words, so that catalogctl and the page do and say the same.
+//! Works out what importing an item file does to a store, without any I/O. The crate item-files reads the file and
+//! compares it with the store's items. This crate turns the resulting plan into API requests and messages, so that
+//! catalogctl and the web page behave the same.
 
 mod batch_size;
 mod comparison;

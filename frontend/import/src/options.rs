@@ -1,28 +1,29 @@
-//! What the user says about an import, as options of a command or parameters of a request.
+//! The user's choices for an import, given as command-line options or as query parameters.
 
 use catalog_model::Existing;
 use item_files::{AllLocations, BlankStock, ChangedItems, CountKind, Encoding, Options, ZeroPrice};
 use money::Decimal;
 
-/// Stands in a command for an answer that a person must choose.
+/// The word that a suggested command has in place of an answer that the user must choose.
 pub const PLACEHOLDER: &str = "CHOOSE";
-/// The most characters of a delivery's name, so that its reason in the journal fits.
+/// The maximum number of characters in a delivery's name, so that the name fits into the reason of a journal entry.
 const MAX_NAME: usize = 200;
 
-/// How a file is read, and what becomes of existing items.
+/// The user's choices of how to read a file, and what to do with items that already exist.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Choices {
     pub reading: Options,
     pub existing: Option<Existing>,
     pub sets_stock: Option<bool>,
-    /// The name of a delivery, such as the number of its note.
+    /// The name of a delivery, such as the number of its delivery note.
     pub delivery: Option<String>,
-    /// Whether a person can answer. A script gets a warning in place of some questions, and keeps its result.
+    /// Whether a person is present to answer questions. If not, some questions become warnings, so that scripts keep
+    /// working.
     pub asks: bool,
 }
 
 impl Choices {
-    /// Reads the query of a request. It ignores unknown names.
+    /// Parses the query parameters of a request. Unknown parameters are ignored.
     pub fn parse(query: &[(String, String)]) -> Result<Self, String> {
         let mut choices = Self::default();
         for (name, value) in query {
@@ -35,10 +36,10 @@ impl Choices {
             return Err("stock=add changes existing items: leave out existing".to_owned());
         }
         if !choices.reading.is_delivery && choices.delivery.is_some() {
-            return Err("delivery names a delivery: add stock=add".to_owned());
+            return Err("the parameter delivery applies only to a delivery: add stock=add".to_owned());
         }
         if choices.reading.location.is_some() && choices.reading.locations.is_some() {
-            return Err("give either location or locations".to_owned());
+            return Err("the parameters location and locations exclude each other: give only one".to_owned());
         }
         Ok(choices)
     }
@@ -67,7 +68,8 @@ impl Choices {
             ("existing", "update") => self.existing = Some(Existing::Update),
             ("existing", _) => return Err("write refuse, keep or update".to_owned()),
             ("stock", "keep" | "set" | "add") => {
-                (self.sets_stock, reading.is_delivery) = (Some(value == "set"), value == "add")
+                self.sets_stock = Some(value == "set");
+                reading.is_delivery = value == "add";
             }
             ("stock", _) => return Err("write keep, set or add".to_owned()),
             ("round_prices", _) => reading.rounds_prices = is(value, "nearest")?,
@@ -84,7 +86,7 @@ impl Choices {
     }
 }
 
-/// The value of an option that has only one.
+/// Parses an option that accepts only the value `only`.
 fn is(value: &str, only: &str) -> Result<bool, String> {
     if value == only { Ok(true) } else { Err(format!("write {only}")) }
 }
@@ -152,7 +154,7 @@ pub fn parse_arrived(text: &str) -> Result<bool, &'static str> {
 
 pub fn parse_delivery(name: &str) -> Result<String, String> {
     match name.trim() {
-        PLACEHOLDER => Err("put one of the answers in place of this word".to_owned()),
+        PLACEHOLDER => Err("this word is a placeholder: replace it with one of the offered answers".to_owned()),
         name if (1..=MAX_NAME).contains(&name.chars().count()) && !name.contains(char::is_control) => {
             Ok(name.to_owned())
         }

@@ -1,4 +1,4 @@
-//! The whole way from a file to the response of `/v1/items:preview`.
+//! Computes the response of `/v1/items:preview` from an uploaded file.
 
 use catalog_model::v2;
 use http_api::json::{
@@ -15,19 +15,19 @@ use crate::{
     words,
 };
 
-/// The most rows of one kind that are shown.
+/// The maximum number of rows that a preview shows for each kind of change.
 const MAX_SHOWN: usize = 200;
-/// The most rows that a warning names.
+/// The maximum number of rows that a warning lists.
 const MAX_NAMED: usize = 20;
 
-/// What a file is read against, besides the items.
+/// The store's settings and past deliveries, which an import needs in addition to the store's items.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct StoreFacts {
     /// The code of the shop's currency.
     pub currency: Option<String>,
     pub locations: Vec<Location>,
     pub strict_stock: bool,
-    /// Empty unless the file is a delivery.
+    /// The store's earlier deliveries. Empty unless the file is a delivery.
     #[serde(default)]
     pub deliveries: PastDeliveries,
 }
@@ -38,7 +38,8 @@ impl StoreFacts {
     }
 }
 
-/// Reads a file, and compares it with the `pages` of all items of a store. It takes no page if the file cannot be read.
+/// Reads a file, and compares it with all items of a store, which `pages` yields. No page is consumed if the file
+/// cannot be read.
 pub fn preview(
     file: &[u8],
     choices: &Choices,
@@ -57,7 +58,8 @@ pub fn preview(
             .and_then(|sheet| plan(sheet, choices, store, &mut pages, &mut seen, &mut preview));
         (planned.is_err_and(|faults| inquiry.presume(faults, outline.is_translated)), outline, preview)
     };
-    // Only the first reading is the user's. The others find further questions.
+    // Only the first reading uses exactly the user's choices. Later readings assume answers, only to find further
+    // questions.
     let (mut goes_on, outline, mut preview) = read();
     while goes_on {
         (goes_on, ..) = read();
@@ -65,7 +67,8 @@ pub fn preview(
     preview.translated = outline.is_translated || inquiry.choices.reading.translates;
     preview.questions = inquiry.questions.into_iter().map(question).collect();
     preview.choices = preview.questions.first().map(|first| first.choices.clone()).unwrap_or_default();
-    // A plan with requests has at most the question about its count, which is no error.
+    // Report the questions as errors only if no plan was made. A plan has at most the question about sold, unshipped
+    // units, which is not an error.
     if preview.added + preview.updated + preview.kept == 0 {
         preview.error_count = preview.questions.iter().map(|one| one.error_count).sum();
         preview.errors = preview.questions.iter().flat_map(|one| one.errors.clone()).take(TOLD).collect();
@@ -80,7 +83,8 @@ pub fn preview(
     preview
 }
 
-/// What the pages gave, for later readings.
+/// The relevant items from the store's pages, kept for later readings of the file, because the pages can be consumed
+/// only once.
 #[derive(Default)]
 struct Seen {
     items: Vec<StoredItem>,
@@ -107,7 +111,7 @@ fn plan(
         *has_any |= !page.is_empty();
         items.extend(keys.related(page));
     }
-    let main = file.closed_main(&known).filter(|_| !*has_any);
+    let main = if *has_any { None } else { file.closed_main(&known) };
     let new_locations = if file.has_locations() { file.place_with(&known, main)? } else { Vec::new() };
     preview.notes.append(&mut file.notes);
     preview.notes.extend(new_locations.iter().map(words::note_of_location));
@@ -118,8 +122,8 @@ fn plan(
     preview.notes.extend(words::notes_of(&plan, MAX_NAMED, ""));
     [preview.added, preview.updated, preview.kept] = words::sums(&plan);
     preview.rows = shown_rows(&plan, currency);
-    let ((existing, _), new_locations) = (shape.modes(choices.existing, None), new_locations.iter().map(Into::into));
-    preview.requests = requests(&plan, shape, existing, &new_locations.collect::<Vec<_>>());
+    let new_locations: Vec<_> = new_locations.iter().map(Into::into).collect();
+    preview.requests = requests(&plan, shape, shape.modes(choices.existing, None).0, &new_locations);
     preview.requests.extend(delivery.into_iter().flat_map(|name| delivery_requests(&plan.receipts, &name)));
     plan.unclear.map_or(Ok(()), Err)
 }
@@ -137,7 +141,7 @@ fn question(faults: Faults) -> PreviewQuestion {
     }
 }
 
-/// What overwrites something comes first, and of that the prices.
+/// The rows for the preview. Changes to existing items come first, and among them the price changes.
 fn shown_rows(plan: &Plan<'_>, currency: Option<Currency>) -> Vec<PreviewRow> {
     let price = |cost: u64| currency.map_or_else(|| cost.to_string(), |currency| currency.format(cost));
     let row = |line, action: &str, title: &str, detail| PreviewRow {

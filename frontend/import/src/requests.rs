@@ -1,4 +1,4 @@
-//! Turns a plan into requests.
+//! Turns an import plan into API requests.
 
 use catalog_model::Existing;
 use http_api::json::{
@@ -10,32 +10,30 @@ use serde_json::value::to_raw_value;
 
 use crate::Shape;
 
-/// The most rows in a batch that the store accepts.
+/// The maximum number of rows that the store accepts in one batch.
 pub const BATCH_ROWS: usize = 1000;
-/// The most bytes of rows as JSON. Every release accepts a body of 1 MiB, which also has a few bytes around the rows.
+/// The maximum size of a batch's rows as JSON. Every release accepts a body of 1 MiB, and the body needs a few bytes
+/// besides the rows.
 pub const BATCH_BYTES: usize = 1_000_000;
 
-/// The row of a step. With `is_complete`, it has all five fields, which stores below level 6 require.
+/// The API row for a step of a plan. With `is_complete`, the row has all five standard fields, as stores below feature
+/// level 6 require.
 pub fn row_of(Step { row, before, .. }: &Step<'_>, is_complete: bool) -> ImportRow {
+    let elsewhere = row.elsewhere.iter().map(|(code, units)| UnitsAt { location: code.to_string(), quantity: *units });
     let json = ImportRow {
         item_number: row.item_number.map(Into::into),
         title: (is_complete || !row.keep_title).then(|| row.title.to_string()),
         topic: (is_complete || !row.keep_topic).then(|| row.topic.to_string()),
         cost: (is_complete || !row.keep_cost).then(|| row.cost.into()),
         quantity: (is_complete || before.is_none()).then(|| row.quantity.into()),
-        locations: (!row.elsewhere.is_empty()).then(|| {
-            row.elsewhere
-                .iter()
-                .map(|(code, quantity)| UnitsAt { location: code.to_string(), quantity: *quantity })
-                .collect()
-        }),
+        locations: (!row.elsewhere.is_empty()).then(|| elsewhere.collect()),
         per_customer: row.per_customer.map(|limit| limit.map(Into::into)),
         ..ImportRow::default()
     };
     row.profile.iter().fold(json, |json, profile| json.with_profile(profile))
 }
 
-/// The row of a count. With `is_shelf`, the units include those that are sold and not shipped.
+/// The API row for a stock count. With `is_shelf`, `units` includes the units that are sold and not shipped.
 pub fn count_row(
     item_number: u64,
     location: Option<&str>,
@@ -53,15 +51,14 @@ pub fn count_row(
     }
 }
 
-/// The path and the body that add a location.
+/// The path and the body of the request that adds a location.
 pub fn location_request(Location { code, name, sells, priority, .. }: &Location) -> (String, LocationChange) {
-    (
-        format!("/v1/locations/{code}"),
-        LocationChange { name: Some(name.clone()), priority: Some(u64::from(*priority).into()), sells: Some(*sells) },
-    )
+    let priority = Some(u64::from(*priority).into());
+    (format!("/v1/locations/{code}"), LocationChange { name: Some(name.clone()), priority, sells: Some(*sells) })
 }
 
-/// The requests of a plan but for its receipts, in the order in which they must be sent.
+/// The requests that carry out a plan, in the order in which they must be sent. The receipts of a delivery are not
+/// included.
 pub(crate) fn requests(
     plan: &Plan<'_>,
     shape: Shape,
@@ -76,14 +73,11 @@ pub(crate) fn requests(
         (count.line, StockRow { if_on_shelf: count.if_on_shelf.map(Into::into), ..row })
     });
     let counted = batches(counts).map(|(lines, counts)| {
-        request(
-            "POST",
-            "/v1/stock:batch",
-            &StockBatch { counts, end_holds: None, accept_shortage: None, reason: None },
-            lines,
-        )
+        let body = StockBatch { counts, end_holds: None, accept_shortage: None, reason: None };
+        request("POST", "/v1/stock:batch", &body, lines)
     });
-    // The plan has refused existing items already. With `keep`, a batch can be repeated at any time.
+    // The plan has already refused existing items. Send `keep` instead of `refuse`, so that a batch can safely be
+    // repeated at any time.
     let existing = if existing == Existing::Refuse { Existing::Keep } else { existing };
     let imported = [&plan.releases, &plan.steps]
         .into_iter()
@@ -97,7 +91,7 @@ pub(crate) fn request(method: &str, path: &str, body: &impl Serialize, lines: Ve
     PreviewRequest { method: method.to_owned(), path: path.to_owned(), body, lines, key: None }
 }
 
-/// Cuts rows with their lines into batches within the limits.
+/// Splits rows, each paired with its line number, into batches within the limits on rows and bytes.
 fn batches<T: Serialize>(rows: impl Iterator<Item = (u64, T)>) -> impl Iterator<Item = (Vec<u64>, Vec<T>)> {
     let mut rows = rows.map(|(line, row)| (to_vec(&row).len() + 1, line, row)).peekable();
     std::iter::from_fn(move || {

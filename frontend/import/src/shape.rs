@@ -1,27 +1,28 @@
-//! What kind of file is imported, and the defaults that follow from it.
+//! The kind of file that is imported, and the default options that follow from it.
 
 use catalog_model::Existing;
 use item_files::Sheet;
 use serde::{Deserialize, Serialize};
 
-/// What kind of file it is.
+/// The properties of a file that decide the defaults and the requests of its import.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 pub struct Shape {
-    /// It has no titles.
+    /// Whether the file has no titles, and so can only change existing items.
     pub is_partial: bool,
     pub has_stock: bool,
-    /// It has our five columns.
+    /// Whether the file is in the store's own format, with its five standard columns.
     pub is_own_format: bool,
-    /// Its quantities include units that are sold and not shipped.
+    /// Whether the file's quantities include units that are sold and not shipped.
     #[serde(default)]
     pub is_shelf: bool,
-    /// Its counts confirm that they leave those out. Only a strict shop is told, because any other may be too old to understand it.
+    /// Whether the count requests confirm that they exclude sold, unshipped units. This is sent only to a shop with
+    /// `strict_stock`, because other stores may be too old to know the field.
     #[serde(default)]
     pub without_committed: bool,
 }
 
 impl Shape {
-    /// The shape of a file.
+    /// The properties of `sheet`. `is_strict` is the shop's setting `strict_stock`.
     pub fn of(sheet: &Sheet, is_strict: bool) -> Self {
         Self {
             is_partial: sheet.is_partial(),
@@ -32,8 +33,8 @@ impl Shape {
         }
     }
 
-    /// What happens to existing items, and whether their stock is set, where the user has not said so. A partial file has no
-    /// other purpose than to change them.
+    /// Fills in the defaults for what happens to existing items and whether their stock is set. A file without titles
+    /// updates them by default, because it has no other purpose.
     pub fn modes(self, existing: Option<Existing>, sets_stock: Option<bool>) -> (Existing, bool) {
         let existing = existing.unwrap_or(if self.is_partial { Existing::Update } else { Existing::Refuse });
         (existing, sets_stock.unwrap_or(self.is_partial && self.has_stock && existing == Existing::Update))

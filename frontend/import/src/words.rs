@@ -1,4 +1,4 @@
-//! Describes a plan to the user.
+//! Describes an import plan to the user.
 
 use catalog_model::v2::{Location, NewItem, NewPart, Profile};
 use http_api::time::rfc3339;
@@ -6,13 +6,14 @@ use item_files::{
     Access, Faults, ITEM_FIELDS, Plan, Receipt, Remedy, StoredItem, WARNING, escaped, plain_fields, write_parts,
 };
 
-/// How many items are added, updated, and kept as they are.
+/// The numbers of items that a plan adds, updates, and leaves unchanged, in that order.
 pub fn sums(plan: &Plan<'_>) -> [u64; 3] {
     let added = plan.steps.iter().filter(|step| step.before.is_none()).count() as u64;
     [added, plan.steps.len() as u64 - added + plan.only_counted, plan.kept]
 }
 
-/// What a plan has decided. It names at most `most` rows for one reason, and `rest` says where the others are.
+/// The notes and warnings of a plan. Each lists at most `most` rows, and `rest` is appended to tell the user where to
+/// find the other rows.
 pub fn notes_of(plan: &Plan<'_>, most: usize, rest: &str) -> Vec<String> {
     let mut notes = plan.notes.clone();
     notes.extend(note_of_price_changes(plan.changed_prices()));
@@ -35,7 +36,7 @@ pub fn note_of_price_changes(count: u64) -> Option<String> {
     (count > 0).then(|| format!("{WARNING}prices of existing items that change: {count}"))
 }
 
-/// The note for a location that an import adds, or for `main` if it closes that.
+/// The note for a location that an import adds, or for `main` if the import changes its `sells` setting.
 pub fn note_of_location(Location { code, name, sells, .. }: &Location) -> String {
     if **code == *catalog_model::v2::MAIN {
         return format!("{WARNING}main sells {} from now on, as in the file", sells.name());
@@ -43,7 +44,8 @@ pub fn note_of_location(Location { code, name, sells, .. }: &Location) -> String
     format!("new location: {code} ({name:?}), which sells {}", sells.name())
 }
 
-/// Refuses a file with so many `rows` if none of them matches an item, and it cannot add any without one of the `titles`.
+/// Fails if the file has no titles and none of its `rows` matches an item, so that the import would do nothing.
+/// `titles` are the columns to offer as titles.
 pub fn check_useful(plan: &Plan<'_>, rows: usize, columns: &str, titles: Vec<Remedy>) -> Result<(), Faults> {
     if rows == 0 || plan.unknown.len() < rows {
         return Ok(());
@@ -55,7 +57,7 @@ pub fn check_useful(plan: &Plan<'_>, rows: usize, columns: &str, titles: Vec<Rem
     Err(Faults::question(1, why, titles))
 }
 
-/// A text of the user, in quotes and without control characters.
+/// Puts a text from the user in quotes, and escapes its control characters.
 pub fn quoted(text: &str) -> String {
     format!("\"{}\"", escaped(text))
 }
@@ -72,7 +74,7 @@ fn listed(parts: &[NewPart]) -> String {
     if parts.is_empty() { "none".to_owned() } else { escaped(&write_parts(parts)) }
 }
 
-/// What a new item has.
+/// Describes a new item: its price, stock and other settings.
 pub fn addition(row: &NewItem, price: impl Fn(u64) -> String) -> String {
     let profile = patched(&Profile::default(), row);
     let stock = match new_parts(row) {
@@ -91,13 +93,13 @@ pub fn addition(row: &NewItem, price: impl Fn(u64) -> String) -> String {
     parts.join(", ")
 }
 
-/// What a delivery does to an item's stock.
+/// Describes how a delivery changes an item's stock.
 pub fn receipt(Receipt { item, location, units, .. }: &Receipt<'_>) -> String {
     let place = location.as_ref().map_or_else(String::new, |code| format!(" at {code}"));
     format!("{units} added to {} on the shelf{place}", item.units(location.as_deref(), true))
 }
 
-/// What changes in an item.
+/// Describes the changes that `row` makes to an existing item.
 pub fn changes(item: &StoredItem, row: &NewItem, price: impl Fn(u64) -> String) -> String {
     let text = |text: Option<&str>| text.map_or_else(|| "none".to_owned(), quoted);
     let describe = |title: &str, topic: &str, cost, limit: Option<u64>, profile: &Profile| {
@@ -119,18 +121,10 @@ pub fn changes(item: &StoredItem, row: &NewItem, price: impl Fn(u64) -> String) 
         first.into_iter().chain(fields).chain(last).map(|(name, value)| (words(name), value)).collect::<Vec<_>>()
     };
     let before = describe(&item.title, &item.topic, item.cost, item.per_customer, &item.profile);
-    let after = describe(
-        &row.title,
-        &row.topic,
-        row.cost,
-        row.per_customer.unwrap_or(item.per_customer),
-        &patched(&item.profile, row),
-    );
-    let changed = before
-        .iter()
-        .zip(&after)
-        .filter(|(old, new)| old != new)
-        .map(|((name, old), (_, new))| format!("{name} {old} -> {new}"));
+    let limit = row.per_customer.unwrap_or(item.per_customer);
+    let after = describe(&row.title, &row.topic, row.cost, limit, &patched(&item.profile, row));
+    let differing = before.iter().zip(&after).filter(|(old, new)| old != new);
+    let changed = differing.map(|((name, old), (_, new))| format!("{name} {old} -> {new}"));
     let attributes =
         row.profile.iter().flat_map(|patch| &patch.attributes).map(|(name, _)| format!("attribute {name:?}"));
     let parts = new_parts(row).map(|parts| format!("parts {} -> {}", listed(&item.parts()), listed(parts)));
