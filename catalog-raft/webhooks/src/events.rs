@@ -1,4 +1,4 @@
-//! Makes events of journal entries and changed items, and request bodies of events.
+//! Turns journal entries and changed items into webhook events, and events into request bodies.
 
 use bytes::Bytes;
 use catalog_model::{
@@ -12,16 +12,17 @@ use http_api::{json, time::rfc3339};
 use serde::Serialize;
 use serde_json::json;
 
-/// The longest body, in bytes.
+/// The maximum size of the request body of a batch, in bytes.
 pub(crate) const MAX_BODY: usize = 1 << 20;
-/// The fewest events that are read at once.
+/// The approximate minimum number of events that one read fetches. The actual number is a multiple of the batch size.
 const MIN_PAGE: u32 = 100;
 
 #[derive(Debug, Clone)]
 pub(crate) struct Event {
-    /// The same at every leader.
+    /// The event's id, which is the same whichever replica is the leader.
     pub id: String,
-    /// The position behind it, unless it is about the subscription itself.
+    /// The subscription's position after this event. `None` for test and restore events, which are not in the journal
+    /// or the feed.
     pub position: Option<Position>,
     pub time_ms: u64,
     json: Vec<u8>,
@@ -53,33 +54,23 @@ impl Event {
         let (_, kind) = EVENT_TYPES.iter().find(|(kind, _)| *kind == entry.kind)?;
         let id = format!("evt_{}", entry.cursor);
         let position = Position::Journal(entry.cursor);
-        Some(Self::new(
-            kind,
-            id,
-            Some(position),
-            entry.time_ms,
-            entry.cursor.version.revision,
-            json::JournalEntry::from(entry),
-        ))
+        let data = json::JournalEntry::from(entry);
+        Some(Self::new(kind, id, Some(position), entry.time_ms, entry.cursor.version.revision, data))
     }
 
-    /// Items have no time, so it is that of reading.
+    /// The event for a changed item. Items record no time of change, so the event has the time at which the item was
+    /// read.
     fn of_item(item: &ChangedItem, now_ms: u64) -> Self {
         let id = format!("evt_{}", item.cursor);
         let position = Position::Items(Some(item.cursor));
         Self::new(ITEM_CHANGED, id, Some(position), now_ms, item.cursor.revision, json::ChangedItem::from(item))
     }
 
-    /// Tells a receiver to discard what it got after the position of the subscription.
+    /// The event that tells a receiver that the store was restored, and that it must discard the events it got after
+    /// `position`.
     pub fn restored(position: Position, at_ms: u64, revision: Revision) -> Self {
-        Self::new(
-            "store.restored",
-            format!("restored_{at_ms}"),
-            None,
-            at_ms,
-            revision,
-            json!({"resume_after": position.to_string()}),
-        )
+        let data = json!({"resume_after": position.to_string()});
+        Self::new("store.restored", format!("restored_{at_ms}"), None, at_ms, revision, data)
     }
 
     pub fn test(webhook: &Webhook, asked: Version, now_ms: u64) -> Self {
@@ -88,16 +79,17 @@ impl Event {
     }
 }
 
-/// The events behind a position.
+/// The events that one read returned.
 #[derive(Debug)]
 pub(crate) struct Page {
     pub events: Vec<Event>,
-    /// Behind all events, and behind entries of other types.
+    /// The position from which to continue reading. It is after all `events`, and after any entries of types that were
+    /// filtered out.
     pub next: Position,
     pub more: bool,
 }
 
-/// The read for the events of a subscription behind `after`.
+/// The query that reads a subscription's events after the position `after`.
 pub(crate) fn scope(webhook: &Webhook, after: Position) -> ReadScope {
     let limit = webhook.batch * (MIN_PAGE / webhook.batch).max(1);
     match after {
@@ -110,7 +102,7 @@ pub(crate) fn scope(webhook: &Webhook, after: Position) -> ReadScope {
     }
 }
 
-/// The result of [`scope`]: `None` if it has to be read again later.
+/// Converts the result of a query from [`scope`] into events. Returns `None` if the read must be retried later.
 pub(crate) fn page(data: Data, now_ms: u64) -> Result<Option<Page>, &'static str> {
     Ok(match data {
         Data::Journal(page) => {
@@ -128,19 +120,20 @@ pub(crate) fn page(data: Data, now_ms: u64) -> Result<Option<Page>, &'static str
     })
 }
 
-/// What one request delivers. Its retries send the same.
+/// The content of one webhook request. Retries send the same id and body.
 #[derive(Debug, Clone)]
 pub(crate) struct Message {
     pub id: String,
     pub body: Bytes,
-    /// How many events it has.
+    /// The number of events in the body.
     pub count: usize,
 }
 
 impl Message {
-    /// The first of `events`, which must not be empty, or as many as fit into a batch.
+    /// Builds a message from the start of `events`, which must not be empty. It takes up to `batch` events, as far as
+    /// they fit into the body.
     pub fn of(events: &[Event], batch: u32) -> Self {
-        /// More than the fields of a batch besides its events need.
+        /// An upper bound on the bytes that a batch needs in addition to its events.
         const ENVELOPE: usize = 512;
         let first = &events[0];
         if batch == 1 {
@@ -148,13 +141,12 @@ impl Message {
         }
         let mut size = ENVELOPE + first.json.len();
         let mut count = 1;
-        while let Some(next) =
-            events.get(count).filter(|next| count < batch as usize && size + next.json.len() < MAX_BODY)
-        {
-            size = size + next.json.len() + 1;
-            count = count + 1;
+        while count < events.len().min(batch as usize) && size + events[count].json.len() < MAX_BODY {
+            size += events[count].json.len() + 1;
+            count += 1;
         }
-        // Another leader may cut the batch elsewhere, and must not give other events the same id.
+        // The id names the first and the last event. A new leader may split batches differently, and must not reuse an
+        // id for different events.
         let id = format!("batch_{}_{}", first.id, events[count - 1].id);
         let timestamp = rfc3339(first.time_ms);
         let mut body = Vec::with_capacity(size);

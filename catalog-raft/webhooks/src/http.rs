@@ -1,4 +1,4 @@
-//! Sends requests over HTTP, to addresses that the layout allows.
+//! Sends webhook requests over HTTP, but only to addresses that the layout allows.
 
 use std::{
     collections::BTreeMap,
@@ -18,15 +18,17 @@ use tokio::{task::spawn_blocking, time::timeout};
 
 use crate::ports::{Reply, Request, Transport};
 
-/// A body is read only so that its connection can be used again. It gets this long, and may have this many bytes.
+/// How long a response body is read, and up to `MAX_BODY` bytes. The body is read only so that the connection can be
+/// reused.
 const BODY_TIMEOUT: Duration = Duration::from_millis(200);
 const MAX_BODY: usize = 64 << 10;
 
-/// The [`Transport`] of a real store.
+/// The [`Transport`] that sends real HTTP requests.
 #[derive(Debug, Clone)]
 pub struct Http {
     guard: Arc<Guard>,
-    /// The client can reach only the addresses that were checked for this URL.
+    /// The cached client, with the URL and the checked addresses that it was built for. It can connect only to those
+    /// addresses.
     client: Option<(String, Vec<SocketAddr>, Client)>,
 }
 
@@ -62,10 +64,10 @@ impl Http {
             builder = builder.resolve_to_addrs(name, &addresses);
         }
         if target.url.scheme() == "http" {
-            // A machine without authorities can still call plain receivers.
+            // Load no CA certificates for plain HTTP, so that a machine without any can still call such receivers.
             builder = builder.tls_certs_only([]);
         }
-        // This reads the system's authorities from disk.
+        // Building a client blocks, because it reads the system's CA certificates from disk.
         let built = spawn_blocking(|| builder.build()).await.map_err(|error| error.to_string())?;
         let client =
             built.map_err(|error| format!("{}: install ca-certificates, or set SSL_CERT_FILE", cause(&error)))?;
@@ -98,13 +100,11 @@ impl Transport for Http {
 
 fn retry_after(value: &HeaderValue, now: SystemTime) -> Option<Duration> {
     let text = value.to_str().ok()?.trim();
-    text.parse()
-        .map(Duration::from_secs)
-        .ok()
-        .or_else(|| httpdate::parse_http_date(text).ok()?.duration_since(now).ok())
+    let seconds = text.parse().ok().map(Duration::from_secs);
+    seconds.or_else(|| httpdate::parse_http_date(text).ok()?.duration_since(now).ok())
 }
 
-/// The innermost error, which says most.
+/// The message of the innermost error, which is the most specific.
 fn cause(error: &(dyn Error + 'static)) -> String {
     error.source().map_or_else(|| error.to_string(), cause)
 }

@@ -1,9 +1,10 @@
-//! Sends the events of subscriptions. The leader runs [`run`], outside `apply`, so no receiver can delay a sale.
+//! Sends the events of webhook subscriptions. The leader calls [`run`] outside the state machine's `apply`, so no
+//! receiver can delay a sale.
 //!
-//! A subscription is a cursor, not a queue. The journal and the items are kept anyway, so a sale stores nothing for a
-//! webhook, and no events pile up for a receiver that is down. Each subscription has a `worker`, which reads from the
-//! journal or the feed of changed items. Its position goes through the log once a second (`group/deliveries.rs` of a
-//! replica).
+//! A subscription is a cursor, not a queue. The journal and the items are stored anyway, so a sale stores nothing extra
+//! for a webhook, and no events pile up for a receiver that is down. Each subscription has a `worker`, which reads from
+//! the journal or the feed of changed items. The worker's position is committed to the Raft log once a second
+//! (`group/deliveries.rs` of a replica).
 //!
 //! # Invariants
 //!

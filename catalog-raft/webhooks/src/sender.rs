@@ -1,4 +1,4 @@
-//! Keeps a worker for each subscription, and stores their progress.
+//! Runs a worker for each webhook subscription, and commits the workers' progress.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -22,9 +22,10 @@ struct Running {
     reported: WebhookProgress,
 }
 
-/// Sends events until it is dropped, which ends all requests.
+/// Sends the events of all subscriptions until the future is dropped, which cancels all requests in flight.
 pub async fn run<S: Store>(store: Arc<S>, transport: impl Transport) {
-    let (mut workers, mut running) = (JoinSet::new(), BTreeMap::<CommandId, Running>::new());
+    let mut workers = JoinSet::new();
+    let mut running = BTreeMap::<CommandId, Running>::new();
     let mut reported_at = Instant::now();
     loop {
         while workers.try_join_next().is_some() {}
@@ -40,13 +41,13 @@ pub async fn run<S: Store>(store: Arc<S>, transport: impl Transport) {
             }
         }
         let is_due = reported_at.elapsed() >= REPORT_INTERVAL;
-        let news = |worker: &Running| {
+        let unreported = |worker: &Running| {
             let progress = worker.progress.borrow();
-            // A client waits for the result of a test.
+            // The result of a test delivery is committed at once, because a client is waiting for it.
             (*progress != worker.reported && (is_due || progress.test != worker.reported.test))
                 .then(|| progress.clone())
         };
-        let reports: Vec<_> = running.values().filter_map(news).collect();
+        let reports: Vec<_> = running.values().filter_map(unreported).collect();
         if !reports.is_empty() {
             reported_at = Instant::now();
             if store.report(reports.clone()).await {

@@ -1,4 +1,4 @@
-//! Signs requests as Standard Webhooks, version 1, describes.
+//! Signs webhook requests according to the Standard Webhooks specification, version 1.
 
 use aws_lc_rs::hmac;
 use base64::{Engine, engine::general_purpose::STANDARD};
@@ -7,7 +7,7 @@ use catalog_model::v2::Secret;
 
 use crate::ports::Request;
 
-/// The request for one attempt, with a signature by each secret.
+/// Builds the request for one delivery attempt, with one signature for each secret.
 pub(crate) fn sign(id: &str, body: Bytes, now_ms: u64, secrets: &[Secret]) -> Request {
     let timestamp = (now_ms / 1000).to_string();
     let signature = |Secret(key): &Secret| {

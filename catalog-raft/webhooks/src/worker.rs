@@ -19,18 +19,21 @@ use crate::{
     signature::sign,
 };
 
-/// How long a receiver may take.
+/// The timeout for a request to a webhook's receiver.
 const TIMEOUT: Duration = Duration::from_secs(15);
-/// A worker that has caught up looks at most this often. A busy store commits far more often, and batches would be tiny.
+/// The shortest interval at which a worker that has caught up checks for new events. A busy store commits far more
+/// often, so checking after each commit would make tiny batches.
 const PACE: Duration = Duration::from_millis(25);
-/// It looks at least this often, because a read may have to be repeated without a commit.
+/// The longest interval between a worker's checks for new events. A failed read must be retried even if nothing is
+/// committed.
 const IDLE: Duration = Duration::from_secs(1);
-/// For so long a confirmation of the leadership is trusted. An election takes longer.
+/// For how long a confirmation that this replica is the leader is trusted. Electing a new leader takes longer than
+/// this.
 const CONFIRMED_FOR: Duration = Duration::from_millis(100);
-/// The longest description of a failure, in characters. It goes into the log.
+/// The maximum length of a failure's description, in characters. The description is stored in the Raft log.
 const MAX_ERROR: usize = 500;
 
-/// The progress that the state has of a subscription.
+/// A subscription's progress as it is stored in the replicated state.
 pub(crate) fn stored_progress(webhook: &Webhook) -> WebhookProgress {
     WebhookProgress::new(webhook.id, webhook.epoch, webhook.version, webhook.position, webhook.health.clone())
 }
@@ -40,11 +43,11 @@ pub(crate) struct Worker<S, T> {
     transport: T,
     progress: WebhookProgress,
     published: watch::Sender<WebhookProgress>,
-    /// The events behind the position that were read, and where reading continues.
+    /// The events that have been read but not yet delivered. Reading continues at `read_to`.
     queue: Vec<Event>,
     read_to: Position,
     has_more: bool,
-    /// The start of the queue, once it has been sent.
+    /// The message with the first events of the queue, once it has been sent. It is kept so that retries are identical.
     message: Option<Message>,
     failures: u32,
     retry_at: Option<Instant>,
@@ -55,13 +58,12 @@ impl<S: Store, T: Transport> Worker<S, T> {
     pub fn new(store: Arc<S>, transport: T, published: watch::Sender<WebhookProgress>) -> Self {
         let progress = published.borrow().clone();
         let read_to = progress.position;
-        let queue = Vec::new();
         Self {
             store,
             transport,
             progress,
             published,
-            queue,
+            queue: Vec::new(),
             read_to,
             has_more: false,
             message: None,
@@ -71,7 +73,7 @@ impl<S: Store, T: Transport> Worker<S, T> {
         }
     }
 
-    /// Runs until the subscription is removed.
+    /// Delivers the subscription's events until the subscription is removed.
     pub async fn run(mut self) {
         let mut revisions = self.store.revisions();
         loop {
@@ -88,7 +90,8 @@ impl<S: Store, T: Transport> Worker<S, T> {
         }
     }
 
-    /// Returns whether there is more to do at once.
+    /// Sends a requested test event or the next message, if one is due. Returns whether more work can be done
+    /// immediately.
     async fn step(&mut self, subscription: &Subscription) -> bool {
         let webhook = &subscription.webhook;
         self.adopt(webhook);
@@ -116,7 +119,8 @@ impl<S: Store, T: Transport> Worker<S, T> {
         !self.queue.is_empty() || self.has_more
     }
 
-    /// After a pause of this process, a successor may have sent newer events than those in the queue.
+    /// Whether this replica is still the leader. If this process was paused, a new leader may already have sent newer
+    /// events than those in the queue.
     async fn still_leads(&mut self) -> bool {
         let now = Instant::now();
         if self.confirmed_at.is_none_or(|at| now - at >= CONFIRMED_FOR) {
@@ -125,7 +129,8 @@ impl<S: Store, T: Transport> Worker<S, T> {
         self.confirmed_at.is_some()
     }
 
-    /// Takes over what requests have changed. Only a seek moves the position, so other changes repeat no event.
+    /// Adopts changes to the subscription's settings. Only a seek moves the position, so other changes do not repeat
+    /// any event.
     fn adopt(&mut self, webhook: &Webhook) {
         if webhook.version == self.progress.version {
             return;
@@ -146,7 +151,9 @@ impl<S: Store, T: Transport> Worker<S, T> {
 
     async fn fill(&mut self, webhook: &Webhook) {
         self.has_more = false;
-        if let Some(at_ms) = webhook.restored_at_ms.filter(|_| !self.progress.told_restore) {
+        if let Some(at_ms) = webhook.restored_at_ms
+            && !self.progress.told_restore
+        {
             self.queue = vec![Event::restored(self.progress.position, at_ms, webhook.epoch.revision)];
             self.has_more = true;
             return self.note_lag();
@@ -159,7 +166,8 @@ impl<S: Store, T: Transport> Worker<S, T> {
                 self.queue = page.events;
                 self.read_to = page.next;
                 self.has_more = page.more;
-                // The end of the feed moves with every commit, also with that of a report, so it is not worth one.
+                // Without events, advance only a journal position. The end of the item feed moves with every commit, so
+                // storing it would cause another commit each time.
                 if self.queue.is_empty() && matches!(page.next, Position::Journal(_)) {
                     self.progress.position = page.next;
                 }
@@ -213,11 +221,8 @@ impl<S: Store, T: Transport> Worker<S, T> {
             Err(why) => Some(why.chars().take(MAX_ERROR).collect()),
         };
         let reply = reply.ok();
-        let attempt = Attempt {
-            at_ms: self.store.now_ms(),
-            status: reply.map(|reply| reply.status),
-            error: error.map(Into::into),
-        };
+        let status = reply.map(|reply| reply.status);
+        let attempt = Attempt { at_ms: self.store.now_ms(), status, error: error.map(Into::into) };
         (attempt, reply.and_then(|reply| reply.retry_after))
     }
 
@@ -225,7 +230,7 @@ impl<S: Store, T: Transport> Worker<S, T> {
         let id = self.progress.id;
         let why = attempt.error.as_deref().unwrap_or_default();
         if self.progress.is_gone {
-            tracing::warn!("webhook {id} is paused, because its receiver has answered 410");
+            tracing::warn!("webhook {id} is paused, because its receiver answered 410: fix the receiver, then resume");
         } else if self.progress.health.failing_since_ms.is_none() {
             tracing::warn!("webhook {id} fails, and is retried: {why}");
         }
@@ -236,9 +241,11 @@ impl<S: Store, T: Transport> Worker<S, T> {
     fn note_lag(&mut self) {
         let since = &mut self.progress.health.pending_since_ms;
         *since = match (self.queue.first(), self.read_to) {
-            (None, _) => since.filter(|_| self.has_more),
+            (None, _) if self.has_more => *since,
+            (None, _) => None,
             (Some(first), Position::Journal(_)) => Some(first.time_ms),
-            // A changed item has only the time at which it was read, so this is how long the worker has been behind.
+            // An item's event has only the time at which it was read, so keep the earliest such time: it shows since
+            // when the worker has been behind.
             (Some(first), Position::Items(_)) => since.or(Some(first.time_ms)),
         };
     }
