@@ -1,6 +1,6 @@
-//! Checks whether this archiver could do the work: whenever `catalogctl status` asks, and every few minutes if it takes
-//! turns. Otherwise a wrong key or a missing mount on a machine that stands by would show only when the working
-//! archiver is lost.
+//! Checks whether this archiver can read and write the archive. The check runs whenever `catalogctl status` requests
+//! it, and every few minutes if several archivers take turns. Otherwise a wrong key or a missing mount on a standby
+//! machine would be noticed only when the active archiver fails.
 
 use std::{fs, os::unix::fs::MetadataExt, path::Path, pin::pin, time::Duration};
 
@@ -14,23 +14,24 @@ use tokio::{
 
 use super::shared::Archiver;
 
-/// The shortest pause, however often checks are requested.
+/// The shortest pause between two access checks, however often they are requested.
 const MIN_PAUSE: Duration = Duration::from_millis(500);
-/// The pause after a check that has passed.
+/// The pause after a successful access check.
 const INTERVAL: Duration = Duration::from_secs(5 * 60);
-/// After a failure the pause doubles from the shortest up to this, so that a passing error is soon taken back.
+/// The longest pause after a failed access check. The pause starts short and doubles, so that a temporary error is soon
+/// cleared.
 const MAX_RETRY_PAUSE: Duration = Duration::from_secs(60);
-/// A check that takes longer is reported as a problem.
+/// An access check that takes longer than this is reported as a problem.
 const OVERDUE: Duration = Duration::from_secs(2 * 60);
-/// The system's disk, and that of the data under systemd.
+/// Paths on the machine's own disks: the system disk, and the data disk of an installation under systemd.
 const OWN_DISKS: [&str; 2] = ["/", "/var/lib/catalog-store"];
 
-/// Never returns.
+/// Checks this archiver's access to the archive repeatedly, and reports the results to the replicas. Never returns.
 pub(crate) async fn run(archiver: &Archiver) {
-    let Archiver { store, recipients, replicas, log, .. } = archiver;
+    let Archiver { store, recipients, replicas, warnings, .. } = archiver;
     let settings = Standing { url: store.to_string(), keys: recipients.keys().to_string(), ..Standing::default() };
     replicas.standing.replace(Some((settings.clone(), None)));
-    // Until the working archiver has begun the archive, there is nothing to find.
+    // Scheduled checks start once the active archiver has created the archive. Before that, they would find nothing.
     let is_scheduled = || {
         let details = replicas.history().into_iter().flat_map(|group| replicas.details(group));
         let mut archives = details.filter_map(|(_, details)| details.archived);
@@ -38,8 +39,8 @@ pub(crate) async fn run(archiver: &Archiver) {
     };
     let publish = |standing: Standing, began| {
         match &standing.problem {
-            Some(problem) => log.warn("access", format_args!("this archiver cannot archive: {problem}")),
-            None if log.clear("access") => log.info("this archiver can archive again"),
+            Some(problem) => warnings.warn("access", format_args!("this archiver cannot archive: {problem}")),
+            None if warnings.clear("access") => tracing::info!("this archiver can archive again"),
             None => {}
         }
         replicas.standing.replace(Some((standing, Some(began))));
@@ -48,7 +49,8 @@ pub(crate) async fn run(archiver: &Archiver) {
     repeat(&settings, &replicas.needs_access_check, is_scheduled, check, publish).await;
 }
 
-/// Runs `check` on request, and by itself while `is_scheduled`. Publishes each result with the time from which it holds.
+/// Runs `check` when it is `requested`, and periodically while `is_scheduled` returns true. Passes each result to
+/// `publish`, with the time from which the result is valid.
 async fn repeat(
     settings: &Standing,
     requested: &Notify,
@@ -69,7 +71,7 @@ async fn repeat(
             standing.problem = check(&mut standing).await.err().map(|error| format!("{error:#}"));
             standing
         });
-        // An overdue check goes on: on a mount that hangs, each new one would block another thread.
+        // An overdue check is not restarted: on a hung mount, each new check would block another thread.
         let standing = loop {
             if let Ok(standing) = timeout(OVERDUE, &mut checked).await {
                 break standing;
@@ -80,7 +82,7 @@ async fn repeat(
         };
         let has_failed = standing.problem.is_some();
         publish(standing, began);
-        // Whoever has asked may be repairing it, so the pauses begin again.
+        // A requested check resets the backoff, because the operator who requested it may be fixing the problem.
         retry_pause = if has_failed && !is_requested { (retry_pause * 2).min(MAX_RETRY_PAUSE) } else { MIN_PAUSE };
         due = Instant::now() + if has_failed { retry_pause } else { INTERVAL };
         sleep(MIN_PAUSE).await;
@@ -90,17 +92,18 @@ async fn repeat(
 async fn check(archiver: &Archiver, standing: &mut Standing) -> anyhow::Result<()> {
     let Archiver { store, recipients, replicas, .. } = archiver;
     if let ArchiveUrl::Folder(path) = store.url().clone() {
-        // A mount that hangs must not stop the other tasks.
+        // Use a blocking thread, so that a hung mount does not stop the other tasks.
         standing.is_on_own_disk = tokio::task::spawn_blocking(move || is_on_own_disk(&path)).await?;
     }
-    let group = replicas.history().context("no replica has told it of a store")?;
+    let group = replicas.history().context("no replica of a founded store responds: see catalogctl status")?;
     let id = group.latest_in(&store.histories().await?);
-    let id = id.with_context(|| format!("{store} has nothing of this store, as this machine sees it"))?;
+    let id = id.with_context(|| format!("{store} has nothing of this store: check this machine's url and mount"))?;
     let history = History::with_bases(store, id).await?;
     let now_ms = replicas.clocks_ms(group).0;
     standing.heartbeat_ms_ago = history.heartbeat().map(|heartbeat| now_ms.abs_diff(heartbeat.time_ms));
-    let drill_ms = history.last_drill_with_ms(recipients.keys()).filter(|_| history.last_drill_ms(true).is_none());
-    standing.drill_ms_ago = drill_ms.map(|time_ms| now_ms.abs_diff(time_ms));
+    if history.last_drill_ms(true).is_none() {
+        standing.drill_ms_ago = history.last_drill_with_ms(recipients.keys()).map(|time_ms| now_ms.abs_diff(time_ms));
+    }
     let refused_deletion = store.check_writing(Some(id), uuid::Uuid::new_v4().as_u128()).await?;
     archiver.note_deletion(refused_deletion.as_ref());
     Ok(())

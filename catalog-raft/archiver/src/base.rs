@@ -1,4 +1,5 @@
-//! Uploads a base: a backup that is checked, compressed and encrypted on its way, without touching this machine's disk.
+//! Uploads a base: a full backup that is verified, compressed and encrypted while it streams from a replica to the
+//! archive, without touching this machine's disk.
 
 use std::{
     io::{self, Read, Write},
@@ -17,27 +18,29 @@ use tokio::{
     time::{Instant, sleep, timeout},
 };
 
-use super::{link::Link, log::Log, shared::Session};
+use super::{link::Link, shared::Session};
 
 /// How long a replica may take to write its snapshot.
 const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(30 * 60);
-/// How replicas of all versions say that they are busy. The protocol has no code for it.
+/// The text by which replicas of all versions report that another backup is in progress. The protocol has no error code
+/// for this case.
 pub const BUSY: &str = "is making another backup";
 /// How long `archive base` waits for another backup to end.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(30 * 60);
-/// Received chunks that may wait for the thread.
+/// The number of received backup chunks that may be queued for the compression thread.
 const WAITING_CHUNKS: usize = 4;
-/// The greatest `nice` value.
+/// The highest `nice` value, which gives the lowest CPU priority.
 const LOWEST_PRIORITY: i32 = 19;
-/// The pause after a base or a failure. It doubles while more are wanted, because each attempt may cost a replica a snapshot.
+/// The first pause after uploading a base or failing to. The pause doubles while further bases are needed, because each
+/// attempt may make a replica write a snapshot.
 const FIRST_PAUSE: Duration = Duration::from_millis(500);
 const MAX_PAUSE: Duration = Duration::from_secs(10 * 60);
-/// Between two lines of the log while the archive joins the parts.
+/// The interval between progress lines in the log while the bucket joins the uploaded parts.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(30);
 
-/// Uploads a base whenever the checker wants one. Never returns.
+/// Uploads a base (a full backup) whenever the checker task requests one. Never returns.
 pub(crate) async fn run(session: &Session<'_>) {
-    let log = &session.archiver.log;
+    let warnings = &session.archiver.warnings;
     let mut pause = FIRST_PAUSE;
     loop {
         session.needs_base.notified().await;
@@ -45,7 +48,8 @@ pub(crate) async fn run(session: &Session<'_>) {
             pause = FIRST_PAUSE;
             continue;
         }
-        // An attempt without a majority fails at no cost, and must not lengthen the pause.
+        // Without a majority, an attempt would fail before any snapshot is written, so waiting must not increase the
+        // backoff.
         if !session.archiver.replicas.has_majority(session.group) {
             sleep(FIRST_PAUSE).await;
             session.needs_base.notify_one();
@@ -53,14 +57,18 @@ pub(crate) async fn run(session: &Session<'_>) {
         }
         match upload(session).await {
             Ok(_) => {
-                log.clear("base");
-                session.update(|progress| (progress.wants_base, progress.changes) = (false, progress.changes + 1));
+                warnings.clear("base");
+                session.update(|progress| {
+                    progress.wants_base = false;
+                    progress.changes += 1;
+                });
                 session.needs_check.notify_one();
-                // Only the next check may end the pauses: the new base may be damaged too.
+                // Discard a pending request for a base. Only the next check may reset the backoff, because the new base
+                // may be damaged too.
                 let _ = timeout(Duration::ZERO, session.needs_base.notified()).await;
             }
             Err(error) => {
-                log.warn("base", format_args!("no base was uploaded: {error:#}; retrying"));
+                warnings.warn("base", format_args!("no base was uploaded: {error:#}; retrying"));
                 session.needs_base.notify_one();
             }
         }
@@ -69,13 +77,14 @@ pub(crate) async fn run(session: &Session<'_>) {
     }
 }
 
-/// As [`upload`], but waits for a busy replica: a running archiver starts a base as soon as it sees a new history.
+/// Uploads a base, and retries while the replicas are busy with another backup. A busy replica is likely, because a
+/// running archiver starts a base as soon as it sees a new history.
 pub(crate) async fn upload_when_free(session: &Session<'_>) -> anyhow::Result<Revision> {
     let began = Instant::now();
     loop {
         match upload(session).await {
             Err(error) if error.root_cause().to_string().contains(BUSY) && began.elapsed() < BUSY_TIMEOUT => {
-                session.archiver.log.warn("base", "waiting for another backup to end");
+                session.archiver.warnings.warn("base", "waiting for another backup to end");
                 sleep(FIRST_PAUSE).await;
             }
             result => return result,
@@ -83,17 +92,17 @@ pub(crate) async fn upload_when_free(session: &Session<'_>) -> anyhow::Result<Re
     }
 }
 
-/// Returns the revision of the new base. Followers are asked first, since the leader has more to do.
+/// Uploads a base, and returns its revision. Followers are tried first, because the leader has more load.
 async fn upload(session: &Session<'_>) -> anyhow::Result<Revision> {
     let replicas = &session.archiver.replicas;
     let mut candidates = replicas.of(session.group);
     candidates.sort_by_key(|(replica, _)| replicas.catalog.leader() == Some(replica.id));
-    let mut failure = anyhow!("no replica responds");
+    let mut failure = anyhow!("no replica responds: see catalogctl status");
     for (replica, _) in candidates {
         match timeout(SNAPSHOT_TIMEOUT, begin(session, &replica)).await {
             Ok(Ok(backup)) => return transfer(session, backup).await,
             Ok(Err(error)) => failure = error.context(replica.name),
-            Err(_) => failure = anyhow!("{} has not completed its snapshot", replica.name),
+            Err(_) => failure = anyhow!("{} did not finish its snapshot in time: see its log", replica.name),
         }
     }
     Err(failure)
@@ -119,7 +128,7 @@ async fn begin(session: &Session<'_>, replica: &ReplicaAddress) -> anyhow::Resul
         }
     };
     let (revision, state) = snapshot_file::peek_state(&first[..])?;
-    ensure!(HistoryId::of(state.group) == Some(session.group), "it has another history by now");
+    ensure!(HistoryId::of(state.group) == Some(session.group), "the replica has switched to another history");
     session.confirm(&mut Link::default(), replica).await?;
     let name = BaseName {
         history: session.id,
@@ -133,14 +142,17 @@ async fn begin(session: &Session<'_>, replica: &ReplicaAddress) -> anyhow::Resul
     Ok(Backup { name, stream, first, bytes })
 }
 
-async fn transfer(session: &Session<'_>, backup: Backup) -> anyhow::Result<Revision> {
-    let (archiver, Backup { name, mut stream, first, bytes }) = (session.archiver, backup);
+async fn transfer(
+    session: &Session<'_>,
+    Backup { name, mut stream, first, bytes }: Backup,
+) -> anyhow::Result<Revision> {
+    let archiver = session.archiver;
     let (chunk_sender, chunks) = mpsc::channel(WAITING_CHUNKS);
     let (part_sender, mut parts) = mpsc::channel(1);
     let (result_sender, packed) = oneshot::channel();
     let recipients = archiver.recipients.clone();
     std::thread::Builder::new().name("base".into()).spawn(move || {
-        // On Linux this affects only the thread: segments keep their priority.
+        // On Linux, `nice` affects only this thread, so copying the log keeps its priority.
         let _ = rustix::process::nice(LOWEST_PRIORITY);
         let _ = result_sender.send(pack(chunks, &recipients, part_sender));
     })?;
@@ -153,7 +165,7 @@ async fn transfer(session: &Session<'_>, backup: Backup) -> anyhow::Result<Revis
     };
     let sent = async {
         tokio::try_join!(receive(&mut stream, first, bytes, chunk_sender), send)?;
-        let checksum = packed.await.map_err(io::Error::other).flatten().context("the replica's backup")?;
+        let checksum = packed.await.map_err(io::Error::other).flatten().context("cannot pack the replica's backup")?;
         let note = Note::BaseChecksum { revision: name.revision, uploaded_ms: name.uploaded_ms.unwrap_or(0), checksum };
         archiver.store.note(session.id, note).await.map(|()| checksum)
     };
@@ -164,26 +176,27 @@ async fn transfer(session: &Session<'_>, backup: Backup) -> anyhow::Result<Revis
             return Err(error);
         }
     };
-    finish(upload, checksum, &archiver.log).await?;
-    // A base is a backup too. If the group does not hear of it, it is still complete.
+    finish(upload, checksum).await?;
+    // Tell the replicas that a backup was made, because a base counts as one. The base is complete even if this message
+    // fails.
     let _ = stream.note_kept().await;
     let megabytes = grouped(checksum.bytes.div_ceil(1_000_000));
-    archiver.log.info(format_args!("uploaded a base at revision {}, {megabytes} MB", name.revision));
+    tracing::info!("uploaded a base at revision {}, {megabytes} MB", name.revision);
     Ok(name.revision)
 }
 
-async fn finish(upload: Upload<'_>, checksum: Checksum, log: &Log) -> anyhow::Result<()> {
+async fn finish(upload: Upload<'_>, checksum: Checksum) -> anyhow::Result<()> {
     let began = Instant::now();
     let mut finished = pin!(upload.finish(checksum));
     loop {
         if let Ok(result) = timeout(PROGRESS_INTERVAL, &mut finished).await {
             return result;
         }
-        log.info(format_args!("waiting for the archive to confirm the base, {} s so far", began.elapsed().as_secs()));
+        tracing::info!("waiting for the archive to confirm the base, {} s so far", began.elapsed().as_secs());
     }
 }
 
-/// Passes on `chunk` and those after it, `missing` bytes in all.
+/// Forwards `chunk` and the following chunks of `stream` to `to`, until `missing` bytes have been forwarded.
 async fn receive(
     stream: &mut BackupStream,
     mut chunk: Bytes,
@@ -191,19 +204,20 @@ async fn receive(
     to: mpsc::Sender<Bytes>,
 ) -> anyhow::Result<()> {
     loop {
-        missing = missing.checked_sub(chunk.len() as u64).context("the replica sent too much")?;
-        // If the thread has ended, it says why.
+        missing = missing.checked_sub(chunk.len() as u64).context("the replica sent more than it announced")?;
+        // If the compression thread has ended, its own result has the error.
         if to.send(chunk).await.is_err() || missing == 0 {
             return Ok(());
         }
         let BackupPart::Bytes(next) = stream.next().await.context("the connection to the replica broke")? else {
-            bail!("the replica sent something else than a backup");
+            bail!("the replica sent an unexpected message during the backup");
         };
         chunk = next;
     }
 }
 
-/// Checks the chunks, and turns them into the parts of an object.
+/// Verifies, compresses and encrypts the chunks of a backup, and sends the result to `to` as the parts of an upload.
+/// Returns the checksum of all parts.
 fn pack(chunks: mpsc::Receiver<Bytes>, recipients: &Recipients, to: mpsc::Sender<Bytes>) -> io::Result<Checksum> {
     let mut parts = Parts { part: Vec::new(), to, hasher: Hasher::default() };
     recipients.encrypt(&mut parts, |output| {
@@ -214,7 +228,7 @@ fn pack(chunks: mpsc::Receiver<Bytes>, recipients: &Recipients, to: mpsc::Sender
     parts.send().map(|()| parts.hasher.finish())
 }
 
-/// Reads chunks, and copies them.
+/// A reader of the received chunks, which also writes each chunk to `copy`.
 struct Tee<W> {
     chunks: mpsc::Receiver<Bytes>,
     chunk: Bytes,
@@ -233,7 +247,7 @@ impl<W: Write> Read for Tee<W> {
     }
 }
 
-/// Cuts what is written into parts of one size, which some S3 servers require.
+/// A writer that cuts its input into upload parts of equal size, as some S3 servers require.
 struct Parts {
     part: Vec<u8>,
     to: mpsc::Sender<Bytes>,

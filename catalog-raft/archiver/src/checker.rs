@@ -1,5 +1,6 @@
-//! Finds out from the archive itself what can be recovered with today's keys, and mends what cannot: from the log while a replica
-//! has it, otherwise with a base. It looks at the newest sound base and what follows.
+//! Checks in the archive itself which revisions can be recovered with the current keys, and repairs the rest: by
+//! copying the log again while a replica still has it, otherwise by uploading a base. Only the newest undamaged base
+//! and the segments after it are checked.
 
 use std::time::Duration;
 
@@ -13,23 +14,25 @@ use super::{
     timeline,
 };
 
-/// The pause after a check that has found a problem. It doubles up to the usual one.
+/// The first pause after a check that found a problem. The pause doubles up to the normal interval between checks.
 const FIRST_PAUSE: Duration = Duration::from_secs(1);
-/// It leaves two of the promised ten minutes for the check itself.
+/// The longest pause between checks. Damage must be found within ten minutes, and this leaves two for the check itself.
 const MAX_PAUSE: Duration = Duration::from_secs(8 * 60);
 const FOLDER_PAUSE: Duration = Duration::from_secs(2);
-/// A folder's pause is at least so many times as long as its listing.
+/// For an archive in a folder, the pause between checks is this many times the duration of the listing.
 const FOLDER_FACTOR: u32 = 50;
-/// A bucket's pause for each request of a check. A heartbeat is uploaded as often, so listing costs less than uploading.
+/// For an archive in a bucket, the pause between checks grows by this much for each request that a check needs.
+/// Heartbeats are uploaded at the same rate, so the listings cost less than the uploads.
 const REQUEST_PAUSE: Duration = Duration::from_secs(10);
-/// The objects in one response of S3.
+/// The number of objects in one page of an S3 listing.
 const PAGE: usize = 1_000;
-/// For how long a rollback is reported.
+/// For how long a rollback of the store's disks is reported as a warning.
 const FORKED_MS: u64 = 24 * 60 * 60 * 1000;
 
-/// Returns when the history's folder is gone, or another archiver has begun the next history.
+/// Checks the archive repeatedly. Returns when the history's folder is gone, or another archiver has started the next
+/// history.
 pub(crate) async fn run(session: &Session<'_>) {
-    let log = &session.archiver.log;
+    let warnings = &session.archiver.warnings;
     let mut pause = FIRST_PAUSE;
     let mut checker = Checker { session, contents: Contents::default(), is_first: true, pause: FOLDER_PAUSE };
     loop {
@@ -45,12 +48,12 @@ pub(crate) async fn run(session: &Session<'_>) {
         }
         let problem = session.findings.borrow().problem.clone();
         let wait = if let Some(problem) = problem {
-            log.warn("check", problem);
+            warnings.warn("check", problem);
             pause = (pause * 2).min(checker.pause * 2);
             pause / 2
         } else {
-            if log.clear("check") {
-                log.info("the archive is in order again");
+            if warnings.clear("check") {
+                tracing::info!("the archive is in order again");
             }
             pause = FIRST_PAUSE;
             if is_first { Duration::ZERO } else { checker.pause }
@@ -61,7 +64,7 @@ pub(crate) async fn run(session: &Session<'_>) {
 
 enum Checked {
     Done,
-    /// A base or a gap has come meanwhile.
+    /// A base was uploaded or a gap arose during the check, so the check must be repeated.
     Outdated,
     Gone,
 }
@@ -69,15 +72,17 @@ enum Checked {
 struct Checker<'a> {
     session: &'a Session<'a>,
     contents: Contents,
-    /// The first check only lists, so that the replicas need not wait for the download of a base.
+    /// Whether this is the first check. The first check only lists objects, so that the report to the replicas does not
+    /// wait for the download of a base.
     is_first: bool,
-    /// What the last check's cost asks for.
+    /// The pause before the next check, which depends on the cost of the last check.
     pause: Duration,
 }
 
 impl Checker<'_> {
     async fn check(&mut self) -> anyhow::Result<Checked> {
-        let (session, Archiver { store, recipients, replicas, .. }) = (self.session, self.session.archiver);
+        let session = self.session;
+        let Archiver { store, recipients, replicas, .. } = session.archiver;
         let began = Instant::now();
         let before = session.progress.get();
         let latest = session.group.latest_in(&store.histories().await?);
@@ -93,7 +98,8 @@ impl Checker<'_> {
             return Ok(Checked::Outdated);
         }
         self.note(&listed);
-        // A recovery would begin with a base that it cannot use. Only at the start, or archivers with other keys would take turns.
+        // Upload a base if the newest one is unusable, because a recovery would start from it. Bases for other keys
+        // count only in the first check, or archivers with different keys would keep replacing each other's bases.
         let newest = if self.is_first { listed.newest_base() } else { newest_own };
         let is_due = newest > sound.newest_base() || base_is_due(&sound.bases, replicas.clocks_ms(session.group).1);
         self.conclude(&listed, &sound, before, is_due);
@@ -110,15 +116,18 @@ impl Checker<'_> {
         Ok(Checked::Done)
     }
 
-    /// Drops the bases after the newest sound one, and adds the sound segments after that.
+    /// Removes from `history` the bases after the newest undamaged base, and lists the undamaged segments that follow
+    /// that base.
     async fn keep_sound(&mut self, history: &mut History) -> anyhow::Result<()> {
-        let (Archiver { store, recipients, .. }, contents) = (self.session.archiver, &mut self.contents);
+        let Archiver { store, recipients, .. } = self.session.archiver;
+        let contents = &mut self.contents;
         let all_bases = history.bases.clone();
         while let Some(base) = history.bases.last() {
             if !self.is_first {
                 contents.read(store, std::slice::from_ref(base), || ()).await?;
             }
-            // Without the note of its checksum, nothing shows that it is sound.
+            // A base whose checksum note is missing cannot be verified. Only bases of version 1.1.0 are accepted
+            // without the note.
             if contents.is_sound(base) && base.checksum.is_some() == base.name.uploaded_ms.is_some() {
                 break;
             }
@@ -140,9 +149,10 @@ impl Checker<'_> {
         Ok(())
     }
 
-    /// Passes on what the notes say.
+    /// Updates the findings for the replicas with the warnings and drill results that follow from the history's notes.
     fn note(&self, history: &History) {
-        let (session, mut findings) = (self.session, self.session.findings.borrow_mut());
+        let session = self.session;
+        let mut findings = session.findings.borrow_mut();
         let now_ms = session.archiver.replicas.clocks_ms(session.group).0;
         let fork = history.origin().filter(|it| history.follows_rollback() && it.time_ms.abs_diff(now_ms) < FORKED_MS);
         let unread = self.contents.is_forbidden.then(|| "the archiver checks only sizes: allow it s3:GetObject".into());
@@ -153,11 +163,12 @@ impl Checker<'_> {
         findings.has_drill_failed = history.last_drill_ms(true).is_some();
         findings.drill_differences = history.last_drill_differences();
         if let Some(warning) = &findings.warning {
-            session.archiver.log.warn("findings", warning);
+            session.archiver.warnings.warn("findings", warning);
         }
     }
 
-    /// Reports what `sound` lacks of what was copied `before` it was listed, and has that mended.
+    /// Reports the revisions that had been copied `before` the check but cannot be recovered from the undamaged objects
+    /// in `sound`, and schedules their repair.
     fn conclude(&self, listed: &History, sound: &History, before: Progress, is_due: bool) {
         let session = self.session;
         let replicas = &self.session.archiver.replicas;
@@ -173,7 +184,7 @@ impl Checker<'_> {
             let cure = if copies_again { "copying them again" } else { "uploading a base" };
             Some(format!("revisions {} to {last} are missing or damaged; {cure}", reached + 1))
         } else {
-            Some("it has no sound base for the layout's recipients; uploading one".to_owned())
+            Some("the archive has no sound base for the layout's recipients; uploading one".to_owned())
         };
         let reached_ms = sound.spans().last().map_or(0, |span| span.last_ms);
         let lost_ms = replicas.clocks_ms(session.group).0.saturating_sub(reached_ms);

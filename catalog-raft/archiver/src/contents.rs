@@ -1,21 +1,22 @@
-//! Compares objects with their checksums. Each is read once, and again only if the listing shows that it has changed.
+//! Verifies the content of objects against their checksums. Each object is read once, and again only if the listing
+//! shows that it has changed.
 
 use std::collections::HashMap;
 
 use archive::{Forbidden, Listed, Object, Store, Unreadable};
 use futures::{StreamExt, TryStreamExt, stream};
 
-/// Segments that are read at the same time.
+/// The number of objects that are read concurrently.
 const READS: usize = 8;
 
-/// What is known of the objects that were read.
+/// A cache of the results of verifying objects against their checksums.
 #[derive(Debug, Default)]
 pub struct Contents {
-    /// The ETag that each key had, and whether the object was sound.
+    /// For each object key: the ETag when the object was read, and whether its checksum matched.
     known: HashMap<String, (String, bool)>,
-    /// Reads also the objects for which the store vouches.
+    /// Whether to read even the objects whose ETag already matches their checksum.
     reads_all: bool,
-    /// Set if the credentials do not allow reading. Then the sizes must do.
+    /// Set if the credentials do not allow reading objects. Then only the sizes are checked.
     pub is_forbidden: bool,
 }
 
@@ -24,12 +25,12 @@ impl Contents {
         Self { reads_all: true, ..Self::default() }
     }
 
-    /// Whether it has the right size, and was not found damaged.
+    /// Whether the object has the right size, and no read has found it damaged.
     pub fn is_sound<Name>(&self, listed: &Listed<Name>) -> bool {
         listed.is_whole() && self.result(listed) != Some(false)
     }
 
-    /// Reads those of the objects that have to be read. Calls `done` after each.
+    /// Reads and verifies the objects in `all` that are not verified yet. Calls `done` after each read.
     pub async fn read<Name>(&mut self, store: &Store, all: &[Listed<Name>], done: impl Fn()) -> anyhow::Result<()> {
         let is_needed = |listed: &&Listed<Name>| {
             let is_open = listed.checksum.is_some() && listed.is_whole() && self.result(listed).is_none();
@@ -59,7 +60,7 @@ impl Contents {
         }
     }
 
-    /// Forgets all other objects.
+    /// Drops the cached results of all objects except `objects`.
     pub fn retain<'a>(&mut self, objects: impl Iterator<Item = &'a Object>) {
         self.known = objects.filter_map(|object| self.known.remove_entry(&object.key)).collect();
     }

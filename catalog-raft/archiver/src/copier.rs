@@ -1,4 +1,4 @@
-//! Copies the log: one segment a second, and without a pause while it is behind.
+//! Copies the Raft log to the archive: one segment a second, and without pausing while the archive is behind.
 
 use std::time::Duration;
 
@@ -13,20 +13,26 @@ use tokio::{
     time::{Instant, MissedTickBehavior, interval, sleep},
 };
 
-use super::{link::Link, replicas::POLL, shared::Session};
+use super::{
+    link::Link,
+    replicas::POLL,
+    shared::{Archiver, Session},
+};
 
-/// Between two segments.
+/// The interval between two segments while the archive is up to date.
 const INTERVAL: Duration = Duration::from_secs(1);
-/// How long a replica that does not respond is waited for, if the others have purged what is needed.
+/// How long to wait for an unresponsive replica before accepting a gap, if the other replicas have purged the needed
+/// entries.
 const GAP_TIMEOUT: Duration = Duration::from_secs(10);
-/// The pause after a failed upload. It doubles up to the second, because each attempt is a request that may be billed.
+/// The first and the longest pause after a failed upload. The pause doubles, because each attempt is a request that may
+/// be billed.
 const UPLOAD_PAUSES: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(15));
 const SUBJECT: &str = "log";
 
-/// Returns when the replicas have another history, or after a last segment when `stop` is set.
+/// Copies the log until the replicas switch to another history. When `stop` is set, copies one last segment and
+/// returns.
 pub(crate) async fn run(session: &Session<'_>, stop: &SetOnce<()>) {
-    let replicas = &session.archiver.replicas;
-    let log = &session.archiver.log;
+    let Archiver { replicas, warnings, .. } = session.archiver;
     let mut copier = Copier { session, link: Link::default(), stuck_since: None, upload_pause: None };
     let mut ticks = interval(INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -34,14 +40,15 @@ pub(crate) async fn run(session: &Session<'_>, stop: &SetOnce<()>) {
         let is_last = stop.initialized();
         match copier.step().await {
             Ok(Step::Behind) => continue,
-            Ok(Step::UpToDate) if log.clear(SUBJECT) => {
-                log.info(format_args!("the log is copied up to revision {}", session.progress.get().copied));
+            Ok(Step::UpToDate) if warnings.clear(SUBJECT) => {
+                tracing::info!("the log is copied up to revision {}", session.progress.get().copied);
             }
             Ok(Step::UpToDate) => {}
             Err(_) if session.is_over.initialized() => return,
             Err(error) => {
-                log.warn(SUBJECT, format_args!("the log is not being archived: {error:#}"));
-                // If a replica has failed, another may respond already.
+                warnings.warn(SUBJECT, format_args!("the log is not being archived: {error:#}"));
+                // Retry soon unless uploads are failing: if a replica has failed, another replica may already be
+                // available.
                 ticks.reset_after(copier.upload_pause.unwrap_or(POLL));
             }
         }
@@ -63,9 +70,9 @@ enum Step {
 struct Copier<'a> {
     session: &'a Session<'a>,
     link: Link,
-    /// Since when no replica that responds has had the next entry, although the log goes on.
+    /// Since when every responding replica has lacked the next entry to copy, although newer entries exist.
     stuck_since: Option<Instant>,
-    /// Set while uploads fail.
+    /// The current backoff. It is `Some` only while uploads fail.
     upload_pause: Option<Duration>,
 }
 
@@ -74,7 +81,7 @@ impl Copier<'_> {
         let archiver = self.session.archiver;
         let copied = self.session.progress.get().copied;
         let responding = archiver.replicas.of(self.session.group);
-        let newest = responding.first().context("no replica responds")?.1.applied;
+        let newest = responding.first().context("no replica responds: see catalogctl status")?.1.applied;
         let Some(source) = choose(&responding, copied, self.link.replica()) else {
             self.confirm(&responding[0].0).await?;
             return self.skip(newest, responding.len() == archiver.replicas.catalog.replicas().count());
@@ -90,7 +97,7 @@ impl Copier<'_> {
         uploaded?;
         archiver.has_uploaded.notify_waiters();
         self.session.tail.borrow_mut().add_segment(name);
-        // The checker may have gone back meanwhile.
+        // During the upload, the checker task may have moved `copied` back to repair a segment.
         if self.session.progress.get().copied != copied {
             return Ok(Step::Behind);
         }
@@ -123,46 +130,44 @@ impl Copier<'_> {
         let response = tokio::select! {
             biased;
             response = ask => response?,
-            () = is_silent => bail!("it has stopped responding"),
+            () = is_silent => bail!("the replica has stopped responding"),
         };
         match response {
             Response::Segment(segment) if segment.history == history && segment.first == after + 1 => {
                 Ok(Some(Segment { history: self.session.id, ..segment }))
             }
             Response::NoEntries => Ok(None),
-            _ => bail!("an unexpected response"),
+            _ => bail!("the replica's response is not the requested segment"),
         }
     }
 
-    /// Gives up the entries that the replicas have purged, and continues after `newest` with a new base.
+    /// Accepts a gap in the archive: skips the entries that the replicas have purged, continues after revision
+    /// `newest`, and triggers a new base.
     fn skip(&mut self, newest: u64, all_respond: bool) -> anyhow::Result<Step> {
         let next = self.session.progress.get().copied + 1;
         let has_waited = self.stuck_since.get_or_insert_with(Instant::now).elapsed() >= GAP_TIMEOUT;
         ensure!(all_respond || has_waited, "no replica that responds still has revision {next}");
-        let log = &self.session.archiver.log;
-        log.warn(
-            "gap",
-            format_args!("the archive has a gap, revisions {next} to {newest}: the replicas have purged their log"),
-        );
-        log.clear("gap");
+        tracing::warn!("the archive has a gap, revisions {next} to {newest}: the replicas have purged their log");
         self.stuck_since = None;
         self.session.update(|progress| {
             progress.copied = newest;
             progress.is_whole = false;
-            progress.changes = progress.changes + 1;
+            progress.changes += 1;
         });
         self.session.needs_check.notify_one();
         Ok(Step::Behind)
     }
 }
 
-/// The replica to read the entries after `copied` from; `None` if they are purged everywhere. The `current` one stays while it has
-/// more, because each new connection is a line in an audit log.
+/// Chooses the replica from which to read the entries after revision `copied`. Returns `None` if all replicas have
+/// purged them. The `current` replica is preferred while it keeps up, because each new connection adds a line to an
+/// audit log.
 fn choose(replicas: &[(ReplicaAddress, Position)], copied: u64, current: Option<u64>) -> Option<&ReplicaAddress> {
     let is_idle = replicas.iter().all(|(_, position)| position.applied <= copied);
     let newest = replicas.first()?.1.applied;
     let able = replicas.iter().filter(|(_, position)| is_idle || (position.purged..position.applied).contains(&copied));
-    // Positions are of different moments, so one that is within half of the new entries counts as up to date.
+    // The positions were polled at different moments, so a replica that has at least half of the new entries counts as
+    // up to date.
     let keeps_up = |position: &Position| newest - position.applied <= newest.saturating_sub(copied) / 2;
     let stays = able.clone().find(|(replica, position)| Some(replica.id) == current && keeps_up(position));
     stays.or(able.clone().next()).map(|(replica, _)| replica)

@@ -1,4 +1,5 @@
-//! Deletes what only revisions from before `keep_days` need, of this history alone.
+//! Deletes the objects that are needed only to recover revisions older than `keep_days`. Only the current history is
+//! expired.
 
 use std::time::Duration;
 
@@ -12,40 +13,41 @@ use super::{
 };
 
 const INTERVAL: Duration = Duration::from_secs(10 * 60);
-/// Between two looks at whether the archive is in order.
+/// How often to test whether the archive is healthy enough to expire objects.
 const POLL: Duration = Duration::from_secs(1);
-/// Deletions at the same time.
+/// The number of concurrent deletions.
 const DELETIONS: usize = 8;
 
-/// Never returns.
+/// Deletes expired objects periodically. Never returns.
 pub(crate) async fn run(session: &Session<'_>) {
     loop {
-        // While the newest state is in doubt, an old base may be all there is.
+        // Delete nothing until the newest state is known to be recoverable: an old base may be the only usable backup.
         let progress = session.progress.get();
         if !progress.is_whole || progress.wants_base || progress.checked_at.is_none() || !session.is_confirmed() {
             sleep(POLL).await;
             continue;
         }
         if let Err(error) = expire(session).await {
-            session.archiver.log.warn("expiry", format_args!("expired objects remain: {error:#}"));
+            session.archiver.warnings.warn("expiry", format_args!("expired objects remain: {error:#}; retrying later"));
         }
         sleep(INTERVAL).await;
     }
 }
 
 async fn expire(session: &Session<'_>) -> anyhow::Result<()> {
-    let Archiver { store, keep_days, replicas, log, started, .. } = session.archiver;
+    let Archiver { store, keep_days, replicas, started, .. } = session.archiver;
     let mut history = History::with_bases(store, session.id).await?;
     if session.warning.borrow().is_some() {
-        // The operator may have deleted the other history.
+        // Re-evaluate the warning about a restore, because the operator may have deleted the other history.
         session.warning.replace(timeline::replaced(&history, &History::all(store).await?));
     }
-    // On one machine all clocks jump together, but the time since the start does not.
+    // If all servers run on one machine, their clocks jump together. The monotonic time since the archiver's start
+    // guards against such a jump.
     let now_ms = replicas.clocks_ms(session.group).0.min(started.1 + started.0.elapsed().as_millis() as u64);
     let Some(needed) = oldest_needed(&history.bases, *keep_days, now_ms) else { return Ok(()) };
     let revision = history.bases[needed].name.revision;
     history.list_segments(store, 0, Some(revision)).await?;
-    // Bases first: if this is interrupted, no base is left whose log has gaps.
+    // Delete the bases first, so that an interruption leaves no base whose following segments are missing.
     let (expired, kept) = history.bases.split_at(needed);
     for base in expired {
         store.delete(&base.object.key).await?;
@@ -60,7 +62,7 @@ async fn expire(session: &Session<'_>) -> anyhow::Result<()> {
     deletions.buffer_unordered(DELETIONS).try_collect::<()>().await?;
     let segments = history.segments.len();
     if needed + segments > 0 {
-        log.info(format_args!("expired {needed} bases and {segments} segments before revision {revision}"));
+        tracing::info!("expired {needed} bases and {segments} segments before revision {revision}");
     }
     Ok(())
 }

@@ -1,5 +1,5 @@
-//! Notes in the archive up to which moment it is complete. Without that, a recovery could not tell a quiet store from a dead
-//! archiver, nor the last segment from the last one that is left.
+//! Records in the archive up to which moment it is complete. Without these heartbeats, a recovery could not distinguish
+//! an idle store from a dead archiver, or notice that the last segments were lost.
 
 use std::time::Duration;
 
@@ -11,12 +11,12 @@ use super::{link::Link, replicas::POLL, shared::Session};
 
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
-/// Never returns.
+/// Writes a heartbeat to the archive at regular intervals, and deletes the previous one. Never returns.
 pub(crate) async fn run(session: &Session<'_>) {
     let store = &session.archiver.store;
     let mut link = Link::default();
     loop {
-        // The other tasks log why replicas or the archive fail.
+        // The error is not logged here, because the other tasks log failures of the replicas and the archive.
         let Ok(heartbeat) = next(session, &mut link).await else {
             sleep(RETRY_PAUSE).await;
             continue;

@@ -1,17 +1,18 @@
 //! The archiver: the daemon behind `catalogctl archive run`.
 //!
-//! The archiver pulls. Each second it asks a replica for the committed entries after the last one in the archive, and
-//! it tells all replicas how far it is, so that they keep the rest, within limits. If replicas pushed, each would need
-//! the bucket's credentials, and the work would have to follow the leader. A recovery runs the replica's own state
-//! machine over the archived entries (`recover.rs` of a replica).
+//! The archiver pulls. Each second it requests from a replica the committed entries after the last one in the archive.
+//! It reports its progress to all replicas, so that they keep the unarchived entries, within limits. If replicas
+//! pushed, each would need the bucket's credentials, and the work would have to follow the leader. A recovery runs the
+//! replica's own state machine over the archived entries (`recover.rs` of a replica).
 //!
 //! # Invariants
 //!
-//! - The archiver keeps no state. At its start it learns from the names in the archive where to continue.
+//! - The archiver keeps no state. At startup it finds out where to continue from the names in the archive.
 //! - Only committed entries are archived, and no write waits for the archiver.
-//! - Replicas are told what the `checker` has found in the archive, and the segments that have continued it since.
-//! - Nothing from a connection is archived, and nothing is reported on one, before `timeline` has confirmed that the store still
-//!   has the archived writes. Disks can only be rolled back between two connections.
+//! - The progress reported to replicas is what the `checker` has found in the archive, plus the segments uploaded
+//!   since.
+//! - On a new connection, nothing is archived and no progress is reported until `timeline` has confirmed that the store
+//!   still has the archived writes. A replica's disk can only be rolled back between two connections.
 
 mod access;
 mod base;
@@ -21,11 +22,11 @@ mod copier;
 mod expiry;
 mod heartbeat;
 pub mod link;
-mod log;
 mod replicas;
 mod shared;
 pub mod timeline;
 mod turns;
+mod warnings;
 
 use std::{cell::Cell, io, time::Duration};
 
@@ -40,9 +41,10 @@ use tokio::{
 };
 
 pub use self::{base::BUSY, replicas::own_clock_ms, shared::Archiver};
-use self::{log::Log, replicas::Replicas, shared::Session, turns::Turns};
+use self::{replicas::Replicas, shared::Session, turns::Turns};
 
-/// The pause before another attempt to begin. It doubles while the archive is at fault, because attempts cost requests.
+/// The first pause before retrying to start archiving. The pause doubles while opening the archive fails, because each
+/// attempt costs requests.
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 const MAX_RETRY_PAUSE: Duration = Duration::from_secs(10);
 /// How long the last upload may take after SIGTERM.
@@ -56,24 +58,23 @@ impl Archiver {
         recipients: Recipients,
         keep_days: u32,
         catalog: CatalogClient,
-        format: LogFormat,
+        _format: LogFormat,
     ) -> Self {
-        let started = (Instant::now(), own_clock_ms());
-        let written = Cell::default();
         Self {
             store,
             recipients,
             keep_days,
             replicas: Replicas::new(catalog),
-            log: Log::new(format),
-            started,
-            written,
+            warnings: Default::default(),
+            started: (Instant::now(), own_clock_ms()),
+            written: Cell::default(),
             has_uploaded: Default::default(),
             deletion_refused_at: Cell::default(),
         }
     }
 
-    /// Archives until `interrupted` succeeds. It outlasts all failures of replicas and of the store.
+    /// Archives until `interrupted` completes successfully. Failures of the replicas or of the archive's storage are
+    /// retried forever.
     pub async fn run(&self, takes_turns: bool, interrupted: impl Future<Output = io::Result<()>>) {
         let stop = SetOnce::new();
         let stopped = async {
@@ -82,7 +83,7 @@ impl Archiver {
             }
             let _ = stop.set(());
             sleep(STOP_TIMEOUT).await;
-            self.log.warn("stop", "stopped before the last writes were archived");
+            tracing::warn!("stopped before the last writes were archived: the next archiver run will copy them");
         };
         let work = async {
             if takes_turns {
@@ -90,12 +91,12 @@ impl Archiver {
             } else {
                 self.archive(&stop).await
             }
-            self.log.info("stopped");
+            tracing::info!("stopped");
         };
         tokio::select! {
             () = stopped => {}
             () = work => {}
-            () = self.replicas.poll(&self.log) => {}
+            () = self.replicas.poll(&self.warnings) => {}
             () = access::run(self) => {}
         }
     }
@@ -106,7 +107,7 @@ impl Archiver {
             pause = match self.follow(stop).await {
                 Ok(()) => RETRY_PAUSE,
                 Err(error) => {
-                    self.log.warn("start", format_args!("{error:#}; retrying"));
+                    self.warnings.warn("start", format_args!("{error:#}; retrying"));
                     (pause * 2).min(MAX_RETRY_PAUSE)
                 }
             };
@@ -114,14 +115,15 @@ impl Archiver {
         }
     }
 
-    /// Archives the replicas' history until they have another one, until its folder is gone, or until `stop`.
+    /// Archives the replicas' current history until they switch to another history, its folder is gone, or `stop` is
+    /// set.
     async fn follow(&self, stop: &SetOnce<()>) -> anyhow::Result<()> {
         let Some(group) = self.replicas.history() else { return Ok(()) };
         let opened = Session::open(self, group, false).await;
         let session = opened.inspect_err(|error| self.replicas.report_failure(group, &self.store, error))?;
-        self.log.clear("start");
+        self.warnings.clear("start");
         let copied = session.progress.get().copied;
-        self.log.info(format_args!("archiving history {} to {}, after revision {copied}", session.id, self.store));
+        tracing::info!("archiving history {} to {}, after revision {copied}", session.id, self.store);
         tokio::select! {
             () = copier::run(&session, stop) => {}
             () = checker::run(&session) => {}
@@ -133,7 +135,8 @@ impl Archiver {
         Ok(())
     }
 
-    /// Uploads one base, and returns its revision. With `create`, it begins a history that an archiver would refuse to begin.
+    /// Uploads one base (a full backup), and returns its revision. With `create`, the history is started even where a
+    /// running archiver would refuse to start it, such as in a folder that has lost its contents.
     pub async fn upload_base(&self, create: bool) -> anyhow::Result<Revision> {
         let upload = async {
             let began = Instant::now();
@@ -152,7 +155,7 @@ impl Archiver {
         };
         tokio::select! {
             uploaded = upload => uploaded,
-            () = self.replicas.poll(&self.log) => unreachable!("polling never ends"),
+            () = self.replicas.poll(&self.warnings) => unreachable!("polling never ends"),
         }
     }
 }

@@ -1,4 +1,4 @@
-//! A connection on which a replica responds to an archiver's requests.
+//! An archiver's connection to a replica, and the requests that it sends there.
 
 use std::{io::ErrorKind, net::IpAddr, time::Duration};
 
@@ -18,17 +18,18 @@ use tokio::time::timeout;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// A connection to one replica at a time, which is made when it is needed.
+/// A connection to one replica at a time, which is opened on demand.
 #[derive(Default)]
 pub struct Link(Option<Connected>);
 
 impl Link {
-    /// The replica that it is connected to.
+    /// The id of the connected replica, or `None` if no connection is open.
     pub fn replica(&self) -> Option<NodeId> {
         self.0.as_ref().map(|connected| connected.id)
     }
 
-    /// Sends a request. The connection is closed if this fails or is dropped.
+    /// Sends a request and returns the response. The connection is closed if the request fails or its future is
+    /// dropped.
     pub async fn ask(
         &mut self,
         catalog: &CatalogClient,
@@ -38,7 +39,7 @@ impl Link {
         Ok(self.exchange(catalog, to, &encode(&request)).await?.0)
     }
 
-    /// Asks a replica what it has. Version 1.1.0 has no details.
+    /// Requests a replica's position. The details are `None` if the replica runs version 1.1.0.
     pub async fn position(
         &mut self,
         catalog: &CatalogClient,
@@ -47,7 +48,8 @@ impl Link {
         self.report(catalog, to, None, None, None).await.map(|(position, details, _)| (position, details))
     }
 
-    /// As [`Link::position`], and tells it how far its group is archived. Also returns how many checks of access it was asked for.
+    /// Reports the archive's progress to a replica. Returns the replica's position and details, and the number of
+    /// access checks that have been requested from that replica.
     pub async fn report(
         &mut self,
         catalog: &CatalogClient,
@@ -62,11 +64,12 @@ impl Link {
             encode(&(Request::Position { archived }, &findings, ticket, standing, findings.drill_differences));
         match self.exchange(catalog, to, &request).await? {
             (Response::Position(position), details, checks) => Ok((position, details, checks)),
-            _ => bail!("an unexpected response"),
+            _ => bail!("the replica sent a response of the wrong type: please report this as a bug"),
         }
     }
 
-    /// The archivers that a replica hears from. With `check`, it asks them to check their access again.
+    /// Returns the archivers that report to a replica. With `check`, the replica also makes them check their access to
+    /// the archive again.
     pub async fn archivers(
         &mut self,
         catalog: &CatalogClient,
@@ -75,14 +78,14 @@ impl Link {
     ) -> anyhow::Result<Vec<(IpAddr, Standing)>> {
         match self.ask(catalog, to, Request::Archivers { check }).await? {
             Response::Archivers(archivers) => Ok(archivers),
-            _ => bail!("an unexpected response"),
+            _ => bail!("the replica sent a response of the wrong type: please report this as a bug"),
         }
     }
 
     pub async fn read_index(&mut self, catalog: &CatalogClient, to: &ReplicaAddress) -> anyhow::Result<Revision> {
         match self.ask(catalog, to, Request::ReadIndex).await? {
             Response::ReadIndex(revision) => Ok(revision),
-            _ => bail!("an unexpected response"),
+            _ => bail!("the replica sent a response of the wrong type: please report this as a bug"),
         }
     }
 
@@ -102,7 +105,8 @@ impl Link {
             Err(error) if error.kind() == ErrorKind::TimedOut => bail!("no response"),
             frame => frame?.filter(|frame| frame.kind == RESPONSE),
         };
-        let frame = frame.context("it closed the connection: it has stopped, or runs a release without an archive")?;
+        let frame =
+            frame.context("the replica closed the connection: it has stopped, or its release has no archive")?;
         let (response, rest) = decode_first(&frame.payload)?;
         if let Response::Refused(why) = response {
             bail!(why);

@@ -1,5 +1,5 @@
-//! The archiver's view of the replicas. It tells each one how far the archive has come, and learns what that one has. A replica that
-//! hangs delays no other.
+//! The archiver's view of the replicas. It polls each replica, reporting the archive's progress and receiving the
+//! replica's position. A hung replica does not delay the polling of the others.
 
 use std::{
     cell::{Cell, RefCell},
@@ -20,42 +20,42 @@ use tokio::{
     time::{Instant, sleep, timeout},
 };
 
-use super::{link::Link, log::Log};
+use super::{link::Link, warnings::Warnings};
 
-/// Between two requests for a replica's position.
+/// The interval between two requests for a replica's position.
 pub(crate) const POLL: Duration = Duration::from_millis(200);
-/// A replica that has not told its position for so long is passed over.
+/// A replica is ignored once its last reported position is older than this.
 const FRESH: Duration = Duration::from_secs(1);
-/// A new store has no history until its first write.
+/// How long a replica may lack a history before a warning is logged. A new store has no history until its first write.
 const FOUNDING_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// What a replica has said last, and when.
+/// A replica's last response to a poll, and when the response arrived.
 type Heard = (Position, Option<Details>, Instant);
 
-/// All members of the group.
+/// The polled state of all members of the Raft group, and the status that the archiver reports to them.
 pub(crate) struct Replicas {
-    /// Learns of replicas that replace those of the layout.
+    /// The client of the Raft group. It also discovers replicas that have replaced those in the layout.
     pub catalog: CatalogClient,
-    /// This archiver's, if it takes turns with others.
+    /// This archiver's position in the queue of archivers, if several take turns.
     pub ticket: Cell<Option<Ticket>>,
-    /// What its last check of access has found, and when that began.
+    /// The result of this archiver's last check of its access to the archive, and when that check began.
     pub standing: RefCell<Option<(Standing, Option<Instant>)>>,
     pub needs_access_check: Notify,
     positions: RefCell<BTreeMap<NodeId, Heard>>,
     report: RefCell<Option<Report>>,
-    /// When a replica last responded on a new connection.
+    /// When a replica last responded for the first time on a new connection.
     connected_at: Cell<Option<Instant>>,
 }
 
-/// What replicas are told.
+/// The archive's progress and health, as reported to the replicas.
 #[derive(Debug, Clone)]
 pub(crate) struct Report {
     pub group: HistoryId,
     pub recoverable: Revision,
     pub findings: Findings,
-    /// When the last full check began.
+    /// When the last full check of the archive began.
     pub checked_at: Option<Instant>,
-    /// When the last confirmation of the timeline began.
+    /// When the last successful check began that the store was not rolled back.
     pub confirmed_at: Option<Instant>,
 }
 
@@ -72,7 +72,7 @@ impl Replicas {
         }
     }
 
-    /// Sets what the replicas are told from now on.
+    /// Sets the report that is sent to the replicas with each following poll.
     pub fn report(&self, report: Report) {
         self.report.replace(Some(report));
     }
@@ -81,7 +81,7 @@ impl Replicas {
         self.report.take();
     }
 
-    /// Tells them that nothing is known to be recoverable.
+    /// Reports `error` to the replicas, and that no revision is known to be recoverable.
     pub fn report_failure(&self, group: HistoryId, store: &Store, error: &anyhow::Error) {
         let before = self.report.take().filter(|report| report.group == group).map(|report| report.findings);
         let findings =
@@ -93,14 +93,14 @@ impl Replicas {
         self.connected_at.get()
     }
 
-    /// The details of the replicas that respond and have this history.
+    /// The positions and details of the responding replicas that belong to this history.
     pub fn details(&self, history: HistoryId) -> Vec<(Position, Details)> {
         let known = self.of(history).into_iter();
         known.filter_map(|(replica, at)| Some((at, self.positions.borrow().get(&replica.id)?.1.clone()?))).collect()
     }
 
-    /// The earliest and the latest of this machine's clock and theirs. No single wrong clock makes the first too late, or the
-    /// second too early.
+    /// The earliest and the latest time among the clocks of this machine and of the replicas. No single wrong clock can
+    /// make the first value too late, or the second value too early.
     pub fn clocks_ms(&self, history: HistoryId) -> (u64, u64) {
         let own = own_clock_ms();
         let theirs = self.details(history);
@@ -111,7 +111,7 @@ impl Replicas {
         self.of(history).len() * 2 > self.catalog.replicas().count()
     }
 
-    /// The replicas that respond and have this history, the most advanced first.
+    /// The responding replicas that belong to this history, sorted by applied revision, the highest first.
     pub fn of(&self, history: HistoryId) -> Vec<(ReplicaAddress, Position)> {
         let known = self.catalog.replicas().filter_map(|replica| Some((replica.clone(), self.position(replica.id)?)));
         let mut found = Vec::from_iter(known.filter(|(_, position)| position.history == Some(history)));
@@ -119,24 +119,25 @@ impl Replicas {
         found
     }
 
-    /// The history of most replicas that respond. After a restore, one may still have its old folder.
+    /// The history that most responding replicas belong to. They can disagree after a restore, if a replica still has
+    /// its old data folder.
     pub fn history(&self) -> Option<HistoryId> {
         let histories = self.catalog.replicas().filter_map(|replica| self.position(replica.id)?.history);
         histories.max_by_key(|history| (self.of(*history).len(), *history))
     }
 
-    /// What a replica has, if it has just said so.
+    /// A replica's position, or `None` if the replica has not reported it recently.
     pub fn position(&self, id: NodeId) -> Option<Position> {
         self.positions.borrow().get(&id).filter(|(.., at)| at.elapsed() < FRESH).map(|(position, ..)| *position)
     }
 
-    /// Keeps the positions up to date. Never returns.
-    pub async fn poll(&self, log: &Log) {
+    /// Polls all replicas to keep their positions up to date. Never returns.
+    pub async fn poll(&self, warnings: &Warnings) {
         let mut polled = BTreeSet::new();
         let mut polls = FuturesUnordered::new();
         loop {
             let new = self.catalog.replicas().filter(|replica| polled.insert(replica.id));
-            polls.extend(new.map(|replica| self.poll_one(replica.id, log)));
+            polls.extend(new.map(|replica| self.poll_one(replica.id, warnings)));
             if let Ok(Some(id)) = timeout(FRESH, polls.next()).await {
                 polled.remove(&id);
             } else if polls.is_empty() {
@@ -145,7 +146,8 @@ impl Replicas {
         }
     }
 
-    /// A replica may have been rolled back before it was connected to. Until that is ruled out, it hears only of a problem.
+    /// The report to send on a connection that was opened at `connected_at`. The replica may have been rolled back
+    /// before that time. Until a rollback is ruled out, only problems are reported, and no progress.
     fn report_for(&self, connected_at: Option<Instant>) -> Option<(HistoryId, Revision, Findings)> {
         let Report { group, recoverable, mut findings, checked_at, confirmed_at } = self.report.borrow().clone()?;
         findings.checked_ms_ago = checked_at.map(|at| at.elapsed().as_millis() as u64);
@@ -155,8 +157,8 @@ impl Replicas {
         findings.problem.is_some().then_some((group, 0, findings))
     }
 
-    /// Returns when the replica is no longer a member.
-    async fn poll_one(&self, id: NodeId, log: &Log) -> NodeId {
+    /// Polls one replica until it is no longer a member of the Raft group, and then returns its id.
+    async fn poll_one(&self, id: NodeId, warnings: &Warnings) -> NodeId {
         let mut link = Link::default();
         let began = Instant::now();
         let mut connected_at = None;
@@ -180,7 +182,8 @@ impl Replicas {
                     self.positions.borrow_mut().insert(id, (position, details, Instant::now()));
                     if !position.keeps_log {
                         Some(
-                            "its layout has no [archive], so it purges log that is not archived: restart it".to_owned(),
+                            "its layout has no [archive], so it purges unarchived log: add the table and restart it"
+                                .into(),
                         )
                     } else if position.history.is_none() && began.elapsed() > FOUNDING_TIMEOUT {
                         Some("its group is not founded, or below level 5: see catalogctl upgrade".to_owned())
@@ -195,8 +198,8 @@ impl Replicas {
                 }
             };
             match trouble {
-                Some(why) => log.warn(name, format_args!("{name}: {why}")),
-                None if log.clear(name) => log.info(format_args!("{name} responds")),
+                Some(why) => warnings.warn(name, format_args!("{name}: {why}")),
+                None if warnings.clear(name) => tracing::info!("{name} responds"),
                 None => {}
             }
             sleep(POLL).await;

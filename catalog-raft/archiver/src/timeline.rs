@@ -1,5 +1,5 @@
-//! Finds the history that the store continues, and begins a new one if all its disks were rolled back. Two timelines never mix,
-//! and both stay recoverable.
+//! Finds the archived history that the store continues, and starts a new history if all of the store's disks were
+//! rolled back. Writes from before and after a rollback never mix, and both histories stay recoverable.
 
 use std::{
     cell::{Cell, RefCell},
@@ -24,8 +24,9 @@ use super::{
 };
 
 impl<'a> Session<'a> {
-    /// Continues the latest history of `group` in the archive, or begins its first. Only `create` begins one in a folder
-    /// that once had the store's history, or a restored store's beside another store's.
+    /// Continues the latest history of `group` in the archive, or starts its first history. Two cases need `create`:
+    /// starting again in a folder that once contained this store's history, and starting a restored store's history
+    /// while another store writes to the archive.
     pub(crate) async fn open(archiver: &'a Archiver, group: HistoryId, create: bool) -> anyhow::Result<Self> {
         let Archiver { store, replicas, .. } = archiver;
         let all = History::all(store).await?;
@@ -36,7 +37,7 @@ impl<'a> Session<'a> {
             let url = store.to_string();
             let was_archived = details.iter().any(|(_, it)| it.archived.as_ref().is_some_and(|(to, _)| *to == url));
             ensure!(!was_archived && archiver.written.get() != Some(group), missing(store));
-            ensure!(replicas.has_majority(group), "a new archive waits for most replicas: see catalogctl status");
+            ensure!(replicas.has_majority(group), "a new archive needs a majority of replicas: see catalogctl status");
         }
         if !ids.contains(&id)
             && !create
@@ -51,10 +52,11 @@ impl<'a> Session<'a> {
         store.prepare(id).await?;
         archiver.written.set(Some(group));
         let mut history = History::with_bases(store, id).await?;
-        // The segment that ends with the base tells more about the timeline than the base does.
+        // Include the segment that ends at the base's revision: it detects a rollback more reliably than the base does.
         history.list_segments(store, history.newest_base().saturating_sub(1), None).await?;
         let rolled_back_from = group.with_rollbacks().take_while(|other| *other != id).last();
-        // Also if the folder exists: whoever made it may have been interrupted.
+        // Write the origin note even if the folder already exists, because the archiver that created it may have been
+        // interrupted.
         if history.origin().is_none() && history.last_object() == 0 {
             if let Some(parent) = rolled_back_from {
                 history.notes.push(note_rollback(archiver, group, parent).await?);
@@ -74,7 +76,7 @@ impl<'a> Session<'a> {
             archiver,
             group,
             id,
-            // The objects that name it may have been lost.
+            // Fall back on the derived parent, because the objects that record the parent may have been lost.
             parent: history.parent().or(rolled_back_from),
             warning: RefCell::new(replaced(&history, &all)),
             progress: Cell::new(Progress { copied, ..Progress::default() }),
@@ -87,10 +89,12 @@ impl<'a> Session<'a> {
         })
     }
 
-    /// Fails unless `replica` continues this history. If the store was rolled back, that ends the session.
+    /// Fails unless the log of `replica` continues this history. If the store was rolled back, this starts the next
+    /// history and ends the session.
     pub(crate) async fn confirm(&self, link: &mut Link, replica: &ReplicaAddress) -> anyhow::Result<()> {
-        let (began, Archiver { store, replicas, .. }) = (Instant::now(), self.archiver);
-        // Another archiver may have gone further.
+        let began = Instant::now();
+        let Archiver { store, replicas, .. } = self.archiver;
+        // List the newest objects again, because another archiver may have copied more.
         let mut history = History::with_bases(store, self.id).await?;
         let end = self.tail.borrow().end;
         history.list_segments(store, end, None).await?;
@@ -100,17 +104,17 @@ impl<'a> Session<'a> {
             self.update(|progress| progress.confirmed_at = progress.confirmed_at.max(Some(began)));
             return Ok(());
         }
-        // Otherwise the new history would go below the mount point of a disk that is gone.
+        // If the archive's disk is unmounted, the new history must not be created below its mount point.
         ensure!(!store.is_folder() || store.histories().await?.contains(&self.id), missing(store));
         store.prepare(self.id.after_rollback()).await?;
         note_rollback(self.archiver, self.group, self.id).await?;
         let _ = self.is_over.set(());
-        bail!("history {} has ended", self.id)
+        bail!("history {} has ended, because the store's disks were rolled back", self.id)
     }
 }
 
-/// Whether the store has other writes than the archive, or fewer. Fails if `replica` cannot tell yet. One of version 1.1.0 never
-/// can, and is trusted.
+/// Whether the store has different writes than the archive, or fewer. Fails if `replica` is too far behind to decide. A
+/// replica of version 1.1.0 cannot be checked, and is trusted.
 pub async fn is_rolled_back(
     catalog: &CatalogClient,
     link: &mut Link,
@@ -127,12 +131,10 @@ pub async fn is_rolled_back(
         ensure!(link.read_index(catalog, replica).await? < tail.end, "it has yet to apply revision {}", tail.end);
         return Ok(true);
     }
-    let times = async |range: RangeInclusive<Revision>| match link
-        .ask(catalog, replica, Request::Times { first: *range.start(), last: *range.end() })
-        .await?
-    {
+    let request = |range: RangeInclusive<Revision>| Request::Times { first: *range.start(), last: *range.end() };
+    let times = async |range| match link.ask(catalog, replica, request(range)).await? {
         Response::Times(times) => Ok(times),
-        _ => bail!("its log is changing"),
+        _ => bail!("the replica's log is changing, so it cannot be compared with the archive yet"),
     };
     tail.differs(times).await
 }
@@ -141,7 +143,7 @@ async fn note_rollback(archiver: &Archiver, group: HistoryId, parent: HistoryId)
     let id = parent.after_rollback();
     let details = archiver.replicas.details(group);
     let shared = details.iter().filter_map(|(_, it)| Some(it.archived.as_ref()?.1)).min().unwrap_or(0);
-    archiver.log.warn(&id.to_string(), rolled_back(parent));
+    archiver.warnings.warn(&id.to_string(), rolled_back(parent));
     note_origin(archiver, group, id, parent, shared).await
 }
 
@@ -160,16 +162,17 @@ async fn note_origin(
     archiver.store.note(id, note).await.map(|()| note)
 }
 
-/// A new history's log is copied from the replicas' revision on. That of a branch is copied whole, because recoveries of the
-/// other branches need its erasures.
+/// The revision after which to start copying the log of a history that has no objects yet. A new store starts at the
+/// replicas' current revision. A history with an `origin` starts as early as needed to include its erasures, which
+/// recoveries of the other branches must apply.
 fn first_to_copy(archiver: &Archiver, group: HistoryId, origin: Option<Origin>) -> anyhow::Result<Revision> {
     let responding = archiver.replicas.of(group);
-    let applied = responding.first().context("no replica responds")?.1.applied;
+    let applied = responding.first().context("no replica responds: see catalogctl status")?.1.applied;
     let purged = responding.iter().map(|(_, position)| position.purged).fold(applied, Revision::min);
     Ok(origin.map_or(applied, |origin| origin.erasures_after.clamp(purged, applied)))
 }
 
-/// Warns if the store is on a history from which another one was restored.
+/// Returns a warning if the store runs on a history from which another history was restored.
 pub fn replaced(history: &History, all: &[History]) -> Option<String> {
     let new = all.iter().find(|other| other.parent() == Some(history.id) && !other.follows_rollback())?.id;
     Some(format!(

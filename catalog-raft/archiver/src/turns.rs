@@ -1,8 +1,9 @@
-//! Of several archivers one works, and the others stand by.
+//! Lets one of several archivers be active, while the others stand by.
 //!
-//! Each draws a number above those that it sees, and shows it to all replicas. The lowest works, so one that returns after a restart
-//! displaces nobody. This needs no leader: the last replica's writes are archived even if the majority is lost. During a partition two
-//! may work, which only stores some segments twice.
+//! Each archiver takes a ticket with a higher number than all tickets that it sees, and reports the ticket to all
+//! replicas. The archiver with the lowest ticket is active, so a restarted archiver does not displace it. This needs no
+//! Raft leader: the last replica's writes are archived even if the majority is lost. During a network partition two
+//! archivers may be active, which only stores some segments twice.
 
 use std::time::Duration;
 
@@ -14,10 +15,10 @@ use tokio::{
 
 use super::{Archiver, replicas::POLL};
 
-/// Time for the tickets of all archivers to reach the replicas, and to come back.
+/// How long to wait for the tickets of all archivers to reach the replicas and to be reported back.
 const SETTLE: Duration = Duration::from_secs(2);
-/// An archiver that uploads nothing for so long lets the next one try. The limit doubles each time, or none would ever get past the
-/// listing of a large, slow archive.
+/// An active archiver that uploads nothing for this long lets the next archiver try. The limit doubles each time, or no
+/// archiver would ever finish listing a large, slow archive.
 const STALL_TIMEOUT: Duration = Duration::from_secs(30);
 const MAX_STALL_TIMEOUT: Duration = Duration::from_secs(16 * 60);
 
@@ -32,13 +33,13 @@ impl<'a> Turns<'a> {
         Self { archiver, id: uuid::Uuid::new_v4().as_u128(), stall_timeout: STALL_TIMEOUT }
     }
 
-    /// Archives whenever it is this archiver's turn, until `stop`.
+    /// Archives whenever it is this archiver's turn, until `stop` is set.
     pub async fn run(mut self, stop: &SetOnce<()>) {
         let archiver = self.archiver;
         loop {
-            archiver.log.info("standing by");
+            tracing::info!("standing by");
             tokio::select! {
-                () = self.wait_for_turn() => archiver.log.info("taking over"),
+                () = self.wait_for_turn() => tracing::info!("taking over"),
                 _ = stop.wait() => return,
             }
             tokio::select! {
@@ -48,7 +49,7 @@ impl<'a> Turns<'a> {
         }
     }
 
-    /// The tickets of the other archivers. `None` while no replica has a store.
+    /// The tickets of the other archivers. `None` while no replica of a founded store responds.
     fn others(&self) -> Option<Vec<Ticket>> {
         let replicas = &self.archiver.replicas;
         let all = replicas.details(replicas.history()?).into_iter().flat_map(|(_, details)| details.queue);
@@ -79,7 +80,7 @@ impl<'a> Turns<'a> {
         }
     }
 
-    /// Returns when it is another archiver's turn.
+    /// Watches the queue of archivers while this archiver is active, and returns when it is another archiver's turn.
     async fn keep_turn(&mut self) {
         let mut since = Instant::now();
         loop {
@@ -92,7 +93,7 @@ impl<'a> Turns<'a> {
                 continue;
             };
             if since.elapsed() >= self.stall_timeout && !others.is_empty() {
-                self.archiver.log.warn("turn", "nothing could be uploaded; letting another archiver try");
+                self.archiver.warnings.warn("turn", "this archiver could upload nothing; letting another archiver try");
                 self.stall_timeout = (self.stall_timeout * 2).min(MAX_STALL_TIMEOUT);
                 self.draw(&others);
             }
