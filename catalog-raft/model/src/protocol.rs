@@ -77,8 +77,8 @@ pub enum Request {
     /// Changes the members of the Raft group. Only the leader accepts this request. The response is
     /// [`Response::Members`] with the new members, or [`Response::NotChanged`].
     ChangeMembers {
-        /// The [`Members::index`] that the change is based on. If the members have changed since, the change is
-        /// refused.
+        /// The [`Members::index`] of the membership that the change assumes. The change is refused if the membership
+        /// has changed since.
         based_on: u64,
         /// The change to make.
         change: MemberChange,
@@ -354,7 +354,8 @@ pub enum WatchFrame {
     /// All changes in the revisions `(prev, upto]`. A frame without events is a bookmark, which only reports progress.
     /// A frame is sent at least every [`WATCH_IDLE_MS`] milliseconds.
     Events {
-        /// The `upto` of the previous frame. In the first frame, the revision that the watcher asked for.
+        /// The revision after which this frame's changes start: the previous frame's `upto`, or in the first frame the
+        /// revision that the watcher requested.
         prev: Revision,
         /// With this frame, the watcher has received all changes up to this revision.
         upto: Revision,

@@ -12,7 +12,7 @@ use serde::{
 
 use crate::encoding::{decode, encode_with_room};
 
-/// Where a record is used, which decides what happens to a field that the reader does not know.
+/// Where a record is used: in a request, a response or a stored row. This decides how a reader treats an unknown field.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     /// A record in a command or a query. An unknown field is an error, because ignoring it would change the meaning of

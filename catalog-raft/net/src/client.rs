@@ -401,10 +401,6 @@ impl CatalogClient {
 }
 
 impl Shared {
-    fn index_of(&self, id: NodeId) -> Option<usize> {
-        self.links.index_of(id)
-    }
-
     /// Increments the round-robin counter that spreads requests over replicas. Pass the result to
     /// [`ReplicaLinks::in_turn`].
     fn next_turn(&self) -> usize {

@@ -121,7 +121,8 @@ struct OpenStream {
 }
 
 impl Watch {
-    /// Starts after revision `after`, or at the current revision of the first replica that answers.
+    /// Creates a watch for the changes after revision `after`. With `None`, it starts at the current revision of the
+    /// first replica that responds.
     pub fn new(catalog: CatalogClient, after: Option<Revision>) -> Self {
         // Start at a random replica, so that watches are spread evenly over the replicas.
         let turn = rand::random_range(0..MAX_REPLICAS);

@@ -255,7 +255,7 @@ record! {
         kit_quantity: u64 = (tag 12, level 10),
         /// This item's share of the refunded amount, in an [`EntryKind::Refund`] entry.
         refunded: u64 = (tag 13, level 10),
-        /// For [`EntryKind::Correction`]: the change of the amount that this item was sold for.
+        /// The change in the amount that this item was sold for, in an [`EntryKind::Correction`] entry.
         corrected: i64 = (tag 14, level 10),
         /// The kind of warning, in an [`EntryKind::Warning`] entry. The line's `quantity`, `line` and `locations` then
         /// describe that warning.

@@ -86,7 +86,8 @@ record! {
 }
 
 impl Location {
-    /// A location with the defaults: named by its code, selling always, with priority 1 for [`MAIN`] and 2 for others.
+    /// Creates a location with the default settings: its name is its code, it supplies any order, and its priority is 1
+    /// for [`MAIN`] and 2 for other codes.
     pub fn with_code(code: LocationCode) -> Self {
         let priority = if *code == *MAIN { 1 } else { 2 };
         Self::new(code.clone(), code, priority, Sells::Always)

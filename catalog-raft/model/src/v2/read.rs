@@ -177,7 +177,7 @@ pub enum Absence {
     Unknown,
     /// The hold was released or replaced, or it was ended by a stock count or by the withdrawal of its item.
     Released,
-    /// The id was cancelled before it became an order.
+    /// A cancellation blocked the id before an order was placed with it.
     Cancelled,
     /// The hold has become the order with the same id. Only reads return this reason.
     Bought,

@@ -275,7 +275,7 @@ record! {
 }
 
 record! {
-    /// The count of one item.
+    /// One row of a stock count: the counted units of one item.
     #[non_exhaustive]
     pub struct CountRow: Request {
         /// The number of the item.

@@ -213,7 +213,7 @@ pub enum WarehouseFault {
     /// The location cannot be removed, because it still has units or is [`MAIN`](super::MAIN). The refusal may name one
     /// of the items at the location.
     LocationInUse,
-    /// An order names a location that never sells.
+    /// The order names a location that is set to supply no orders.
     NeverSells,
     /// A stock count must name a location, because the item has units outside [`MAIN`](super::MAIN).
     LocationNeeded,

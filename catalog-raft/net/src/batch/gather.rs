@@ -27,7 +27,8 @@ const CROWDED_ROUNDS: u32 = 8;
 pub(super) struct Gather {
     /// The weight of the first batch that completed in the current round.
     first: Option<usize>,
-    /// The greatest weight that was queued and in flight at once in this round.
+    /// The greatest weight that was queued or in flight at one time in the current round. It estimates the number of
+    /// concurrent clients.
     clients: usize,
     /// The weight that the round's first batch was delayed to collect; `None` if that batch was not delayed.
     wanted: Option<usize>,

@@ -214,7 +214,7 @@ enum Next {
 impl<'a> LeaderSearch<'a> {
     fn new(shared: &'a Shared, witness: Option<Witness>, deadline: Instant) -> Self {
         let known_before = *shared.leadership.borrow();
-        let leader = known_before.leader.and_then(|id| shared.index_of(id));
+        let leader = known_before.leader.and_then(|id| shared.links.index_of(id));
         Self {
             shared,
             witness,
@@ -312,7 +312,7 @@ impl<'a> LeaderSearch<'a> {
             let is_late = timeout_at(look_at, leadership.changed()).await.is_err();
             let known = *leadership.borrow_and_update();
             let is_new = (known.term, known.elected) != (before.term, before.elected);
-            match known.elected.and_then(|id| self.shared.index_of(id)) {
+            match known.elected.and_then(|id| self.shared.links.index_of(id)) {
                 Some(leader) if leader != self.target && (is_new || is_asked) => return leader,
                 _ => {}
             }
@@ -377,7 +377,7 @@ impl<'a> LeaderSearch<'a> {
 
     fn handle_redirect(&mut self, leader: Option<NodeId>) -> Next {
         self.is_leaderless = leader.is_none();
-        let named = leader.and_then(|id| self.shared.index_of(id));
+        let named = leader.and_then(|id| self.shared.links.index_of(id));
         if leader.is_some() && named.is_none() {
             // The named leader is a replica that this client does not know yet, so refresh the group's members now.
             self.shared.check_now.notify_waiters();
@@ -402,7 +402,7 @@ impl<'a> LeaderSearch<'a> {
     /// Chooses the replica to try after a pause: the leader if one has become known, otherwise `target`.
     fn resume(&mut self, target: usize) {
         self.last_unreached = self.last_unreached.filter(|unreached| self.shared.detour_to(*unreached).is_none());
-        let leader = self.shared.leader().and_then(|id| self.shared.index_of(id));
+        let leader = self.shared.leader().and_then(|id| self.shared.links.index_of(id));
         self.target = match leader {
             Some(leader) if leader != self.target && Some(leader) != self.last_unreached => leader,
             _ => target,

@@ -50,7 +50,7 @@ pub(super) async fn read(
             Err(refusal) => attempts.failed(link, refusal)?,
         }
     }
-    Err(attempts.out_of_time())
+    Err(Error::Refused(attempts.why))
 }
 
 pub(super) async fn read_parts(
@@ -76,7 +76,7 @@ pub(super) async fn read_parts(
             Err(refusal) => attempts.failed(link, refusal)?,
         }
     }
-    Err(attempts.out_of_time())
+    Err(Error::Refused(attempts.why))
 }
 
 /// Chooses the replica for each attempt of a read. A replica that the caller named is tried once. Otherwise the
@@ -98,7 +98,7 @@ impl<'a> ReadAttempts<'a> {
     fn new(shared: &'a Shared, replica: Option<NodeId>, deadline: Instant) -> Result<Self, Error> {
         let named = match replica {
             None => None,
-            Some(id) => Some(shared.index_of(id).ok_or_else(|| Error::Refused(no_such_replica(id)))?),
+            Some(id) => Some(shared.links.index_of(id).ok_or_else(|| Error::Refused(no_such_replica(id)))?),
         };
         Ok(Self {
             shared,
@@ -156,10 +156,6 @@ impl<'a> ReadAttempts<'a> {
             self.why = refusal;
         }
         Ok(())
-    }
-
-    fn out_of_time(self) -> Error {
-        Error::Refused(self.why)
     }
 }
 

@@ -115,18 +115,10 @@ impl Calls {
         }
         let was_empty = state.outbox.is_empty();
         put_frame(&mut state.outbox, kind, payload);
-        state.waiting.insert(
-            id,
-            Waiting {
-                reply,
-                timing: None,
-                so_far: None,
-                parts: 0,
-                has_advanced: false,
-                answers: Vec::new(),
-                expected_answers,
-            },
-        );
+        let answers = Vec::new();
+        let waiting =
+            Waiting { reply, timing: None, so_far: None, parts: 0, has_advanced: false, answers, expected_answers };
+        state.waiting.insert(id, waiting);
         drop(state);
         if was_empty {
             self.ready.notify_one();
