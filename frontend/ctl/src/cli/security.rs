@@ -37,7 +37,7 @@ pub enum CertAction {
 #[derive(Debug, Clone, Args)]
 pub struct CertOptions {
     /// For how many days new certificates are valid. The default is the validity of the previous certificates, or else
-    /// 3650. Use 823 if Apple devices connect, because they reject longer periods
+    /// ten years. Use 823 if Apple devices connect, because they reject longer periods
     #[arg(long, value_parser = value_parser!(u32).range(1..=i64::from(TEN_YEARS)))]
     pub days: Option<u32>,
     /// An additional host name or IP address for the certificates of all front ends, such as a load balancer's. Can be
