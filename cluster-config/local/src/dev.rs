@@ -32,7 +32,7 @@ pub struct Options {
     /// The shop's currency, such as EUR. Required if the prices in --items have decimals.
     #[arg(long, value_name = "CODE")]
     currency: Option<String>,
-    /// Creates a token with these rights, such as shop=read,buy, and prints NAME=TOKEN after the URL. All requests then
+    /// Creates a token with these rights, such as shop=read,buy, and prints NAME=TOKEN after the URL. Requests then
     /// need a token. Can be repeated.
     #[arg(long = "token", value_name = "NAME=RIGHTS", value_parser = parse_token)]
     tokens: Vec<(String, Vec<Right>)>,

@@ -30,7 +30,8 @@ fn keep_days() -> u32 {
 impl Archive {
     pub(super) fn check(&self) -> Result<(), String> {
         let mistake = if self.recipients.is_empty() && !self.unencrypted {
-            "the archive has customers' names: give public keys of age-keygen as `recipients`, or set `unencrypted = true`"
+            "the archive has customers' names: give public keys of age-keygen as `recipients`, or set \
+             `unencrypted = true`"
         } else if !self.recipients.is_empty() && self.unencrypted {
             "it has both `recipients` and `unencrypted = true`: remove one"
         } else if !self.recipients.iter().all(|key| key.starts_with("age1")) {
