@@ -69,15 +69,15 @@ pub(crate) fn warnings(decided: &Decided) -> Vec<json::StockWarning> {
     let warning = json::StockWarning::new;
     let arrived = notes.presumed_arrived.iter().map(|Line { item_number, quantity }| {
         let detail = format!(
-            "item {item_number}: {quantity} count as promised units that have arrived, so they added nothing for sale; if the \
-             promised ones are still to come, promise them again, and send arrived next time"
+            "item {item_number}: {quantity} count as promised units that have arrived, which were on sale already; \
+             if the promised units are still to come, add them as promised again, and send arrived next time"
         );
         warning("delivery-unclear", detail)
     });
     let shipped = notes.presumed_shipped.iter().map(|Line { item_number, quantity }| {
         let detail = format!(
-            "item {item_number}: {quantity} count as shipped units that have come back, and the unshipped ones are still left to \
-             ship; if you meant those, count the shelf, and send unshipped next time"
+            "item {item_number}: {quantity} count as shipped units that have come back, so the unshipped units must \
+             still be shipped; if you meant the unshipped units, count the shelf, and send unshipped next time"
         );
         warning(RETURN_UNCLEAR, detail)
     });
@@ -102,8 +102,8 @@ pub(crate) fn warnings(decided: &Decided) -> Vec<json::StockWarning> {
 
 fn loss_unclear(units @ Line { item_number, quantity }: &Line) -> json::StockWarning {
     let detail = format!(
-        "item {item_number}: {quantity} count as not found, so fewer are owed and the shelf keeps its units; if they \
-         were damaged ones from the shelf, count it again, and send missing next time"
+        "item {item_number}: {quantity} count as not found, so fewer units are owed and the shelf is unchanged; if \
+         they were damaged units from the shelf, count the shelf again, and send missing next time"
     );
     warning_about(units, "loss-unclear", detail)
 }

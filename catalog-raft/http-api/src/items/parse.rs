@@ -99,7 +99,7 @@ pub(super) fn check_promise(
         }
         (_, true) if is_promised => "promised and arrived cannot both be true: give only one of the two",
         (Some(..0), true) => "arrived needs a positive add_quantity: to take a promise back, send promised",
-        (Some(1..), _) if !is_promised => return Ok((false, arrived)),
+        (Some(change), _) if change > 0 && !is_promised => return Ok((false, arrived)),
         _ => return Ok((is_promised, None)),
     };
     Err(invalid(detail.to_owned()))
