@@ -1,4 +1,5 @@
-//! The database of a replica and the files beside it. Log and state share one RocksDB and its WAL, so the log is never behind the state.
+//! A replica's database and the other files in its data folder. The Raft log and the state share one RocksDB and one
+//! write-ahead log (WAL), so after a crash the log is never behind the state.
 
 pub mod codec;
 pub mod db;

@@ -1,14 +1,15 @@
-//! What a replica does about a log entry on which the rules panic.
+//! Handles a log entry on which the rules panic.
 //!
-//! It writes a note and starts again, which clears a passing fault of memory. If the same build fails on the same
-//! entry twice, the replica halts: it does not start Raft, and only reports the entry and the next step. To its
-//! group it is simply down. Another build, or a restart by the operator, tries again.
+//! The replica records the failure in a file and restarts, which clears a transient memory fault. If the same build
+//! fails on the same entry twice, the replica halts: it does not start Raft, and only reports the entry and the
+//! operator's next step. To its group it is simply down. A different build, or a restart by the operator, tries the
+//! entry again.
 //!
 //! # Invariants
 //!
-//! - No replica ever skips a command. Not even a majority that fails proves that nobody has acknowledged it: a leader with
-//!   another build responds before its followers apply the entry.
-//! - Nobody reads the half-changed state: the state's lock is held from the panic until the process ends.
+//! - No replica ever skips a command. Even if a majority fails on it, the command may have been acknowledged: a leader
+//!   with a different build responds before its followers apply the entry.
+//! - Nothing reads the half-changed state: the state's lock is held from the panic until the process ends.
 
 mod advice;
 pub mod note;
@@ -27,13 +28,14 @@ pub use self::server::{Halted, serve};
 
 static IS_STOPPING: AtomicBool = AtomicBool::new(false);
 
-/// From now on a failed entry ends the process. A new process would not know of the signal that has asked for the stop.
+/// Makes a failed entry end the process instead of restarting it. Called at shutdown, because a restarted process would
+/// not know about the stop signal.
 pub fn stop_restarting() {
     IS_STOPPING.store(true, Ordering::Relaxed);
 }
 
-/// Notes `failed` in the replica's folder `data`, and replaces this process with a new one. That needs no supervisor,
-/// and avoids the growing pauses that supervisors make after crashes.
+/// Records the failed entry in the data folder `data`, and re-executes this program. That needs no supervisor, and
+/// avoids a supervisor's backoff after crashes.
 pub fn note_and_restart(data: &Path, failed: &FailedEntry) -> ! {
     let noted = note::add_failure(data, failed);
     let is_stopping = IS_STOPPING.load(Ordering::Relaxed);
@@ -51,7 +53,7 @@ pub fn note_and_restart(data: &Path, failed: &FailedEntry) -> ! {
         && let Ok(program) = std::env::current_exe()
     {
         let mut arguments = std::env::args_os();
-        // This returns only if the program's file has been replaced. The supervisor then starts the new one.
+        // `exec` returns only if the executable has been replaced. The supervisor then starts the new executable.
         let _ = Command::new(program).arg0(arguments.next().unwrap_or_default()).args(arguments).exec();
     }
     std::process::abort()

@@ -1,8 +1,8 @@
-//! A replica that is known by its host name, as the pod of a StatefulSet is (`--host`).
+//! Support for a replica that is identified by its host name (`--host`), like the pod of a StatefulSet.
 //!
-//! A host keeps its name when its disk is lost, but an id belongs to one disk. So the host waits until an operator gives it a new id in
-//! the layout. Then it takes the place of the member that had its address. The operator decides, because a volume that is merely not
-//! mounted looks just like a lost one.
+//! A host keeps its name when its disk is lost, but a replica id belongs to one disk. So the host waits until an
+//! operator gives it a new id in the layout, and then replaces the member that had its address. This needs an
+//! operator's decision, because a volume that is merely not mounted looks just like a lost volume.
 
 use std::{path::Path, time::Duration};
 
@@ -22,9 +22,9 @@ use tokio::time::{Instant, sleep};
 
 use crate::{disk::Db, restore::has_data};
 
-/// Between two looks at the layout or the group.
+/// The interval at which the layout or the group's members are polled.
 const PAUSE: Duration = Duration::from_secs(1);
-/// How long the leader may take to name the members, and to change them.
+/// The timeouts for reading the members from the leader, and for changing them.
 const MEMBERS_TIMEOUT: Duration = Duration::from_secs(2);
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(20);
 
@@ -39,7 +39,8 @@ pub fn find(layout: &Layout, host: &str) -> anyhow::Result<CatalogNode> {
     }
 }
 
-/// Returns the layout `config` once it gives `host` an id that its folder may have. `None` if a signal ends the wait.
+/// Waits until the layout file `config` gives `host` an id that is usable with its data folder, and returns the layout.
+/// Returns `None` if a signal ends the wait.
 pub async fn wait_for_usable_id(config: &str, host: &str, run_dir: &Path) -> anyhow::Result<Option<Layout>> {
     let waiting = async {
         let mut said = String::new();
@@ -68,7 +69,8 @@ async fn why_unusable(layout: &Layout, host: &str, run_dir: &Path) -> anyhow::Re
     if has_data(&data) {
         return Ok(None);
     }
-    // Without a leader there may be no group yet. If there is one, the replica's own checks refuse a lost disk.
+    // If no leader answers, there may be no group yet. If a group does exist, the replica's own checks refuse a lost
+    // disk.
     let Ok(members) = client(layout, &node)?.members(Instant::now() + MEMBERS_TIMEOUT).await else { return Ok(None) };
     let is_usable = match members.get(node.id) {
         Some(member) => member.incarnation == Db::open(&data)?.incarnation(),
@@ -93,13 +95,13 @@ async fn why_unusable(layout: &Layout, host: &str, run_dir: &Path) -> anyhow::Re
     )))
 }
 
-/// Makes `node`, which is starting in this process, a voter in place of earlier members at its address. Returns when there are none.
-/// Each step follows from the members alone, so a restart continues.
+/// Makes `node`, which is starting in this process, a voter in place of earlier members with the same address. Returns
+/// when none of those is left. Each step depends only on the current members, so the work resumes after a restart.
 pub async fn take_place(layout: Layout, node: CatalogNode) -> anyhow::Result<()> {
     let catalog = client(&layout, &node)?;
     let mut said = String::new();
     loop {
-        // Until there is a group with a leader, the replica's own log says what is missing.
+        // Errors need no log line: until there is a group with a leader, the replica itself logs what is missing.
         if let Ok(members) = catalog.members(Instant::now() + MEMBERS_TIMEOUT).await {
             if predecessors(&members, &node).is_empty() {
                 return Ok(());
@@ -118,7 +120,7 @@ pub async fn take_place(layout: Layout, node: CatalogNode) -> anyhow::Result<()>
 }
 
 async fn take_step(catalog: &CatalogClient, members: &Members, node: &CatalogNode) -> anyhow::Result<()> {
-    // This also proves that the address leads here, and so not to a predecessor that still runs.
+    // This request also proves that the address reaches this replica, and not a predecessor that is still running.
     let incarnation = incarnation_of(catalog.options(), catalog.transport(), node.id, &node.peer).await;
     let incarnation = incarnation.with_context(|| format!("it is not reached at {}", node.peer))?;
     let known = members.get(node.id).map(|member| member.incarnation);
@@ -135,19 +137,16 @@ fn predecessors(members: &Members, node: &CatalogNode) -> Vec<NodeId> {
     earlier.map(|member| member.id).collect()
 }
 
-/// The leader refuses a voter that has not caught up, and any change that would cost the quorum.
+/// The next membership change towards replacing the predecessors of `node`. It may be premature: the leader refuses a
+/// voter that has not caught up, and any change that would lose the quorum.
 fn next_change(members: &Members, node: &CatalogNode, incarnation: u128) -> MemberChange {
     let old = predecessors(members, node);
     if members.get(node.id).is_none() {
-        return MemberChange::AddLearner(Member {
-            id: node.id,
-            name: node.name.clone(),
-            address: node.peer.clone(),
-            incarnation,
-        });
+        let member = Member { id: node.id, name: node.name.clone(), address: node.peer.clone(), incarnation };
+        return MemberChange::AddLearner(member);
     }
     match old.first() {
-        // A predecessor that was itself lost before it could vote.
+        // Remove a predecessor that was itself lost before it became a voter.
         Some(learner) if members.votes(node.id) && !old.iter().any(|id| members.votes(*id)) => {
             MemberChange::RemoveLearner(*learner)
         }

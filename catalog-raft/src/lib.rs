@@ -1,7 +1,8 @@
 //! One replica of the catalog: a member of a Raft group that holds the catalogue in memory and on disk.
 //!
-//! Each module imports only from those after it: `replica` wires everything; `serve` answers clients; `group` proposes, reads and
-//! changes members; `network` carries Raft's messages; `log` and `state` store what Raft gives them; `disk` is RocksDB.
+//! Each module imports only from the modules listed after it: `replica` wires everything together; `serve` answers
+//! clients; `group` proposes, reads and changes members; `network` carries Raft's messages; `log` and `state` store
+//! Raft's data; `disk` wraps RocksDB.
 
 mod build_id;
 pub mod disk;

@@ -18,14 +18,16 @@ use catalog_raft::{
 use cluster_config::{CatalogNode, Layout};
 use server_kit::{arguments, server};
 
-/// How long blocking tasks may take once the replica is down.
+/// How long the process waits for blocking tasks after the replica has shut down.
 const BLOCKING_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The exit status of a rescue or a recovery whose backup may lack acknowledged writes, and of a drill that could not read the bucket.
+/// The exit status of a rescue or recovery whose backup may lack acknowledged writes, and of a drill (a trial recovery)
+/// that could not read the bucket.
 const INCOMPLETE: u8 = 3;
 
-/// Threads constantly free memory that others have allocated. The allocator of libc takes a tenth of the CPU time for that under
-/// load. This one also reuses first what was freed last, which is still in the CPU's cache.
+/// jemalloc, because threads constantly free memory that other threads have allocated, which costs libc's allocator a
+/// tenth of the CPU time under load. jemalloc also reuses the most recently freed memory first, which is still in the
+/// CPU cache.
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
@@ -48,7 +50,7 @@ Examples:
 
 cluster-config rescue and cluster-config apply --restore do all steps on all machines. See docs/operations/recovery.md in the manual.";
 
-/// A replica of the catalog.
+/// Runs a replica of the catalog: a server that stores a full copy of the store's data.
 #[derive(Debug, clap::Parser)]
 #[command(name = "catalog-raft", version, after_help = EXAMPLES)]
 struct Args {
@@ -56,25 +58,28 @@ struct Args {
     server: server::Args,
     #[command(flatten)]
     pod: Pod,
-    /// Only checks and stages a backup, or - for standard input. It is restored when all replicas start with empty folders.
+    /// Checks the file BACKUP (- for standard input), stages it for a restore, and exits. The backup is restored when
+    /// all replicas next start with empty data folders.
     #[arg(long, value_name = "BACKUP", conflicts_with_all = ["check", "check_config"])]
     restore: Option<PathBuf>,
-    /// Only permits this replica to found one new store, in spite of `allow_new_store = false`.
+    /// Permits this replica to found one new, empty store at its next start despite `allow_new_store = false`, and
+    /// exits.
     #[arg(long, conflicts_with_all = ["check", "check_config", "restore", "rescue", "recover"])]
     new_store: bool,
-    /// For cluster-config install: only prints what a replica's folder has.
+    /// Prints what the data folder FOLDER contains, and exits. Used by cluster-config install.
     #[arg(long, value_name = "FOLDER", hide = true)]
     inspect: Option<PathBuf>,
-    /// Only writes a backup of the folder of a stopped or halted replica; - is standard output. Exits with
-    /// status 3 if the backup was written, but writes may be missing: the folder is damaged, or has an entry that this
-    /// program cannot apply.
+    /// Writes the file BACKUP (- for standard output) from the data folder of a stopped or halted replica, and exits.
+    /// The exit status is 3 if the backup was written but may lack writes, because the folder is damaged or has a log
+    /// entry that this program cannot apply.
     #[arg(long, num_args = 2, value_names = ["FOLDER", "BACKUP"], conflicts_with_all = ["check", "check_config", "restore"])]
     rescue: Option<Vec<PathBuf>>,
-    /// For cluster-config rescue: prints as JSON what --rescue would find, and writes no backup.
+    /// Prints as JSON what --rescue would find, and writes no backup. Used by cluster-config rescue.
     #[arg(long, requires = "rescue", hide = true)]
     examine: bool,
-    /// Only writes a backup from the archive at URL, s3://BUCKET/PREFIX or file:///FOLDER. It changes nothing else.
-    /// Exits with status 3 if the backup was written, but ends before an entry that this program cannot apply.
+    /// Writes the file BACKUP from the archive at URL (s3://BUCKET/PREFIX or file:///FOLDER), and exits without
+    /// changing anything else. The exit status is 3 if the backup was written but ends before a log entry that this
+    /// program cannot apply.
     #[arg(long, num_args = 2, value_names = ["URL", "BACKUP"], conflicts_with_all = ["check", "check_config", "restore", "rescue"])]
     recover: Option<Vec<String>>,
     #[command(flatten)]
@@ -84,11 +89,12 @@ struct Args {
 /// Options for replicas that all start with the same command, as in a StatefulSet.
 #[derive(Debug, clap::Args)]
 struct Pod {
-    /// Instead of -i: runs the replica whose peer address is at this host. If its disk is lost, it waits until the layout gives
-    /// the host a new id, and then replaces its predecessor.
+    /// Runs the replica whose peer address in the layout has this host name, instead of the replica that -i selects. If
+    /// its disk is lost, the replica waits until the layout gives the host a new id, and then replaces the old member.
     #[arg(long, env = "CATALOG_STORE_HOST")]
     host: Option<String>,
-    /// Allows a new store in spite of `allow_new_store = false`, if the replica starts before this time: 2030-01-31T18:00:00Z.
+    /// Allows founding a new store despite `allow_new_store = false`, if the replica starts before this time, such as
+    /// 2030-01-31T18:00:00Z.
     #[arg(long, env = "CATALOG_STORE_NEW_STORE_UNTIL", value_name = "TIME", value_parser = humantime::parse_rfc3339)]
     new_store_until: Option<SystemTime>,
 }
@@ -130,7 +136,8 @@ fn main() -> ExitCode {
 
 fn run(args: server::Args, pod: Pod, restore: Option<PathBuf>, is_new_store: bool) -> anyhow::Result<()> {
     let mut layout = args.layout()?;
-    if let Some(host) = pod.host.as_deref().filter(|_| restore.is_none() && !args.check && !args.check_config) {
+    let starts_replica = restore.is_none() && !args.check && !args.check_config;
+    if starts_replica && let Some(host) = &pod.host {
         let waiting = hosted::wait_for_usable_id(&args.config, host, &args.run_dir);
         let runtime = server::blocking_runtime(&layout)?;
         let usable = runtime.block_on(waiting);
@@ -161,7 +168,7 @@ fn run(args: server::Args, pod: Pod, restore: Option<PathBuf>, is_new_store: boo
     if args.check {
         return server::check(&layout, &node.name, &node.listen_client);
     }
-    // A processor without SSE 4.1 does not get here: RocksDB's initializers before `main` need it too.
+    // A processor without SSE 4.1 crashes before this check, in RocksDB's static initializers.
     #[cfg(target_arch = "x86_64")]
     ensure!(
         is_x86_feature_detected!("sse4.2") && is_x86_feature_detected!("pclmulqdq"),
@@ -173,7 +180,7 @@ fn run(args: server::Args, pod: Pod, restore: Option<PathBuf>, is_new_store: boo
     let report = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {
         report(panic);
-        // A replica that has lost a task must not continue to answer.
+        // A replica in which a task has panicked must not keep serving.
         std::process::abort();
     }));
     describe_panics_in_rules();
@@ -181,22 +188,22 @@ fn run(args: server::Args, pod: Pod, restore: Option<PathBuf>, is_new_store: boo
     server_kit::memory::watch_limit();
     let runtime = server::blocking_runtime(&layout)?;
     if pod.host.is_some() {
-        // The replica reports unusable certificates itself.
+        // The task's error can be ignored: it means unusable certificates, which the replica itself reports.
         runtime.spawn(hosted::take_place(layout.clone(), node.clone()));
     }
     let result = runtime.block_on(replica::run(layout, node, &args.run_dir));
-    // A dev store logs to standard error, where `main` prints the error.
+    // A dev store logs to standard error, where `main` prints the error too, so do not log it twice.
     if let Err(error) = &result
         && !args.dev_store
     {
         tracing::error!("{error:#}");
     }
-    // A snapshot may still be being installed. The next start repeats that.
+    // A snapshot installation may still be running. It is safe to abandon, since the next start repeats it.
     runtime.shutdown_timeout(BLOCKING_TIMEOUT);
     result.map_err(|error| if replica::is_permanent(&error) { server::permanent(error) } else { error })
 }
 
-/// The replica that `-i` names.
+/// The layout's entry for the replica that `-i` selects.
 fn instance(layout: &Layout, args: &server::Args) -> anyhow::Result<CatalogNode> {
     ensure!(
         !layout.retired.contains(&args.instance),
@@ -205,5 +212,7 @@ fn instance(layout: &Layout, args: &server::Args) -> anyhow::Result<CatalogNode>
         args.config
     );
     let node = layout.catalogs.iter().find(|node| node.id == args.instance).cloned();
-    node.with_context(|| format!("layout {} has no catalog {}", args.config, args.instance))
+    node.with_context(|| {
+        format!("layout {} has no catalog {}: correct -i, or add the replica", args.config, args.instance)
+    })
 }

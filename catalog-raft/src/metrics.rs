@@ -13,27 +13,27 @@ pub use waiting::WaitingMetrics;
 
 const REASONS: [&str; 5] = ["not-leader", "overloaded", "unavailable", "outcome-unknown", "invalid"];
 
-/// Counters since the start, and current numbers.
+/// A replica's counters since startup, and its gauges.
 #[derive(Debug)]
 pub struct Metrics {
-    /// Where the time of an entry goes.
+    /// How long log entries spend in each stage.
     pub stages: Stages,
-    /// Commands in each entry that this replica proposed.
+    /// The number of commands in each entry that this replica proposed.
     pub commands: Histogram,
-    /// Connections that follow the changes.
+    /// The number of open watch connections.
     pub watchers: Gauge,
-    /// Connections of servers, for any purpose.
+    /// The number of open connections from other servers, for any purpose.
     pub peers: Gauge,
     pub clients: Gauge,
-    /// Holds that ended because their time was over.
+    /// The number of holds that have expired.
     pub ended_holds: Counter,
     /// How much of the stock was held when that was last measured.
     pub held: watch::Sender<HeldShare>,
-    /// What became of places in waiting lists.
+    /// Counters of waiting-list entries, by what happened to them.
     pub waiting: WaitingMetrics,
     /// Requests to the receivers of webhooks.
     pub webhooks: webhooks::Counters,
-    /// Requests of servers that were refused.
+    /// The number of refused requests from other servers, by reason.
     refusals: [Counter; REASONS.len()],
 }
 
@@ -55,7 +55,7 @@ impl Default for Metrics {
 }
 
 impl Metrics {
-    /// Counts a request of a server that was refused.
+    /// Counts a refused request from another server.
     pub fn refused(&self, refusal: &Refusal) {
         let which = match refusal {
             Refusal::NotLeader { .. } => 0,
@@ -67,7 +67,7 @@ impl Metrics {
         self.refusals[which].inc();
     }
 
-    /// How many requests of servers were refused, by reason.
+    /// The number of refused requests from other servers, by reason.
     pub fn refusals(&self) -> impl Iterator<Item = (&'static str, u64)> {
         REASONS.into_iter().zip(self.refusals.iter().map(Counter::get))
     }

@@ -26,7 +26,7 @@ use crate::{
     state::{Raft, State},
 };
 
-/// Where the metrics come from.
+/// The components from which `/metrics` is collected.
 #[derive(Debug)]
 pub struct MetricsPage {
     pub identity: Arc<Identity>,
@@ -36,20 +36,20 @@ pub struct MetricsPage {
     pub log: LogStore,
     pub integrity: Arc<IntegrityMonitor>,
     pub proposals: Proposals,
-    /// Certificates and the audit log.
+    /// Supplies the metrics of the certificates and the audit log.
     pub security: Arc<Security>,
-    /// How far the archive has come, if there is one.
+    /// The archive's progress, if the layout has an archive.
     pub archive: Option<Arc<ArchiveProgress>>,
 }
 
-/// Both a running and a halted replica have this metric.
+/// Writes `catalog_halted_info`, which both running and halted replicas publish.
 pub fn write_halted(page: &mut Exposition<'_>, entry: u64, next_step: &str) {
     let help = "The log entry at which this replica has halted, and the operator's next step; or 0 and none.";
     page.info("catalog_halted_info", help, [[("entry", entry.to_string().as_str()), ("next_step", next_step)]]);
 }
 
 impl MetricsPage {
-    /// All metrics as they are now.
+    /// Renders the current value of all metrics.
     pub fn text(self: &Arc<Self>) -> String {
         let this = self.clone();
         metrics::text(move |page| {
@@ -79,12 +79,12 @@ impl MetricsPage {
         page.gauge("catalog_term", "Raft's term.", raft.current_term);
         page.gauge("catalog_is_leader", "Whether this replica leads.", u64::from(leads));
         let known = raft.current_leader.is_some();
-        page.gauge("catalog_leader_known", "Whether this replica knows who leads.", u64::from(known));
+        page.gauge("catalog_leader_known", "Whether this replica knows of a leader.", u64::from(known));
         page.gauge("catalog_last_log_index", "Index of the last log entry.", last_log);
         let committed = index(raft.local_committed).max(applied);
         page.gauge("catalog_committed_index", "Index of the last entry known to be committed.", committed);
         page.gauge("catalog_applied_index", "Index of the last entry applied: the revision.", applied);
-        page.gauge("catalog_snapshot_index", "Index up to which the last snapshot goes.", index(raft.snapshot));
+        page.gauge("catalog_snapshot_index", "Last log index in the latest snapshot.", index(raft.snapshot));
         page.gauge("catalog_purged_index", "Index up to which the log is purged.", index(raft.purged));
         let membership = raft.membership_config.membership();
         let followers = raft.replication.iter().flatten().filter(|(id, _)| **id != raft.id);
@@ -97,7 +97,7 @@ impl MetricsPage {
         let help =
             "Replicas whose state differs from the majority's, as this one sees it: anything but 0 needs attention.";
         page.gauge("catalog_differing_replicas", help, self.integrity.diverging_replicas() as u64);
-        // A sole voter is its own majority, and gets no heartbeat responses that would refresh this.
+        // A sole voter is its own majority, and gets no heartbeat responses that would refresh `last_quorum_acked`.
         let is_alone = leads && membership.voter_ids().eq([raft.id]);
         let quorum = if is_alone { Some(Duration::ZERO) } else { raft.last_quorum_acked.map(|at| at.elapsed()) };
         let help = "Time since a majority was last known to follow this leader.";
@@ -108,7 +108,7 @@ impl MetricsPage {
         let sick = findings.iter().map(|one| (one.replica.as_str(), one.symptom.label()));
         let healthy = findings.is_empty().then_some((self.identity.name.as_str(), "none"));
         let labels = sick.chain(healthy).map(|(replica, symptom)| [("replica", replica), ("symptom", symptom)]);
-        page.info("catalog_symptom_info", "Each replica that this one finds sick, and the symptom; or none.", labels);
+        page.info("catalog_symptom_info", "Each replica that appears unhealthy from here, and its symptom.", labels);
         let help = "How far this replica's clock is ahead of the median of all replicas.";
         page.number("catalog_clock_offset_seconds", help, self.integrity.clocks().offset_ms() as f64 / 1e3);
         let group = Some(self.state.group()).filter(|group| *group != 0).map(|group| format!("{group:032x}"));
@@ -123,7 +123,7 @@ impl MetricsPage {
         let help = "Time that entries proposed here spent in each stage.";
         page.histograms("catalog_stage_seconds", help, "stage", metrics.stages.all());
         let waiting = self.proposals.waiting() as u64;
-        page.gauge("catalog_submissions_waiting", "Submissions that wait to be proposed.", waiting);
+        page.gauge("catalog_submissions_waiting", "Write requests queued for the Raft log.", waiting);
     }
 
     fn disk(&self, page: &mut Exposition<'_>) {
@@ -141,24 +141,25 @@ impl MetricsPage {
         let help = "Snapshot files that were found damaged and set aside.";
         page.counter("catalog_damaged_snapshots_total", help, self.state.current_snapshot().damaged());
         page.gauge("catalog_database_bytes", "Bytes of the database's table files.", db.table_bytes());
-        let help = "Bytes free on the disk, the reserve apart.";
+        let help = "Free bytes on the disk, not counting the replica's reserve file.";
         page.gauge("catalog_disk_free_bytes", help, db.space().free());
         let scrubbed = scrub::scrubbed(db);
-        page.gauge("catalog_scrubbed_index", "Revision of the last erasure whose data has left the files.", scrubbed);
+        page.gauge("catalog_scrubbed_index", "Revision of the last erasure removed from the disk's files.", scrubbed);
         let is_pending = self.state.erased_at() > scrubbed;
         page.gauge("catalog_erasure_pending", "Whether the files may still hold erased data.", u64::from(is_pending));
     }
 
     fn requests(&self, page: &mut Exposition<'_>) {
         let metrics = self.metrics();
-        let help = "Requests of servers that were refused, by reason.";
+        let help = "Requests from other servers that this replica refused, by reason.";
         page.counters("catalog_refusals_total", help, "reason", metrics.refusals());
-        let watchers = metrics.watchers.get() as u64;
-        page.gauge("catalog_watchers", "Connections that follow the changes.", watchers);
-        let peers = metrics.peers.get() as u64;
-        page.gauge("catalog_peer_connections", "Connections of servers, watchers among them.", peers);
-        let clients = metrics.clients.get() as u64;
-        page.gauge("catalog_client_connections", "Connections of HTTP clients.", clients);
+        page.gauge("catalog_watchers", "Connections that watch for changes.", metrics.watchers.get() as u64);
+        page.gauge(
+            "catalog_peer_connections",
+            "Connections of servers, watchers included.",
+            metrics.peers.get() as u64,
+        );
+        page.gauge("catalog_client_connections", "Connections of HTTP clients.", metrics.clients.get() as u64);
     }
 
     fn held_stock(&self, page: &mut Exposition<'_>) {
@@ -197,43 +198,32 @@ impl MetricsPage {
         page.gauges("catalog_webhook_lag_seconds", help, "webhook", lags.iter().map(|(id, lag)| (id.as_str(), *lag)));
         let Counters { delivered, failed, events } = &self.metrics().webhooks;
         let results = [("delivered", delivered.load(Relaxed)), ("failed", failed.load(Relaxed))];
-        page.counters(
-            "catalog_webhook_requests_total",
-            "Requests to receivers while this replica led.",
-            "result",
-            results,
-        );
-        page.counter(
-            "catalog_webhook_events_total",
-            "Events in the requests that were delivered.",
-            events.load(Relaxed),
-        );
+        let help = "Webhook requests that this replica sent as the leader, by result.";
+        page.counters("catalog_webhook_requests_total", help, "result", results);
+        page.counter("catalog_webhook_events_total", "Events delivered by webhooks.", events.load(Relaxed));
     }
 
     fn state(&self, page: &mut Exposition<'_>) {
         let (items, orders, remembered, idempotency_keys) = self.state.sizes();
         page.gauge("catalog_items", "Items in the catalogue.", items);
         page.gauge("catalog_orders", "Orders in the ledger.", orders);
-        let help = "Commands whose first answer is remembered.";
+        let help = "Commands whose result is kept to detect retries.";
         page.gauge("catalog_remembered_commands", help, remembered as u64);
-        let help = "Writes under clients' own keys, but for orders, whose first answer is remembered for a day.";
+        let help = "Writes with a client's idempotency key, except orders, whose result is kept for a day.";
         page.gauge("catalog_remembered_keys", help, idempotency_keys.keys);
-        let help = "How far back the keys that are remembered for a day reach, in time that the store was written to.";
+        let help = "How far back the stored idempotency keys reach, counting only time in which the store had writes.";
         page.seconds("catalog_remembered_keys_seconds", help, Duration::from_millis(idempotency_keys.reach_ms()));
         let holds = self.state.next_end().1.map_or(0, |(holds, _)| holds as u64);
         page.gauge("catalog_holds", "Holds that have not ended.", holds);
         let help = "Holds that ended because their time was over, since this replica started.";
         page.counter("catalog_holds_ended_total", help, self.metrics().ended_holds.get());
-        page.gauge("catalog_places_waiting", "Places that wait, in all lists.", self.state.waiting_places());
+        page.gauge("catalog_places_waiting", "Entries in all waiting lists.", self.state.waiting_places());
         self.metrics().waiting.publish(page);
         let [owed, promised] = self.state.absent_units();
-        page.gauge("catalog_units_owed", "Units that are sold and not there, of all items.", owed);
-        page.gauge("catalog_units_promised", "Units that have not arrived, of all items.", promised);
-        page.gauge(
-            "catalog_level",
-            "The level of the group: the rules by which it applies entries.",
-            self.state.level() as u64,
-        );
+        page.gauge("catalog_units_owed", "Units that are sold but missing, over all items.", owed);
+        page.gauge("catalog_units_promised", "Units promised but not yet arrived, over all items.", promised);
+        let help = "The group's feature level: the version of the rules by which it applies entries.";
+        page.gauge("catalog_level", help, self.state.level() as u64);
         let help = "Time since the last backup that was complete. It is infinite if there never was one.";
         let age = self.integrity.notes().get().backup.map_or(f64::INFINITY, |backup| backup.age().as_secs_f64());
         page.number("catalog_last_backup_age_seconds", help, age);
@@ -241,18 +231,15 @@ impl MetricsPage {
         let lag = self.archive.as_ref().map(|archive| archive.lag());
         page.seconds("catalog_archive_lag_seconds", help, lag);
         let found = self.archive.as_ref().map(|archive| archive.findings());
-        let help = "When the last good drill ended.";
+        let help = "When the last successful drill (trial recovery from the archive) ended.";
         let drill = found.as_ref().and_then(|found| found.drill_ms);
         page.seconds("catalog_archive_last_drill_timestamp_seconds", help, drill.map(Duration::from_millis));
-        let help = "Whether the last drill has failed.";
+        let help = "Whether the last drill (trial recovery from the archive) failed.";
         page.flag("catalog_archive_drill_failed", help, found.as_ref().map(|found| found.has_drill_failed));
-        let help = "Differences that the last good drill has found in the books.";
-        page.gauge(
-            "catalog_archive_drill_differences",
-            help,
-            found.as_ref().map_or(0, |found| found.drill_differences),
-        );
-        let help = "Whether an archiver that takes turns could not do the work.";
+        let help = "Discrepancies in the store's records that the last successful drill (trial recovery) found.";
+        let differences = found.as_ref().map_or(0, |found| found.drill_differences);
+        page.gauge("catalog_archive_drill_differences", help, differences);
+        let help = "Whether a standby archiver would be unable to take over.";
         let is_failing = self.archive.as_ref().map(|archive| !archive.archivers.problems().is_empty());
         page.flag("catalog_archive_standby_failing", help, is_failing);
         let help = "Whether the archiver has found in the last day that all disks were rolled back.";

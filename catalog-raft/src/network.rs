@@ -38,6 +38,7 @@ mod wire;
 #[cfg(test)]
 mod tests;
 
+pub use channel::unexpected_frame;
 pub use client::{Network, PeerClient};
 pub use elections::Elections;
 pub use failover::Failover;

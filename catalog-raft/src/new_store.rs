@@ -1,5 +1,5 @@
-//! The permission to found a store once, in spite of `allow_new_store = false`. It is a file in the replica's folder, so it is lost
-//! with the disk, and the replica deletes it as soon as it belongs to a group.
+//! The one-time permission to found a store despite `allow_new_store = false`. The permission is a file in the data
+//! folder, so it is lost with the disk, and the replica deletes it as soon as it belongs to a group.
 
 use std::{
     fs::{self, File},
@@ -17,12 +17,12 @@ use crate::{
 
 const PERMISSION: &str = "new-store";
 
-/// What a replica's folder has. The database stays closed, so the replica may run.
+/// What a replica's data folder contains. Determined without opening the database, so the replica may be running.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Contents {
-    /// Votes or entries, or damage that may hide them.
+    /// The folder has votes or log entries, or damage that may hide them.
     Data,
-    /// A backup or the permission, with which the next start begins.
+    /// The folder has a staged backup, or the permission to found a store, which the next start will use.
     Staged,
     Empty,
 }
@@ -41,7 +41,7 @@ impl Contents {
 }
 
 pub fn permit(data: &Path) -> anyhow::Result<()> {
-    let unwritable = || format!("{} cannot be written", data.display());
+    let unwritable = || format!("{} cannot be written: check --run-dir and its permissions", data.display());
     let contents = Contents::of(data).with_context(unwritable)?;
     ensure!(contents != Contents::Data, "{} has a store already: start the replica to use it", data.display());
     fs::create_dir_all(data).and_then(|()| File::create(data.join(PERMISSION))).with_context(unwritable)?;

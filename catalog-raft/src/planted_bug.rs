@@ -14,7 +14,8 @@ use catalog_rules::Progress;
 
 static PLANTED: LazyLock<String> = LazyLock::new(|| std::env::var("CATALOG_TEST_PLANTED_BUG").unwrap_or_default());
 
-/// Empty unless a bug is planted. A program with a planted bug counts as another build.
+/// The description of the planted bug, or an empty string. It is part of the build id, so a program with a planted bug
+/// counts as a different build.
 pub fn description() -> &'static str {
     &PLANTED
 }
@@ -33,7 +34,7 @@ pub fn trigger(progress: Progress, time_ms: u64, commands: &[Command]) {
         (["time", from_ms], Progress::BeforeCommands) => from_ms.parse().is_ok_and(|from_ms: u64| time_ms >= from_ms),
         _ => false,
     };
-    // The quotation lets tests check that a customer's name stays out of the log.
+    // The message quotes the customer's name, so that tests can check that the name stays out of the log.
     assert!(!is_triggered, "a planted bug: {:?}", *PLANTED);
 }
 

@@ -1,11 +1,14 @@
-//! The types that this store gives to openraft. openraft is not visible outside this package.
+//! The types with which this store configures openraft. openraft is not visible outside this package.
 //!
-//! What is stored and sent has types of our own, so openraft can be updated without changing a format. Check these when you update it:
+//! Everything that is stored or sent uses our own types, so openraft can be updated without changing a format. When you
+//! update openraft, check the following:
 //!
 //! - `network/tests/guards.rs` provokes faults that earlier versions had. It must still pass.
-//! - A replica of 1.0.0 believes a commit index of a later term. The guard in `network/wire.rs` must stay while a peer may run it.
-//! - openraft cancels no request to a peer, so each needs a timeout of ours (`network/client.rs`).
-//! - No read may rely on a lease, because `network/failover.rs` elects before one ends: `enable_local_lease_read` stays off.
+//! - A replica of 1.0.0 trusts a commit index from a later term. The guard in `network/wire.rs` must stay as long as a
+//!   peer may run that release.
+//! - openraft never cancels a request to a peer, so each request needs our own timeout (`network/client.rs`).
+//! - No read may rely on a lease, because `network/failover.rs` starts elections before a lease expires:
+//!   `enable_local_lease_read` must stay off.
 
 mod known_level;
 
@@ -38,7 +41,7 @@ openraft::declare_raft_types!(
 
 /// Term and index of a log entry.
 pub type LogId = openraft::type_config::alias::LogIdOf<TypeConfig>;
-/// A vote, granted or asked for.
+/// A term and its candidate, and whether a quorum has granted the vote.
 pub type Vote = openraft::type_config::alias::VoteOf<TypeConfig>;
 pub type Entry = openraft::type_config::alias::EntryOf<TypeConfig>;
 /// The voters and learners of the group.
@@ -54,9 +57,9 @@ pub struct Batch(pub Bytes);
 record! {
     /// The content of a [`Batch`].
     pub struct Commands: Request {
-        /// When it was proposed: milliseconds since the Unix epoch, by the leader's clock.
+        /// When the entry was proposed, in milliseconds since the Unix epoch, by the leader's clock.
         time_ms: u64,
-        /// The commands. The position of each is the `n` of its version.
+        /// The entry's commands. Each command's position determines the `n` of its version.
         commands: Vec<Command>,
     }
     optional {
@@ -66,12 +69,12 @@ record! {
     }
 }
 
-/// Bytes that most commands need.
+/// An estimate of a command's encoded size, for preallocation.
 const COMMAND_BYTES: usize = 48;
 
 impl Batch {
-    /// Encodes commands. The first byte names the level by whose rules they are applied, and below level 6 the rest has the frozen
-    /// types, which replicas of earlier releases read.
+    /// Encodes the commands of one entry. The first byte is the feature level whose rules apply to them. Below level 6
+    /// the rest uses the frozen legacy types, which replicas of earlier releases can read.
     ///
     /// # Panics
     /// If a command needs level 6 and `level` is lower.
@@ -87,7 +90,7 @@ impl Batch {
         Self(bytes.into())
     }
 
-    /// Decodes the commands and the level of their rules.
+    /// Decodes the entry's feature level and its commands.
     pub fn decode(&self) -> std::io::Result<(Level, Commands)> {
         let invalid = |what: String| std::io::Error::new(std::io::ErrorKind::InvalidData, what);
         let (first, rest) = self.0.split_first().ok_or_else(|| invalid("an empty batch".to_owned()))?;
@@ -118,23 +121,23 @@ impl fmt::Display for Batch {
     }
 }
 
-/// The answers to the commands of an entry, in order; none to an entry without commands.
+/// The answers to the commands of an entry, in order. Empty for an entry without commands.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Answers(pub Vec<Answer>);
 
 /// A member of the group, as stored in the membership.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Peer {
-    /// `catalog-2`.
+    /// The replica's name, such as `catalog-2`.
     pub name: String,
-    /// `host:port` of its peer port.
+    /// The replica's peer address, as `host:port`.
     pub address: String,
-    /// The incarnation of its disk: another disk under the same id is refused.
+    /// The random id of the replica's database. A different disk under the same replica id is refused.
     pub incarnation: u128,
 }
 
 impl Peer {
-    /// The same in the type of the client protocol.
+    /// Converts this member to the type of the client protocol.
     pub fn to_member(&self, id: NodeId) -> Member {
         Member { id, name: self.name.clone(), address: self.address.clone(), incarnation: self.incarnation }
     }

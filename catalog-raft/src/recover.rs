@@ -1,5 +1,5 @@
-//! Makes a backup from the archive: installs a base in a database of its own, and applies the log as a replica would. It only reads
-//! the archive.
+//! Makes a backup from the archive: installs a base (full backup) in a temporary database, and applies the archived log
+//! as a replica would. The archive is only read.
 
 mod choice;
 mod erasures;
@@ -31,43 +31,48 @@ pub struct Options {
     /// With --recover: a file with a private key, as age-keygen writes it. Can be repeated.
     #[arg(long, value_name = "KEY", requires = "recover")]
     identity: Vec<PathBuf>,
-    /// With --recover: the last revision to include, or a time such as 2026-12-24T14:30:00Z.
+    /// With --recover: recovers the state at this revision, or at a time such as 2026-12-24T14:30:00Z, instead of the
+    /// newest state.
     #[arg(long, value_name = "TIME|REVISION", requires = "recover")]
     until: Option<Until>,
-    /// With --recover: the id of a history or its beginning, if the archive has several.
+    /// With --recover: the id, or a prefix of the id, of the history to recover. Needed if the archive has several
+    /// histories, as it does after a restore; the error then lists them.
     #[arg(long, value_name = "ID", requires = "recover")]
     history: Option<String>,
-    /// With --recover: if the target cannot be reached, writes the last state before it that can, instead of failing.
+    /// With --recover: if the requested state cannot be recovered, writes the latest earlier state that can, instead of
+    /// failing.
     #[arg(long, requires = "recover")]
     allow_partial: bool,
     /// With --recover: for how long a request is retried while the bucket is unavailable [default: 300].
     #[arg(long, value_name = "SECONDS", requires = "recover")]
     retry_seconds: Option<u64>,
-    /// For catalogctl archive verify: fails instead of using an older base or other keys, and does not look for erasures.
+    /// Runs a trial recovery for catalogctl archive verify: fails instead of falling back to an older base backup or
+    /// other keys, and does not look for later erasures.
     #[arg(long, requires = "recover", hide = true)]
     drill: bool,
 }
 
 impl Options {
-    /// Whether this is a drill that `error` has kept from checking the archive.
+    /// Whether this is a drill (trial recovery) that proves nothing, because `error` shows that the archive was
+    /// inaccessible.
     pub fn is_inconclusive(&self, error: &anyhow::Error) -> bool {
         self.drill && (error.is::<Unavailable>() || error.is::<Forbidden>())
     }
 }
 
-/// What a recovered backup has.
+/// How complete a recovered backup is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Recovered {
-    /// The target, or as much of it as `--allow-partial` has accepted.
+    /// The backup has the requested state, or an earlier state that `--allow-partial` has accepted.
     AsAsked,
-    /// Only what precedes an entry that this program cannot apply. The reason was printed.
+    /// The backup ends before an entry that this program cannot apply. The reason was printed.
     BeforeFailedEntry,
 }
 
-/// Writes the state that the archive at `url` has, at its end or at `--until`, to the backup `file`.
+/// Writes the newest state in the archive at `url`, or the state at `--until`, to the backup `file`.
 ///
 /// # Errors
-/// That state cannot be recovered, or `file` exists. The message says what to do, and no backup is written.
+/// The state cannot be recovered, or `file` exists. The message says what to do, and no backup is written.
 pub fn recover(url: &str, file: &Path, options: &Options) -> anyhow::Result<Recovered> {
     let url: ArchiveUrl = url.parse().map_err(anyhow::Error::msg)?;
     ensure!(file.as_os_str() != "-", "a recovery needs room for a database beside its backup: name a file");
@@ -84,7 +89,7 @@ async fn run(source: &Source, file: &Path, options: &Options) -> anyhow::Result<
     note(format_args!("listing history {}", history.id));
     let shortfall = Shortfall { is_allowed: options.allow_partial };
     let target = target::find(source, &mut history, options.until, shortfall).await?;
-    // Erasures are looked for in all segments, also in those that the replay finds unusable.
+    // Replay from a copy, from which unusable segments are dropped. The search for erasures needs the full list.
     let mut usable = history.clone();
     let work = WorkFolder::beside(file)?;
     let mut replay = begin(source, &mut usable, target, work.path(), options.drill).await?;
@@ -127,7 +132,8 @@ fn left_out(failed: &FailedEntry, target: Revision) -> String {
     )
 }
 
-/// Starts from the newest base up to `target` that can be read, and lists the segments after it.
+/// Starts a replay from the newest readable base (full backup) at or before `target`, and lists the segments after that
+/// base.
 async fn begin(
     source: &Source,
     history: &mut History,
@@ -147,7 +153,7 @@ async fn begin(
                 return Replay::begin(folder, &file, base.revision);
             }
             Err(error) => {
-                // Each would be downloaded in vain.
+                // If the key is missing, skip all other bases with the same keys, which would be downloaded in vain.
                 bases.retain(|other| !source::is_locked(&error) || other.name.keys != base.keys);
                 if bases.is_empty() || !source::is_unusable(&error) {
                     return Err(error);

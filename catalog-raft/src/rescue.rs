@@ -1,4 +1,4 @@
-//! Makes a backup of what a single replica's folder has, without its group and without changing the folder.
+//! Makes a backup from a single replica's data folder, without its group and without changing the folder.
 
 use std::{
     fs::{self, File},
@@ -30,20 +30,20 @@ use crate::{
     work_folder::WorkFolder,
 };
 
-/// Entries that are applied together.
+/// The number of log entries that are applied in one batch.
 const TOGETHER: usize = 1024;
 
-/// What a rescued backup has.
+/// How complete a rescued backup is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Rescued {
-    /// Everything that the replica had synced.
+    /// The backup has everything that the replica had synced.
     Complete,
-    /// Less, or that cannot be checked. The reason was printed.
+    /// The backup lacks synced entries, or its completeness cannot be verified. The reason was printed.
     Incomplete,
 }
 
-/// Writes all that the replica's folder `folder` has to `file`, with its whole log applied. That may include orders that were not
-/// committed when the other replicas were lost.
+/// Writes the state of the data folder `folder`, with its whole log applied, to the backup `file`. The backup may
+/// include orders that were not yet committed when the other replicas were lost.
 pub fn rescue(folder: &Path, file: &Path) -> anyhow::Result<Rescued> {
     let from = folder.display();
     let to = file.display();
@@ -71,11 +71,13 @@ pub fn rescue(folder: &Path, file: &Path) -> anyhow::Result<Rescued> {
     Ok(if found.failed.is_none() && found.damage.is_none() { Rescued::Complete } else { Rescued::Incomplete })
 }
 
-/// As [`rescue`], to standard output. A container has no other way to hand a file out. It works beside `folder`.
+/// Like [`rescue`], but writes the backup to standard output, which is a container's only way to hand out a file.
+/// Temporary files are created next to `folder`.
 pub fn rescue_to_stdout(folder: &Path) -> anyhow::Result<Rescued> {
     ensure!(!io::stdout().is_terminal(), "a backup cannot go to a terminal: redirect the output, or name a file");
     let parent = std::path::absolute(folder)?.with_file_name("");
-    // The name is that of the installer's work folders, which it removes if a recovery was killed.
+    // Use the same prefix as the installer's work folders, so that the installer removes the folder if this process is
+    // killed.
     let scratch = tempfile::Builder::new().prefix(".recovery.").tempdir_in(&parent);
     let scratch = scratch.with_context(|| format!("{} cannot be written: name a file", parent.display()))?;
     let file = scratch.path().join("rescued.backup");
@@ -86,7 +88,8 @@ pub fn rescue_to_stdout(folder: &Path) -> anyhow::Result<Rescued> {
     Ok(rescued)
 }
 
-/// Prints what a rescue of `folder` would find, as JSON. It works beside `file`, which it does not write.
+/// Prints as JSON what a rescue of `folder` would find. Temporary files are created next to `file`, which is not
+/// written.
 pub fn examine(folder: &Path, file: &Path) -> anyhow::Result<()> {
     let work = copy_beside(folder, file)?;
     let (_, found) = tokio::runtime::Runtime::new()?.block_on(replay(work.path()))?;
@@ -95,10 +98,8 @@ pub fn examine(folder: &Path, file: &Path) -> anyhow::Result<()> {
 }
 
 fn unusable(folder: &Path) -> String {
-    format!(
-        "nothing can be rescued from {}; try another replica's folder, or restore the last backup",
-        folder.display()
-    )
+    let from = folder.display();
+    format!("nothing can be rescued from {from}; try another replica's folder, or restore the last backup")
 }
 
 fn left_out(failed: &FailedEntry, found: &Examination) -> String {
@@ -129,7 +130,7 @@ fn copy_beside(folder: &Path, file: &Path) -> anyhow::Result<WorkFolder> {
     Ok(work)
 }
 
-/// Applies the log in the copy of a folder.
+/// Applies the whole log in `copy`, a copy of a data folder, and reports what was found.
 async fn replay(copy: &Path) -> anyhow::Result<(StateMachine, Examination)> {
     let db = Db::open(copy)?;
     review_snapshots(&db)?;
@@ -152,7 +153,8 @@ async fn replay(copy: &Path) -> anyhow::Result<(StateMachine, Examination)> {
     Ok((machine, found))
 }
 
-/// Removes damaged snapshots from the copy, because the database may be intact. Has one installed that is ahead of the database.
+/// Removes damaged snapshots from the copied data folder, because the database may still be intact. Marks a snapshot
+/// that is ahead of the database for installation.
 fn review_snapshots(db: &Db) -> anyhow::Result<()> {
     let folder = db.dir().join(SNAPSHOTS);
     fs::create_dir_all(&folder)?;
@@ -177,8 +179,8 @@ fn review_snapshots(db: &Db) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Why a log that can be read up to `applied` may lack acknowledged writes. RocksDB silently drops everything after damage in its WAL, so
-/// only the mark shows that.
+/// Returns why a log that is readable up to the index `applied` may lack acknowledged writes. RocksDB silently drops
+/// everything after corruption in its WAL, so only the mark file reveals the loss.
 fn loss(db: &Db, applied: u64) -> anyhow::Result<Option<String>> {
     let Ok(mark) = MarkFile::open(db.dir(), false) else {
         return Ok(Some(format!("its file `mark` is unreadable, so revisions after {} may be lost", grouped(applied))));
@@ -188,7 +190,7 @@ fn loss(db: &Db, applied: u64) -> anyhow::Result<Option<String>> {
         if synced.index > applied {
             return Ok(Some(format!("revisions {} to {last} were synced, and are lost", grouped(applied + 1))));
         }
-        // The lost part may have replaced the uncommitted entries of an earlier leader.
+        // The lost part of the WAL may have overwritten an earlier leader's uncommitted entries, which are now back.
         let entry = db.raw().get_cf(db.cf(CF_LOG), log_key(synced.index)).ok().flatten();
         let entry = entry.and_then(|bytes| decode_entry(&bytes).ok());
         if entry.is_some_and(|entry| StoredLogId::from(entry.log_id) != synced) {
@@ -207,8 +209,8 @@ fn is_inside(file: &Path, folder: &Path) -> io::Result<bool> {
     Ok(existing.is_some_and(|path| path.starts_with(folder)))
 }
 
-/// Applies the rest of the log, as far as it can be read and applied. Returns its last readable entry, and the entry on
-/// which the rules panic.
+/// Applies the rest of the log, as far as it can be read and applied. Returns the last readable entry, and the entry on
+/// which the rules panicked, if any.
 async fn apply_log(db: &Db, machine: &mut StateMachine) -> anyhow::Result<(LogPosition, Option<FailedEntry>)> {
     let position = |id: StoredLogId| LogPosition { term: id.term, index: id.index };
     let mut last = read_applied(db)?.last_log_id.map(position).unwrap_or_default();
@@ -247,7 +249,7 @@ async fn apply_log(db: &Db, machine: &mut StateMachine) -> anyhow::Result<(LogPo
     }
 }
 
-/// Copies a replica's folder. Files that are never changed are only linked, if the file system can do that.
+/// Copies a replica's data folder. Immutable table files are hard-linked instead, if the file system allows that.
 fn copy(from: &Path, to: &Path) -> io::Result<()> {
     for entry in fs::read_dir(from)? {
         let entry = entry?;

@@ -1,5 +1,6 @@
-//! Restores a backup. `--restore` checks it and lays it ready in the folder of the replica that founds groups. When all replicas are
-//! started with empty folders, that one founds a new group, which begins with the backup instead of the first items.
+//! Restores a backup. `--restore` checks the backup and stages it in the data folder of the founding replica, the one
+//! with the lowest id. When all replicas are then started with empty folders, that replica founds a new group, which
+//! begins with the backup instead of the initial items.
 
 mod tokens;
 
@@ -8,7 +9,7 @@ use std::{
     io::{self, IsTerminal, Seek},
     os::fd::AsFd,
     path::{Path, PathBuf},
-    sync::{Arc, OnceLock},
+    sync::Arc,
     time::Duration,
 };
 
@@ -46,23 +47,24 @@ use crate::{
     state::{Restored, bootstrap_from_backup, read_applied},
 };
 
-/// The backup that the next start begins with, in the replica's folder.
+/// The name of the staged backup in the data folder. The next start restores this file.
 const READY: &str = "restore.backup";
-/// Its name until it is complete and checked.
+/// The temporary name of a staged backup until it is complete and checked.
 const DRAFT: &str = "restore.new";
-/// Between two rounds of asking the other replicas.
+/// The pause between two rounds of probing the other replicas.
 const PAUSE: Duration = Duration::from_millis(200);
-/// How long a replica may take to name its level.
+/// The timeout for asking a replica for its newest feature level.
 const TIMEOUT: Duration = Duration::from_secs(3);
-/// After this many rounds the log says again what is missing.
+/// While the restore waits for other replicas, it logs the reason once in this many rounds of probes.
 const ROUNDS_PER_LOG_LINE: u32 = 50;
 
-/// Where a backup is staged in the replica's folder `data`. A replica that has data never uses these files.
+/// The paths of the staged backup and of its temporary file in the data folder `data`. A replica that has data never
+/// uses these files.
 pub fn staged_paths(data: &Path) -> [PathBuf; 2] {
     [data.join(READY), data.join(DRAFT)]
 }
 
-/// Checks `backup`, which may be a pipe or `-`, and lays it ready for the next start of replica `node`.
+/// Checks `backup`, which may be a pipe or `-`, and stages it for the next start of the replica `node`.
 pub fn lay_ready(layout: &Layout, node: &CatalogNode, run_dir: &Path, backup: &Path) -> anyhow::Result<()> {
     let founder = layout.catalogs.iter().min_by_key(|node| node.id).context("the layout has no catalogs")?;
     ensure!(
@@ -79,11 +81,11 @@ pub fn lay_ready(layout: &Layout, node: &CatalogNode, run_dir: &Path, backup: &P
     ensure!(!source.is_terminal(), "{shown} is a terminal: name a backup, or send one through a pipe");
     ensure!(!source.metadata()?.is_dir(), "{shown} is a folder: name one backup in it");
     let data = std::path::absolute(run_dir.join(&node.name))?;
-    fs::create_dir_all(&data).with_context(|| format!("{} cannot be made", data.display()))?;
+    fs::create_dir_all(&data).with_context(|| format!("{} cannot be made: check --run-dir", data.display()))?;
     let folder = File::open(&data)?;
     let is_busy = flock(&folder, FlockOperation::NonBlockingLockExclusive) == Err(Errno::WOULDBLOCK);
     ensure!(!is_busy, "another restore is writing to {}: wait for it, or end it", data.display());
-    // A pipe can be read only once, and a file can change. So the copy is what is checked.
+    // Check a copy, because a pipe can be read only once and a file can change.
     note(format_args!("copying {shown}"));
     let draft = copy(&mut source, &data).with_context(|| format!("{shown} cannot be copied to {}", data.display()))?;
     note(format_args!("checking {} MB", grouped(draft.as_file().metadata()?.len().div_ceil(1_000_000))));
@@ -132,7 +134,8 @@ pub fn lay_ready(layout: &Layout, node: &CatalogNode, run_dir: &Path, backup: &P
     Ok(())
 }
 
-/// The backup undoes later removals and rotations, which only the operator can know of.
+/// Lists the backup's webhooks. The restore undoes later removals and secret rotations, which only the operator knows
+/// about.
 fn list_subscriptions(webhooks: &[Webhook]) {
     if !webhooks.is_empty() {
         note(
@@ -141,28 +144,29 @@ fn list_subscriptions(webhooks: &[Webhook]) {
         );
     }
     for Webhook { id, url, types, .. } in webhooks {
-        // Some receivers have a secret in their path or query.
+        // Print only the host, because some receivers have a secret in their path or query.
         let url = url.parse::<Uri>().ok();
         let host = url.as_ref().and_then(Uri::host).unwrap_or("its receiver");
         note(format_args!("  {id}: {} to {host}", types.join(",")));
     }
 }
 
-/// Refuses while another replica in the same run folder has data. Those on other machines are asked at the start.
+/// Fails if another replica in the same run folder has data. Replicas on other machines are checked at startup.
 fn refuse_neighbours_data(layout: &Layout, node: &CatalogNode, run_dir: &Path) -> anyhow::Result<()> {
     for other in layout.catalogs.iter().filter(|other| other.id != node.id) {
         let folder = run_dir.join(&other.name);
+        let name = &other.name;
         ensure!(
             !has_data(&folder),
-            "{} still has data: move its folder {} aside, and restore again",
-            other.name,
+            "{name} still has data: move its folder {} aside, and restore again",
             folder.display()
         );
     }
     Ok(())
 }
 
-/// Whether a replica has voted or logged anything. This leaves its database closed, and works while it runs.
+/// Whether the replica with this data `folder` has voted or logged anything. Does not open the database, so it works
+/// while the replica runs.
 pub(crate) fn has_data(folder: &Path) -> bool {
     MarkFile::open(folder, false).is_ok_and(|file| file.mark() != Mark::default())
 }
@@ -192,9 +196,10 @@ fn refuse_data(node: &CatalogNode, data: &Path, backup: &Path) -> anyhow::Result
     Ok(())
 }
 
-/// Copies the backup into the replica's folder, readable by its owner alone. The copy is removed unless it is persisted.
+/// Copies the backup into the data folder, readable only by its owner. The copy is deleted on drop unless it is
+/// persisted.
 fn copy(backup: &mut File, data: &Path) -> io::Result<NamedTempFile> {
-    // The name is fixed, so that interrupted restores do not fill the disk.
+    // Use a fixed name, so that interrupted restores do not fill the disk.
     let _ = fs::remove_file(data.join(DRAFT));
     let mut draft = tempfile::Builder::new().prefix(DRAFT).rand_bytes(0).tempfile_in(data)?;
     io::copy(backup, draft.as_file_mut())?;
@@ -203,8 +208,8 @@ fn copy(backup: &mut File, data: &Path) -> io::Result<NamedTempFile> {
     Ok(draft)
 }
 
-/// If a backup lies ready for replica `node`, waits until all others are up and empty, and puts it on the disk. Returns the line for
-/// the audit log then.
+/// If a backup is staged for the replica `node`, waits until all other replicas are up and empty, and installs the
+/// backup. Returns the audit log line for the restore, if one took place.
 pub async fn begin(
     layout: &Layout,
     node: &CatalogNode,
@@ -214,7 +219,8 @@ pub async fn begin(
     let backup = data.join(READY);
     let draft = data.join(DRAFT);
     if !backup.exists() {
-        // Otherwise a new store would start in place of the one that the operator expects.
+        // Refuse to start after an unfinished restore, or an empty store would be founded instead of the restored
+        // store.
         ensure!(
             !draft.exists() || has_data(data),
             "a restore has not finished: restore again, or remove {} to start a new store",
@@ -226,19 +232,9 @@ pub async fn begin(
         || format!("{} cannot be restored; check that this user owns it, or restore again", backup.display());
     let wanted = Restored::of(&backup).with_context(unusable)?;
     let db = Db::open(data)?;
-    // Creates the mark of an empty log, too.
+    // Opening the log store also creates the mark file of an empty log.
     if LogStore::open(db.clone(), 0)?.is_empty() {
-        let identity = Arc::new(Identity {
-            cluster: layout.cluster.clone(),
-            name: node.name.clone(),
-            id: node.id,
-            incarnation: db.incarnation(),
-            since_ms: 0,
-            group: OnceLock::new(),
-            transport: transport.clone(),
-            links: Default::default(),
-            transfers: Default::default(),
-        });
+        let identity = Arc::new(Identity::new(layout, node, db.incarnation(), 0, transport.clone()));
         let (members, level) = wait_for_others(&identity, layout).await?;
         let db = db.clone();
         let backup = backup.clone();
@@ -249,7 +245,11 @@ pub async fn begin(
             .context("the staged backup cannot be restored")?;
     }
     if Restored::on(&db)? != Some(wanted) {
-        tracing::warn!("{} is not restored, because {} has other data", backup.display(), node.name);
+        tracing::warn!(
+            "{} is not restored, because {} has other data: to restore it, move the data aside and restore again",
+            backup.display(),
+            node.name
+        );
         return Ok(None);
     }
     fs::remove_file(&backup)?;
@@ -259,8 +259,8 @@ pub async fn begin(
     Ok(Some(Line { who, what, done: Some(true), revision: Some(wanted.revision), ..Line::default() }))
 }
 
-/// The replicas that belong to a group. They are asked one by one, because a round ends at the first that knows an earlier disk of
-/// this replica.
+/// The names of the replicas that still belong to a group. Each is probed separately, because `ask_all` stops at the
+/// first replica that knows an earlier disk of this replica.
 async fn with_old_data(identity: &Arc<Identity>, layout: &Layout) -> Vec<String> {
     let mut names = Vec::new();
     for node in &layout.catalogs {
@@ -301,7 +301,7 @@ async fn wait_for_others(identity: &Arc<Identity>, layout: &Layout) -> anyhow::R
     }
 }
 
-/// The highest level that all replicas know. `None` if one does not respond.
+/// The highest feature level that all replicas support. `None` if a replica does not respond.
 async fn common_level(identity: &Identity, layout: &Layout) -> Option<Level> {
     let peers = catalog_client(layout, &identity.name, &identity.transport);
     let mut level = newest_level() as u8;

@@ -1,11 +1,12 @@
-//! Loads the first items, from the layout's file or the seven books. The leader proposes them, and `apply` makes sure that each is
-//! loaded once.
+//! Loads a new store's initial items, from the layout's file or else the seven sample books. The leader proposes them,
+//! and `apply` makes sure that each is loaded only once.
 //!
-//! Many rows are proposed in parts, one entry each, in ascending order of item numbers. `Reads::check_loaded` refuses all other commands
-//! before the last part. So a store with nothing but the first rows was interrupted, and the next leader continues. It reads the file
-//! again: a replica that never leads has no use for the rows.
+//! A long file is proposed in parts, one log entry each, in ascending order of item numbers. `Reads::check_loaded`
+//! refuses all other commands until the last part is applied. So a store that contains nothing but the file's first
+//! rows was interrupted, and the next leader continues. That leader reads the file again, because replicas do not keep
+//! rows that they may never need.
 //!
-//! Kits follow as imports, because a kit may have a lower number than the items that it needs.
+//! Kits follow as imports, because a kit may have a lower number than its component items.
 
 mod file;
 mod level;
@@ -31,20 +32,23 @@ use crate::{
     threads,
 };
 
-/// The most rows of a part. Heartbeats may wait while a part is applied, so longer ones cost a busy machine elections.
+/// The maximum number of initial items per log entry. Heartbeats may wait while an entry is applied, so larger entries
+/// cause elections on a busy machine.
 const PART_ROWS: usize = MAX_IMPORT;
-/// About the most bytes of texts in a part. Even a narrow link carries them to four followers within [`TIMEOUT`].
+/// The approximate limit on the bytes of text per log entry of initial items. Even a slow link carries this much to
+/// four followers within [`TIMEOUT`].
 const PART_BYTES: usize = 512 << 10;
-/// Rows between two log lines about the progress.
+/// Progress is logged each time this many more items have been loaded.
 const ROWS_PER_LOG_LINE: usize = 100_000;
-/// Between two attempts to load the items.
+/// The pause between two attempts to load the initial items.
 const PAUSE: Duration = Duration::from_millis(50);
-/// How long one attempt may take, and the pause after a file that cannot be read.
+/// The timeout of one attempt to propose items, and the pause before an unreadable item file is read again.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Checks the items that a new group would start with. This takes longer the more there are.
+/// Validates the initial items that a new group would load. The time this takes grows with their number.
 pub async fn check(layout: &Layout) -> anyhow::Result<()> {
-    // A dev store keeps nothing, so it can fail while it loads. Reading the file twice would repeat its warnings.
+    // A dev store keeps no data, so it may just as well fail while loading. Reading the file twice would repeat its
+    // warnings.
     if layout.is_dev_store {
         return Ok(());
     }
@@ -52,7 +56,8 @@ pub async fn check(layout: &Layout) -> anyhow::Result<()> {
     threads::run_blocking(move || file::first(&layout).map(drop)).await?
 }
 
-/// How many of `rows` are loaded, if others are missing. `None` if none must be loaded, because all are or the store is already in use.
+/// If loading `rows` is unfinished, returns how many are loaded. `None` if nothing must be loaded, because all rows are
+/// loaded or the store is already in use.
 fn interrupted_at(view: &View, rows: &[NewItem]) -> Option<usize> {
     let given = view.given();
     let is_loaded = |row: &NewItem| {
@@ -64,13 +69,13 @@ fn interrupted_at(view: &View, rows: &[NewItem]) -> Option<usize> {
     (given < rows.len() && rows[..given].iter().all(is_loaded)).then_some(given)
 }
 
-/// Whether two texts have the same letters and digits. Releases may clean up spaces and signs differently.
+/// Whether two texts have the same letters and digits. Releases may normalize spaces and punctuation differently.
 fn alike(one: &str, other: &str) -> bool {
     let letters = |text: &str| text.chars().filter(|c| c.is_alphanumeric()).collect::<String>();
     one == other || letters(one) == letters(other)
 }
 
-/// The next part of the rows, starting at `from`.
+/// The rows for the next log entry, starting at the index `from`.
 fn part(rows: &[NewItem], from: usize) -> &[NewItem] {
     let mut bytes = 0;
     let fits = |row: &&NewItem| {
@@ -84,7 +89,8 @@ fn part(rows: &[NewItem], from: usize) -> &[NewItem] {
     &rows[..alike.take_while(fits).count()]
 }
 
-/// All parts, starting at `from`. The rows give up their memory as the store grows.
+/// Splits the rows from the index `from` on into one part per log entry. Frees each part's memory as the iterator
+/// advances.
 fn into_parts(mut rows: Vec<NewItem>, from: usize) -> impl Iterator<Item = Vec<NewItem>> {
     rows.drain(..from);
     let mut at = 0;
@@ -94,7 +100,7 @@ fn into_parts(mut rows: Vec<NewItem>, from: usize) -> impl Iterator<Item = Vec<N
         lengths.push(length);
         at += length;
     }
-    // A vector shrinks without copying only at its end.
+    // Reverse the rows and take from the back, because a vector can shrink without copying only at its end.
     rows.reverse();
     lengths.into_iter().map(move |length| {
         let part = rows.drain(rows.len() - length..).rev().collect();
@@ -103,7 +109,7 @@ fn into_parts(mut rows: Vec<NewItem>, from: usize) -> impl Iterator<Item = Vec<N
     })
 }
 
-/// The command that adds a part of the rows, and does nothing if it is repeated.
+/// The idempotent command that adds `items` to the store.
 fn adding(items: Vec<NewItem>) -> Action {
     if sets_parts(&items[0]) {
         Action::ImportItems { items, existing: Existing::Keep }
@@ -112,8 +118,8 @@ fn adding(items: Vec<NewItem>) -> Action {
     }
 }
 
-/// Proposes the missing first items whenever this replica leads. Returns only if Raft ends, or if a dev store cannot
-/// load them.
+/// Proposes the missing initial items whenever this replica leads. Returns only if Raft stops, or if a dev store cannot
+/// load the items.
 pub async fn load_once(raft: &Raft, reads: &Reads, proposals: &Proposals, layout: &Layout) -> anyhow::Result<()> {
     let mut server = raft.server_metrics();
     while reads.check_loaded().is_err() {
@@ -122,7 +128,7 @@ pub async fn load_once(raft: &Raft, reads: &Reads, proposals: &Proposals, layout
             server.changed().await.context("Raft has ended")?;
             continue;
         }
-        // The state at this revision has everything from before this leader's term.
+        // Wait for the read index, so that the state includes everything from earlier terms.
         let deadline = tokio::time::Instant::now() + TIMEOUT;
         let Ok(revision) = reads.confirm_read_index(deadline).await else {
             tokio::time::sleep(PAUSE).await;
@@ -143,7 +149,8 @@ pub async fn load_once(raft: &Raft, reads: &Reads, proposals: &Proposals, layout
             Ok(false) => tokio::time::sleep(PAUSE).await,
             Err(error) if layout.is_dev_store => return Err(error),
             Err(error) => {
-                // The file was valid when the group was founded, and may have rows that are still missing. So this waits for it.
+                // The file was valid when the group was founded, and some of its rows may not be loaded yet. So wait
+                // for the operator to repair it.
                 let again =
                     format!("the file is read again every {} s, the layout at the next start", TIMEOUT.as_secs());
                 let why = format!("the first items cannot be loaded: {error:#}; {again}");
@@ -157,13 +164,13 @@ pub async fn load_once(raft: &Raft, reads: &Reads, proposals: &Proposals, layout
     std::future::pending().await
 }
 
-/// Loads all missing items. Returns whether none is missing now.
+/// Loads the missing initial items. Returns true when all are loaded, and false if the attempt must be retried.
 async fn load(state: &State, proposals: &Proposals, layout: &Layout) -> anyhow::Result<bool> {
-    // If a snapshot is being installed, another replica leads.
+    // Give up if a snapshot is being installed, which means that another replica leads.
     let Ok(view) = state.view() else { return Ok(false) };
     let Ok((_, shop)) = state.shop() else { return Ok(false) };
-    // It comes before the items, so a store that has any is past this point.
-    let currency = layout.currency.filter(|_| !view.was_ever_filled() && shop.currency.is_none());
+    // The currency is set before the items are loaded, so skip it if the store has ever had items.
+    let currency = if view.was_ever_filled() || shop.currency.is_some() { None } else { layout.currency };
     let is_dev_store = layout.is_dev_store;
     let layout = layout.clone();
     let compare = move || {
@@ -196,14 +203,14 @@ async fn load(state: &State, proposals: &Proposals, layout: &Layout) -> anyhow::
     Ok(true)
 }
 
-/// Proposes one part. Returns false if it must be tried again.
+/// Proposes one step of loading the initial items. Returns false if the step must be retried.
 async fn propose(proposals: &Proposals, action: Action, is_dev_store: bool) -> anyhow::Result<bool> {
     let has_kits = matches!(action, Action::ImportItems { .. });
     let command = Command::new(CommandId::new(), KeyOrigin::Made, 0, action);
     let began = tokio::time::Instant::now();
     let submitted = loop {
         match proposals.submit(vec![command.clone()], TIMEOUT).await {
-            // Busy followers respond late. Giving up would mean reading the whole file again.
+            // Busy followers respond late. Retry here, because giving up would mean reading the whole file again.
             Err(Refusal::Unavailable(_)) if began.elapsed() < TIMEOUT => tokio::time::sleep(PAUSE).await,
             submitted => break submitted,
         }
@@ -211,7 +218,8 @@ async fn propose(proposals: &Proposals, action: Action, is_dev_store: bool) -> a
     Ok(match submitted.as_deref() {
         Ok([answer]) => match answer.outcome {
             Outcome::Loaded(_) | Outcome::Imported { .. } | Outcome::ShopChanged(_) => true,
-            // An earlier release may have founded the store without this file's kits, and it must serve to be upgraded.
+            // Skip the kits: an earlier release may have founded the store without them, and the store must serve
+            // before it can be upgraded.
             Outcome::UpgradeRequired { .. } if has_kits => {
                 tracing::error!("the first kits need level 10: run catalogctl upgrade finish, and import the file");
                 true
@@ -220,9 +228,10 @@ async fn propose(proposals: &Proposals, action: Action, is_dev_store: bool) -> a
                 "a currency, limits and SKUs need level 6: start all replicas with this version, and run catalogctl upgrade finish"
             ),
             ref other if is_dev_store => bail!("the first items were refused: {other:?}"),
-            // Any other store keeps the earlier parts, and must serve so that the rest can be imported.
+            // A store that is not a dev store keeps the items loaded so far, and must serve so that the rest can be
+            // imported.
             ref other => {
-                tracing::error!("the first items were refused: {other:?}");
+                tracing::error!("the first items were refused: {other:?}: add the rest with catalogctl import");
                 true
             }
         },

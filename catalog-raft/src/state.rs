@@ -1,7 +1,7 @@
 //! The applied state: the catalogue in memory, its rows on disk, and its latest changes.
 //!
-//! Entries change the memory under a lock. Their rows are written a moment later, or earlier by a reader that needs the disk. So a
-//! reader that holds the lock sees the same revision in both.
+//! Entries change the memory under a lock. Their rows are written to disk a moment later, or earlier by a reader that
+//! needs the disk. So a reader that holds the lock sees the same revision in memory and on disk.
 
 mod applied;
 mod build;
@@ -84,20 +84,20 @@ pub struct State {
     watch_buffer: WatchBuffer,
     hash_samples: HashSamples,
     installing: AtomicBool,
-    /// Rises when an installation begins or ends, so that a reader without the lock can tell.
+    /// Incremented when a snapshot installation begins or ends, so that a reader without the lock can detect one.
     generation: AtomicU64,
     current_snapshot: CurrentSnapshot,
     snapshot_failures: SnapshotFailures,
-    /// The level of `catalog`, for those who must not wait for its lock.
+    /// A copy of the feature level of `catalog`, for readers that must not wait for its lock.
     level: AtomicU8,
 }
 
-/// What was applied in memory and is not yet on disk.
+/// Changes that have been applied in memory but not yet written to disk.
 #[derive(Debug)]
 pub(super) struct Unwritten {
     pub rows: Vec<RowWrite>,
     pub applied: Vec<u8>,
-    /// The new format of the disk, if the group's level has risen.
+    /// The disk's new format version, if the group's feature level has been raised.
     pub format: Option<u32>,
 }
 
@@ -112,28 +112,26 @@ impl State {
         let applied = read_applied(&db)?;
         let catalog = restore(&db, &applied, threads::parallelism())?;
         let watch_buffer = WatchBuffer::new(applied.revision());
-        Ok((
-            Self {
-                db,
-                catalog: RwLock::new(catalog),
-                unwritten: Mutex::default(),
-                watch_buffer,
-                hash_samples: HashSamples::default(),
-                installing: AtomicBool::new(false),
-                generation: AtomicU64::new(0),
-                current_snapshot,
-                snapshot_failures: SnapshotFailures::default(),
-                level: AtomicU8::new(applied.state.level as u8),
-            },
-            applied,
-        ))
+        let state = Self {
+            db,
+            catalog: RwLock::new(catalog),
+            unwritten: Mutex::default(),
+            watch_buffer,
+            hash_samples: HashSamples::default(),
+            installing: AtomicBool::new(false),
+            generation: AtomicU64::new(0),
+            current_snapshot,
+            snapshot_failures: SnapshotFailures::default(),
+            level: AtomicU8::new(applied.state.level as u8),
+        };
+        Ok((state, applied))
     }
 
     pub fn db(&self) -> &Db {
         &self.db
     }
 
-    /// The folder of this replica.
+    /// This replica's data folder.
     pub fn dir(&self) -> &Path {
         self.db.dir()
     }
@@ -146,7 +144,7 @@ impl State {
         self.read_lock().applied()
     }
 
-    /// The level by whose rules new entries are applied.
+    /// The feature level whose rules apply to new entries.
     pub fn level(&self) -> Level {
         Level::of(self.level.load(Ordering::Relaxed))
             .map_or(Level::LOWEST_WRITTEN, |level| level.max(Level::LOWEST_WRITTEN))
@@ -156,12 +154,12 @@ impl State {
         self.level.store(level as u8, Ordering::Relaxed);
     }
 
-    /// The id of the group: 0 before it has one.
+    /// The group's id, or 0 if the group has no id yet.
     pub fn group(&self) -> u128 {
         self.read_lock().group()
     }
 
-    /// The group whose backup this one began with, or 0.
+    /// The id of the group from whose backup this group was restored, or 0.
     pub fn parent_group(&self) -> u128 {
         self.read_lock().meta().parent_group
     }
@@ -181,13 +179,13 @@ impl State {
         self.read_lock().is_erasure_due(time_ms)
     }
 
-    /// The revision and its state hash.
+    /// The applied revision and its state hash.
     pub fn hash(&self) -> (Revision, u128) {
         let catalog = self.read_lock();
         (catalog.applied(), catalog.hash())
     }
 
-    /// State hashes at revisions that all replicas have in common.
+    /// Recent state hashes, at revisions that all replicas sample.
     pub fn hash_samples(&self) -> &HashSamples {
         &self.hash_samples
     }
@@ -198,18 +196,19 @@ impl State {
         (catalog.applied(), catalog.state_hash(), catalog.items().len(), catalog.orders())
     }
 
-    /// The numbers of items, of orders, and of remembered commands, and what is remembered for a day.
+    /// The numbers of items, of orders and of commands kept to detect retries, and the statistics of the idempotency
+    /// keys that are kept for a day.
     pub fn sizes(&self) -> (u64, u64, usize, IdempotencyKeys) {
         let catalog = self.read_lock();
         (catalog.items().len(), catalog.orders(), catalog.remembered(), catalog.idempotency_keys())
     }
 
-    /// The number of places that wait, in all lists.
+    /// The total number of entries in all waiting lists.
     pub fn waiting_places(&self) -> u64 {
         self.read_lock().waiting_places() as u64
     }
 
-    /// The owed and the promised units of all items.
+    /// The total owed units (sold but missing) and promised units (not yet arrived) of all items.
     pub fn absent_units(&self) -> [u64; 2] {
         <[u128; 2]>::from(self.read_lock().absent_units()).map(|units| units.try_into().unwrap_or(u64::MAX))
     }
@@ -218,7 +217,8 @@ impl State {
         self.read_lock().orders()
     }
 
-    /// The revision, the number of holds that have not ended, and the milliseconds until the next one ends.
+    /// The applied revision and, if there are active holds, their number and the milliseconds until the next hold
+    /// expires.
     pub fn next_end(&self) -> (Revision, Option<(usize, u64)>) {
         let catalog = self.read_lock();
         (catalog.applied(), catalog.next_end())
@@ -247,7 +247,7 @@ impl State {
         self.current_snapshot.bytes()
     }
 
-    /// The snapshots that could not be written.
+    /// The record of failed attempts to write a snapshot.
     pub fn snapshot_failures(&self) -> &SnapshotFailures {
         &self.snapshot_failures
     }
@@ -260,15 +260,16 @@ impl State {
         self.catalog.write().expect(NOT_POISONED)
     }
 
-    /// Keeps what was applied for [`State::write_deferred`], which must run before the next call. The caller holds the write lock.
+    /// Queues applied changes for [`State::write_deferred`], which must run before the next call of this function. The
+    /// caller must hold the write lock.
     pub(super) fn defer(&self, unwritten: Unwritten) {
         let before = self.unwritten.lock().expect(NOT_POISONED).replace(unwritten);
         debug_assert!(before.is_none(), "the rows applied before are lost");
     }
 
-    /// Writes the deferred rows as one batch, together with what was applied last.
+    /// Writes the queued rows and the record of the last applied entry to disk, as one batch.
     pub(super) fn write_deferred(&self) {
-        // Held during the write, so that another reader of the disk waits for it.
+        // Hold the lock during the write, so that another reader of the disk waits until the rows are there.
         let mut unwritten = lock_beside_writes(&self.unwritten).expect(NOT_POISONED);
         if let Some(Unwritten { rows, applied, format }) = unwritten.take() {
             let mut batch = batch_of(rows.iter().map(RowWrite::size));
@@ -281,7 +282,7 @@ impl State {
         }
     }
 
-    /// Refuses readers while the state is replaced.
+    /// Marks the start or end of a snapshot installation. Readers are refused while `installing` is true.
     pub(super) fn set_installing(&self, installing: bool) {
         self.installing.store(installing, Ordering::SeqCst);
         self.generation.fetch_add(1, Ordering::SeqCst);
@@ -292,13 +293,13 @@ impl State {
     }
 
     fn readable(&self) -> Result<RwLockReadGuard<'_, Catalogue>, Installing> {
-        // Checked under the lock: the installation takes the lock once after it has set this.
+        // Check the flag under the lock: an installation sets the flag, then takes the lock once to wait for readers.
         let catalog = self.read_lock();
         if self.installing.load(Ordering::SeqCst) { Err(Installing) } else { Ok(catalog) }
     }
 }
 
-/// A panic while applying or writing ends the process.
+/// The message for a poisoned lock, which cannot occur because a panic while applying or writing ends the process.
 const NOT_POISONED: &str = "nothing panics while it holds this lock";
 
 /// The column family of a table.
@@ -306,7 +307,8 @@ pub(super) fn column_family(table: Table) -> &'static str {
     table.spec().name
 }
 
-/// Adds rows to a batch. A column family is found by its name, so that is done once for each run of rows.
+/// Adds rows to a write batch. Looking up a column family by name is costly, so it is done once per run of rows of the
+/// same table.
 pub(super) fn put_rows<'a>(db: &Db, batch: &mut WriteBatch, rows: impl IntoIterator<Item = &'a RowWrite>) {
     let mut run = None;
     for row in rows {
@@ -319,7 +321,7 @@ pub(super) fn put_rows<'a>(db: &Db, batch: &mut WriteBatch, rows: impl IntoItera
     }
 }
 
-/// Restores the catalogue from disk, with so many threads for the items.
+/// Loads the catalogue from disk, using `threads` threads to read the items.
 pub(super) fn restore(db: &Db, applied: &Applied, threads: usize) -> io::Result<Catalogue> {
     let horizon = applied.state.horizon;
     let mut restore = Restore::new(horizon);
@@ -336,7 +338,7 @@ pub(super) fn restore(db: &Db, applied: &Applied, threads: usize) -> io::Result<
     restore.trusting(applied.revision(), &applied.state)
 }
 
-/// Ends the process because stored data cannot be read. Says whether it is damaged or the disk refuses.
+/// Ends the process because stored data cannot be read. The message distinguishes corrupt data from an I/O error.
 pub(super) fn fatal_read(what: &str, error: &io::Error) -> ! {
     let is_damage = error.kind() == io::ErrorKind::InvalidData || error.to_string().starts_with("Corruption");
     let advice = if is_damage {

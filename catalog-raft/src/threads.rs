@@ -1,6 +1,7 @@
-//! Runs work that blocks or takes long outside Raft's tasks.
+//! Runs blocking or long work outside Raft's tasks.
 //!
-//! A simulation has a single thread and a disk of its own. There the work is done at once, and the time that it would take passes.
+//! A simulation has a single thread and a simulated disk. There the work runs inline, and the simulated clock advances
+//! by the time that it would take.
 
 #[cfg_attr(feature = "simulation", path = "threads/simulated.rs")]
 mod real;

@@ -15,10 +15,10 @@ use tempfile::NamedTempFile;
 
 use crate::disk::sync_dir;
 
-/// Bytes of a snapshot that are read at once.
+/// The size of the chunks in which a snapshot is copied to the backup.
 const CHUNK_BYTES: u64 = 1 << 20;
 
-/// A folder beside the backup that is to be written. Removed when this is dropped.
+/// A temporary folder next to the backup that is to be written. Removed on drop.
 #[derive(Debug)]
 pub struct WorkFolder {
     folder: PathBuf,
@@ -26,14 +26,14 @@ pub struct WorkFolder {
 }
 
 impl WorkFolder {
-    /// Creates `BACKUP.work`.
+    /// Creates the folder `BACKUP.work` next to the file `backup`.
     pub fn beside(backup: &Path) -> anyhow::Result<Self> {
         let mut name = backup.file_name().map_or_else(OsString::new, OsString::from);
         name.push(".work");
         let folder = parent(backup).join(name);
         ensure!(!folder.exists(), "{} is left from an earlier attempt: remove it first", folder.display());
         let made = DirBuilder::new().recursive(true).mode(0o700).create(&folder);
-        made.with_context(|| format!("{} cannot be made", folder.display()))?;
+        made.with_context(|| format!("{} cannot be made: name a backup in a writable folder", folder.display()))?;
         Ok(Self { folder, backup: backup.to_owned() })
     }
 
@@ -64,7 +64,7 @@ impl WorkFolder {
 impl Drop for WorkFolder {
     fn drop(&mut self) {
         if let Err(error) = fs::remove_dir_all(&self.folder) {
-            note(format_args!("{} cannot be removed: {error}", self.folder.display()));
+            note(format_args!("{} cannot be removed: {error}; delete it yourself", self.folder.display()));
         }
     }
 }

@@ -1,5 +1,5 @@
-//! The encoding of Raft's records on disk and between replicas. The types are our own, because openraft's have no stable encoding.
-//! Append-only. Each stored record starts with a version byte.
+//! The encoding of Raft's records on disk and between replicas. We define our own types because openraft's have no
+//! stable encoding. To stay compatible, only ever append to these types. Each stored record starts with a version byte.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -16,12 +16,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::raft::{Batch, Entry, LogId, Membership, Peer, Vote};
 
-/// The version of these records.
+/// The version byte at the start of each stored record.
 const VERSION: u8 = 1;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct StoredLogId {
-    /// Term of the leader that proposed it.
+    /// The term of the leader that proposed the entry.
     pub term: u64,
     pub index: u64,
 }
@@ -41,9 +41,9 @@ impl From<StoredLogId> for LogId {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoredVote {
     pub term: u64,
-    /// The replica that it is for.
+    /// The replica that was voted for.
     pub node: NodeId,
-    /// Whether a quorum granted it.
+    /// Whether a quorum granted the vote.
     pub committed: bool,
 }
 
@@ -59,7 +59,7 @@ impl From<StoredVote> for Vote {
     }
 }
 
-/// A membership. Checked when decoded: every voter is a node, and no configuration is empty.
+/// The group's voters and learners. Decoding checks that every voter is in `nodes`, and that no voter set is empty.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "UncheckedMembership")]
 pub struct StoredMembership {
@@ -67,7 +67,7 @@ pub struct StoredMembership {
     nodes: BTreeMap<NodeId, Peer>,
 }
 
-/// A [`StoredMembership`] before that check.
+/// A decoded [`StoredMembership`] that has not been validated yet.
 #[derive(Deserialize)]
 struct UncheckedMembership {
     configs: Vec<BTreeSet<NodeId>>,
@@ -106,7 +106,7 @@ pub struct StoredEntry {
     pub payload: StoredPayload,
 }
 
-/// The content of a log entry. Append-only.
+/// The content of a log entry. This is a stored format: add new variants only at the end.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum StoredPayload {
     /// A new leader's first entry.

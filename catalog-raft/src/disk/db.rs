@@ -1,8 +1,8 @@
-//! Opens, writes and syncs the RocksDB of a replica. A failed write ends the process.
+//! Opens, writes and syncs the RocksDB of a replica. Any failed write ends the process, even one caused by a full disk.
 //!
-//! That includes a full disk. RocksDB would recover from a failed write to the WAL by flushing one column family after the other. If
-//! that is interrupted, some tables are ahead of the torn WAL file, and the database never opens again. A start recovers all families
-//! in one step.
+//! RocksDB would recover from a failed write to the WAL by flushing one column family after the other. If that is
+//! interrupted, some tables are ahead of the torn WAL file, and the database never opens again. A restart recovers all
+//! families in one step.
 
 use std::{
     collections::BTreeSet,
@@ -28,15 +28,15 @@ use super::{
 };
 use crate::{metrics::Metrics, raft::newest_level};
 
-/// The most bytes that a batch needs for each row beside its value, and for everything else.
+/// Upper bounds for the overhead of a write batch: per row in addition to the row's value, and per batch.
 const ROW_BYTES: usize = 48;
 const BATCH_BYTES: usize = 512;
 
 /// RocksDB's message for a full disk.
 const NO_SPACE: &str = "No space left on device";
-/// Its message for a used-up quota.
+/// RocksDB's message for an exhausted disk quota.
 const NO_QUOTA: &str = "Disk quota exceeded";
-/// Its message when it has not even started a sync, because an earlier write to the file had failed.
+/// RocksDB's message when it refuses to start a sync because an earlier write to the file failed.
 const NOT_BEGUN: &str = "Writer has previous error";
 
 /// The database of a replica. Cheap to clone; closed when the last clone is dropped.
@@ -54,12 +54,12 @@ struct Inner {
     syncs: Syncs,
     anchor: OnceLock<Anchor>,
     metrics: Arc<Metrics>,
-    /// The last field, so that it is released after the database is closed.
+    /// Must be the last field, so that the folder's lock is released only after the database is closed.
     _lock: Lock,
 }
 
 impl Db {
-    /// Opens the database in the replica's folder `dir`. Creates both if they do not exist, and syncs them before this returns.
+    /// Opens the database in the data folder `dir`. Creates the folder and the database if necessary, and syncs both.
     pub fn open(dir: &Path) -> Result<Self, OpenError> {
         let path = dir.join(DATABASE_FOLDER);
         let unsynced = make_folder(dir).map_err(OpenError::io(dir))?;
@@ -68,11 +68,12 @@ impl Db {
         fragments::expose_damage(&path)?;
         let db = open_database(&path)?;
         let incarnation = check_identity(&db, &path)?;
-        // RocksDB syncs the content of its own folder. That the folder exists is recorded in ours, and ours in those above.
+        // RocksDB syncs only the contents of its own folder. For that folder to survive a power failure, the data
+        // folder and any new parent folders must be synced too.
         for folder in unsynced {
             sync_dir(&folder).map_err(OpenError::io(&folder))?;
         }
-        let inner = Inner {
+        let inner = Arc::new(Inner {
             db,
             dir: dir.to_owned(),
             incarnation,
@@ -81,23 +82,22 @@ impl Db {
             anchor: OnceLock::new(),
             metrics: Arc::default(),
             _lock: lock,
-        };
-        let inner = Arc::new(inner);
+        });
         old_wal::keep_empty(&inner, &path).map_err(OpenError::io(&path))?;
         Ok(Self { inner })
     }
 
-    /// A column family, by one of the names in [`keys::all`].
+    /// Returns the column family `name`, which must be one of [`keys::all`].
     pub fn cf(&self, name: &str) -> &ColumnFamily {
         self.inner.db.cf_handle(name).expect("all column families are made at open")
     }
 
-    /// RocksDB itself, for reads and snapshots.
+    /// The underlying RocksDB handle, for reads and snapshots.
     pub fn raw(&self) -> &DB {
         &self.inner.db
     }
 
-    /// The random number that this disk got when it was first opened.
+    /// The random id that this database got when it was created. It distinguishes a replaced disk from the original.
     pub fn incarnation(&self) -> u128 {
         self.inner.incarnation
     }
@@ -106,7 +106,7 @@ impl Db {
         &self.inner.dir
     }
 
-    /// The free space on its disk.
+    /// The monitor of the free space on the database's disk.
     pub fn space(&self) -> &Arc<Space> {
         &self.inner.space
     }
@@ -115,23 +115,23 @@ impl Db {
         &self.inner.syncs
     }
 
-    /// Whether the disk is fit for a leader: it has space, and responds.
+    /// Whether this replica's disk is good enough for a leader: it has free space, and no sync is hanging.
     pub fn is_fit_to_lead(&self) -> bool {
         !self.space().is_low() && !self.syncs().is_slow()
     }
 
-    /// Makes every later sync end the process if the folder is no longer in its place.
+    /// Makes every later sync end the process if the data folder has been deleted, moved or replaced.
     pub fn guard_folder(&self) -> io::Result<()> {
         let _ = self.inner.anchor.set(Anchor::of(self.dir())?);
         Ok(())
     }
 
-    /// The counters of the replica. They are here because everything that counts also writes here.
+    /// The replica's metrics. They are kept in `Db` because all code that updates metrics already has the database.
     pub fn metrics(&self) -> &Arc<Metrics> {
         &self.inner.metrics
     }
 
-    /// Bytes of all table files, without memory and WAL.
+    /// The total size of the SST files, which excludes write buffers and the WAL.
     pub fn table_bytes(&self) -> u64 {
         let bytes_of = |name: &str| {
             let bytes = self.inner.db.property_int_value_cf(self.cf(name), "rocksdb.total-sst-files-size");
@@ -140,11 +140,11 @@ impl Db {
         keys::all().map(bytes_of).sum()
     }
 
-    /// Flushes the write buffer of a column family, or without `wait` only starts to.
+    /// Flushes the write buffer of a column family. If `wait` is false, only starts the flush.
     ///
     /// # Errors
-    /// The disk's. Also if it is almost full: a flush starts a new WAL file, and if that finds no space, RocksDB takes no more writes
-    /// until it is opened again.
+    /// Fails on a disk error, and if the disk is almost full: a flush starts a new WAL file, and if there is no space
+    /// for that file, RocksDB rejects all writes until it is reopened.
     pub fn flush(&self, name: &str, wait: bool) -> io::Result<()> {
         if self.space().is_low_now() {
             return Err(io::Error::new(io::ErrorKind::StorageFull, self.space().to_string()));
@@ -154,20 +154,20 @@ impl Db {
         self.inner.db.flush_cf_opt(self.cf(name), &options).map_err(io::Error::other)
     }
 
-    /// Starts to flush each write buffer that has at least so many bytes.
+    /// Starts to flush each write buffer that holds at least `bytes` bytes.
     pub fn flush_buffers_from(&self, bytes: usize) {
         for name in keys::all() {
             let buffered = self.inner.db.property_int_value_cf(self.cf(name), "rocksdb.cur-size-active-mem-table");
             if buffered.is_ok_and(|buffered| buffered >= Some(bytes as u64))
                 && let Err(error) = self.flush(name, false)
             {
-                tracing::warn!("the write buffer of {name} could not be flushed: {error}");
+                tracing::warn!("the write buffer of {name} could not be flushed: {error}: check the disk");
             }
         }
     }
 
-    /// Writes a batch atomically, in order with all others. It can be read at once, and is durable after the next [`Db::sync`]. Waits
-    /// while the disk is known to be full. A failure ends the process.
+    /// Writes a batch atomically, ordered with all other writes. The data is readable at once, and durable after the
+    /// next [`Db::sync`]. Blocks while the disk is known to be full. A failure ends the process.
     pub fn write(&self, batch: WriteBatch) {
         self.inner.space.wait_for_some();
         if let Err(error) = self.inner.db.write(batch).and_then(|()| self.inner.db.flush_wal(false)) {
@@ -175,12 +175,12 @@ impl Db {
         }
     }
 
-    /// Has a batch note that the disk is of this format once it is written.
+    /// Adds a write to `batch` that sets the database's format version to `format`.
     pub fn put_format(&self, batch: &mut WriteBatch, format: u32) {
         batch.put_cf(self.cf(CF_META), META_FORMAT, format.to_be_bytes());
     }
 
-    /// Makes everything durable that was written before, with one fdatasync. If it fails, the process ends: a second sync could report
+    /// Makes all earlier writes durable, with one fdatasync. A failure ends the process, because a retry could report
     /// success although the kernel has dropped the pages.
     pub fn sync(&self) {
         let _running = self.syncs().begin();
@@ -194,7 +194,7 @@ impl Db {
     }
 }
 
-/// Ends the process because RocksDB failed, and says what to do if that is known.
+/// Ends the process after a RocksDB error. If the cause seems to be a full disk, the message says what to do.
 fn failed(what: &str, error: &rocksdb::Error) -> ! {
     let why = match error.as_ref() {
         message if is_out_of_space(message) => "the disk is full, or its quota is used up",
@@ -208,29 +208,30 @@ fn is_out_of_space(message: &str) -> bool {
     message.contains(NO_SPACE) || message.contains(NO_QUOTA)
 }
 
-/// A batch with room for rows of these sizes. A batch that has to grow copies its content each time.
+/// Allocates a write batch for rows of the given sizes. A batch that has to grow copies its content each time.
 pub fn batch_of(rows: impl Iterator<Item = usize>) -> WriteBatch {
     WriteBatch::with_capacity_bytes(BATCH_BYTES + rows.map(|row| row + ROW_BYTES).sum::<usize>())
 }
 
-/// Whether something failed because the disk is full or a quota is used up, so that it may be tried again.
+/// Whether `error` was caused by a full disk or an exhausted quota, in which case the operation may be retried.
 pub fn is_full_disk_error(error: &anyhow::Error) -> bool {
-    // RocksDB returns only a text, and the system's own errors contain the same one.
+    // RocksDB's errors are only text. The operating system's errors contain the same text, so one check covers both.
     is_out_of_space(&format!("{error:#}"))
 }
 
-/// Ends the process because the disk failed: nothing more can be confirmed.
+/// Ends the process after a disk failure, since the replica can no longer acknowledge writes safely.
 ///
-/// Aborts instead of exiting. `exit` would wait for RocksDB's background threads, which may hang on the failed disk while this process
-/// still holds its ports and its leadership.
+/// Aborts instead of exiting. `exit` would wait for RocksDB's background threads, which may hang on the failed disk
+/// while this process still holds its ports and its leadership.
 pub fn fatal(what: &str, error: &dyn Display) -> ! {
     tracing::error!(%error, "{what}: this replica exits");
     server_kit::server::last_words(format!("catalog-raft: {what}: {error}: this replica exits"));
     std::process::abort()
 }
 
-/// Creates a folder and its missing parents. Returns the folders to sync so that all these names are durable: the folder itself, and
-/// those above it up to the first that existed, and one more, which an interrupted start may have created without a sync.
+/// Creates `dir` and its missing parents. Returns the folders that must be synced to make the new names durable: `dir`,
+/// its parents up to the first that already existed, and one more parent, because an interrupted start may have created
+/// the existing one without a sync.
 fn make_folder(dir: &Path) -> io::Result<Vec<PathBuf>> {
     let missing = std::path::absolute(dir)?.ancestors().skip(1).take_while(|above| !above.is_dir()).count();
     fs::create_dir_all(dir)?;
@@ -250,10 +251,11 @@ fn open_database(path: &Path) -> Result<DB, OpenError> {
         let options = options::of_family(&name, &cache);
         ColumnFamilyDescriptor::new(name, options)
     });
-    // A start that ended before the first WAL file was created leaves a database without one.
+    // If an earlier start crashed before creating the first WAL file, the database has no WAL file to verify.
     let chained_wals = !exists || has_wal(path).map_err(OpenError::io(path))?;
     let mut options = options::of_database(chained_wals).map_err(|source| refused(path, source))?;
-    // Only with this does RocksDB not try to recover from a failed write to the WAL. It would begin at once, while the process exits.
+    // Manual WAL flushing stops RocksDB from trying to recover from a failed WAL write. That recovery would begin at
+    // once, and be interrupted by the process's exit.
     options.set_manual_wal_flush(true);
     DB::open_cf_descriptors(&options, path, families).map_err(|source| refused(path, source))
 }
@@ -278,7 +280,8 @@ fn refused(path: &Path, source: rocksdb::Error) -> OpenError {
     }
 }
 
-/// Checks the format version and returns the incarnation. Writes and syncs both in a new database.
+/// Checks the database's format version and returns its incarnation (random id). In a new database, writes and syncs
+/// both.
 fn check_identity(db: &DB, path: &Path) -> Result<u128, OpenError> {
     let meta = db.cf_handle(CF_META).expect("all column families are made at open");
     let get = |key| db.get_cf(meta, key).map_err(|source| refused(path, source));
@@ -290,14 +293,14 @@ fn check_identity(db: &DB, path: &Path) -> Result<u128, OpenError> {
                 return Err(OpenError::Format { path: path.to_owned(), found });
             }
             if found < FIRST_FORMAT {
-                tracing::info!("{} is of format {found}, and of {FIRST_FORMAT} from now on", path.display());
+                tracing::info!("upgrading the database {} from format {found} to {FIRST_FORMAT}", path.display());
                 let raised = db.put_cf(meta, META_FORMAT, FIRST_FORMAT.to_be_bytes()).and_then(|()| db.flush_wal(true));
                 raised.map_err(|source| refused(path, source))?;
             }
             let incarnation = incarnation.ok_or_else(|| OpenError::damaged(path, "its incarnation is missing"))?;
             Ok(u128::from_be_bytes(incarnation.try_into().map_err(|_| integer("incarnation"))?))
         }
-        // The first batch of all contains both, so a database without them must be empty.
+        // The very first write stores the format and the incarnation, so a database without a format must be empty.
         (None, _) if is_empty(db, path)? => {
             let incarnation = rand::random::<u128>();
             let mut batch = WriteBatch::default();

@@ -1,4 +1,4 @@
-//! Checks that a replica's folder is its own: writable at the start, and still in its place afterwards.
+//! Checks that a replica's data folder is writable at startup, and is not deleted, moved or replaced later.
 
 use std::{
     fs, io,
@@ -17,8 +17,8 @@ use super::{
     lock::{DATABASE_FILE, DATABASE_FOLDER},
 };
 
-/// Refuses a folder in which this user cannot write the folder itself, or anything at or below the given names. A replica that ran
-/// as root once leaves such files, and most of them are needed only much later.
+/// Fails if the current user cannot write `dir`, or anything at or below the entries `names` in `dir`. A replica that
+/// once ran as root leaves unwritable files, and most of them would cause an error only much later.
 pub fn check_writable(dir: &Path, names: &[&str]) -> Result<(), OpenError> {
     let found = is_denied(dir).then(|| dir.to_owned());
     match found.or_else(|| names.iter().find_map(|name| first_denied(&dir.join(name)))) {
@@ -39,13 +39,13 @@ fn first_denied(path: &Path) -> Option<PathBuf> {
     fs::read_dir(path).ok()?.flatten().find_map(|entry| first_denied(&entry.path()))
 }
 
-/// Other errors are left to the code that opens the file.
+/// Whether read or write access to `path` is denied. Other errors are left to the code that opens the file.
 fn is_denied(path: &Path) -> bool {
     accessat(CWD, path, Access::READ_OK | Access::WRITE_OK, AtFlags::EACCESS) == Err(Errno::ACCESS)
 }
 
-/// Notices that the folder of an open database was deleted, moved or replaced. Open files outlive their names, so writes and syncs
-/// would go on succeeding, and be lost at the next start.
+/// Detects that the folder of an open database was deleted, moved or replaced. Open files outlive their names, so
+/// writes and syncs would keep succeeding, but the data would be missing at the next start.
 #[derive(Debug)]
 pub(super) struct Anchor {
     /// A file that RocksDB keeps open, so that no other file gets its inode.

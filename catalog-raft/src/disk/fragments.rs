@@ -1,7 +1,8 @@
-//! The framing of RocksDB's WAL files and manifests (its `db/log_format.h`), and a guard against damage that it reads for ever.
+//! The framing of RocksDB's WAL files and manifests (its `db/log_format.h`), and a guard against a kind of corruption
+//! that sends RocksDB into an endless loop.
 //!
-//! RocksDB looks at the kind of a fragment before its checksum. If damage has turned the kind into one that only recycled files have,
-//! its reader neither moves on nor gives up, and the replica would hang at its start without a word.
+//! RocksDB checks the kind of a fragment before its checksum. If corruption has changed the kind to one that only
+//! recycled files use, the reader neither advances nor fails, and the replica would hang silently at startup.
 
 use std::{
     fs::{self, File},
@@ -12,18 +13,18 @@ use std::{
 
 use super::open_error::OpenError;
 
-/// Bytes of a block. Records are split into fragments that do not cross blocks.
+/// The block size of RocksDB's log files. Records are split into fragments that do not cross blocks.
 pub(super) const BLOCK: usize = 32 << 10;
-/// Bytes before each fragment: a CRC of 4, the length of 2, the kind of 1. Integers are little-endian.
+/// The size of a fragment's header: 4 bytes of CRC, 2 of length and 1 of kind. Integers are little-endian.
 pub(super) const HEADER: usize = 7;
-/// Where the kind stands in the header.
+/// The offset of the kind byte in a fragment's header.
 const KIND: usize = 6;
-/// The kinds of fragments that end a record: a whole one, and its last part.
+/// The kinds of fragments that end a record: `FULL` is an entire record, and `LAST` the last part of a split record.
 pub(super) const FULL: u8 = 1;
 pub(super) const LAST: u8 = 4;
-/// The kinds of recycled files. We never recycle any.
+/// The fragment kinds that RocksDB writes only to recycled WAL files. This program never recycles WAL files.
 const RECYCLED: [u8; 6] = [5, 6, 7, 8, 11, 131];
-/// A kind that does not exist.
+/// A fragment kind that RocksDB does not define.
 const UNKNOWN: u8 = 127;
 
 /// A fragment with a correct checksum.
@@ -42,7 +43,7 @@ impl Fragment {
     }
 }
 
-/// The length in a fragment's header.
+/// Reads the length of a fragment's data from its header.
 pub(super) fn length(header: &[u8]) -> usize {
     usize::from(u16::from_le_bytes([header[4], header[5]]))
 }
@@ -52,8 +53,9 @@ pub(super) fn masked(crc: u32) -> u32 {
     crc.rotate_right(15).wrapping_add(0xa282_ead8)
 }
 
-/// Gives each damaged fragment that looks recycled an unknown kind, in the database `folder`. RocksDB then stops there as at any other
-/// damage, and the mark tells whether something synced is lost.
+/// Changes the kind of each corrupt fragment that looks like part of a recycled file to an undefined kind, in all WAL
+/// files and manifests in `folder`. RocksDB then stops there as at any other corruption instead of hanging, and the
+/// mark file (`log/mark.rs`) shows whether synced data was lost.
 pub(super) fn expose_damage(folder: &Path) -> Result<(), OpenError> {
     if !folder.is_dir() {
         return Ok(());
@@ -71,7 +73,7 @@ pub(super) fn expose_damage(folder: &Path) -> Result<(), OpenError> {
 fn expose_in(path: &Path) -> io::Result<()> {
     let file = File::open(path)?;
     let mut block = Vec::with_capacity(BLOCK);
-    // After damage RocksDB looks for a record in the next block, so every block counts.
+    // After a corrupt fragment RocksDB resumes at the next block, so every block must be checked.
     for start in (0..file.metadata()?.len()).step_by(BLOCK) {
         block.clear();
         (&file).take(BLOCK as u64).read_to_end(&mut block)?;
@@ -80,7 +82,7 @@ fn expose_in(path: &Path) -> io::Result<()> {
             at = fragment.end;
         }
         if block.get(at + KIND).is_some_and(|kind| RECYCLED.contains(kind)) {
-            tracing::warn!("{} is damaged at byte {}", path.display(), start + at as u64);
+            tracing::warn!("{} is damaged at byte {}: check the disk", path.display(), start + at as u64);
             File::options().write(true).open(path)?.write_all_at(&[UNKNOWN], start + (at + KIND) as u64)?;
         }
     }

@@ -1,60 +1,61 @@
-//! Names of column families, and encodings of keys. Integers are big-endian, so that RocksDB sorts them by value. Any change here needs
-//! a new [`FORMAT`].
+//! Names of column families, and encodings of keys. Integers are big-endian, so that RocksDB sorts them by value. Any
+//! change to these names or encodings needs a new [`FORMAT`].
 
 use catalog_rules::rows::Table;
 
-/// The newest version of what is on disk, checked at open. A disk is of the version that belongs to the group's level: see
-/// [`Level::format`](catalog_rules::Level::format).
+/// The newest version of the disk format. A database's version is checked when it is opened, and follows the group's
+/// feature level: see [`Level::format`](catalog_rules::Level::format).
 pub const FORMAT: u32 = 12;
-/// The version of a new disk, and of an older one once it is opened: that of [`Level::LOWEST_WRITTEN`](catalog_rules::Level).
+/// The format version of a new database. An older database is raised to this version when it is opened. It belongs to
+/// [`Level::LOWEST_WRITTEN`](catalog_rules::Level).
 pub const FIRST_FORMAT: u32 = 5;
-/// The oldest version that can be opened. In version 2 all rows of items are up to date, and up to version 3 nothing is remembered for a
-/// day. Up to version 4 there are no holds, and nothing is known of orders but their lines. Up to version 5 the group has no id. Up to
-/// version 6 no row has optional fields.
+/// The oldest format version that can be opened. In version 2 all item rows are up to date. Up to version 3 there are
+/// no records that are kept for a day. Up to version 4 there are no holds, and orders store only their lines. Up to
+/// version 5 the group has no id. Up to version 6 no row has optional fields.
 pub const OLDEST_FORMAT: u32 = 2;
 
-/// Single values: [`META_FORMAT`], [`META_INCARNATION`], [`META_VOTE`], [`META_PURGED`], [`META_COMMITTED`], and others.
+/// The column family for the replica's metadata: [`META_FORMAT`], [`META_VOTE`] and the other `META_` keys.
 pub const CF_META: &str = "meta";
-/// The Raft log: index to entry.
+/// The column family for the Raft log, keyed by log index.
 pub const CF_LOG: &str = "log";
-/// Single values of the state machine: [`STATE_APPLIED`], [`STATE_INSTALLING`].
+/// The column family for the state machine's metadata: [`STATE_APPLIED`] and [`STATE_INSTALLING`].
 pub const CF_STATE: &str = "state";
 
 pub fn all() -> impl Iterator<Item = &'static str> {
     [CF_META, CF_LOG, CF_STATE].into_iter().chain(Table::ALL.iter().map(|table| table.spec().name))
 }
 
-/// The format version, u32.
+/// Key of the database's format version, a u32.
 pub const META_FORMAT: &[u8] = b"format";
-/// The disk's incarnation, u128.
+/// Key of the database's incarnation, a random u128 that is chosen when the database is created.
 pub const META_INCARNATION: &[u8] = b"incarnation";
 pub const META_VOTE: &[u8] = b"vote";
-/// The log id up to which the log is purged.
+/// Key of the last log id that has been purged.
 pub const META_PURGED: &[u8] = b"purged";
-/// The last log id known to be committed. Only a hint, so it is never synced for its own sake.
+/// Key of the last log id known to be committed. The value is only a hint, so writing it never triggers a sync.
 pub const META_COMMITTED: &[u8] = b"committed";
-/// The last start of the folder.
+/// Key of the record that counts how often a replica has started with this data folder.
 pub const META_START: &[u8] = b"start";
-/// What this replica remembers of the others.
+/// Key of what this replica has recorded about the other replicas, for the integrity checks.
 pub const META_KNOWN_REPLICAS: &[u8] = b"fellows";
-/// Since when programs that know the newest level use this disk.
+/// Key of the newest feature level that the program supports, and the time since which that has been so on this disk.
 pub const META_PROGRAM: &[u8] = b"program";
-/// The build that uses this disk, and since when. Earlier releases ignore it, so it needs no format of its own.
+/// Key of the build that uses this disk, and since when. Earlier releases ignore the key, so it needs no new format.
 pub const META_BUILD: &[u8] = b"build";
-/// What the operators of the group have said and done: see `group::notes`.
+/// Key of the operators' notes and the record of their actions: see `group::notes`.
 pub const META_NOTES: &[u8] = b"notes";
-/// The backup that the group was founded with; absent in others.
+/// Key of the description of the backup that the group was restored from. Absent if the group was not restored.
 pub const META_RESTORED: &[u8] = b"restored";
-/// The revision of the last erasure whose data has left this disk.
+/// Key of the revision of the last erasure whose data has been physically removed from this disk.
 pub const META_SCRUBBED: &[u8] = b"scrubbed";
-/// The URL of the archive, and a revision that it had.
+/// Key of the archive's URL, and of a revision that the archive is known to have reached.
 pub const META_ARCHIVED: &[u8] = b"archived";
-/// Why this replica has stopped serving; absent otherwise.
+/// Key of the reason why this replica has permanently stopped serving. Absent in a healthy replica.
 pub const META_FAULT: &[u8] = b"fault";
-/// Applied log id, membership, state hash and counts: written with every batch of changes.
+/// Key of the applied log id, membership, state hash and counts. Written with every batch of changes.
 pub const STATE_APPLIED: &[u8] = b"applied";
 
-/// The name of the snapshot file that is being installed; absent otherwise.
+/// Key of the name of the snapshot file that is being installed. Absent if no installation is in progress.
 pub const STATE_INSTALLING: &[u8] = b"installing";
 
 /// The key of a log entry.

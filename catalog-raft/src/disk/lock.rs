@@ -1,7 +1,7 @@
-//! Locks a replica's folder for one process, before anything in it is changed.
+//! Locks a replica's data folder for one process, before anything in the folder is changed.
 //!
-//! RocksDB's own lock comes too late: we look at its manifest before it opens the database. And it cannot be taken early: it belongs to the
-//! process, and closing any handle of its file releases it.
+//! RocksDB's own lock comes too late, because we repair the manifest before RocksDB opens the database. Nor can we take
+//! that lock early: it belongs to the process, and closing any handle of its file releases it.
 
 use std::{
     fs::File,
@@ -19,22 +19,22 @@ use rustix::{
 
 use crate::disk::OpenError;
 
-/// The file's name in the replica's folder.
+/// The name of the lock file in the replica's data folder.
 pub const FILE: &str = "lock";
-/// The folder of the database in the replica's folder.
+/// The name of RocksDB's subfolder in the replica's data folder.
 pub const DATABASE_FOLDER: &str = "db";
 /// The name of RocksDB's lock file in the folder of its database.
 pub(super) const DATABASE_FILE: &str = "LOCK";
-/// How long a process that was killed may take to close its files, and how often that is looked at.
+/// How long a killed process may take to close its files. The lock is polled every [`PAUSE`] during that time.
 const CLOSES_WITHIN: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// The lock. Released when this is dropped.
+/// The exclusive lock on a data folder. Released on drop.
 #[derive(Debug)]
 pub(super) struct Lock(File);
 
 impl Lock {
-    /// Locks the replica's folder `dir`. Also refuses when a process of an older release, which lacks this lock, has the `database` open.
+    /// Locks the data folder `dir`. Also fails if an older release, which does not take this lock, has `database` open.
     pub(super) fn take(dir: &Path, database: &Path) -> Result<Self, OpenError> {
         let path = dir.join(FILE);
         let file =
@@ -46,7 +46,7 @@ impl Lock {
         }
         let lock = Self(file);
         let path = database.join(DATABASE_FILE);
-        // No other part of this process has it open: it would hold the lock above.
+        // Closing RocksDB's lock file here is safe: if this process had the database open, `flock` would have failed.
         if is_held(&path).map_err(OpenError::io(&path))? {
             return Err(OpenError::Locked(database.to_owned()));
         }
@@ -61,8 +61,8 @@ impl Drop for Lock {
     }
 }
 
-/// Whether a process has the replica's folder `dir` open, and keeps it open for a while: one that was killed may take a moment until it
-/// has closed all files. Changes nothing there.
+/// Whether a process has the data folder `dir` open. Waits up to `CLOSES_WITHIN` before returning true, because a
+/// killed process may take a moment to close its files. Changes nothing in the folder.
 pub fn is_in_use(dir: &Path) -> io::Result<bool> {
     let until = Instant::now() + CLOSES_WITHIN;
     while is_open(dir)? {
@@ -76,7 +76,7 @@ pub fn is_in_use(dir: &Path) -> io::Result<bool> {
 
 fn is_open(dir: &Path) -> io::Result<bool> {
     let is_locked = match File::open(dir.join(FILE)) {
-        // Released again when the file is closed.
+        // The shared lock is released when the file is closed.
         Ok(file) => flock(&file, FlockOperation::NonBlockingLockShared) == Err(Errno::WOULDBLOCK),
         Err(error) if error.kind() == io::ErrorKind::NotFound => false,
         Err(error) => return Err(error),

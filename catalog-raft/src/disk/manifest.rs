@@ -1,9 +1,9 @@
 //! Repairs the end of RocksDB's manifest after a power failure.
 //!
-//! RocksDB appends a record to its manifest, syncs it, and only then acts on it. If power fails before the sync, the file may have its new
-//! length while the new bytes were never written and read as zeros. RocksDB takes a record that ends in such a hole for damage and refuses
-//! to open. But nothing has followed from that record yet, so the database is intact without it. Any other damaged record may have been
-//! synced and acted on, so it stays a reason to refuse.
+//! RocksDB appends a record to its manifest, syncs it, and only then acts on it. If power fails before the sync, the
+//! file may have its new length while the new bytes read as zeros (a hole). RocksDB treats a record that ends in a hole
+//! as corruption and refuses to open. But it has not acted on that record yet, so the database is intact without it.
+//! Any other corrupt record may have been synced and acted on, and remains an error.
 
 use std::{
     fs::{self, File},
@@ -14,20 +14,21 @@ use std::{
 use super::fragments::{BLOCK, FULL, Fragment, HEADER, LAST, length};
 use crate::disk::OpenError;
 
-/// The least zeros of a hole. No record ends in that many, because its fields are short and each has a tag.
+/// The minimum number of trailing zeros that count as unwritten data. No valid manifest record ends in that many,
+/// because its fields are short and each has a tag.
 const HOLE: usize = 8;
 
 #[derive(Debug, PartialEq, Eq)]
 enum End {
-    /// With a complete record, or one that is shorter than its length says. RocksDB ignores such a one.
+    /// The manifest ends with a complete record, or with a truncated record, which RocksDB ignores.
     Sound,
-    /// With a record that runs into a hole. The complete records end at this byte.
+    /// The manifest's last record ends in unwritten zeros. The complete records end at this offset.
     Hole(usize),
-    /// The record at this byte was written and is damaged.
+    /// The record at this offset was written but is corrupt.
     Damaged(usize),
 }
 
-/// Cuts off a last record that was never written. `folder` is the database's.
+/// Removes the last record of the manifest in the database `folder` if a power failure left that record unwritten.
 pub fn cut_hole(folder: &Path) -> Result<(), OpenError> {
     let Some(path) = current(folder)? else { return Ok(()) };
     let bytes = fs::read(&path).map_err(OpenError::io(&path))?;
@@ -55,7 +56,7 @@ fn current(folder: &Path) -> Result<Option<PathBuf>, OpenError> {
     let pointer = folder.join("CURRENT");
     let name = match fs::read_to_string(&pointer) {
         Ok(name) => name,
-        // RocksDB reports a name that is not UTF-8.
+        // If the name in `CURRENT` is not UTF-8, leave the error to RocksDB.
         Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::InvalidData) => return Ok(None),
         Err(error) => return Err(OpenError::io(&pointer)(error)),
     };
@@ -64,7 +65,7 @@ fn current(folder: &Path) -> Result<Option<PathBuf>, OpenError> {
 }
 
 fn end(bytes: &[u8]) -> End {
-    // The ends of complete records, and of complete fragments.
+    // `end` is the offset after the last complete record, and `at` the offset after the last complete fragment.
     let mut end = 0;
     let mut at = 0;
     loop {
@@ -80,12 +81,12 @@ fn end(bytes: &[u8]) -> End {
         }
     }
     let Some(header) = bytes.get(at..at + HEADER) else { return End::Sound };
-    let said = at + HEADER + length(header);
-    // The damaged fragment itself must run into the hole. Damage before it has another cause.
+    let declared_end = at + HEADER + length(header);
+    // The zeros explain the corrupt fragment only if they begin inside it. Earlier corruption has another cause.
     let hole = bytes.iter().rposition(|byte| *byte != 0).map_or(0, |last| last + 1);
-    if bytes.len() - hole >= HOLE && hole < said {
+    if bytes.len() - hole >= HOLE && hole < declared_end {
         End::Hole(end)
-    } else if said > bytes.len() {
+    } else if declared_end > bytes.len() {
         End::Sound
     } else {
         End::Damaged(at)

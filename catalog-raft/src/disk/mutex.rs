@@ -1,4 +1,4 @@
-//! Locks a mutex whose holder may be writing. On a full disk a write waits, and so would a runtime's only worker.
+//! Locks a mutex whose holder may be blocked in a write to a full disk, without stalling the runtime's only worker.
 
 use std::sync::{
     LockResult, Mutex, MutexGuard, TryLockError,
@@ -7,17 +7,18 @@ use std::sync::{
 
 use tokio::runtime::{Handle, RuntimeFlavor};
 
-/// Each waiter takes one of the runtime's 512 blocking threads. When none is left, its tasks stop.
+/// The limit on threads that wait for a mutex held by a blocked write. Each occupies one of the runtime's 512 blocking
+/// threads, and the runtime's tasks stop when none is left.
 pub(super) const MAX_WAITERS: usize = 256;
 
 static WAITERS: AtomicUsize = AtomicUsize::new(0);
 
-/// Whether so many threads wait that a write must not hold them up any longer.
+/// Whether [`MAX_WAITERS`] threads are waiting for mutexes, in which case a write must stop waiting for disk space.
 pub(super) fn is_crowded() -> bool {
     WAITERS.load(Relaxed) >= MAX_WAITERS
 }
 
-/// As [`Mutex::lock`], but timers, heartbeats and a shutdown go on while this waits.
+/// Like [`Mutex::lock`], but the runtime's other tasks (timers, heartbeats, shutdown) keep running during the wait.
 pub fn lock_beside_writes<T>(mutex: &Mutex<T>) -> LockResult<MutexGuard<'_, T>> {
     let can_hand_over =
         || Handle::try_current().is_ok_and(|runtime| runtime.runtime_flavor() == RuntimeFlavor::MultiThread);

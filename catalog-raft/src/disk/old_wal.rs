@@ -1,7 +1,8 @@
-//! Removes WAL files whose rows are all in tables.
+//! Removes obsolete WAL files, whose rows have all been flushed to tables.
 //!
-//! RocksDB finishes several at a time, on all replicas at the same moment, and would free them at once. Where the file system tells the
-//! disk what is free, other writes then took up to 74 ms. So RocksDB moves them to a folder, and this removes them in pieces.
+//! Several files become obsolete together, on all replicas at the same moment, and RocksDB would delete them at once.
+//! On file systems that discard freed blocks, that delayed other writes by up to 74 ms. So RocksDB moves the files to a
+//! subfolder, and this module frees them in small pieces.
 
 use std::{
     fs, io,
@@ -14,21 +15,21 @@ use std::{
 use super::removal;
 use crate::threads;
 
-/// Where RocksDB moves old WAL files, in the folder of its database. RocksDB chooses the name.
+/// The subfolder of the database to which RocksDB moves obsolete WAL files. RocksDB chooses the name.
 const FOLDER: &str = "archive";
-/// How often the folder is checked.
+/// The interval between checks for obsolete WAL files.
 const CHECK: Duration = Duration::from_secs(1);
 
-/// Keeps removing the old WAL files of the database in `folder` while `database` exists.
+/// Starts a thread that removes the obsolete WAL files of the database in `folder`, until `database` is dropped.
 pub(super) fn keep_empty<T: Send + Sync + 'static>(database: &Arc<T>, folder: &Path) -> io::Result<()> {
     let database = Arc::downgrade(database);
     let old_wal = folder.join(FOLDER);
-    // A strong reference would make this thread close the database in the end.
+    // With a strong reference, the background thread could become the last owner and close the database.
     let exists = move || Weak::strong_count(&database) > 0;
     let keep_empty = move || {
         while exists() {
             if let Err(error) = empty(&old_wal) {
-                tracing::warn!("{}: {error}: will be retried", old_wal.display());
+                tracing::warn!("cannot remove the old WAL files in {}: {error}: will be retried", old_wal.display());
             }
             thread::sleep(CHECK);
         }

@@ -12,9 +12,9 @@ use crate::raft::newest_level;
 /// Why a replica's folder cannot be opened.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
-    #[error("{0} is in use by another process: stop that one first, or name another data folder")]
+    #[error("{0} is in use by another process: stop that process first, or name another data folder")]
     Locked(PathBuf),
-    /// It was written by another version of this program.
+    /// The database has a format version that this program cannot read.
     #[error(
         "{path} holds format {found}, this program reads formats {OLDEST_FORMAT} to {}: start it with the version that wrote it, or \
          add the replica again under a new id with an empty folder",
@@ -22,26 +22,26 @@ pub enum OpenError {
     )]
     Format {
         path: PathBuf,
-        /// The format that it has.
+        /// The database's format version.
         found: u32,
     },
-    /// The data is damaged, or something synced is missing.
+    /// The database is corrupt, or data that was synced is missing.
     #[error("{path}: {what}; do not start it again under this id: replace the replica by one with a new id")]
     Damaged { path: PathBuf, what: String },
-    /// This user may not write something in it.
+    /// The current user lacks write permission for something in the data folder.
     #[error(
         "user {user} cannot write {path}, most likely because the replica once ran as another user: run \
          `chown -R {user}:{group} {dir}` and `chmod -R u+rwX {dir}` as root, and start it again"
     )]
     NotWritable {
-        /// The first such file or folder.
+        /// The first unwritable file or folder that was found.
         path: PathBuf,
         dir: PathBuf,
         /// The user that the replica runs as.
         user: u32,
         group: u32,
     },
-    #[error("cannot open the database {path}: {source}")]
+    #[error("cannot open the database {path}: {source}; check the disk and the folder's permissions")]
     Database { path: PathBuf, source: rocksdb::Error },
     #[error("{path}: {source}")]
     Io { path: PathBuf, source: io::Error },

@@ -5,45 +5,50 @@ use rocksdb::{BlockBasedOptions, Cache, DBCompressionType, DBRecoveryMode, Env, 
 
 use super::keys::CF_LOG;
 
-/// Bytes of a write buffer. Families that are rarely written are flushed earlier, by [`MAX_WAL`].
+/// The size of a write buffer in bytes. Column families that are rarely written are flushed earlier, at [`MAX_WAL`].
 const WRITE_BUFFER: usize = 16 << 20;
-/// The same for the items, the journal and its index, which an import fills beside the log.
+/// The write buffer size for the items, the journal and the journal's index, which an import fills along with the log.
 const SMALL_WRITE_BUFFER: usize = 4 << 20;
-/// Write buffers of each column family: one is filled while two are flushed. When a family has none left, RocksDB stops the writes of
-/// all families, and so Raft with its heartbeats.
+/// The number of write buffers per column family: one is filled while two are flushed. When a family has no free
+/// buffer, RocksDB stalls the writes of all families, which also stalls Raft and its heartbeats.
 const WRITE_BUFFERS: i32 = 3;
-/// The same for the families that an import fills quickly, while it keeps the cores from flushing them. Spare buffers take no memory,
-/// so many small ones need less than a few large ones.
+/// The number of write buffers for the column families that an import fills quickly while leaving little CPU for
+/// flushes. Unused buffers take no memory, so many small buffers need less than a few large ones.
 const IMPORT_WRITE_BUFFERS: i32 = 24;
-/// Each WAL file records where the one before it ended, and a start ignores everything after a file that is missing or too short.
-/// Only syncs order the files: after a power failure a file may exist while the end of the one before is lost. RocksDB calls this
-/// option experimental, and the crate has no setter for it. The alternative, recording the lengths of finished files in the manifest,
-/// syncs the manifest at each new file, in the writing thread.
+/// Makes each WAL file record where the previous file ended, so that recovery ignores everything after a missing or
+/// truncated file. Without this, a power failure could keep a newer file but lose the end of the previous one.
+///
+/// RocksDB calls the option experimental, and the crate has no setter for it. The alternative, recording the lengths of
+/// finished files in the manifest, syncs the manifest in the writing thread for each new file.
 const CHAINED_WALS: &str = "track_and_verify_wals=true";
-/// Total bytes of the WAL files. A rarely written family (`meta`, `items`) would keep them forever; beyond this limit RocksDB flushes
-/// such families. It is also the most that a restart replays, which takes less than a second.
+/// The limit on the total size of the WAL files. A rarely written column family (`meta`, `items`) would keep WAL files
+/// alive forever, so RocksDB flushes those families at this limit. A restart replays at most this much, which takes
+/// less than a second.
 const MAX_WAL: u64 = 128 << 20;
-/// The age in seconds at which RocksDB frees old WAL files at once and whole. Ten years, because `old_wal.rs` frees them earlier
-/// and in pieces.
+/// The age in seconds at which RocksDB itself deletes obsolete WAL files. Ten years, because `old_wal.rs` frees them
+/// earlier and in pieces.
 const OLD_WAL_TTL: u64 = 10 * 365 * 24 * 3600;
-/// Files of the log that start a compaction: 16 of 16 MB. Most purged entries are never written, and compacting the others gains
-/// nothing, because reads of the log start from a known key.
+/// The number of level-0 files (16 MB each) of the Raft log that triggers a compaction. The value is high because most
+/// entries are purged before a compaction would rewrite them, and reads of the log start from a known key and gain
+/// nothing from compaction.
 const LOG_COMPACTION_TRIGGER: i32 = 16;
-/// Files of the log at which writes are slowed, then stopped: far above the trigger.
+/// The numbers of level-0 files of the Raft log at which RocksDB slows and then stops writes. Both are far above
+/// [`LOG_COMPACTION_TRIGGER`].
 const LOG_SLOWDOWN: i32 = 64;
 const LOG_STOP: i32 = 96;
 /// Bytes of the block cache that all column families share.
 const BLOCK_CACHE: usize = 64 << 20;
-/// Bits per key of the filters on ids: one wrong "maybe" in a hundred.
+/// Bits per key in the Bloom filters of tables that are looked up by id. This gives 1% false positives.
 const FILTER_BITS: f64 = 10.0;
-/// The part of an id table's write buffer that its filter takes: about 10 bits per key.
+/// The fraction of a write buffer that its Bloom filter takes, in tables that are looked up by id: about 10 bits per
+/// key.
 const BUFFER_FILTER: f64 = 0.02;
 /// Threads for flushes and compactions: few, because Raft needs the cores.
 const BACKGROUND_JOBS: i32 = 2;
-/// Bytes of a table file after which its write-back starts, so that a sync of the WAL does not wait for all of it.
+/// Write-back of an SST file starts after this many bytes, so that a WAL sync does not have to wait for the whole file.
 const BYTES_PER_SYNC: u64 = 1 << 20;
 const MAX_OPEN_FILES: i32 = 512;
-/// Bytes and number of RocksDB's own log files.
+/// The maximum size and number of RocksDB's diagnostic log files.
 const INFO_LOG_BYTES: usize = 4 << 20;
 const INFO_LOGS: usize = 2;
 
@@ -52,7 +57,7 @@ pub(super) fn block_cache() -> Cache {
     Cache::new_lru_cache(BLOCK_CACHE)
 }
 
-/// Options of the whole database. An existing one without a WAL file cannot be opened with `chained_wals`.
+/// The options for the whole database. `chained_wals` must be false for an existing database that has no WAL file.
 pub(super) fn of_database(chained_wals: bool) -> Result<Options, rocksdb::Error> {
     let mut options = Options::default();
     if chained_wals {
@@ -60,23 +65,23 @@ pub(super) fn of_database(chained_wals: bool) -> Result<Options, rocksdb::Error>
     }
     options.create_if_missing(true);
     options.create_missing_column_families(true);
-    // Recovers to the last consistent point before whatever a crash has left. Damage in the middle of the WAL would silently drop
-    // synced records too; the mark (`mark.rs`) reveals that.
+    // Recover to the last consistent point before any torn write. Corruption in the middle of the WAL would silently
+    // drop synced records too; the mark file (`log/mark.rs`) detects that.
     options.set_wal_recovery_mode(DBRecoveryMode::PointInTime);
     options.set_paranoid_checks(true);
     options.set_max_total_wal_size(MAX_WAL);
     options.set_wal_ttl_seconds(OLD_WAL_TTL);
     // fdatasync is enough on Linux: it writes the size of the file too.
     options.set_use_fsync(false);
-    // A recycled WAL file has old records behind its end, so that the end is harder to find.
+    // A recycled WAL file has old records after its end, which makes the end harder to find.
     options.set_recycle_log_file_num(0);
     options.set_bytes_per_sync(BYTES_PER_SYNC);
     options.set_avoid_unnecessary_blocking_io(true);
-    // There is one writer at a time, and vectors as write buffers require this.
+    // There is only one writer at a time, and vector memtables do not support concurrent writes.
     options.set_allow_concurrent_memtable_write(false);
     options.set_max_background_jobs(BACKGROUND_JOBS);
-    // Flushing threads yield to all others. All replicas fill their buffers at the same time, and buys wait for two of them: one in a
-    // hundred, of 64 clients, took at least a fifth longer.
+    // Run flushes at low CPU priority. All replicas fill their buffers at the same time, and each buy waits for two
+    // replicas. At normal priority, the p99 latency with 64 clients was at least 20% higher.
     let mut environment = Env::new()?;
     environment.lower_high_priority_thread_pool_cpu_priority();
     options.set_env(&environment);
@@ -88,7 +93,7 @@ pub(super) fn of_database(chained_wals: bool) -> Result<Options, rocksdb::Error>
     Ok(options)
 }
 
-/// The write buffer of a queue, in bytes: some ten thousand rows.
+/// The write buffer size in bytes for tables that are used as queues: a few tens of thousands of rows.
 const QUEUE_WRITE_BUFFER: usize = 2 << 20;
 
 /// Options of a column family.
@@ -99,7 +104,7 @@ pub(super) fn of_family(name: &str, cache: &Cache) -> Options {
     let access = table.map(|table| table.spec().access);
     let is_looked_up_by_id = access == Some(Access::Lookup);
     if is_looked_up_by_id {
-        // Most that are looked up are not there. The filter answers without a read.
+        // Most ids that are looked up do not exist. The Bloom filter shows that without reading the table.
         blocks.set_bloom_filter(FILTER_BITS, false);
     }
     let mut options = Options::default();
@@ -108,8 +113,8 @@ pub(super) fn of_family(name: &str, cache: &Cache) -> Options {
     let is_filled_by_imports = is_small || name == CF_LOG;
     options.set_write_buffer_size(if is_small { SMALL_WRITE_BUFFER } else { WRITE_BUFFER });
     options.set_max_write_buffer_number(if is_filled_by_imports { IMPORT_WRITE_BUFFERS } else { WRITE_BUFFERS });
-    // Flushed files stay at level 0 only for a while. Compressing them would take the cores for so long that one buy in a hundred
-    // would notice.
+    // Do not compress the first levels, where flushed files stay only briefly. The CPU cost would raise the p99 latency
+    // of buys.
     options.set_compression_type(DBCompressionType::Lz4);
     options.set_compression_per_level(&[DBCompressionType::None, DBCompressionType::None, DBCompressionType::Lz4]);
     if name == CF_LOG {
@@ -119,17 +124,18 @@ pub(super) fn of_family(name: &str, cache: &Cache) -> Options {
         options.set_level_zero_stop_writes_trigger(LOG_STOP);
     }
     if is_looked_up_by_id {
-        // Ids chosen by clients are spread over the whole buffer, so each step of a search misses the CPU's cache.
+        // Client-chosen ids are spread over the whole write buffer, so each step of a search misses the CPU cache. A
+        // Bloom filter avoids most searches.
         options.set_memtable_whole_key_filtering(true);
         options.set_memtable_prefix_bloom_ratio(BUFFER_FILTER);
     }
     if access == Some(Access::InMemory) {
-        // These rows are read only from end to end, at a start and for a snapshot, so they need no order in the buffer. Keeping them
-        // in order was the most expensive part of a buy of random items.
+        // Tables that are kept in memory are read from RocksDB only in full, at startup and for snapshots, so their
+        // write buffer need not be sorted. Sorting was the most expensive part of buying random items.
         options.set_memtable_factory(MemtableFactory::Vector);
     }
     if access == Some(Access::Queue) {
-        // A scan steps over deleted rows until a compaction drops them.
+        // Scans of a queue have to skip deleted rows until a compaction drops them, so flush and compact early.
         options.set_write_buffer_size(QUEUE_WRITE_BUFFER);
         options.add_compact_on_deletion_collector_factory(1024, 256, 0.0);
     }

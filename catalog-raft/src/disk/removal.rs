@@ -1,8 +1,9 @@
-//! Removes large files that nothing needs any more: replaced snapshots and WAL files.
+//! Removes large obsolete files, namely old snapshots and WAL files, without delaying other writes.
 //!
-//! Some file systems free a gigabyte at once, and syncs of other files wait for it: beside 800 MB four syncs in a row took 42 to 87 ms
-//! each, and beside the WAL files of three replicas eight writes took 14 to 74 ms. So files are freed in pieces. A reader of a snapshot
-//! holds a shared lock on it; such a file is freed at once, when its last reader closes it.
+//! Some file systems free a gigabyte at once and make syncs of other files wait. While 800 MB were freed, four syncs in
+//! a row took 42 to 87 ms each; while the WAL files of three replicas were freed, eight writes took 14 to 74 ms. So
+//! files are truncated in pieces. A snapshot's reader holds a shared lock on the file. A locked file is not truncated,
+//! and is freed when its last reader closes it.
 
 use std::{
     fs::{self, File},
@@ -18,19 +19,19 @@ use rustix::{
     io::Errno,
 };
 
-/// Bytes that are freed at once. A sync of another file may wait for them.
+/// How many bytes of a file are freed in one step. A sync of another file may have to wait for one step.
 const PIECE: u64 = 2 << 20;
-/// Between two pieces, so that other syncs can run.
+/// The pause between two steps of freeing a file, so that other syncs can run.
 const PAUSE: Duration = Duration::from_millis(2);
 
-/// Opens a file for reading.
+/// Opens a file for reading, with a shared lock that keeps [`remove`] from truncating the file.
 ///
 /// # Errors
-/// `NotFound` also when it is being removed.
+/// Returns `NotFound` if the file is missing or is being removed.
 pub fn open(path: &Path) -> io::Result<File> {
     let file = File::open(path)?;
     let locked = flock(&file, FlockOperation::NonBlockingLockShared);
-    // On a file system without locks, files are not freed in pieces either.
+    // Other locking errors are harmless: on a file system without locks, `remove` does not truncate files either.
     if locked == Err(Errno::WOULDBLOCK) || file.metadata()?.nlink() == 0 {
         let message = format!("{} has been replaced by a newer snapshot", path.display());
         return Err(io::Error::new(io::ErrorKind::NotFound, message));
@@ -38,11 +39,12 @@ pub fn open(path: &Path) -> io::Result<File> {
     Ok(file)
 }
 
-/// Removes a file, if it still exists: a snapshot may be built while another is installed, and both remove older ones. Takes longer the
-/// larger the file is.
+/// Removes a file, freeing its space in pieces, so the time grows with the file's size. A missing file is not an error:
+/// building and installing a snapshot may overlap, and both remove older snapshots.
 pub fn remove(path: &Path) -> io::Result<()> {
     let opened = File::options().write(true).open(path);
-    // Without its name nobody else can open the file. Present readers hold the lock, and later ones will not get it.
+    // Unlink first, so that nobody else can open the file. Current readers hold its lock, and later readers fail to get
+    // the lock.
     let file = match opened.and_then(|file| fs::remove_file(path).map(|()| file)) {
         Ok(file) => file,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(()),
@@ -53,14 +55,14 @@ pub fn remove(path: &Path) -> io::Result<()> {
     }
     let metadata = file.metadata()?;
     if metadata.nlink() > 0 {
-        // It is kept under another name.
+        // The file has another hard link, so its contents must be kept.
         return Ok(());
     }
     let mut length = metadata.len();
     while length > PIECE {
         length -= PIECE;
         if file.set_len(length).is_err() {
-            // The rest is freed when this handle is closed.
+            // The rest of the file is freed when the handle is closed.
             break;
         }
         thread::sleep(PAUSE);

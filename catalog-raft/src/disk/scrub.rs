@@ -1,6 +1,7 @@
-//! Rewrites the database's files, so that deleted and overwritten values are in none of them.
+//! Rewrites the database's files after an erasure, so that no file contains deleted or overwritten values.
 //!
-//! The manifest and RocksDB's own log quote only keys, and no key contains a customer's name.
+//! The manifest and RocksDB's diagnostic log need no rewrite: they contain only keys, and no key contains a customer's
+//! name.
 
 use std::{
     collections::BTreeSet,
@@ -22,7 +23,7 @@ use super::{
     old_wal, sync_dir,
 };
 
-/// Large tables that an erasure never changes. All others are rewritten, so a new table is covered by default.
+/// Large tables that an erasure never changes. All other tables are rewritten, so a new table is covered by default.
 const SKIPPED: &[Table] = &[
     Table::Items,
     Table::Profiles,
@@ -36,33 +37,34 @@ const SKIPPED: &[Table] = &[
     Table::Shelves,
     Table::Unshipped,
 ];
-/// How long a reader may keep old data before the attempt fails.
+/// How long a scrub waits for readers to release old data before it fails.
 const READER_TIMEOUT: Duration = Duration::from_secs(120);
 const POLL: Duration = Duration::from_millis(50);
 
-/// The revision of the last erasure whose data has left this disk, or 0.
+/// The revision of the last erasure whose data has been physically removed from this disk, or 0.
 pub fn scrubbed(db: &Db) -> Revision {
-    // An unreadable record only causes another scrub.
+    // Treat an unreadable record as 0, which only causes another scrub.
     let bytes = db.raw().get_pinned_cf(db.cf(CF_META), META_SCRUBBED).ok().flatten();
     bytes.and_then(|bytes| from_bytes(&bytes).ok()).unwrap_or(0)
 }
 
-/// Records a finished scrub. It needs no sync: if it is lost, the scrub is repeated.
+/// Records that erasures up to `revision` are scrubbed. Not synced: if the record is lost, the scrub is repeated.
 pub fn set_scrubbed(db: &Db, revision: Revision) {
     let mut batch = WriteBatch::default();
     batch.put_cf(db.cf(CF_META), META_SCRUBBED, to_bytes(&revision));
     db.write(batch);
 }
 
-/// Blocks until no WAL or table file has a value that was deleted or overwritten before the call. Writes continue meanwhile.
+/// Blocks until no WAL or table file has a value that was deleted or overwritten before the call. Writes continue
+/// meanwhile.
 ///
 /// # Errors
-/// The disk lacks space or fails, or a reader keeps an old file. The call can be repeated.
+/// Fails if the disk is full or faulty, or if a reader keeps an old file open. The call can be retried.
 pub fn rewrite(db: &Db) -> io::Result<()> {
     let folder = db.dir().join(DATABASE_FOLDER);
     wait_for_readers(db)?;
     let mut old = files_with_extension(&folder, "log")?;
-    // RocksDB starts a new WAL file only if there is something to flush.
+    // Write something first, because RocksDB starts a new WAL file only if there is something to flush.
     set_scrubbed(db, scrubbed(db));
     for family in keys::all() {
         db.flush(family, true)?;
@@ -86,24 +88,25 @@ pub fn files_with_extension(folder: &Path, extension: &str) -> io::Result<BTreeS
 fn compact(db: &Db, family: &str) -> io::Result<()> {
     let mut before = live_files(db)?;
     before.retain(|file| file.column_family_name == family);
-    // A compaction begins with a flush.
+    // A compaction begins with a flush, which must not run on an almost full disk.
     if db.space().is_low_now() || !db.space().has_room_for(before.iter().map(|file| file.size as u64).sum()) {
         return Err(io::Error::other(format!("no room for a copy of the table {family}: {}", db.space())));
     }
     let mut options = CompactOptions::default();
     options.set_exclusive_manual_compaction(false);
-    // By default a file may move to the last level unchanged. `ForceOptimized` would not write a file twice, but it stops at
-    // the first new file between old ones.
+    // Without `Force`, a file may move to the last level without being rewritten. `ForceOptimized` would avoid writing
+    // a file twice, but it stops at the first new file between old ones.
     options.set_bottommost_level_compaction(BottommostLevelCompaction::Force);
     db.raw().compact_range_cf_opt(db.cf(family), None::<&[u8]>, None::<&[u8]>, &options);
-    // RocksDB's C interface drops the status of a compaction.
+    // RocksDB's C interface does not return a compaction's status, so check that the old files are gone.
     if live_files(db)?.iter().any(|file| before.iter().any(|old| old.name == file.name)) {
         return Err(io::Error::other(format!("the table {family} was not compacted: see {DATABASE_FOLDER}/LOG")));
     }
     Ok(())
 }
 
-/// Waits until each file is either current or gone. RocksDB deletes a replaced file when its last iterator is closed.
+/// Waits until each of `files` is either still part of the database or deleted. RocksDB deletes a replaced file when
+/// the last iterator over it is closed.
 fn wait_for_deletion(db: &Db, folder: &Path, mut files: BTreeSet<PathBuf>) -> io::Result<()> {
     wait_while(|| {
         for live in live_files(db)? {
@@ -114,7 +117,8 @@ fn wait_for_deletion(db: &Db, folder: &Path, mut files: BTreeSet<PathBuf>) -> io
     })
 }
 
-/// Waits for the RocksDB snapshots that exist now: a compaction keeps every value that one of them can see.
+/// Waits until all existing RocksDB snapshots are released, because a compaction keeps every value that a snapshot can
+/// see.
 fn wait_for_readers(db: &Db) -> io::Result<()> {
     let now = db.raw().latest_sequence_number();
     wait_while(|| {
@@ -123,7 +127,7 @@ fn wait_for_readers(db: &Db) -> io::Result<()> {
     })
 }
 
-/// Polls until `in_use` names nothing.
+/// Polls `in_use` until it returns `None`. After [`READER_TIMEOUT`], fails with the name that `in_use` returned.
 fn wait_while(mut in_use: impl FnMut() -> io::Result<Option<String>>) -> io::Result<()> {
     let deadline = Instant::now() + READER_TIMEOUT;
     loop {

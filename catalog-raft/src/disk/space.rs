@@ -1,9 +1,9 @@
-//! Watches the free space on the disk, and holds a reserve for what Raft must still write when others have filled the disk.
+//! Monitors the free disk space, and keeps a reserve file that is released for Raft's writes when the disk fills up.
 //!
-//! While space runs out, the replica gives up one thing after the other. First it starts no snapshot, proposes no command and hands
-//! the leadership to a replica with space ([`Space::is_low`]). Then it takes no more entries from the leader ([`Space::is_out`]). At
-//! last a write waits instead of failing. Votes, heartbeats and reads continue, and everything resumes once there is space. A write
-//! that meets the full disk all the same ends the process (`db.rs`).
+//! As space runs out, the replica degrades in steps. First it starts no snapshot, proposes no command and hands the
+//! leadership to a replica with space ([`Space::is_low`]). Then it accepts no more entries from the leader
+//! ([`Space::is_out`]). Finally, writes block instead of failing. Votes, heartbeats and reads continue, and everything
+//! resumes once there is space. A write that still hits the full disk ends the process (`db.rs`).
 
 use std::{
     fmt, fs, io,
@@ -22,24 +22,26 @@ use super::mutex::is_crowded;
 use crate::threads;
 
 const MIB: u64 = 1 << 20;
-/// Size of the reserve: enough for flushes of the write buffers, elections, and what was in progress when space ran out.
+/// The size of the reserve file: enough for flushing the write buffers, for elections, and for work that was in
+/// progress when space ran out.
 const RESERVE: u64 = 64 * MIB;
-/// With less free space, not counting the reserve, nothing is proposed.
+/// Below this much free space, not counting the reserve file, the replica proposes no commands.
 const LOW: u64 = 64 * MIB;
-/// With this much, proposals resume. It is more than [`LOW`], so that a compaction does not switch them on and off.
+/// The free space at which proposals resume. Higher than [`LOW`], so that a compaction does not switch them on and off.
 const RESUME: u64 = 96 * MIB;
-/// With less, the reserve is released. If it is released already, no more entries are taken.
+/// Below this much free space, the reserve file is released. If that has already happened, the replica accepts no more
+/// log entries.
 const OUT: u64 = 24 * MIB;
-/// With less, a write waits: RocksDB could run out of space in the middle of it.
+/// Below this much free space, writes block, because RocksDB could run out of space in the middle of a write.
 const LAST: u64 = 4 * MIB;
-/// With more, a write need not measure for itself: no disk fills that much between two checks.
+/// Above this much free space, a write skips its own measurement: no disk fills this much between two periodic checks.
 const PLENTY: u64 = 4096 * MIB;
 /// How often the free space is measured.
 const CHECK: Duration = Duration::from_millis(100);
-/// The reserve's file in the replica's folder.
+/// The name of the reserve file in the replica's data folder.
 pub const FILE: &str = "reserve";
 
-/// The free space at a replica's folder. Shared by all that write there.
+/// Tracks the free space on the disk of a replica's data folder. Shared by all code that writes to the folder.
 #[derive(Debug)]
 pub struct Space {
     dir: PathBuf,
@@ -52,7 +54,7 @@ pub struct Space {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Reserve {
-    /// Not watched: tools and tests need no reserve.
+    /// The disk is not monitored: tools and tests need no reserve.
     Unused,
     Held,
     Released,
@@ -61,7 +63,7 @@ enum Reserve {
 }
 
 impl Space {
-    /// For the folder `dir`. Assumes plenty of space until it is measured.
+    /// Creates the tracker for the folder `dir`. It assumes plenty of space until the first measurement.
     pub(super) fn new(dir: &Path) -> Arc<Self> {
         Arc::new(Self {
             dir: dir.to_owned(),
@@ -73,7 +75,8 @@ impl Space {
         })
     }
 
-    /// Takes the reserve, and measures the space every 100 ms until the last owner of this is gone.
+    /// Allocates the reserve file, and starts a thread that measures the free space every 100 ms until `self` is
+    /// dropped.
     pub fn watch(self: &Arc<Self>) -> io::Result<()> {
         // A simulation does not use the machine's disk.
         if threads::IS_SIMULATED {
@@ -84,18 +87,18 @@ impl Space {
         self.low.store(true, Relaxed);
         self.check(true);
         if self.is_low() {
-            tracing::warn!("{self}: there is too little at the start");
+            tracing::warn!("{self}: writes are refused until there is enough space");
         }
         let watched = Arc::downgrade(self);
         threads::spawn("space", move || keep_checking(&watched))
     }
 
-    /// Releases the reserve that an earlier process has left in `dir`.
+    /// Deletes the reserve file that an earlier process has left in `dir`.
     pub fn release_reserve(dir: &Path) {
         let _ = fs::remove_file(dir.join(FILE));
     }
 
-    /// Whether the rest of the space is needed to finish what has begun.
+    /// Whether free space is so low that no new work should start: the rest is needed for work in progress.
     pub fn is_low(&self) -> bool {
         self.low.load(Relaxed)
     }
@@ -107,13 +110,13 @@ impl Space {
         self.is_low()
     }
 
-    /// Has a disk that is not watched count as almost full.
+    /// Makes an unmonitored disk count as almost full.
     #[cfg(test)]
     pub(super) fn pretend_low(&self) {
         self.low.store(true, Relaxed);
     }
 
-    /// Has the disk count as full for good: a folder that does not exist keeps its last figure.
+    /// A disk that always counts as full: measuring a folder that does not exist keeps the last value, here 0.
     #[cfg(test)]
     fn full() -> Arc<Self> {
         let space = Self::new(Path::new(""));
@@ -122,32 +125,31 @@ impl Space {
         space
     }
 
-    /// Whether there is no space even for entries from the leader.
+    /// Whether the disk is too full even to accept log entries from the leader.
     pub fn is_out(&self) -> bool {
         self.out.load(Relaxed)
     }
 
-    /// Whether a file of so many bytes fits and leaves enough for everything else.
+    /// Whether a file of `bytes` bytes fits on the disk and leaves enough space for normal operation.
     pub fn has_room_for(&self, bytes: u64) -> bool {
         !self.is_low() && self.free.load(Relaxed) >= LOW.saturating_add(bytes)
     }
 
-    /// Free bytes when last measured, not counting the reserve.
+    /// The free bytes at the last measurement, not counting the reserve file.
     pub fn free(&self) -> u64 {
         self.free.load(Relaxed)
     }
 
-    /// From now on a write succeeds or ends the process. One that waits could keep a shutdown from even beginning.
+    /// Stops writes from waiting for disk space: each write then succeeds or ends the process. A waiting write could
+    /// otherwise keep a shutdown from starting.
     pub fn stop_waiting(&self) {
         self.may_wait.store(false, Relaxed);
     }
 
-    /// Waits while the disk is almost full. Votes and heartbeats do not wait for a caller of this, unless the reserve is used up too.
+    /// Blocks while the disk is almost full, which happens only after the reserve is used up too. Until then, votes and
+    /// heartbeats are not delayed.
     pub(super) fn wait_for_some(&self) {
-        if self.free() > PLENTY {
-            return;
-        }
-        if *self.reserve.lock().unwrap_or_else(PoisonError::into_inner) == Reserve::Unused {
+        if self.free() > PLENTY || *self.reserve.lock().unwrap_or_else(PoisonError::into_inner) == Reserve::Unused {
             return;
         }
         let mut is_logged = false;
@@ -163,7 +165,7 @@ impl Space {
         }
     }
 
-    /// Waits a moment without blocking the other tasks of a runtime's thread.
+    /// Sleeps for [`CHECK`] without blocking the other tasks of a multi-threaded runtime.
     fn pause() {
         let flavor = tokio::runtime::Handle::try_current().map(|runtime| runtime.runtime_flavor());
         if matches!(flavor, Ok(tokio::runtime::RuntimeFlavor::MultiThread)) {
@@ -173,14 +175,15 @@ impl Space {
         }
     }
 
-    /// Measures the free space, and releases the reserve if there is too little. Takes it back only if `may_take`.
+    /// Measures and returns the free space. Releases the reserve file if space is short, and allocates it again if
+    /// there is enough space and `may_take` is true.
     fn check(&self, may_take: bool) -> u64 {
         let mut reserve = self.reserve.lock().unwrap_or_else(PoisonError::into_inner);
         let mut free = self.measure();
         if *reserve == Reserve::Held && free < OUT {
             match fs::remove_file(self.dir.join(FILE)) {
                 Ok(()) => *reserve = Reserve::Released,
-                Err(error) => tracing::error!("the reserve cannot be released: {error}"),
+                Err(error) => tracing::error!("cannot delete the disk space reserve `{FILE}`: {error}: check the disk"),
             }
             free = self.measure();
         } else if *reserve == Reserve::Released && may_take && free >= RESERVE + RESUME {
@@ -202,7 +205,8 @@ impl Space {
         free
     }
 
-    /// If the file system does not say how much is free, the last figure stays: writes will fail if it is wrong.
+    /// Returns the free bytes. If the file system does not report them, returns the last value; should that be too
+    /// high, writes will fail.
     fn measure(&self) -> u64 {
         statvfs(&self.dir).map_or(self.free(), |found| found.f_bavail.saturating_mul(found.f_frsize))
     }
@@ -222,7 +226,7 @@ impl fmt::Display for Space {
 impl Drop for Space {
     fn drop(&mut self) {
         if *self.reserve.get_mut().unwrap_or_else(PoisonError::into_inner) == Reserve::Held {
-            // If this fails, the next start removes it.
+            // If the removal fails, the next start removes the reserve file.
             let _ = fs::remove_file(self.dir.join(FILE));
         }
     }
@@ -244,10 +248,14 @@ fn take_reserve(path: &Path) -> Reserve {
         Err(error) => {
             let _ = fs::remove_file(path);
             match error.kind() {
-                // Others have used the space since it was measured, or a quota allows less. It is tried again.
+                // Other processes have used the space since it was measured, or a quota is lower. The next check
+                // retries.
                 io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => Reserve::Released,
                 _ => {
-                    tracing::warn!("no space can be reserved at {}: {error}", path.display());
+                    tracing::warn!(
+                        "no space can be reserved at {}: {error}: running without a reserve",
+                        path.display()
+                    );
                     Reserve::Impossible
                 }
             }

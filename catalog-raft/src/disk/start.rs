@@ -1,7 +1,7 @@
-//! Counts the starts of a replica's folder, and stores what the integrity checks must remember.
+//! Counts how often a replica has started with its data folder, and stores the records that the integrity checks need.
 //!
-//! Callers hold locks that each report of another replica needs. So the free space is measured first: behind a write that waited for
-//! space, blocked threads would pile up.
+//! Callers hold locks that are needed to process each report from another replica. So most writes here are skipped on a
+//! full disk: behind a write that waited for space, blocked threads would pile up.
 
 use std::io;
 
@@ -14,17 +14,17 @@ use super::{
     keys::{CF_META, META_ARCHIVED, META_BUILD, META_FAULT, META_KNOWN_REPLICAS, META_NOTES, META_PROGRAM, META_START},
 };
 
-/// One start of a replica.
+/// Identifies one start of a replica with its data folder.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Start {
-    /// How often the folder has been opened.
+    /// How often a replica has started with this data folder.
     pub count: u64,
-    /// Random, because two copies of a folder may have been opened equally often.
+    /// A random number for this start, because two copies of a data folder may have the same start count.
     pub number: u64,
 }
 
-/// Counts a new start, durably, because other replicas are told of it. On a full disk, where a write would wait, it counts as part of
-/// the last one.
+/// Records and returns a new start. The record is synced, because it is reported to other replicas. On a full disk,
+/// where the write would block, returns the previous start instead.
 pub fn begin(db: &Db) -> io::Result<Start> {
     let before: Start = read(db, META_START)?.unwrap_or_default();
     if db.space().is_low_now() {
@@ -36,28 +36,26 @@ pub fn begin(db: &Db) -> io::Result<Start> {
     Ok(start)
 }
 
-/// Since when programs that know the level `newest` use this disk, in milliseconds since the Unix epoch. A disk that is still empty
-/// has had no other program, so that is 0.
+/// Returns, and records, since when this disk has been used by programs whose newest feature level is `newest`, in
+/// milliseconds since the Unix epoch. Returns 0 for an empty disk, which no other program has used.
 pub fn program_since(db: &Db, newest: u8, now_ms: u64, is_empty: bool) -> io::Result<u64> {
     match read::<(u8, u64)>(db, META_PROGRAM)? {
         Some((known, since_ms)) if known == newest => Ok(since_ms),
         _ => {
             let since_ms = if is_empty { 0 } else { now_ms };
-            if !db.space().is_low_now() {
-                write(db, META_PROGRAM, &(newest, since_ms));
-            }
+            write_if_room(db, META_PROGRAM, &(newest, since_ms));
             Ok(since_ms)
         }
     }
 }
 
-/// Whether no program of an earlier level has used this disk.
+/// Whether this disk has never been used by a program with an older feature level.
 pub fn is_first_program(db: &Db) -> io::Result<bool> {
     Ok(matches!(read::<(u8, u64)>(db, META_PROGRAM)?, Some((_, 0))))
 }
 
-/// Records that `starting` uses this disk, unless the same build did at the last start. [`begin`] must follow: it counts
-/// this start, and syncs the record before any entry is applied.
+/// Records that the build `starting` uses this disk. If the last start had the same build, its "since" values are kept.
+/// Call [`begin`] next: it counts this start, and syncs the record before any entry is applied.
 pub fn record_build(db: &Db, starting: BuildInUse) -> io::Result<()> {
     let unchanged = read_build(db)?.filter(|in_use| in_use.build == starting.build);
     let BuildInUse { build, since_index, since_ms } = unchanged.unwrap_or(starting);
@@ -67,12 +65,13 @@ pub fn record_build(db: &Db, starting: BuildInUse) -> io::Result<()> {
     Ok(())
 }
 
-/// The build of the last start. `None` if that was a release which counts its starts but keeps no such record.
+/// The build that last started with this disk. `None` if that was a release which counts starts but does not record its
+/// build.
 pub fn read_build(db: &Db) -> io::Result<Option<BuildInUse>> {
     let Some((build, since_index, since_ms, start)) = read::<(String, u64, u64, u64)>(db, META_BUILD)? else {
         return Ok(None);
     };
-    // The record is ahead of the count if a start has ended before it was counted.
+    // The build record is ahead of the start count if a start crashed before it was counted.
     Ok((start >= count_of_starts(db)?).then_some(BuildInUse { build, since_index, since_ms }))
 }
 
@@ -80,48 +79,43 @@ fn count_of_starts(db: &Db) -> io::Result<u64> {
     Ok(read::<Start>(db, META_START)?.unwrap_or_default().count)
 }
 
-/// What the group remembers of its operators.
+/// Reads the operators' notes and the record of their actions (`group::notes`).
 pub fn read_notes<T: DeserializeOwned + Default>(db: &Db) -> io::Result<T> {
     Ok(read(db, META_NOTES)?.unwrap_or_default())
 }
 
-/// Stores that. On a full disk it is only in memory, here and on the other replicas.
+/// Stores the operators' notes. Skipped on a full disk; the notes then remain in memory and on the other replicas.
 pub fn write_notes<T: Serialize>(db: &Db, notes: &T) {
-    if !db.space().is_low_now() {
-        write(db, META_NOTES, notes);
-    }
+    write_if_room(db, META_NOTES, notes);
 }
 
-/// What this replica remembers of the others.
+/// Reads what this replica has recorded about the other replicas.
 pub fn read_known_replicas<T: DeserializeOwned + Default>(db: &Db) -> io::Result<T> {
     Ok(read(db, META_KNOWN_REPLICAS)?.unwrap_or_default())
 }
 
-/// Stores that. It is not synced, and skipped on a full disk: what is lost leaves older knowledge, but nothing wrong.
+/// Stores what this replica knows about the other replicas. Not synced, and skipped on a full disk: a lost write leaves
+/// older information, which is still correct.
 pub fn write_known_replicas<T: Serialize>(db: &Db, known: &T) {
-    if !db.space().is_low_now() {
-        write(db, META_KNOWN_REPLICAS, known);
-    }
+    write_if_room(db, META_KNOWN_REPLICAS, known);
 }
 
-/// The URL of the archive and a revision that it had, if this store has been archived.
+/// Reads the archive's URL and a revision that the archive has reached. `None` if this store has never been archived.
 pub fn read_archived(db: &Db) -> io::Result<Option<(String, u64)>> {
     read(db, META_ARCHIVED)
 }
 
-/// Stores that, as [`write_known_replicas`] does.
+/// Stores the archive's URL and a revision that the archive has reached. Not synced, and skipped on a full disk.
 pub fn write_archived(db: &Db, archived: &(String, u64)) {
-    if !db.space().is_low_now() {
-        write(db, META_ARCHIVED, archived);
-    }
+    write_if_room(db, META_ARCHIVED, archived);
 }
 
-/// Why this replica has stopped serving, if it has in this or an earlier process.
+/// Reads why this replica has permanently stopped serving, in this or an earlier process. `None` if it has not.
 pub fn read_fault(db: &Db) -> io::Result<Option<String>> {
     read(db, META_FAULT)
 }
 
-/// Stores the reason for all later starts.
+/// Stores why this replica has stopped serving, so that it stays stopped after a restart.
 pub fn write_fault(db: &Db, why: &String) {
     write(db, META_FAULT, why);
 }
@@ -129,6 +123,12 @@ pub fn write_fault(db: &Db, why: &String) {
 fn read<T: DeserializeOwned>(db: &Db, key: &[u8]) -> io::Result<Option<T>> {
     let bytes = db.raw().get_pinned_cf(db.cf(CF_META), key).map_err(io::Error::other)?;
     bytes.map(|bytes| from_bytes(&bytes)).transpose()
+}
+
+fn write_if_room<T: Serialize>(db: &Db, key: &[u8], value: &T) {
+    if !db.space().is_low_now() {
+        write(db, key, value);
+    }
 }
 
 fn write<T: Serialize>(db: &Db, key: &[u8], value: &T) {

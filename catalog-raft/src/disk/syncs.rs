@@ -1,4 +1,4 @@
-//! Knows which syncs have not returned yet. A disk that hangs reports no error, so only their age shows it.
+//! Tracks the disk syncs that are in progress. A hanging disk reports no error, so only the age of a sync reveals it.
 
 use std::{
     fmt,
@@ -9,9 +9,10 @@ use std::{
 use http_api::symptoms::STALLED_DISK;
 use tokio::time::Instant;
 
-/// The disk counts as stalled while a sync is older than this. Healthy virtual disks pause for some hundred milliseconds.
+/// The disk counts as stalled while a sync has been running for longer than this. Healthy virtual disks can pause for a
+/// few hundred milliseconds.
 const STALL: Duration = Duration::from_secs(2);
-/// For how long a slow sync is remembered. An idle replica syncs a little more often.
+/// How long the duration of a slow sync is remembered. An idle replica syncs at a slightly shorter interval.
 const REMEMBERED: Duration = Duration::from_millis(2_500);
 
 /// The unfinished syncs of a replica.
@@ -27,7 +28,7 @@ struct Times {
     slowest: Option<(Instant, Duration)>,
 }
 
-/// A sync that runs until this is dropped.
+/// Marks a sync as in progress until it is dropped.
 #[derive(Debug)]
 pub struct RunningSync<'a>(&'a Syncs, Instant);
 
@@ -36,7 +37,7 @@ pub struct RunningSync<'a>(&'a Syncs, Instant);
 pub struct Stall(pub Duration);
 
 impl Syncs {
-    /// Notes that a sync begins.
+    /// Records the start of a sync. Drop the result when the sync ends.
     #[must_use]
     pub fn begin(&self) -> RunningSync<'_> {
         let now = Instant::now();
@@ -49,18 +50,19 @@ impl Syncs {
         self.lock().running.iter().min().map(Instant::elapsed)
     }
 
-    /// How long a sync may take at present.
+    /// An estimate of how long a sync currently takes: the slowest recent sync or the oldest unfinished one.
     pub fn recent(&self) -> Duration {
         let slowest = self.lock().slowest.filter(|(at, _)| at.elapsed() < REMEMBERED);
         slowest.map(|(_, took)| took).max(self.oldest()).unwrap_or_default()
     }
 
-    /// Whether the disk is stalled.
+    /// Returns the age of the oldest unfinished sync if that exceeds `STALL`.
     pub fn stall(&self) -> Option<Stall> {
         self.oldest().filter(|age| *age > STALL).map(Stall)
     }
 
-    /// Whether the disk is stalled, or half-way there. Replicas that share a disk then do not hand over to each other.
+    /// Whether a sync has been running for more than half of `STALL`. The lower threshold keeps replicas that share a
+    /// stalled disk from handing the leadership to each other.
     pub fn is_slow(&self) -> bool {
         self.oldest().is_some_and(|age| age > STALL / 2)
     }
@@ -71,7 +73,7 @@ impl Syncs {
         times.running.is_empty() && times.last_ended.is_none_or(|at| at.elapsed() >= time)
     }
 
-    /// No sync begins while the result is kept.
+    /// Blocks new syncs until the result is dropped.
     #[cfg(test)]
     pub fn hang(&self) -> Box<dyn fmt::Debug + '_> {
         Box::new(self.lock())
@@ -91,7 +93,8 @@ impl Drop for RunningSync<'_> {
         let now = Instant::now();
         let took = now - self.1;
         times.last_ended = Some(now);
-        // A slightly faster sync renews the memory. Otherwise it would lapse on a disk that stays slow.
+        // A slightly faster sync also replaces the slowest. Otherwise the record would expire on a disk that stays
+        // slow.
         if times.slowest.is_none_or(|(at, slowest)| took >= slowest * 3 / 4 || now - at >= REMEMBERED) {
             times.slowest = Some((now, took));
         }

@@ -1,14 +1,15 @@
-//! The time by which the leader dates entries and opens sales. One wrong clock must not change it.
+//! The time that the leader uses to timestamp entries and to open sales. A single wrong clock must not affect it.
 //!
-//! It is this replica's wall clock while that is near the last time that a majority agreed on, carried forward by the monotonic clock.
-//! Otherwise it is that agreed time. So a jump counts only once a majority has made it.
+//! The replica tracks the last time that a majority agreed on, and advances it with the monotonic clock. It uses its
+//! own wall clock while that is close to the agreed time, and the agreed time otherwise. So a clock jump takes effect
+//! only once a majority of the clocks have jumped.
 
 use tokio::time::Instant;
 
-/// Clocks agree if they differ by at most so many milliseconds. A comparison itself may be off by 500.
+/// Two clocks agree if they differ by at most this many milliseconds. The comparison itself may be off by 500 ms.
 pub const TOLERATED_MS: u64 = 2_000;
 
-/// What a wall clock showed at one moment of this replica's monotonic clock.
+/// A wall-clock time, paired with the moment on this replica's monotonic clock at which it was read.
 #[derive(Debug, Clone, Copy)]
 pub struct Reading {
     ms: u64,
@@ -20,7 +21,7 @@ impl Reading {
         Self { ms, at: Instant::now() }
     }
 
-    /// What that clock shows now, unless it has jumped.
+    /// The reading plus the time elapsed since: what the wall clock shows now, unless it has jumped.
     pub fn now_ms(self) -> u64 {
         self.ms.saturating_add(self.at.elapsed().as_millis() as u64)
     }
@@ -28,10 +29,10 @@ impl Reading {
 
 #[derive(Debug, Clone, Copy, Default)]
 pub enum AgreedTime {
-    /// There is no other clock.
+    /// No other replica's time is available, so this replica's own clock is used.
     #[default]
     Own,
-    /// No majority has agreed since the start. The earliest clock counts, because a sale cannot be closed again.
+    /// No majority has agreed since startup. The earliest clock is used, because opening a sale cannot be undone.
     Earliest(Reading),
     Agreed(Reading),
 }
@@ -39,10 +40,12 @@ pub enum AgreedTime {
 impl AgreedTime {
     pub fn now_ms(self, own_ms: u64) -> u64 {
         let (Self::Earliest(reading) | Self::Agreed(reading)) = self else { return own_ms };
-        Some(reading.now_ms()).filter(|agreed| agreed.abs_diff(own_ms) > TOLERATED_MS).unwrap_or(own_ms)
+        let agreed_ms = reading.now_ms();
+        if agreed_ms.abs_diff(own_ms) > TOLERATED_MS { agreed_ms } else { own_ms }
     }
 
-    /// Takes the times of this replica and of those other `voters` that have responded.
+    /// Updates the agreed time from this replica's clock and those of the other voters that responded. `voters` is the
+    /// total number of voters.
     pub fn update(&mut self, own_ms: u64, others_ms: &[u64], voters: usize) {
         let all = || [own_ms].into_iter().chain(others_ms.iter().copied());
         let agreed = all().find(|one| all().filter(|other| other.abs_diff(*one) <= TOLERATED_MS).count() > voters / 2);

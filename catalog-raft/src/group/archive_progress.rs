@@ -1,7 +1,9 @@
-//! How far the archive has come, as archivers report it. From that follow its lag, and how much of the log this replica keeps.
+//! Tracks the archive's progress as archivers report it, and derives the archive's lag and how much of the log this
+//! replica must keep.
 //!
-//! After a start, the whole log counts as not archived until an archiver says otherwise. The disk only remembers that there is an
-//! archive, so that no archiver begins another in its place, and roughly how far it was, which tells where a rollback branched.
+//! After a restart, the whole log counts as unarchived until an archiver reports. The disk records only that an archive
+//! exists, so that no archiver starts a different one in its place, and roughly how far the archive had got, which
+//! shows where the history branched after a rollback.
 
 use std::{
     collections::VecDeque,
@@ -22,26 +24,26 @@ use crate::{
     state::{Raft, State},
 };
 
-/// The most entries that are kept for the archiver. openraft enforces this.
+/// The maximum number of log entries that are kept for the archiver. openraft enforces this limit.
 pub const MAX_KEPT_ENTRIES: u64 = 5_000_000;
-/// The most bytes of them that were appended since the start.
+/// The maximum size of the unarchived log entries that are kept. Only bytes appended since startup are counted.
 const MAX_KEPT_BYTES: u64 = 1 << 30;
-/// They are kept only while the disk has room for this many times them and a snapshot.
+/// Unarchived entries are kept only while the disk has room for this many times their size plus a snapshot's.
 const SPARE: u64 = 2;
-/// Of two archivers the one that is ahead counts, until it has been silent for so long.
+/// If two archivers report, the higher revision is used, unless its report is older than this.
 const REPORT_LIFETIME: Duration = Duration::from_secs(5);
-/// From this lag on `status` warns.
+/// The archive lag from which `status` shows a warning.
 const WARNING_LAG: Duration = Duration::from_secs(60);
-/// After so long without a report, the archive's state counts as unknown, also if nothing was written.
+/// After this long without a report from an archiver, the archive's state counts as unknown, even in an idle store.
 const MAX_SILENCE: Duration = Duration::from_secs(10 * 60);
-/// The same after so long without a finished check, as on a mount that hangs. It allows for the download of a large base.
+/// After this long without a completed check, for example on a hanging mount, the archive's state counts as unknown.
+/// Long enough for downloading a large base backup.
 const MAX_UNCHECKED: Duration = Duration::from_secs(15 * 60);
-/// Between two updates of what the disk remembers.
+/// The minimum interval between two writes of the archive's progress to disk.
 const STORE_EVERY: Duration = Duration::from_secs(10);
 const CHECK: Duration = Duration::from_secs(1);
 const MAX_SAMPLES: usize = 3_600;
 
-/// The progress of the archive.
 #[derive(Debug, Default)]
 pub struct ArchiveProgress {
     known: Mutex<Known>,
@@ -51,7 +53,7 @@ pub struct ArchiveProgress {
 #[derive(Debug, Default)]
 struct Known {
     reported: Option<Report>,
-    /// The revisions that are not archived, in ascending order.
+    /// Samples of the revisions that are not archived yet, in ascending order.
     samples: VecDeque<Sample>,
 }
 
@@ -60,11 +62,12 @@ struct Report {
     revision: Revision,
     findings: Findings,
     at: Instant,
-    /// Since when the reports have had a problem.
+    /// Since when the archiver's reports have contained a problem without interruption.
     problem_since: Option<Instant>,
 }
 
-/// The entries up to `revision` came after this time, and after so many bytes were appended.
+/// Records that the entries between the previous sample and `revision` were written after the time `since`, when the
+/// log had received `bytes` bytes.
 #[derive(Debug, Clone, Copy)]
 struct Sample {
     revision: Revision,
@@ -74,7 +77,8 @@ struct Sample {
 
 impl ArchiveProgress {
     pub fn report(&self, revision: Revision, findings: Findings) {
-        let (mut known, at) = (self.lock(), Instant::now());
+        let mut known = self.lock();
+        let at = Instant::now();
         let before = known.reported.as_ref();
         if before.is_none_or(|before| revision >= before.revision || before.at.elapsed() > REPORT_LIFETIME) {
             let problem_since = findings.problem.as_ref().map(|_| before.and_then(|it| it.problem_since).unwrap_or(at));
@@ -83,12 +87,13 @@ impl ArchiveProgress {
         }
     }
 
-    /// Forgets the last report's lead, because the archiver that made it has taken it back.
+    /// Resets the archived revision to 0, so that a lower one can be reported. Called when an archiver lowers its own
+    /// report.
     pub fn retract(&self) {
         self.lock().reported.iter_mut().for_each(|report| report.revision = 0);
     }
 
-    /// Up to which revision the store can be recovered; 0 if that is unknown.
+    /// The revision up to which the store can be recovered from the archive; 0 if unknown.
     pub fn archived(&self) -> Revision {
         self.lock().archived()
     }
@@ -97,7 +102,8 @@ impl ArchiveProgress {
         self.lock().reported.as_ref().map(|report| report.findings.clone()).unwrap_or_default()
     }
 
-    /// The age of the oldest write that cannot be recovered, up to a second too high; or how long that has been unknown.
+    /// The archive's lag: the age of the oldest unarchived write (up to a second too high), or, if that is longer, the
+    /// time for which the archive has been faulty or its state unknown.
     pub fn lag(&self) -> Duration {
         let known = self.lock();
         let waiting = known.samples.front().map_or(Duration::ZERO, |oldest| oldest.since.elapsed());
@@ -111,7 +117,7 @@ impl ArchiveProgress {
     pub fn status(&self) -> ArchiveStatus {
         let status = ArchiveStatus { lag_seconds: self.lag().as_secs(), ..ArchiveStatus::default() };
         let Some(report) = &self.lock().reported else { return status };
-        let drill_ms = report.findings.drill_ms.filter(|_| !report.findings.has_drill_failed);
+        let drill_ms = if report.findings.has_drill_failed { None } else { report.findings.drill_ms };
         ArchiveStatus {
             revision: Some(report.revision),
             problem: report.unknown().map(|(_, why)| why.to_owned()).or_else(|| report.findings.problem.clone()),
@@ -122,23 +128,21 @@ impl ArchiveProgress {
         }
     }
 
-    /// What an operator should know.
+    /// Warnings about the archive and the archivers, for the operator.
     pub fn warnings(&self) -> impl Iterator<Item = String> {
         let findings = self.findings();
-        let lag = Some(self.lag()).filter(|lag| *lag >= WARNING_LAG);
-        let lag = lag.map(|lag| {
-            format!(
-                "the archive lacks the writes of the last {} s: see the log of catalogctl archive run",
-                lag.as_secs()
-            )
+        let seconds = self.lag().as_secs();
+        let lag = (seconds >= WARNING_LAG.as_secs()).then(|| {
+            format!("the archive lacks the writes of the last {seconds} s: see the log of catalogctl archive run")
         });
         let drill =
             findings.has_drill_failed.then(|| "the last drill has failed: run catalogctl archive verify".into());
         [lag, findings.warning, drill].into_iter().flatten().chain(self.archivers.problems())
     }
 
-    /// Measures the lag, and purges what is archived and more than `kept` entries before the snapshot, at least `batch` entries at a
-    /// time. Returns when Raft ends.
+    /// Samples the archive's lag, and purges log entries that are archived and more than `kept` entries older than the
+    /// snapshot, at least `batch` at a time. Unarchived entries are purged too if they take too much space. Returns
+    /// when Raft stops.
     pub async fn run(self: Arc<Self>, raft: Raft, state: Arc<State>, log: LogStore, kept: u64, batch: u64) {
         let mut stored: Option<((String, Revision), Instant)> = None;
         loop {
@@ -163,7 +167,7 @@ impl ArchiveProgress {
         }
     }
 
-    /// Returns the oldest sample.
+    /// Records a sample unless its revision is archived, and returns the oldest unarchived sample.
     fn add(&self, sample: Sample) -> Option<Sample> {
         let known = &mut *self.lock();
         let is_archived = sample.revision <= known.archived();
@@ -192,7 +196,8 @@ impl Report {
         self.findings.checked_ms_ago.map(|ms| Duration::from_millis(ms) + self.at.elapsed())
     }
 
-    /// For how long and why the archive's state has been unknown, if that is too long.
+    /// If no archiver has reported or checked the archive for too long, returns for how long, and a message for the
+    /// operator.
     fn unknown(&self) -> Option<(Duration, &'static str)> {
         if self.at.elapsed() >= MAX_SILENCE {
             return Some((

@@ -1,4 +1,5 @@
-//! Gives committed entries to an archiver. It reads the log like a follower that catches up, and nothing waits for it.
+//! Serves committed log entries to an archiver. The archiver reads the log like a follower that is catching up, but no
+//! write waits for it.
 
 use std::{
     io,
@@ -42,10 +43,10 @@ use crate::{
     threads,
 };
 
-/// How long an archiver may be silent, or take to read a response.
+/// The timeout for an archiver to send its next request, or to read a response.
 const TIMEOUT: Duration = Duration::from_secs(60);
 const READ_INDEX_TIMEOUT: Duration = Duration::from_secs(2);
-/// The most entries whose times are read for one request. No segment has more.
+/// The maximum number of entries whose timestamps one request may ask for. No archive segment has more entries.
 const MAX_TIMES: u64 = 1 << 20;
 
 #[derive(Debug)]
@@ -58,7 +59,8 @@ pub struct ArchiveSource {
 }
 
 impl ArchiveSource {
-    /// Serves a connection whose first frame is `frame`. Calls `sends` before the first entries leave.
+    /// Serves an archiver's connection, whose first frame is `frame`. Calls `sends` once, before the first entries are
+    /// sent.
     pub async fn serve(
         &self,
         from: IpAddr,
@@ -72,7 +74,7 @@ impl ArchiveSource {
         let mut _place;
         loop {
             if frame.kind != REQUEST {
-                return Err(io::Error::new(io::ErrorKind::InvalidData, format!("an unexpected frame {}", frame.kind)));
+                return Err(crate::network::unexpected_frame(frame.kind));
             }
             let (request, rest) = decode_first(&frame.payload)?;
             let ((mut findings, ticket), rest): ((Findings, Option<Ticket>), &[u8]) = match request {
@@ -115,7 +117,8 @@ impl ArchiveSource {
         }
     }
 
-    /// Notes a new archive before the status shows it, so that from then on no archiver begins another in its place.
+    /// Records a new archive on disk before the status shows it, so that no archiver can later start a different
+    /// archive in its place.
     fn remember(&self, url: &str, revision: Revision) -> io::Result<()> {
         let state = self.reads.state();
         if read_archived(state.db())?.is_none_or(|(known, _)| known != url) {
@@ -134,12 +137,12 @@ impl ArchiveSource {
             Request::Position { .. } => {
                 let applied = state.applied();
                 let purged = self.log.purged_index();
-                let keeps_log = self.progress.is_some();
-                Ok(Response::Position(Position { history: own, applied, purged, keeps_log }))
+                Ok(Response::Position(Position { history: own, applied, purged, keeps_log: self.progress.is_some() }))
             }
             Request::Entries { history, after } => {
                 let (applied, hash) = state.hash();
-                // Right after a snapshot is installed, a shorter log may still end in entries that were never committed.
+                // Right after a snapshot is installed, the log may end before `applied`, in entries that were never
+                // committed.
                 if own != Some(history) || after >= applied || self.log.last_index() < applied {
                     return Ok(Response::NoEntries);
                 }
@@ -178,7 +181,7 @@ impl ArchiveSource {
 
     fn details(&self, purged: Revision) -> io::Result<Details> {
         let state = self.reads.state();
-        let db = self.reads.state().db();
+        let db = state.db();
         let erased_at = Some(state.erased_at()).filter(|revision| *revision <= purged);
         Ok(Details {
             now_ms: now_ms(),
@@ -199,13 +202,14 @@ fn times_of(entries: &[Entry]) -> io::Result<Vec<u64>> {
     entries.iter().map(time).collect()
 }
 
-/// Whether a recovery to an earlier revision must apply it too.
+/// Whether `action` erases data or removes tokens. A recovery to an earlier revision must still apply such an action.
 fn counts_as_erasure(action: &Action) -> bool {
     matches!(action, Action::Erase(_) | Action::EraseAged(_) | Action::RemoveTokens(_))
 }
 
-/// Ends early if a clock has gone back. The name has only the greatest time, which must be that of the last write: an earlier one may
-/// be shared with another timeline.
+/// Builds an archive segment from `entries`, ending it early if their timestamps go backwards. A segment's name
+/// contains only its greatest timestamp, which must belong to its last write, because an earlier write may be shared
+/// with another timeline.
 fn segment(history: HistoryId, after: Revision, entries: &[Entry], state_hash: Option<u128>) -> io::Result<Segment> {
     let mut time_ms = 0;
     let mut first_erasure = None;
@@ -226,8 +230,7 @@ fn segment(history: HistoryId, after: Revision, entries: &[Entry], state_hash: O
     }
     let (entries, state_hash) = cut.map_or((entries, state_hash), |cut| (&entries[..cut], None));
     let has_erasure = first_erasure.is_some_and(|position| position < entries.len());
-    let first = after + 1;
     let last = after + entries.len() as u64;
     let entries = entries.iter().map(|entry| encode_entry(entry).into()).collect();
-    Ok(Segment { history, first, last, time_ms, has_erasure, state_hash, entries })
+    Ok(Segment { history, first: after + 1, last, time_ms, has_erasure, state_hash, entries })
 }

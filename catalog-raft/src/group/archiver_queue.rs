@@ -1,5 +1,5 @@
-//! The archivers that this replica hears from. It passes on their tickets, by which they take turns, and their
-//! standings, and warns of those that could not take over.
+//! Tracks the archivers that are connected to this replica. Relays their tickets, which decide which archiver is
+//! active, and their status reports, and warns about standby archivers that could not take over.
 
 use std::{
     collections::BTreeSet,
@@ -14,12 +14,14 @@ use std::{
 use archive::wire::{Standing, Ticket};
 use tokio::time::Instant;
 
-/// A machine that loses power closes no connection.
+/// An archiver that is silent for this long is ignored, because a machine that loses power does not close its
+/// connections.
 const MAX_SILENCE: Duration = Duration::from_secs(10);
-/// An archiver renews a problem within this time. One of 1.3.0 checks only on request, so its problem may be long gone.
+/// How long a problem that an archiver has reported stays valid. Archivers repeat their check within this time, except
+/// those of 1.3.0, which check only on request, so their problem may be long solved.
 const PROBLEM_LIFETIME: Duration = Duration::from_secs(6 * 60);
 
-/// What an archiver has last said on its connection.
+/// An archiver's address, and the ticket and status from its latest request.
 #[derive(Debug)]
 pub struct Place {
     pub from: IpAddr,
@@ -30,12 +32,12 @@ pub struct Place {
 #[derive(Debug, Default)]
 pub struct ArchiverQueue {
     heard: Mutex<Vec<(Weak<Place>, Instant)>>,
-    /// Archivers check their access whenever this changes.
+    /// Counts the requests for a check. Archivers test their access to the archive whenever the count changes.
     pub checks_requested: AtomicU64,
 }
 
 impl ArchiverQueue {
-    /// The place counts until the result is dropped or has become too old.
+    /// Registers an archiver. The registration lasts until the result is dropped, or for `MAX_SILENCE` at most.
     pub fn enter(&self, place: Place) -> Arc<Place> {
         let place = Arc::new(place);
         let mut heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
@@ -57,7 +59,7 @@ impl ArchiverQueue {
         })
     }
 
-    /// What would make a takeover fail, or continue with another archive or key.
+    /// Warnings about archivers that would fail to take over, or would continue with a different archive or key.
     pub fn problems(&self) -> BTreeSet<String> {
         let mut all = self.recent(|place, _| Some((place.ticket?, place.from, place.standing.clone()?)));
         all.sort_by_key(|(ticket, ..)| *ticket);
@@ -71,8 +73,8 @@ impl ArchiverQueue {
                 ));
             }
             let age = Duration::from_millis(standing.checked_ms_ago?);
-            let problem = standing.problem.as_ref().filter(|_| age < PROBLEM_LIFETIME)?;
-            Some(format!("the archiver on {machine} cannot archive: {problem}"))
+            let problem = standing.problem.as_ref()?;
+            (age < PROBLEM_LIFETIME).then(|| format!("the archiver on {machine} cannot archive: {problem}"))
         });
         problems.collect()
     }

@@ -1,9 +1,9 @@
-//! The leader's own proposals: it opens sales on time, and keeps entries coming while the catalogue has work left.
+//! The leader's own proposals: it opens sales on time, and keeps proposing entries while the catalogue has work left.
 //!
-//! Long work takes many entries. Draws, promotions from waiting lists and the journal's opening entries advance by at
-//! most 500 steps in each, since doing it all in one would delay every order behind it. A background task cannot do it
-//! either: the state changes only in `apply`. So while work is left, the leader sees to it that another entry follows,
-//! even if nobody writes.
+//! Long work is spread over many entries. Draws, promotions from waiting lists and the journal's opening entries
+//! advance by at most 500 steps per entry, since doing everything at once would delay all later orders. A background
+//! task cannot do the work either, because the state changes only in `apply`. So while work is left, the leader makes
+//! sure that another entry follows, even if no client writes.
 //!
 //! # Invariants
 //!
@@ -22,10 +22,11 @@ use crate::state::{Raft, State};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const TIMEOUT: Duration = Duration::from_secs(1);
-/// The most sales that open in one entry.
+/// The maximum number of limited sales that one log entry opens.
 const MAX_OPENINGS: usize = 500;
 
-/// Runs as long as the replica does. A proposal that fails is made again, here or by the next leader.
+/// Proposes entries for pending work whenever this replica leads. Never returns. A failed proposal is retried, here or
+/// by the next leader.
 pub async fn run(raft: &Raft, state: &State, proposals: &Proposals) {
     loop {
         next_tick(POLL_INTERVAL).await;
@@ -33,7 +34,8 @@ pub async fn run(raft: &Raft, state: &State, proposals: &Proposals) {
     }
 }
 
-/// Returns whether there was work, and an entry for it was applied.
+/// Opens the sales that are due, or else proposes an entry that advances pending work. Returns whether there was work
+/// and its entry was applied.
 pub(super) async fn propose(state: &State, proposals: &Proposals) -> bool {
     let open = |item_number| {
         let mut opening = Opening::new(item_number);

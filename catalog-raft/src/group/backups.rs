@@ -27,16 +27,17 @@ use super::{
 };
 use crate::state::SnapshotFile;
 
-/// How often the replica says that it is still writing.
+/// The interval between progress messages to the client while the backup's snapshot is being written.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
-/// How long the leader may take to confirm what was acknowledged, and this replica to apply it.
+/// The timeout for getting a read index from the leader and applying the log up to that index.
 const CONFIRMED_WITHIN: Duration = Duration::from_secs(10);
-/// How long a chunk takes at least, so that buys hardly notice a backup: 32 MB/s, and half of that during a busy sale.
+/// The minimum interval between two chunks of a backup, so that it hardly slows buys: 32 MB/s, halved during a busy
+/// sale.
 const CHUNK_EVERY: Duration = Duration::from_millis(32);
-/// How long the operator's side may take to ask, or to read a message.
+/// The timeout for the client to send its request, or to read a status message.
 const READ_WITHIN: Duration = Duration::from_secs(30);
-/// How long it may stall on the file, as a pipe does while somebody types a passphrase. Other replicas make backups meanwhile, and
-/// TCP notices a machine that is gone.
+/// How long the client may stop reading the backup, as a pipe does while somebody types a passphrase. The timeout can
+/// be long because other replicas can make backups meanwhile, and TCP detects a dead machine.
 const STALL_TIMEOUT: Duration = Duration::from_secs(60 * 60);
 
 /// Makes backups, one at a time.
@@ -49,12 +50,12 @@ pub struct Backups {
 }
 
 impl Backups {
-    /// Of the state that `reads` reads.
     pub fn new(reads: Reads, snapshots: Snapshots, notes: Arc<NoteBook>) -> Self {
         Self { reads, snapshots, notes, one: Mutex::default() }
     }
 
-    /// Serves one connection for a backup, after its [`first_frame`]. Calls `sends` before the first byte leaves.
+    /// Serves one backup connection, whose [`first_frame`] is `first`. Calls `sends` before any data of the backup is
+    /// sent.
     pub async fn serve(
         &self,
         first: &Frame,
@@ -64,7 +65,7 @@ impl Backups {
     ) -> io::Result<()> {
         expect_backup(first)?;
         let Ok(_one) = self.one.try_lock() else {
-            // catalogctl recognizes these words, and retries.
+            // catalogctl matches the wording of this message to decide on a retry.
             let why =
                 format!("{} is making another backup: try again later, or ask another replica", self.reads.name());
             return say(&mut writer, &BackupStep::Refused(why)).await;
@@ -103,7 +104,8 @@ impl Backups {
         say(&mut writer, &BackupStep::Noted).await
     }
 
-    /// A snapshot with everything that was acknowledged before the call, and its revision. The error says what to do.
+    /// Returns a snapshot that includes every write acknowledged before the call, and its revision. The error is a
+    /// message for the operator.
     async fn make(&self) -> Result<(Revision, SnapshotFile), String> {
         let deadline = Instant::now() + CONFIRMED_WITHIN;
         let revision = self.reads.read_index_from_leader(deadline).await.map_err(|refusal| {
@@ -115,7 +117,7 @@ impl Backups {
     }
 }
 
-/// Waits for the frame that tells whether the other side wants a backup or is an archiver.
+/// Waits for a connection's first frame, whose kind shows whether the client wants a backup or is an archiver.
 pub async fn first_frame(reader: &mut FrameReader<OwnedReadHalf>) -> io::Result<Frame> {
     next_frame(reader, READ_WITHIN).await
 }
@@ -124,10 +126,9 @@ async fn next_frame(reader: &mut FrameReader<OwnedReadHalf>, within: Duration) -
     Ok(timeout(within, reader.next()).await??.ok_or(io::ErrorKind::UnexpectedEof)?)
 }
 
-/// Checks that the other side asks for a backup, or says that it has it.
+/// Fails unless `frame` is a `BACKUP` frame, which the client sends to request a backup and again to confirm receipt.
 fn expect_backup(frame: &Frame) -> io::Result<()> {
-    let unexpected = || io::Error::new(io::ErrorKind::InvalidData, format!("an unexpected frame {}", frame.kind));
-    (frame.kind == BACKUP).then_some(()).ok_or_else(unexpected)
+    if frame.kind == BACKUP { Ok(()) } else { Err(crate::network::unexpected_frame(frame.kind)) }
 }
 
 async fn say(writer: &mut OwnedWriteHalf, step: &BackupStep) -> io::Result<()> {

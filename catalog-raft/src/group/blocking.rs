@@ -14,12 +14,14 @@ use crate::state::State;
 #[derive(Debug, Default)]
 pub struct BlockList {
     ids: BTreeSet<CommandId>,
-    /// A customer who clicks again sends the same basket under a new id.
+    /// Fingerprints of blocked commands' content. Ids are not enough: a customer who clicks again sends the same basket
+    /// under a new id.
     fingerprints: BTreeSet<u64>,
 }
 
 impl BlockList {
-    /// The layout has checked that each entry is an id or a fingerprint.
+    /// Parses the layout's `blocked_requests`. The layout has already checked that each entry is an id or a
+    /// fingerprint.
     pub fn of(entries: &[String]) -> Self {
         Self {
             ids: entries.iter().filter_map(|entry| CommandId::parse(entry)).collect(),
@@ -36,10 +38,10 @@ impl BlockList {
         self.fingerprints.contains(&fingerprint_of(&command.action))
     }
 
-    /// Removes the blocked commands. `state` must include all acknowledged entries.
+    /// Removes the blocked commands from `commands`. `state` must include all acknowledged entries.
     ///
-    /// The retry of an order that is in the ledger stays, unless its own id is blocked. The rules do not execute it again,
-    /// and its client must learn that the order stands.
+    /// The retry of an order that was already placed is kept, unless its own id is blocked. The rules do not execute
+    /// the order again, and its client must learn that the order exists.
     pub(super) fn remove_from(&self, commands: &mut Vec<Command>, state: &State) -> Removed {
         let is_placed = |command: &Command| {
             matches!(command.action, Action::Buy(_)) && matches!(state.order(command.id), Ok((_, Ok(_))))
@@ -61,7 +63,7 @@ impl BlockList {
 pub(super) struct Removed(Vec<usize>);
 
 impl Removed {
-    /// Adds the refusals to the answers of the other commands.
+    /// Inserts a refusal for each blocked command into the `answers` of the other commands, at its original position.
     pub(super) fn complete(&self, mut answers: Vec<Answer>, revision: u64) -> Vec<Answer> {
         for &position in &self.0 {
             let refusal = Answer { version: Version { revision, n: 0 }, outcome: Outcome::Blocked(Blocked::new()) };

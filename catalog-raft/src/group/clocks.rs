@@ -1,7 +1,6 @@
-//! Compares this replica's clock with those of the others.
+//! Compares this replica's wall clock with those of the other replicas.
 
 use std::{
-    io,
     sync::{Mutex, MutexGuard, PoisonError},
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
@@ -11,7 +10,8 @@ use tokio::{sync::SetOnce, time::timeout};
 
 use super::agreed_time::{AgreedTime, Reading, TOLERATED_MS};
 
-/// How long the first entry after a start waits for a comparison. A leader has a majority, so it takes one round of reports.
+/// How long the first log entry after startup waits for the clocks to be compared. A leader can reach a majority, so
+/// the comparison takes only one round of reports.
 const FIRST_COMPARISON: Duration = Duration::from_secs(2);
 
 #[derive(Debug, Default)]
@@ -22,7 +22,7 @@ pub struct Clocks {
 
 #[derive(Debug, Default)]
 struct Compared {
-    /// By how many milliseconds this clock is ahead of each replica's.
+    /// By how many milliseconds this replica's clock is ahead of each other replica's.
     ahead_of: Vec<i64>,
     voters: usize,
     agreed: AgreedTime,
@@ -30,7 +30,8 @@ struct Compared {
 }
 
 impl Clocks {
-    /// The time for entries, in milliseconds since the Unix epoch.
+    /// The timestamp for new log entries, in milliseconds since the Unix epoch, as a majority of the clocks agrees on
+    /// it.
     pub async fn agreed_ms(&self) -> u64 {
         if !self.is_known.initialized() {
             drop(timeout(FIRST_COMPARISON, self.is_known.wait()).await);
@@ -39,7 +40,8 @@ impl Clocks {
         self.lock().agreed.now_ms(now_ms())
     }
 
-    /// Takes the responses of the other `voters` in one round. Those of 1.0.0 have no time.
+    /// Compares this replica's clock with the times that the other voters sent in one round of reports. A response is
+    /// `None` if it has no usable time, as from release 1.0.0.
     pub(super) fn compare(&self, responses: &[Option<Reading>], voters: usize) {
         let own = now_ms();
         let others = Vec::from_iter(responses.iter().flatten().map(|reading| reading.now_ms()));
@@ -50,7 +52,7 @@ impl Clocks {
         self.set(others.iter().map(|other| own.wrapping_sub(*other).cast_signed()).collect(), voters);
     }
 
-    /// Replaces the comparisons by those of a new round, and logs a change.
+    /// Stores the clock differences of a new round, and logs when the clock warning appears or disappears.
     fn set(&self, ahead_of: Vec<i64>, voters: usize) {
         if ahead_of.is_empty() {
             return;
@@ -66,15 +68,16 @@ impl Clocks {
         }
     }
 
-    /// By how many milliseconds this clock is ahead of the median of all. If clocks are missing and no majority of the voters agrees,
-    /// nobody can tell which is wrong, so each reports its largest difference.
+    /// By how many milliseconds this replica's clock is ahead of the median of all clocks. If some clocks are missing
+    /// and no majority of the voters agrees, the wrong clock cannot be identified, so this returns the largest
+    /// difference.
     pub fn offset_ms(&self) -> i64 {
         let voters = self.lock().voters;
         let mut offsets: Vec<i64> = self.lock().ahead_of.clone();
         offsets.push(0);
         let agreeing = |one: &i64| offsets.iter().filter(|other| other.abs_diff(*one) <= TOLERATED_MS).count();
         let is_undecided = offsets.len() < voters && offsets.iter().all(|one| agreeing(one) <= voters / 2);
-        // Two clocks have no median either.
+        // With only two clocks there is no meaningful median, so report their difference.
         if is_undecided || offsets.len() == 2 {
             return offsets.into_iter().max_by_key(|offset| offset.unsigned_abs()).unwrap_or(0);
         }
@@ -84,7 +87,7 @@ impl Clocks {
         std::cmp::min_by_key(lower, upper, |offset| offset.unsigned_abs())
     }
 
-    /// What is wrong with this clock, and what to do.
+    /// A warning for the operator if this replica's clock differs too much from the other replicas' clocks.
     pub fn warning(&self) -> Option<String> {
         let offset = Some(self.offset_ms()).filter(|offset| offset.unsigned_abs() > TOLERATED_MS)?;
         let seconds = offset.unsigned_abs() / 1000;
@@ -104,10 +107,9 @@ pub fn now_ms() -> u64 {
     machine_ms().saturating_add(dev_store::ahead_ms())
 }
 
-/// The same without skipped time.
+/// This machine's wall clock in milliseconds since the Unix epoch, without the time that a test clock has skipped.
 pub fn machine_ms() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).map_err(io::Error::other);
-    since.map_or(0, |since| u64::try_from(since.as_millis()).unwrap_or(u64::MAX))
+    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| u64::try_from(since.as_millis()).unwrap_or(u64::MAX))
 }
 
 #[cfg(test)]

@@ -28,13 +28,13 @@ struct Leader {
     proposals: Proposals,
 }
 
-/// Runs as long as the replica does.
+/// Delivers webhooks whenever this replica leads and there are active subscriptions. Never returns.
 pub async fn run(raft: Raft, reads: Reads, proposals: Proposals, guard: Guard) {
     let leader = Arc::new(Leader { state: reads.state().clone(), reads: reads.clone(), proposals });
     let has_work = || leadership(&raft) == Some(true) && reads.fault().get().is_none() && !leader.ids().is_empty();
     loop {
         next_tick(POLL_INTERVAL).await;
-        // A new leader may not have applied the last pause or removal yet.
+        // Catch up first: a new leader may not have applied the latest pause or removal of a webhook yet.
         let deadline = Instant::now() + TIMEOUT;
         let catch_up = async { reads.wait_for(reads.confirm_read_index(deadline).await?, deadline).await };
         if has_work() && catch_up.await.is_ok() {
@@ -51,7 +51,7 @@ pub async fn run(raft: Raft, reads: Reads, proposals: Proposals, guard: Guard) {
     }
 }
 
-/// A line for each subscription that has stopped delivering although nobody has asked for that.
+/// A warning for each webhook that is failing, or was paused by something other than an operator.
 pub fn warnings(state: &State) -> Vec<String> {
     let warning = |webhook: Webhook| {
         let id = webhook.id;
@@ -89,7 +89,8 @@ impl Store for Leader {
         self.state.watch_buffer().progress()
     }
 
-    // Not in the pool for expensive reads: that rests while many orders come, which is when there are most events.
+    // Bypasses the pool for expensive reads, which is throttled while many orders arrive, just when there are most
+    // events.
     fn read(&self, scope: &ReadScope) -> Option<Data> {
         if let ReadScope::Changes(query) = scope {
             let (view, group) = self.state.view_for_changes().ok()??;

@@ -1,5 +1,5 @@
-//! Keeps an eye on the disk: logs a stall, and syncs now and then while nothing else does, so that an idle replica also notices a
-//! hung disk or a lost folder.
+//! Monitors the disk: logs stalled syncs, and syncs periodically when idle, so that an idle replica also notices a hung
+//! disk or a deleted data folder.
 
 use std::time::Duration;
 
@@ -7,12 +7,12 @@ use catalog_net::next_tick;
 
 use crate::{disk::Db, log::LogStore};
 
-/// The pause between two checks.
+/// The interval between checks of the disk.
 const CHECK: Duration = Duration::from_millis(250);
-/// How long a replica goes without a sync. A sync without new data writes nothing.
+/// After this long without a sync, an idle replica syncs to test its disk. A sync without new data writes nothing.
 const IDLE: Duration = Duration::from_secs(2);
 
-/// Never returns.
+/// Syncs the disk when idle and logs stalls. Never returns.
 pub async fn run(db: Db, log: LogStore) {
     tokio::join!(sync_when_idle(&db, &log), log_stalls(&db));
 }
@@ -20,7 +20,7 @@ pub async fn run(db: Db, log: LogStore) {
 async fn sync_when_idle(db: &Db, log: &LogStore) {
     loop {
         next_tick(CHECK).await;
-        // On a full disk a sync may fail, which ends the process.
+        // Skip the sync on a full disk, where it could fail and end the process.
         if db.syncs().is_idle_for(IDLE) && !db.space().is_low() {
             log.synced().await;
         }

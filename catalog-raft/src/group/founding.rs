@@ -21,58 +21,58 @@ use tokio::time::timeout;
 
 use crate::{
     group::integrity::{self, IntegrityMonitor},
-    network::Identity,
+    network::{Identity, unexpected_frame},
     raft::Peer,
     state::Raft,
 };
 
-/// The kind of the frame that asks a replica whether it is empty, and of its answer.
+/// The frame kind of the request that asks a replica whether it is empty, and of the response.
 const PROBE: u8 = 30;
-/// Between two rounds of asking all replicas.
+/// The pause between two rounds of probing all replicas.
 const PAUSE: Duration = Duration::from_millis(100);
-/// How long one replica may take to answer.
+/// The timeout for probing one replica.
 const TIMEOUT: Duration = Duration::from_secs(1);
-/// After this many rounds the log says again what is missing.
+/// While the replica waits for a group, it logs the reason once in this many rounds of probes.
 const ROUNDS_PER_LOG_LINE: u32 = 50;
 
-/// The answer to a probe. Append-only.
+/// The response to a probe. This is a wire format: add new fields only at the end.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 struct ProbeAnswer {
     /// Whether the replica has neither voted nor logged anything.
     is_empty: bool,
-    /// The members that it knows, with the incarnations of their disks.
+    /// The group's members as the probed replica knows them, with the incarnations (random ids) of their disks.
     members: BTreeMap<NodeId, u128>,
 }
 
 /// This replica was a member of the group with another disk.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "this disk is empty, but {name} has already been a member of the group with another disk, and that one's votes and entries \
+    "this disk is empty, but {name} has already been a member of the group with another disk, whose votes and entries \
      are missing here. \
      If you are restoring a backup, {witness} still has its old folder: move that aside, and restore again. \
      Otherwise restore the old disk, or replace it by a replica with a new id: {TOOL} replace {NODE}{name}"
 )]
 pub struct DiskLost {
     name: String,
-    /// The replica that knows the group.
+    /// The name of the replica that reported the existing group.
     witness: String,
 }
 
-/// The group has used greater ids than this replica's.
+/// This replica is not a member, and its id cannot join because the group already has higher ids.
 #[derive(Debug, thiserror::Error)]
 #[error(
     "{name} has been a member of the group before, or its id was skipped: the group has greater ids, and an id is never used \
      again. \
      If you are restoring a backup, {witness} still has its old folder: move that aside, and restore again. \
-     Otherwise have a replica join under a new one: {TOOL} add"
+     Otherwise add a replica with a new id: {TOOL} add"
 )]
 pub struct IdUsed {
     name: String,
-    /// The replica that knows the group.
+    /// The name of the replica that reported the existing group.
     witness: String,
 }
 
-/// All folders are empty, and the layout says that they should not be.
+/// All data folders are empty, but the layout forbids founding a new store.
 #[derive(Debug, thiserror::Error)]
 #[error(
     "the data folders of all replicas are empty, and the layout says `allow_new_store = false`. \
@@ -93,18 +93,18 @@ pub async fn answer_probe(
         let answer = match frame.kind {
             PROBE => encode(&timeout(TIMEOUT, probe_self(raft)).await?.map_err(io::Error::other)?),
             integrity::REPORT => integrity.answer(raft, program, &frame.payload).await?,
-            other => return Err(io::Error::new(io::ErrorKind::InvalidData, format!("an unexpected frame {other}"))),
+            other => return Err(unexpected_frame(other)),
         };
         write_frame(&mut writer, frame.kind, &answer).await?;
     }
     Ok(())
 }
 
-/// Returns once this replica belongs to a group: at once after a restart, otherwise when the group is founded or lets it join.
-/// `check_items` checks the items that a new group would start with.
+/// Returns once this replica belongs to a group: at once after a restart, otherwise when the group is founded or lets
+/// the replica join. `check_items` validates the initial items before a group is founded.
 ///
 /// # Errors
-/// [`DiskLost`], [`IdUsed`], [`NewStoreForbidden`], what is wrong with the items, or that Raft has ended.
+/// [`DiskLost`], [`IdUsed`], [`NewStoreForbidden`], an error in the initial items, or that Raft has stopped.
 pub async fn join_or_found(
     raft: &Raft,
     identity: &Arc<Identity>,
@@ -124,7 +124,7 @@ pub async fn join_or_found(
                 return Err(NewStoreForbidden.into());
             }
             if let Some(check_items) = check_items.take() {
-                // This may take a while, so the other replicas are asked again afterwards.
+                // Checking the items may take a while, so probe the other replicas again afterwards.
                 check_items.await?;
                 continue;
             }
@@ -141,10 +141,10 @@ pub async fn join_or_found(
     }
 }
 
-/// What all configured replicas say before a group is founded.
+/// The result of probing all configured replicas before founding a group.
 #[derive(Debug)]
 pub struct Others {
-    /// Why the group cannot be founded yet.
+    /// The replicas that prevent founding the group, each with the reason.
     pub missing: Vec<String>,
     /// Replicas that belong to a group already.
     pub grouped: Vec<String>,
@@ -152,10 +152,10 @@ pub struct Others {
     pub members: BTreeMap<NodeId, Peer>,
 }
 
-/// Asks every configured replica.
+/// Probes every other replica of the layout.
 ///
 /// # Errors
-/// [`DiskLost`], [`IdUsed`].
+/// [`DiskLost`] or [`IdUsed`] if an existing group rules out this replica.
 pub async fn ask_all(identity: &Arc<Identity>, layout: &Layout) -> anyhow::Result<Others> {
     let mut missing = Vec::new();
     let mut grouped = Vec::new();
@@ -169,7 +169,7 @@ pub async fn ask_all(identity: &Arc<Identity>, layout: &Layout) -> anyhow::Resul
                     if own.is_some_and(|own| *own != identity.incarnation) {
                         return Err(DiskLost { name: identity.name.clone(), witness: node.name.clone() }.into());
                     }
-                    // A new member has a greater id than all members before it.
+                    // A new member must have a higher id than all earlier members.
                     if own.is_none() && answer.members.keys().any(|member| *member > identity.id) {
                         return Err(IdUsed { name: identity.name.clone(), witness: node.name.clone() }.into());
                     }

@@ -15,38 +15,40 @@ use crate::{
     state::Raft,
 };
 
-/// A voter that lacks at most this many entries can take the leadership. While a leader hands over, it takes no writes and sends
-/// no heartbeats, so a successor far behind would stop the group until the next election.
+/// A voter may be given the leadership if it lags by at most this many entries. During a handover the leader accepts no
+/// writes and sends no heartbeats, so a successor that is far behind would stall the group until the next election.
 pub const MAX_LAG_TO_LEAD: u64 = 200;
-/// The same in bytes, for a handover that can wait: what even a narrow link carries within an election timeout.
+/// The maximum lag in bytes of the successor in a handover that is not urgent. Even a slow link carries this much
+/// within an election timeout.
 pub const MAX_BYTES_TO_LEAD: usize = 64 << 10;
-/// How long a leader waits for its successor to stand.
+/// How long a leader waits for its successor to start an election.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(2);
-/// How much longer it waits once the successor has stood. Three syncs follow each other in an election.
+/// How much longer a leader waits once its successor has started the election, which takes three consecutive syncs.
 const ELECTION_TIMEOUT: Duration = Duration::from_secs(4);
-/// A successor must have responded within this time, plus a few heartbeats. One with a stalled disk does not respond.
+/// A successor must have responded within this time, plus a few heartbeats. A replica with a stalled disk does not
+/// respond.
 const HEARD_WITHIN: Duration = Duration::from_millis(800);
-/// How often a leader with an unfit disk looks for a successor.
+/// How often a leader whose disk is full or stalled looks for a successor.
 const SPACE_CHECK: Duration = Duration::from_millis(500);
-/// How long a replica may take to say whether it has space.
+/// The timeout for asking a replica whether it has free disk space.
 const SPACE_TIMEOUT: Duration = Duration::from_millis(300);
 
-/// If this replica leads, hands over to the most advanced voter.
+/// If this replica leads, hands the leadership to the voter with the most complete log.
 pub async fn to_most_advanced(raft: &Raft) {
     if let Some(successor) = ready_voters(raft).into_iter().next() {
         transfer(raft, successor).await;
     }
 }
 
-/// If this replica leads, hands over to the most advanced one of `successors`.
+/// If this replica leads, hands the leadership to the member of `successors` with the most complete log.
 pub async fn to_one_of(raft: &Raft, successors: &BTreeSet<NodeId>) {
     if let Some(successor) = ready_voters(raft).into_iter().find(|id| successors.contains(id)) {
         transfer(raft, successor).await;
     }
 }
 
-/// Hands over to a replica with a healthy disk whenever this one leads and its own is full or stalled. If no disk is healthy, the
-/// leader stays: reads need a leader.
+/// Hands the leadership to a replica with a healthy disk whenever this replica leads and its own disk is full or
+/// stalled. If no disk is healthy, this replica stays the leader, because reads need a leader.
 pub async fn when_disk_is_unfit(raft: Raft, mut network: Network, db: Db) {
     loop {
         next_tick(SPACE_CHECK).await;
@@ -56,7 +58,7 @@ pub async fn when_disk_is_unfit(raft: Raft, mut network: Network, db: Db) {
             None => continue,
         };
         for successor in ready_voters(&raft) {
-            // Asked first, because a transfer cannot be withdrawn.
+            // Check the successor's disk first, because a transfer cannot be cancelled.
             if has_space(&raft, &mut network, successor).await == Some(true) {
                 tracing::warn!("{why}: handing over to replica {successor}");
                 transfer(&raft, successor).await;
@@ -66,14 +68,15 @@ pub async fn when_disk_is_unfit(raft: Raft, mut network: Network, db: Db) {
     }
 }
 
-/// Whether a replica's disk has space and responds; `None` when the replica does not answer soon.
+/// Asks `replica` whether its disk has space and is responsive. Returns `None` if the replica does not answer in time.
 pub async fn has_space(raft: &Raft, network: &mut Network, replica: NodeId) -> Option<bool> {
     let metrics = raft.metrics().borrow_watched().clone();
     let peer = metrics.membership_config.membership().get_node(&replica)?;
     network.new_client(replica, peer).await.has_space(SPACE_TIMEOUT).await.ok()
 }
 
-/// If this replica leads, the other voters that can take over at once, the most advanced first.
+/// The other voters that could take over at once, ordered by how complete their logs are. Empty unless this replica
+/// leads.
 pub(super) fn ready_voters(raft: &Raft) -> Vec<NodeId> {
     let metrics = raft.metrics().borrow_watched().clone();
     if metrics.state != ServerState::Leader {
@@ -87,7 +90,7 @@ pub(super) fn ready_voters(raft: &Raft) -> Vec<NodeId> {
     most_advanced(metrics.last_log_index.unwrap_or(0), others.map(|id| (id, matched(id))))
 }
 
-/// The replicas within [`MAX_LAG_TO_LEAD`] of `last`, the most advanced first.
+/// The replicas whose logs are within [`MAX_LAG_TO_LEAD`] entries of the index `last`, the most complete first.
 fn most_advanced(last: u64, matched: impl Iterator<Item = (NodeId, Option<u64>)>) -> Vec<NodeId> {
     let mut ready: Vec<_> =
         matched.filter(|(_, matched)| matched.unwrap_or(0).saturating_add(MAX_LAG_TO_LEAD) >= last).collect();
@@ -95,8 +98,8 @@ fn most_advanced(last: u64, matched: impl Iterator<Item = (NodeId, Option<u64>)>
     ready.into_iter().map(|(id, _)| id).collect()
 }
 
-/// Hands over to `successor` and returns the new leader; `None` when there is none in time. If the successor does not
-/// take over within an election timeout, this replica stands for election again.
+/// Hands the leadership to `successor` and returns the new leader, or `None` if there is no new leader in time. If the
+/// successor does not take over within an election timeout, this replica runs for election again.
 pub async fn transfer(raft: &Raft, successor: NodeId) -> Option<NodeId> {
     tracing::info!("handing the leadership to replica {successor}");
     let own = *raft.node_id();
@@ -121,7 +124,7 @@ pub async fn transfer(raft: &Raft, successor: NodeId) -> Option<NodeId> {
     match result {
         Ok(Ok(leader)) => return Some(leader),
         Ok(Err(error)) => tracing::warn!("the leadership could not be handed over: {error}"),
-        Err(_) => tracing::warn!("no replica took the leadership in time"),
+        Err(_) => tracing::warn!("no replica took the leadership in time: check that the other replicas run"),
     }
     None
 }

@@ -1,4 +1,5 @@
-//! Measures how much of the stock is held, for `/metrics`. That may read all items, so a request does not do it.
+//! Measures periodically how much of the stock is held, for `/metrics`. A measurement may read all items, which is too
+//! slow to do in each request.
 
 use std::time::Duration;
 
@@ -7,12 +8,12 @@ use tokio::time::{Instant, sleep};
 
 use super::reads::Reads;
 
-/// After a measurement the replica rests this many times as long as it took, within the two bounds.
+/// The pause after a measurement is this many times its duration, but between `MIN_REST` and `MAX_REST`.
 const REST_FACTOR: u32 = 500;
 const MIN_REST: Duration = Duration::from_secs(2);
 const MAX_REST: Duration = Duration::from_secs(60);
 
-/// Never returns.
+/// Keeps the metric of held stock up to date. Never returns.
 pub async fn run(reads: Reads) {
     loop {
         let began = Instant::now();

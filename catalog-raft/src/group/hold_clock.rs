@@ -1,4 +1,4 @@
-//! Keeps the store's time going although nobody writes, so that holds end and ended holds are forgotten.
+//! Advances the store's time when no client writes, so that holds expire and expired holds are deleted.
 
 use std::time::Duration;
 
@@ -10,16 +10,20 @@ use tokio::time::Instant;
 use super::proposals::Proposals;
 use crate::state::{Raft, State};
 
-/// How often the leader looks whether a hold is due.
+/// How often the leader checks whether a hold is due to expire.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
-/// With live holds, entries come at least that often. The store's time goes on by 2 seconds at most from one to the next.
+/// The longest interval between log entries while there are active holds. Each entry advances the store's time by at
+/// most 2 seconds.
 const ENTRY_EVERY: Duration = Duration::from_secs(1);
-/// With ended holds alone, entries come at least that often. It bounds the idle time that is lost with a leader.
+/// The longest interval between log entries while there are only expired holds. This limits how much unreported idle
+/// time is lost when the leader fails.
 const TICK_EVERY: Duration = Duration::from_secs(300);
-/// A leader that was paused, or without a majority, for longer than this has had an outage, which does not count as time.
+/// A leader that was paused, or without a majority, for longer than this has had an outage. Outages do not count
+/// towards the expiry of holds.
 const OUTAGE: Duration = Duration::from_secs(2);
 
-/// Measures how long this replica leads without writing, and proposes an entry without commands when a hold depends on the time.
+/// Measures how long this replica has led without writes, and proposes an empty entry when a hold needs the store's
+/// time to advance. Never returns.
 pub async fn run(raft: Raft, state: &State, proposals: Proposals) {
     let mut applied = 0;
     let mut applied_at = Instant::now();
@@ -45,14 +49,15 @@ pub async fn run(raft: Raft, state: &State, proposals: Proposals) {
             }
             None => false,
         };
-        // An entry that is under way tells the time too, and a slow disk has no sync to spare.
+        // Propose nothing while another entry is in flight: that entry advances the time too, and an extra sync would
+        // burden a slow disk.
         if is_due && raft.metrics().borrow_watched().last_log_index <= Some(revision) {
             proposals.pass_time().await;
         }
     }
 }
 
-/// If this replica leads, whether a majority follows it.
+/// Returns `None` if this replica is not the leader, and otherwise whether a majority has recently acknowledged it.
 pub(super) fn leadership(raft: &Raft) -> Option<bool> {
     let receiver = raft.metrics();
     let metrics = receiver.borrow_watched();

@@ -51,23 +51,26 @@ use crate::{
     state::{Raft, State},
 };
 
-/// Between two exchanges of reports.
+/// The interval between two exchanges of integrity reports.
 const PAUSE: Duration = Duration::from_secs(1);
-/// The same until the others have accepted this replica: it is not ready before.
+/// The interval between reports until the other replicas have accepted this replica. Short, because it is not ready
+/// before.
 const PAUSE_AT_START: Duration = Duration::from_millis(100);
-/// How long one replica may take to answer.
+/// The timeout for another replica to answer a report.
 const TIMEOUT: Duration = Duration::from_millis(500);
-/// The same at the start: replicas that start at the same time do not answer yet.
+/// The timeout for a report at startup. Short, because replicas that are starting at the same time do not answer yet.
 const TIMEOUT_AT_START: Duration = Duration::from_millis(250);
-/// How long a report waits for a sync. Without it, the report names an earlier revision as synced.
+/// How long a report waits for a disk sync. After a timeout, the report names an earlier revision as synced.
 const SYNC_TIMEOUT: Duration = Duration::from_millis(300);
-/// A replica is refused for its address after this many checks in a row that did not find it at the group's address.
+/// A replica that reports a different address is refused after this many consecutive failures to reach it at the
+/// address in the group's membership.
 const MAX_MISSES: u32 = 5;
 
-/// Why a replica has stopped serving. Once set it stays, also after a restart.
+/// Why a replica has stopped serving. Once set, the reason is permanent and survives restarts.
 pub type Fault = SetOnce<String>;
 
-/// Exchanges reports with the other replicas and draws the conclusions.
+/// Exchanges integrity reports with the other replicas, refuses those with a wrong disk, and stops this replica from
+/// serving if its state has diverged.
 #[derive(Debug)]
 pub struct IntegrityMonitor {
     identity: Arc<Identity>,
@@ -79,16 +82,17 @@ pub struct IntegrityMonitor {
     reports_sent: AtomicU64,
     known: Mutex<BTreeMap<NodeId, KnownReplica>>,
     synced: tokio::sync::Mutex<u64>,
-    /// For each replica, how many checks in a row did not find it at the group's address.
+    /// For each replica, the number of consecutive failures to reach it at the address in the group's membership.
     misses: Mutex<BTreeMap<NodeId, u32>>,
     is_accepted: AtomicBool,
     fault: Arc<Fault>,
     divergence: Mutex<Option<Divergence>>,
-    /// What the group remembers of its operators. It is sent with each report.
+    /// The operators' notes (upgrade hold, last backup), which are sent with each report.
     notes: Arc<NoteBook>,
     programs: Arc<Programs>,
     clocks: Arc<Clocks>,
-    /// Held while a report is checked against its original, so that two replicas do not check each other without end.
+    /// Held while probing whether a reporting replica is a clone, so that two replicas do not probe each other
+    /// endlessly.
     clone_check: tokio::sync::Mutex<()>,
 }
 
@@ -101,7 +105,7 @@ pub struct RefusedByGroup {
 }
 
 impl IntegrityMonitor {
-    /// For the replica `identity`, whose layout entry is `node`. Counts a new start of its folder.
+    /// Creates the monitor for this replica, whose layout entry is `node`, and records a new start of its data folder.
     pub fn new(
         identity: Arc<Identity>,
         node: &CatalogNode,
@@ -143,33 +147,35 @@ impl IntegrityMonitor {
         self.fault.clone()
     }
 
-    /// What the group remembers of its operators.
+    /// The operators' notes: whether an upgrade is on hold, and the last backup.
     pub fn notes(&self) -> Arc<NoteBook> {
         self.notes.clone()
     }
 
-    /// What the other replicas run.
+    /// The program versions that the other replicas run.
     pub fn programs(&self) -> Arc<Programs> {
         self.programs.clone()
     }
 
-    /// How this replica's clock compares with the others.
+    /// The comparison of this replica's clock with the other replicas' clocks.
     pub fn clocks(&self) -> &Arc<Clocks> {
         &self.clocks
     }
 
-    /// Whether, since this start, all replicas that answered have accepted this one at least once.
+    /// Whether, since startup, there has been a round of reports in which all responding replicas accepted this
+    /// replica.
     pub fn is_accepted(&self) -> bool {
         self.is_accepted.load(Ordering::Relaxed)
     }
 
-    /// How many replicas have another state than the majority or, without a majority, than each other.
+    /// The number of replicas whose state differs from the majority's or, if there is no majority, from each other's.
     pub fn diverging_replicas(&self) -> usize {
         let compared = lock(&self.divergence).as_ref().map_or(0, |divergence| divergence.replicas.len());
         compared.max(usize::from(self.fault.initialized()))
     }
 
-    /// Asks the replicas of the layout before this one takes part in the group, so that an older folder never votes.
+    /// Sends a report to the other replicas of the layout before this replica starts Raft, so that a replica with an
+    /// outdated copy of its folder never votes.
     pub async fn check_before_start(&self, nodes: &[CatalogNode]) -> Result<(), RefusedByGroup> {
         let report = self.with_notes(&self.report().await);
         let others = nodes.iter().filter(|node| node.id != self.identity.id);
@@ -181,16 +187,15 @@ impl IntegrityMonitor {
         join_all(answers).await.into_iter().flatten().try_for_each(|(by, answer)| self.accept(by, answer).map(drop))
     }
 
-    /// Exchanges reports with all members until one of them refuses this replica.
+    /// Exchanges reports with all members until a member refuses this replica.
     pub async fn run(&self, raft: &Raft) -> RefusedByGroup {
         let mut connections: BTreeMap<NodeId, ReportConnection> = BTreeMap::new();
         loop {
             let membership = raft.metrics().borrow_watched().membership_config.membership().clone();
-            let others = || membership.nodes().filter(|(id, _)| **id != self.identity.id);
             connections.retain(|id, connection| {
                 membership.get_node(id).is_some_and(|peer| peer.address == connection.address())
             });
-            for (id, peer) in others() {
+            for (id, peer) in membership.nodes().filter(|(id, _)| **id != self.identity.id) {
                 connections.entry(*id).or_insert_with(|| ReportConnection::new(*id, &peer.name, &peer.address));
             }
             let report = self.report().await;
@@ -206,8 +211,7 @@ impl IntegrityMonitor {
                     Err(refused) => return refused,
                 }
             }
-            let is_alone =
-                membership.nodes().all(|(id, _)| *id == self.identity.id) && membership.nodes().next().is_some();
+            let is_alone = membership.nodes().map(|(id, _)| *id).eq([self.identity.id]);
             if !is_undecided && (hashes.len() > 1 || is_alone) {
                 self.is_accepted.store(true, Ordering::Relaxed);
             }
@@ -221,7 +225,7 @@ impl IntegrityMonitor {
                 self.stop_serving(&format!("is damaged: {mismatch}"));
             }
             if self.fault.get().is_some() {
-                // It refuses every request, so it must not lead.
+                // A faulty replica refuses every request, so it must not lead.
                 handover::to_most_advanced(raft).await;
             }
             sleep(if self.is_accepted() { PAUSE } else { PAUSE_AT_START }).await;
@@ -245,7 +249,8 @@ impl IntegrityMonitor {
         }
     }
 
-    /// `finding` continues "the state of catalog-1".
+    /// Permanently stops this replica from serving. `finding` completes a sentence that begins "the state of
+    /// catalog-1".
     fn stop_serving(&self, finding: &str) {
         if self.fault.initialized() {
             return;
@@ -260,7 +265,7 @@ impl IntegrityMonitor {
         let _first = self.fault.set(why);
     }
 
-    /// Logs which states differ. If this replica's is the wrong one, it stops serving.
+    /// Compares the replicas' state hashes and logs differences. If this replica is in the minority, it stops serving.
     fn compare_states(&self, membership: &Membership, voters: usize, hashes: &BTreeMap<NodeId, Vec<(u64, u128)>>) {
         let found = reports::find_divergence(voters, hashes);
         let mut last_found = lock(&self.divergence);
@@ -275,7 +280,7 @@ impl IntegrityMonitor {
                 tracing::error!("the state of {names} differs from the majority's at revision {revision}: replace it");
             } else {
                 tracing::error!(
-                    "{names} have different states at revision {revision}, and no majority shows which one is right"
+                    "{names} have different states at revision {revision}, and no majority shows which one is right: start the other replicas"
                 );
             }
         }
@@ -286,7 +291,7 @@ impl IntegrityMonitor {
         let mut synced = self.synced.lock().await;
         let (applied, hash) = self.state.hash();
         let can_sync = !self.db.space().is_low() && self.db.syncs().recent() < SYNC_TIMEOUT;
-        // Everything applied has been written already. This makes it durable.
+        // Everything applied has been written already, so a sync of the log makes the applied state durable.
         if applied > *synced && can_sync && timeout(SYNC_TIMEOUT, self.log.synced()).await.is_ok() {
             *synced = applied;
         }
@@ -307,27 +312,27 @@ impl IntegrityMonitor {
         }
     }
 
-    /// A report as it is sent: notes follow it, and a later version may add more.
+    /// Encodes a report followed by the operators' notes. Later versions may append more.
     fn with_notes(&self, report: &ReplicaReport) -> Vec<u8> {
         let mut bytes = encode(report);
         encode_onto(&mut bytes, &self.notes.get());
         bytes
     }
 
-    /// Why a replica cannot take part because of its program or the group that its data is of.
+    /// Returns why the replica `name` must be refused, if its program is too old or its data belongs to another group.
     pub fn refuse_program(&self, name: &str, program: &ReplicaProgram) -> Option<String> {
         programs::refusal(name, program, self.state.level(), self.own_group())
     }
 
-    /// The id of the group; 0 before it has one.
+    /// The group's id, or 0 if the group has no id yet.
     fn own_group(&self) -> u128 {
         if let Some(group) = self.identity.group.get() {
             return *group;
         }
-        match self.state.level() {
-            // Below this level none has an id, and reading it could wait for an entry that is being applied.
-            Level::One | Level::Two | Level::Three | Level::Four => return 0,
-            _ => {}
+        if self.state.level() <= Level::Four {
+            // At these feature levels a group has no id, and reading the id could block on an entry that is being
+            // applied.
+            return 0;
         }
         match self.state.group() {
             0 => 0,
@@ -335,7 +340,8 @@ impl IntegrityMonitor {
         }
     }
 
-    /// Answers the report of another replica, which runs `program`. This replica's time follows the answer.
+    /// Checks the report of another replica, which runs `program`. Returns the encoded response, followed by this
+    /// replica's time.
     pub async fn answer(&self, raft: &Raft, program: Option<&ReplicaProgram>, payload: &[u8]) -> io::Result<Vec<u8>> {
         let (report, rest): (ReplicaReport, _) = decode_first(payload)?;
         if !rest.is_empty() {
@@ -370,12 +376,16 @@ impl IntegrityMonitor {
         Ok(answer)
     }
 
-    /// Refuses a new start of a replica while an earlier one still runs at the group's address. Otherwise that one would count as
-    /// the older copy.
+    /// Refuses a newly started replica if another process with the same identity still runs at the member's address.
+    /// Otherwise that original would be refused as an outdated copy.
     async fn refuse_clone(&self, Peer { name, address, .. }: &Peer, report: &ReplicaReport) -> Option<String> {
-        // A restart breaks the probes. Such a replica does not respond yet, and must not be kept waiting.
+        // Check only if the link to the member is healthy. After a real restart the link is broken, and the replica,
+        // which does not respond yet, must not be kept waiting.
         let link = self.identity.links.get(report.id);
-        let _checking = self.clone_check.try_lock().ok().filter(|_| link.best.is_some() && link.failure.is_none())?;
+        if link.best.is_none() || link.failure.is_some() {
+            return None;
+        }
+        let _checking = self.clone_check.try_lock().ok()?;
         let own = self.with_notes(&self.report().await);
         let (_, original) =
             ReportConnection::new(report.id, name, address).exchange(&self.identity, &own, TIMEOUT).await?;
@@ -386,14 +396,15 @@ impl IntegrityMonitor {
         })
     }
 
-    /// Whether a replica that reports another address is found at the group's address too: one host may have two names.
+    /// Whether a replica that reports a different address is also reachable at the member's address: a host may have
+    /// two names.
     async fn is_found_at(&self, member: &Peer, report: &ReplicaReport) -> bool {
         let connection = ReportConnection::new(report.id, &member.name, &member.address);
         let found = connection.connect(&self.identity, TIMEOUT_AT_START).await;
         found.is_ok_and(|connected| connected.incarnation == report.incarnation)
     }
 
-    /// Refuses a replica that [`MAX_MISSES`] checks in a row did not find at the group's address.
+    /// Refuses a replica that was unreachable at the member's address in [`MAX_MISSES`] consecutive checks.
     fn refuse_moved(&self, member: &Peer, report: &ReplicaReport, is_missed: bool) -> Option<String> {
         let mut misses = lock(&self.misses);
         let count = misses.entry(report.id).or_default();

@@ -1,12 +1,13 @@
-//! Confirms that this replica still leads by asking the voters: the confirmation round of ReadIndex (Raft dissertation, section
-//! 6.4).
+//! Confirms that this replica still leads by asking the voters: the confirmation round of ReadIndex (Raft dissertation,
+//! section 6.4).
 //!
-//! Each voter is asked, after the read has begun, for the last term that it has voted in. If a majority has voted in no later term
-//! than ours, no later leader was elected before, so none has committed anything that this one lacks. No clock is involved.
+//! After a read has begun, each voter is asked for the last term in which it has voted. If a majority has voted in no
+//! later term than this leader's, then no later leader was elected before the read, so nothing has been committed that
+//! this leader lacks. No clock is involved.
 //!
-//! openraft has such a round too, made of heartbeats, which pass through each follower's Raft task. A voter answers
-//! these questions from its memory instead, and none waits for the one before it. `shortcut.rs` applies the same rule
-//! to a follower that sends its term unasked.
+//! openraft's own confirmation round uses heartbeats, which pass through each follower's Raft task. A voter answers our
+//! requests from memory instead, and the requests are pipelined. `shortcut.rs` applies the same rule to a follower that
+//! sends its term with its own request.
 
 mod shortcut;
 
@@ -33,9 +34,9 @@ use crate::{
     state::Raft,
 };
 
-/// How long a voter may take to answer. It only reads its memory.
+/// The timeout for a voter to report its term, which it reads from memory.
 const TIMEOUT: Duration = Duration::from_millis(300);
-/// Before a voter that did not answer is asked again.
+/// The pause before retrying a voter that did not respond.
 const PAUSE: Duration = Duration::from_millis(30);
 
 /// Confirms this replica's leadership. Cheap to clone.
@@ -47,23 +48,24 @@ struct Inner {
     raft: Raft,
     network: Network,
     log: LogStore,
-    /// How many reads have asked for a confirmation. Reads that ask at the same time share one question to each voter.
+    /// Counts the reads that have requested a confirmation. Concurrent reads share one request to each voter.
     reads: watch::Sender<u64>,
     terms: Arc<watch::Sender<VotedTerms>>,
     questioners: Mutex<BTreeMap<NodeId, Questioner>>,
 }
 
-/// The last answer of each voter.
+/// The latest term that each voter has reported.
 type VotedTerms = BTreeMap<NodeId, VotedTerm>;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct VotedTerm {
-    /// The value of `reads` when the question was sent.
+    /// The value of the counter `Inner::reads` when the request was sent. The response confirms reads up to that
+    /// number.
     reads: u64,
     term: u64,
 }
 
-/// The task that asks one voter.
+/// The task that requests the term from one voter.
 #[derive(Debug)]
 struct Questioner {
     peer: Peer,
@@ -73,14 +75,13 @@ struct Questioner {
 /// Why the leadership is not confirmed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Unconfirmed {
-    /// So many voters have voted in a later term that the rest is no majority.
+    /// So many voters have voted in a later term that the remaining voters are not a majority.
     Superseded,
-    /// Too few answered by the deadline.
+    /// Too few voters responded by the deadline.
     NoQuorum,
 }
 
 impl Leadership {
-    /// For the replica with this `raft` and `log`.
     pub fn new(raft: Raft, network: Network, log: LogStore) -> Self {
         let reads = watch::Sender::new(0);
         let terms = Arc::new(watch::Sender::default());
@@ -92,12 +93,13 @@ impl Leadership {
         self.0.log.term_voted()
     }
 
-    /// The read index, if this replica leads and `witness` is all the confirmation that it needs.
+    /// Returns the read index if this replica leads and, together with the follower `witness`, forms a majority in its
+    /// term.
     pub async fn confirmed_by(&self, witness: Witness) -> Option<Revision> {
         let id = *self.0.raft.node_id();
-        // Raft's metrics would not do: they may lack a commit that a client has already heard of.
+        // Read Raft's state, not its metrics, which may lack a commit that was already acknowledged to a client.
         let index = self.0.raft.with_raft_state(move |state| {
-            let committed = state.local_committed().filter(|_| state.server_state.is_leader())?;
+            let committed = if state.server_state.is_leader() { state.local_committed()? } else { return None };
             let members = &state.membership_state;
             let leader = shortcut::Leader {
                 id,
@@ -112,7 +114,8 @@ impl Leadership {
         index.await.ok().flatten()
     }
 
-    /// Returns once a majority has answered, to questions sent after the call, that it has voted in no later term than `term`.
+    /// Returns once a majority has confirmed, in response to requests sent after this call, that it has voted in no
+    /// later term than `term`.
     pub async fn confirm(&self, term: u64, deadline: Instant) -> Result<(), Unconfirmed> {
         let inner = &*self.0;
         let membership = inner.raft.metrics().borrow_watched().membership_config.membership().clone();
@@ -145,7 +148,7 @@ impl Leadership {
     }
 }
 
-/// Whether a majority of each configuration has voted in no later term than `term`; `None` while answers are missing.
+/// Whether a majority of each voter set has voted in no later term than `term`. `None` if more responses are needed.
 fn has_majorities(configs: &[BTreeSet<NodeId>], term: u64, voted: impl Fn(&NodeId) -> Option<u64>) -> Option<bool> {
     let mut all = true;
     for config in configs {
@@ -161,7 +164,7 @@ fn has_majorities(configs: &[BTreeSet<NodeId>], term: u64, voted: impl Fn(&NodeI
 }
 
 impl Inner {
-    /// Runs one task for each of these voters, and ends those for others.
+    /// Makes sure that a task requests terms from each of `voters`, and stops the tasks for all other replicas.
     fn question_only<'a>(&self, voters: impl Iterator<Item = (NodeId, &'a Peer)>) {
         let mut questioners = self.questioners.lock().unwrap_or_else(PoisonError::into_inner);
         let mut wanted = BTreeSet::new();
@@ -169,8 +172,10 @@ impl Inner {
             wanted.insert(id);
             if questioners.get(&id).is_none_or(|questioner| questioner.peer != *peer) {
                 let client = self.network.to_voter(id, peer);
-                // The read that starts the task is counted after this, so the task asks for it.
-                let (reads, answered) = (self.reads.subscribe(), *self.reads.borrow());
+                // The calling read increments the counter only after this, so the new task sends a request for that
+                // read.
+                let reads = self.reads.subscribe();
+                let answered = *self.reads.borrow();
                 let task = tokio::spawn(question(id, client, reads, answered, self.terms.clone()));
                 questioners.insert(id, Questioner { peer: peer.clone(), _task: AbortOnDropHandle::new(task) });
             }
@@ -179,7 +184,7 @@ impl Inner {
     }
 }
 
-/// Asks one voter whenever reads have come since the last question.
+/// Requests one voter's term whenever new reads have arrived since the last request.
 async fn question(
     id: NodeId,
     client: PeerClient,
@@ -193,10 +198,11 @@ async fn question(
             terms.send_modify(|terms| _ = terms.insert(id, VotedTerm { reads, term }));
         };
         if client.ask_terms(&mut reads, TIMEOUT, record).await.is_err() {
-            // In this order: a read subscribes before it is counted.
+            // Read the counter before counting the receivers, because a read subscribes before it increments the
+            // counter.
             let now = *reads.borrow();
             match terms.receiver_count() {
-                // No read waits any longer: the other voters were enough.
+                // No read is still waiting: the other voters formed a majority.
                 0 => answered = now,
                 _ => sleep(PAUSE).await,
             }

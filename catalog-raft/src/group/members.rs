@@ -36,11 +36,11 @@ use rules::{Decision, Group, decide, successors};
 
 /// How long a change may take to be committed before its outcome counts as unknown.
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long a change waits for a follower's heartbeat answer or for the entries that a learner still lacks.
+/// How long a membership change waits for a follower to answer a heartbeat, or for a learner to catch up.
 const READY_TIMEOUT: Duration = Duration::from_secs(3);
-/// How often it checks for them.
+/// The interval at which a waiting membership change or handover checks its conditions again.
 const READY_CHECK: Duration = Duration::from_millis(50);
-/// How often this replica checks whether it was removed.
+/// How often this replica checks whether it was removed from the group.
 const REMOVED_CHECK: Duration = Duration::from_millis(500);
 
 /// Reads and changes the members of this replica's group.
@@ -66,17 +66,17 @@ pub struct Removed {
 }
 
 impl Membership {
-    /// For the replica `identity`, which serves clients at `client`.
+    /// `client` is the address at which this replica serves clients.
     pub fn new(identity: Arc<Identity>, raft: Raft, network: Network, client: String) -> Self {
         Self { identity, raft, network, client }
     }
 
-    /// The members as last committed here.
+    /// The latest membership that this replica knows to be committed.
     pub async fn members(&self) -> Result<Members, Fatal<crate::raft::TypeConfig>> {
         Ok(self.group().await?.members)
     }
 
-    /// Answers a request for the members.
+    /// Responds to a request for the group's members. With `of_leader`, refuses unless this replica leads.
     pub async fn answer_members(&self, of_leader: bool) -> Response {
         if of_leader && !self.raft.is_leader() {
             return Response::Refused(self.not_leader());
@@ -87,17 +87,14 @@ impl Membership {
         }
     }
 
-    /// Makes a change if this replica leads and the rules allow it.
+    /// Changes the group's members, if this replica leads, the membership still has the log index `based_on`, and the
+    /// change is safe.
     pub async fn change(&self, based_on: u64, change: &MemberChange) -> Response {
         let requested = Instant::now();
         loop {
-            if !self.raft.is_leader() {
-                return Response::Refused(self.not_leader());
-            }
-            let requested_ms_ago = millis(requested.elapsed());
-            let group = match self.group_with_backlogs().await {
-                Ok(group) => Group { requested_ms_ago, ..group },
-                Err(error) => return Response::Refused(Refusal::Unavailable(error.to_string())),
+            let group = match self.group_as_leader(requested).await {
+                Ok(group) => group,
+                Err(refusal) => return Response::Refused(refusal),
             };
             match decide(&group, based_on, change) {
                 Ok(Decision::AlreadyDone) => return Response::Members(Box::new(group.members)),
@@ -107,11 +104,12 @@ impl Membership {
                 }
                 Ok(Decision::Make(changes)) => return self.make(&group, changes, change).await,
                 Ok(Decision::Finish) => {
-                    // openraft finishes a half-done change when it is given one without new voters.
+                    // openraft completes a half-finished (joint) change when it is given a change that adds no voters.
                     let finished = self.make(&group, rules::Changes::AddVoterIds(BTreeSet::new()), change).await;
                     return match finished {
                         Response::Members(_) => Response::NotChanged(
-                            "a change that was half done was finished first: look at the group again".to_owned(),
+                            "a change that was half done was finished first: check the members, and try again"
+                                .to_owned(),
                         ),
                         other => other,
                     };
@@ -125,17 +123,13 @@ impl Membership {
         }
     }
 
-    /// Hands the leadership over if this replica leads and another can.
+    /// Hands the leadership to the voter `to`, or to any suitable voter, if this replica leads.
     pub async fn transfer(&self, to: Option<NodeId>) -> Response {
         let requested = Instant::now();
         loop {
-            if !self.raft.is_leader() {
-                return Response::Refused(self.not_leader());
-            }
-            let requested_ms_ago = millis(requested.elapsed());
-            let group = match self.group_with_backlogs().await {
-                Ok(group) => Group { requested_ms_ago, ..group },
-                Err(error) => return Response::Refused(Refusal::Unavailable(error.to_string())),
+            let group = match self.group_as_leader(requested).await {
+                Ok(group) => group,
+                Err(refusal) => return Response::Refused(refusal),
             };
             match successors(&group, to) {
                 Ok(successors) => return self.hand_over(&group.members, successors, to).await,
@@ -148,7 +142,8 @@ impl Membership {
         }
     }
 
-    /// Hands over to the first of these with free disk space: a leader without space would hand over again at once.
+    /// Hands over to the first of `successors` that has free disk space: a leader without space would hand over again
+    /// at once.
     async fn hand_over(&self, members: &Members, successors: Vec<NodeId>, wanted: Option<NodeId>) -> Response {
         let mut full = Vec::new();
         for successor in successors {
@@ -160,7 +155,8 @@ impl Membership {
                         rules::name(members, leader)
                     )),
                     Some(leader) => Response::Transferred(leader),
-                    // It may still take over, or an election may follow: the client has to look who leads.
+                    // The successor may still take over, or an election may follow, so the client has to check who
+                    // leads.
                     None => Response::Refused(Refusal::Unknown),
                 };
             }
@@ -175,7 +171,7 @@ impl Membership {
 
     async fn make(&self, group: &Group, changes: rules::Changes, change: &MemberChange) -> Response {
         tracing::info!("changing the members of the group: {change:?}");
-        // A former voter leaves the group. It would else stay a learner that nobody has asked for.
+        // A removed voter leaves the group. With `retain`, it would stay as an unwanted learner.
         let retain = false;
         // Another change may have been committed since `group` was read.
         let unchanged = Precondition::LastMembershipLogId { last_membership_log_id: group.log_id };
@@ -196,13 +192,13 @@ impl Membership {
         }
     }
 
-    /// Returns when other replicas report that this one, which was a member, is one no longer.
+    /// Returns when another replica reports that this replica has been removed from the group.
     pub async fn until_removed(&self, peers: &CatalogClient) -> anyhow::Result<Removed> {
         loop {
             next_tick(REMOVED_CHECK).await;
             let own = self.identity.id;
-            // The statuses are there anyway, but may be old or show a membership that is not committed. They only decide
-            // whether to ask for the members.
+            // The cached statuses cost nothing, but may be stale or show an uncommitted membership. So they only decide
+            // whether to request the committed membership.
             let mut statuses =
                 peers.replicas().filter(|peer| peer.id != own).filter_map(|peer| peers.last_status(peer.id));
             let is_left_out = statuses.any(|status| {
@@ -228,8 +224,14 @@ impl Membership {
         Refusal::NotLeader { leader: leader.filter(|leader| *leader != self.identity.id) }
     }
 
-    async fn group_with_backlogs(&self) -> Result<Group, Fatal<crate::raft::TypeConfig>> {
-        let mut group = self.group().await?;
+    /// The group's state for deciding a request that arrived at `requested`. Refuses unless this replica leads.
+    async fn group_as_leader(&self, requested: Instant) -> Result<Group, Refusal> {
+        if !self.raft.is_leader() {
+            return Err(self.not_leader());
+        }
+        let requested_ms_ago = millis(requested.elapsed());
+        let group = self.group().await.map_err(|error| Refusal::Unavailable(error.to_string()))?;
+        let mut group = Group { requested_ms_ago, ..group };
         for (id, progress) in &group.members.progress {
             let max_bytes =
                 if group.members.votes(*id) { handover::MAX_BYTES_TO_LEAD } else { rules::MAX_BYTES_TO_VOTE };
@@ -268,16 +270,13 @@ impl Membership {
             progress: progress.collect(),
             client: self.client.clone(),
         };
-        let configs: &Vec<BTreeSet<NodeId>> = committed.membership().get_joint_config();
-        let leader = self.identity.id;
-        let has_committed_in_term =
-            metrics.cluster_committed.is_some_and(|id| id.leader_id.term == metrics.current_term);
-        let configs = configs.clone();
         Ok(Group {
-            leader,
-            configs,
+            leader: self.identity.id,
+            configs: committed.membership().get_joint_config().clone(),
             requested_ms_ago: 0,
-            has_committed_in_term,
+            has_committed_in_term: metrics
+                .cluster_committed
+                .is_some_and(|id| id.leader_id.term == metrics.current_term),
             is_committed,
             log_id,
             members,

@@ -1,5 +1,5 @@
-//! What the group remembers of its operators: whether they hold an upgrade, and when they last made a backup. Each replica keeps it on
-//! disk and adds it to its integrity reports, so that all of them know it a second later.
+//! The operators' notes: whether an upgrade is on hold, and when the last backup was made. Each replica stores the
+//! notes on disk and adds them to its integrity reports, so that all replicas have them a second later.
 
 use std::{io, sync::Mutex, time::Duration};
 
@@ -9,35 +9,36 @@ use serde::{Deserialize, Serialize};
 use super::clocks::now_ms;
 use crate::disk::{self, Db};
 
-/// How far the clock of another replica may be ahead.
+/// How far in the future a backup's time may lie and still be trusted, to allow for another replica's clock.
 const CLOCK_SLACK_MS: u64 = 10 * 60 * 1000;
 
-/// What is remembered. Later versions add fields behind these.
+/// The upgrade hold and the last backup. Later versions may append fields.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Notes {
-    /// The group does not rise by itself from this level.
+    /// The feature level at which an operator has put the automatic upgrade on hold.
     pub held_at: u8,
     pub backup: Option<Backup>,
 }
 
-/// A backup that somebody has on a disk of theirs.
+/// A backup whose receipt a client has confirmed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Backup {
-    /// It includes everything up to this revision.
+    /// The backup includes everything up to this revision.
     pub revision: Revision,
-    /// When it was complete, in milliseconds since the Unix epoch.
+    /// When the backup was completed, in milliseconds since the Unix epoch.
     pub at_ms: u64,
 }
 
 impl Backup {
-    /// How long ago it was complete.
+    /// The time since the backup was completed.
     pub fn age(&self) -> Duration {
         Duration::from_millis(now_ms().saturating_sub(self.at_ms))
     }
 }
 
 impl Notes {
-    /// The newer of each. A backup that a wrong clock has dated in the future would hide that later ones are missing, so it counts least.
+    /// Merges two sets of notes, keeping the higher hold and the newer backup. A backup that a wrong clock has dated in
+    /// the future ranks last, because it would hide that later backups are missing.
     fn merged(self, other: Self) -> Self {
         let latest = now_ms().saturating_add(CLOCK_SLACK_MS);
         let backups = [self.backup, other.backup].into_iter().flatten();
@@ -46,7 +47,7 @@ impl Notes {
     }
 }
 
-/// The notes of this replica.
+/// This replica's copy of the operators' notes, kept in memory and on disk.
 #[derive(Debug)]
 pub struct NoteBook {
     db: Db,
@@ -63,7 +64,7 @@ impl NoteBook {
         *disk::lock_beside_writes(&self.notes).expect(NOT_POISONED)
     }
 
-    /// Adds what an operator or another replica says.
+    /// Merges in the notes from an operator's request or another replica, and stores the result if it has changed.
     pub fn add(&self, said: Notes) {
         let mut notes = disk::lock_beside_writes(&self.notes).expect(NOT_POISONED);
         let merged = notes.merged(said);

@@ -1,11 +1,12 @@
-//! Returns the leadership to a replica that `preferred_leaders` names, once that has been healthy and caught up for a while.
+//! Returns the leadership to a replica listed in `preferred_leaders`, once that replica has been healthy and caught up
+//! for a while.
 //!
 //! # Invariants
 //!
-//! - Each replica says for itself whether it is preferred, and a preferred leader never hands over for this reason. So layouts that
-//!   differ cannot pass the leadership back and forth.
-//! - A successor must pass the rule by which its followers would replace it (`network/slowness.rs`).
-//! - Each time that a preferred leader does not last, the next return waits four times as long.
+//! - Each replica announces whether it is preferred, and a preferred leader never hands over for this reason. So
+//!   replicas with different layouts cannot pass the leadership back and forth.
+//! - A successor must not be so slow that its followers would replace it (`network/slowness.rs`).
+//! - Each time a preferred leader loses the leadership early, the next handover waits four times as long.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -16,23 +17,25 @@ use openraft::async_runtime::watch::WatchReceiver;
 use super::{clocks::Clocks, handover, reads::Reads};
 use crate::network::{Failover, Network};
 
-/// The time between two observations.
+/// The interval at which the health of the preferred replicas is sampled.
 const TICK: Duration = Duration::from_millis(500);
-/// The good observations before a return: ten seconds.
+/// The number of healthy samples (ten seconds) that a preferred replica needs before the first handover to it.
 const FIRST_WAIT: u32 = 20;
-/// What a bad observation takes off. A hiccup on a busy machine must not keep the leadership away for good.
+/// How much an unhealthy sample lowers a replica's score. The score is not reset, so that brief hiccups on a busy
+/// machine do not prevent the handover forever.
 const BAD: u32 = 6;
-/// A preferred leader has lasted after so many observations: five minutes.
+/// After a preferred replica has led for this many samples (five minutes), the backoff is reset.
 const LASTED: u32 = 600;
-/// With so many, a return waits 43 minutes.
+/// The limit on the backoff's exponent. At the limit, a handover waits 43 minutes.
 const MAX_SETBACKS: u32 = 4;
 
-/// `is_named`: whether the layout names this replica. Never returns.
+/// Hands the leadership to a healthy preferred replica. `is_named` is whether this replica is in the layout's
+/// `preferred_leaders`. Never returns.
 pub async fn run(is_named: bool, failover: Arc<Failover>, mut network: Network, reads: Reads, clocks: Arc<Clocks>) {
     let raft = failover.raft();
     let mut preference = Preference::default();
     loop {
-        // A leader signs webhooks by its own clock.
+        // A replica with a wrong clock is not preferred, because the leader signs webhooks with its own time.
         failover.set_preferred(is_named && clocks.warning().is_none());
         next_tick(TICK).await;
         let metrics = raft.metrics().borrow_watched().clone();
@@ -47,7 +50,7 @@ pub async fn run(is_named: bool, failover: Arc<Failover>, mut network: Network, 
         if network.has_backlog(successor, matched.map_or(0, |log_id| log_id.index), handover::MAX_BYTES_TO_LEAD).await {
             continue;
         }
-        // This also opens the connection for the handover, during which nothing is sold.
+        // This request also opens the connection for the handover, which shortens the pause in writes.
         if handover::has_space(raft, &mut network, successor).await == Some(true) {
             tracing::info!("replica {successor} is a preferred leader, and healthy");
             if handover::transfer(raft, successor).await != Some(successor) {
@@ -59,11 +62,11 @@ pub async fn run(is_named: bool, failover: Arc<Failover>, mut network: Network, 
 
 #[derive(Debug, Default)]
 struct Preference {
-    /// The good observations of each candidate while this replica leads.
+    /// The health score of each preferred replica, counted while this replica leads.
     scores: BTreeMap<NodeId, u32>,
-    /// For how many observations a preferred replica has led.
+    /// For how many consecutive samples the leader has been a preferred replica.
     led: u32,
-    /// How many returns in a row have failed or not lasted.
+    /// How many handovers in a row have failed, or were followed by an early loss of the leadership.
     setbacks: u32,
 }
 
@@ -78,7 +81,8 @@ impl Preference {
         }
     }
 
-    /// Takes whether each candidate is good at this moment. Returns the one to hand over to.
+    /// Updates each candidate's score from whether it is healthy now. Returns a candidate that is ready to take the
+    /// leadership.
     fn observe_candidates(&mut self, candidates: impl Iterator<Item = (NodeId, bool)>) -> Option<NodeId> {
         let wait = FIRST_WAIT * 4_u32.pow(self.setbacks);
         let scored = |(id, is_good)| {

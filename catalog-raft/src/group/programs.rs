@@ -1,4 +1,4 @@
-//! Which program each replica runs, as it says when it connects.
+//! Tracks which program version each replica runs, as announced in its handshake.
 
 use std::{collections::BTreeMap, sync::Mutex, time::Duration};
 
@@ -10,10 +10,11 @@ use tokio::time::{Instant, sleep};
 
 /// How long a replica counts as running after its last report. Reports come every second.
 const HEARD_WITHIN: Duration = Duration::from_secs(5);
-/// How long after this replica's start the others' first reports may arrive. Each loses one report on its old connection.
+/// How long after startup this replica waits for the first reports of the other replicas. Each of them loses one report
+/// on its old connection.
 const FIRST_HEARD_WITHIN: Duration = Duration::from_secs(3);
 
-/// The programs of the other replicas.
+/// The program versions that the other replicas run.
 #[derive(Debug)]
 pub struct Programs {
     started: Instant,
@@ -27,18 +28,19 @@ impl Default for Programs {
 }
 
 impl Programs {
-    /// Notes that a replica runs this program.
+    /// Records that the replica `id` is up and runs `program`.
     pub fn heard(&self, id: NodeId, program: &ReplicaProgram) {
         self.known.lock().expect(NOT_POISONED).insert(id, (program.clone(), Instant::now()));
     }
 
-    /// The program of a replica that runs.
+    /// The program of the replica `id`, or `None` if that replica has not reported recently.
     pub fn of(&self, id: NodeId) -> Option<ReplicaProgram> {
         let known = self.known.lock().expect(NOT_POISONED);
         known.get(&id).filter(|(_, heard)| heard.elapsed() < HEARD_WITHIN).map(|(program, _)| program.clone())
     }
 
-    /// Waits until `others` have had time to report. Just after its own start, a replica would take them for stopped.
+    /// Waits until the replicas `others` have had time to report. Just after startup, they would wrongly appear to be
+    /// stopped.
     pub async fn wait_for_first_reports(&self, others: &[NodeId]) {
         while self.started.elapsed() < FIRST_HEARD_WITHIN && others.iter().any(|id| self.of(*id).is_none()) {
             sleep(Duration::from_millis(20)).await;
@@ -46,7 +48,8 @@ impl Programs {
     }
 }
 
-/// Why `program`, which `name` runs, cannot take part in a group of this `level` and id.
+/// Returns why the replica `name`, which runs `program`, cannot be in the group with the id `group` and the feature
+/// level `level`. `None` if it can.
 pub fn refusal(name: &str, program: &ReplicaProgram, level: Level, group: u128) -> Option<String> {
     let ReplicaProgram { version, newest_level, group: its_group, .. } = program;
     if ![0, group].contains(its_group) && group != 0 {

@@ -2,10 +2,11 @@
 //!
 //! # Invariants
 //!
-//! - Entries reach the log in the order of their times. The store's time adds up the steps forward, so two that overtook each other
-//!   would make holds end early.
-//! - A batch is one entry, so a refusal is true of all its submissions.
-//! - An entry may name a lower level than one before it that is still in flight. The rules apply it by the higher one.
+//! - Entries reach the log in the order of their timestamps. The store's time is the sum of all forward steps between
+//!   timestamps, so reordered entries would make holds expire early.
+//! - A batch is one entry, so a refusal applies to all submissions in the batch.
+//! - An entry may carry a lower feature level than an earlier entry that is still in flight. The rules then use the
+//!   higher level.
 
 use std::{
     sync::{
@@ -40,16 +41,16 @@ use crate::{
     state::{Raft, State},
 };
 
-/// The weight of the commands that may wait. More are refused as overloaded.
+/// The maximum total weight of the queued commands. Further commands are refused as overloaded.
 const MAX_WAITING: usize = 32 * MAX_SUBMIT;
-/// The longest entry. A follower receives it in one frame, and must be able to decode it within the frames' limit.
+/// The maximum size of a log entry. A follower receives an entry in one frame, so it must fit the frame size limit.
 const MAX_ENTRY_BYTES: usize = 20 << 20;
-/// The commands in flight, in full entries.
+/// Limits the commands in flight to the equivalent of this many full entries.
 const IN_FLIGHT: usize = 2;
 
-/// When commands arrived, and the commands.
+/// The commands of one request, with their time of arrival.
 type Submission = (Micros, Vec<Command>);
-/// Answers, and the stages of their entry.
+/// The answers to a request's commands, and how long each stage of their log entry took.
 type Committed = (Vec<Answer>, Timing);
 
 /// Proposes commands to the log. Cheap to clone.
@@ -65,12 +66,13 @@ pub struct Proposals {
     blocked: Arc<BlockList>,
 }
 
-/// What an entry says of the time, so that every replica sees the same.
+/// The sources of the time information in log entries. The time is in the entry so that all replicas apply the same
+/// time.
 #[derive(Debug)]
 struct EntryTime {
     clocks: Arc<Clocks>,
     idle: IdleTime,
-    /// The turn to date an entry and pass it to Raft.
+    /// Held while an entry is timestamped and passed to Raft, so that entries reach the log in timestamp order.
     turn: Semaphore,
 }
 
@@ -79,48 +81,37 @@ struct EntryTime {
 pub struct IdleTime(AtomicU64);
 
 impl IdleTime {
-    /// Adds to it, and returns the sum.
+    /// Adds `elapsed` to the idle time, and returns the total.
     pub fn add(&self, elapsed: Duration) -> Duration {
         let ms = u64::try_from(elapsed.as_millis()).unwrap_or(0);
         Duration::from_millis(self.0.fetch_add(ms, Ordering::Relaxed) + ms)
     }
 
-    /// Resets it, and returns the part that the time of an entry does not account for.
+    /// Resets the idle time, and returns the milliseconds that exceed what an entry's timestamp can advance the store's
+    /// time by.
     pub fn take(&self) -> u32 {
         u32::try_from(self.0.swap(0, Ordering::Relaxed).saturating_sub(LONGEST_STEP_MS)).unwrap_or(u32::MAX)
     }
 }
 
 impl Proposals {
-    /// Proposes through `raft` as the replica `name`, and refuses while `space` is low.
-    pub fn new(
-        name: &str,
-        raft: Raft,
-        state: Arc<State>,
-        space: Arc<Space>,
-        metrics: Arc<Metrics>,
-        clocks: Arc<Clocks>,
-        blocked: BlockList,
-    ) -> Self {
+    /// Creates the proposer of the replica `name`. It refuses commands while disk space is low.
+    pub fn new(name: &str, raft: Raft, state: Arc<State>, clocks: Arc<Clocks>, blocked: BlockList) -> Self {
+        let space = state.db().space().clone();
+        let metrics = state.db().metrics().clone();
         let raft = Arc::new(raft);
         let time = Arc::new(EntryTime { clocks, idle: IdleTime::default(), turn: Semaphore::new(1) });
-        let elapsed = time.clone();
-        let counted = metrics.clone();
-        let proposer = raft.clone();
-        let rules = state.clone();
+        let shared = (raft.clone(), metrics.clone(), time.clone(), state.clone());
         let limits = Limits { queued: MAX_WAITING, batch: MAX_SUBMIT, in_flight: IN_FLIGHT, gather: false, few: 0 };
         let waiting = Batcher::pipelined(limits, move |submissions, _deadline| {
-            let time = elapsed.clone();
-            let raft = proposer.clone();
-            let metrics = counted.clone();
-            let state = rules.clone();
+            let (raft, metrics, time, state) = shared.clone();
             async move { propose_all(&raft, &metrics, &time, state.level(), submissions).await }
         });
         Self { raft, state, waiting, name: name.into(), space, metrics, time, blocked: blocked.into() }
     }
 
-    /// Commits commands in order and returns their answers. One that is blocked, or needs a higher level than the group's,
-    /// is refused alone, and never reaches the log.
+    /// Commits commands in order and returns their answers. A command that is blocked, or needs a higher feature level
+    /// than the group's, is refused individually and never reaches the log.
     ///
     /// # Errors
     /// After [`Refusal::Unknown`] the commands may still take effect; after any other refusal they never will.
@@ -128,7 +119,7 @@ impl Proposals {
         self.submit_timed(commands, wait).await.map(|(answers, _)| answers)
     }
 
-    /// As [`Proposals::submit`], with the stages of the entry.
+    /// Like [`Proposals::submit`], but also returns how long each stage of the log entry took.
     pub async fn submit_timed(&self, mut commands: Vec<Command>, wait: Duration) -> Result<Committed, Refusal> {
         if commands.is_empty() || commands.len() > MAX_SUBMIT {
             return Err(Refusal::Invalid(format!("{} commands in one request, not 1 to {MAX_SUBMIT}", commands.len())));
@@ -148,8 +139,8 @@ impl Proposals {
         if commands.iter().all(|command| command.action.min_level() <= level) && !self.blocked.has_any_of(&commands) {
             return self.commit(commands, deadline).await;
         }
-        // A follower or a new leader may not have applied the rise of the level, or an earlier attempt of a blocked
-        // order. A replica that has committed an entry has applied both.
+        // Commit an empty entry first. A follower or a new leader may not yet have applied an upgrade of the feature
+        // level, or an earlier attempt of a blocked order. A replica that has committed an entry has applied both.
         self.commit(Vec::new(), deadline).await.map_err(|refusal| match refusal {
             Refusal::Unknown => Refusal::Unavailable("the group's state could not be confirmed in time".to_owned()),
             other => other,
@@ -165,33 +156,35 @@ impl Proposals {
     }
 
     async fn commit(&self, commands: Vec<Command>, deadline: Instant) -> Result<Committed, Refusal> {
-        // A command that carries many items weighs more than one.
+        // A command that carries many items counts as several commands.
         let weight = commands.iter().map(|command| command.action.weight()).sum::<usize>().max(1);
         let submission = (self.metrics.stages.now(), commands);
         self.waiting.run_weighing(weight, submission, deadline).await.map_err(|reason| match reason {
             NoResult::Full => Refusal::Overloaded,
-            NoResult::NotSent => Refusal::Unavailable("not proposed by the deadline".to_owned()),
+            NoResult::NotSent => Refusal::Unavailable("the write timed out in the leader's queue".to_owned()),
             NoResult::InFlight => Refusal::Unknown,
             NoResult::Failed(refusal) => refusal,
             NoResult::Closed => Refusal::Unavailable("this replica is shutting down".to_owned()),
         })
     }
 
-    /// Proposes an entry without commands: it only tells the time. If it fails, the next one does.
+    /// Proposes an empty entry, which only advances the store's time. A failure is harmless, as the next entry advances
+    /// it too.
     pub async fn pass_time(&self) {
         if !self.space.is_low()
             && let Err(refusal) = self.propose_empty(self.state.level(), None).await
         {
-            tracing::debug!(%refusal, "an entry that tells the time was not committed");
+            tracing::debug!(%refusal, "an empty entry that advances the store's time was not committed");
         }
     }
 
-    /// Returns whether another entry was applied within `wait`: one with the commands of others, or else an empty one.
+    /// Makes sure that another entry is applied, with other requests' commands or else empty. Returns whether that
+    /// happened within `wait`.
     pub async fn next_entry(&self, wait: Duration) -> bool {
         !self.space.is_low() && self.commit(Vec::new(), Instant::now() + wait).await.is_ok()
     }
 
-    /// Has this and all later entries applied by the rules of `level`. Returns when that is so here.
+    /// Raises the group's feature level to `level`, and returns once this replica has applied the change.
     ///
     /// # Errors
     /// See [`Proposals::submit`].
@@ -199,7 +192,7 @@ impl Proposals {
         self.propose_empty(level, None).await
     }
 
-    /// Moves the clock of a dev store ahead, and returns when the entry that says so is applied.
+    /// Advances the clock of a dev store by `skipped_ms`, and returns once the entry that records the skip is applied.
     pub async fn skip(&self, skipped_ms: u64) -> Result<(), Refusal> {
         self.propose_empty(self.state.level(), Some(skipped_ms)).await
     }
@@ -208,28 +201,28 @@ impl Proposals {
         propose(&self.raft, &self.metrics, &self.time, level, Vec::new(), skipped_ms).await.map(drop)
     }
 
-    /// The time that the next entry reports.
+    /// The leader's idle time, which the next entry will report.
     pub fn idle_time(&self) -> &IdleTime {
         &self.time.idle
     }
 
-    /// The time that the next entry would have.
+    /// The timestamp that an entry would get now.
     pub async fn time_ms(&self) -> u64 {
         self.time.clocks.agreed_ms().await
     }
 
-    /// The number of submissions that wait.
+    /// The number of queued submissions.
     pub fn waiting(&self) -> usize {
         self.waiting.queued_items()
     }
 
-    /// Accepts no more submissions, and returns when all accepted ones are answered.
+    /// Stops accepting submissions, and returns when all accepted submissions are answered.
     pub async fn close(&self) {
         self.waiting.close().await;
     }
 }
 
-/// Proposes submissions in one entry, and returns the answers of each.
+/// Proposes `submissions` in one log entry, and returns the answers to each submission.
 async fn propose_all(
     raft: &Raft,
     metrics: &Metrics,
@@ -260,7 +253,7 @@ async fn propose(
     let count = commands.len();
     let taken = metrics.stages.now();
     let turn = time.turn.acquire().await.expect("the semaphore is never closed");
-    // Within the turn, so that the first entry with the later date is the one that reports the skip.
+    // Move the clock while holding `turn`, so that the first entry with the later timestamp also reports the skip.
     if let Some(skipped_ms) = skipped_ms {
         dev_store::move_clock_to(dev_store::ahead_ms() + skipped_ms);
     }
@@ -270,7 +263,7 @@ async fn propose(
         return Err(Refusal::Invalid(format!("{} bytes in one log entry, beyond {MAX_ENTRY_BYTES}", batch.0.len())));
     }
     let (responder, result) = ProgressResponder::complete_only();
-    // If Raft has ended, it drops the responder.
+    // The error can be ignored: if Raft has stopped, it drops the responder, which is handled below.
     let _ended = raft.client_write_ff(batch, Some(responder)).await;
     drop(turn);
     let Ok(result) = result.await else {
@@ -287,13 +280,12 @@ async fn propose(
             Ok((response.data.0, timing))
         }
         Ok(response) => {
-            let found = response.data.0.len();
-            tracing::error!("{found} answers to {count} commands");
+            tracing::error!("the rules gave {} answers to {count} commands: report this bug", response.data.0.len());
             Err(Refusal::Unknown)
         }
         // openraft returns this error only for commands that were never appended.
         Err(ClientWriteError::ForwardToLeader(forward)) if forward.reason == ForwardReason::LeaseExpired => {
-            // This replica still leads. The client should wait for it, since looking for another leader would take longer.
+            // This replica still leads, so the client should retry here: looking for another leader would take longer.
             Err(Refusal::Unavailable("too few replicas answer the leader".to_owned()))
         }
         Err(ClientWriteError::ForwardToLeader(forward)) => {

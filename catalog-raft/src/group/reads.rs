@@ -1,5 +1,5 @@
-//! Decides from which state a read is answered: this replica's own, one at least as new as a revision, or one that reflects
-//! every write acknowledged before.
+//! Serves reads at the requested consistency: from this replica's current state, from a state that has reached a given
+//! revision, or linearizably, from a state that includes every acknowledged write.
 
 mod parts;
 mod reports;
@@ -38,9 +38,10 @@ use crate::{
     state::{Indexer, Raft, State},
 };
 
-/// How long the leader may take to say where the log ends. A watcher gives a replica up after a second of silence.
+/// The timeout for getting the read index from the leader on behalf of a watcher, which abandons a replica after a
+/// second of silence.
 const LOG_END_TIMEOUT: Duration = Duration::from_millis(500);
-/// The least time that an expensive read gets, even if its client does not want to wait for a revision.
+/// The minimum time that an expensive read may wait in the queue, even if its client asked not to wait for a revision.
 const MIN_BULK_WAIT: Duration = Duration::from_secs(1);
 const NOT_POISONED: &str = "nothing panics while it holds this lock";
 
@@ -53,18 +54,19 @@ pub struct Reads {
     state: Arc<State>,
     bulk: BulkPool,
     indexer: Indexer,
-    /// Reaches the leader, for linearizable reads at a follower.
+    /// The client that a follower uses to reach the leader for linearizable reads.
     peers: CatalogClient,
     fault: Arc<Fault>,
     clocks: Arc<Clocks>,
-    /// Whether the first items are known to be loaded.
+    /// Whether the store's initial items are known to be loaded.
     is_loaded: Arc<AtomicBool>,
-    /// Why they cannot be loaded. It is meant for the operator, so no refusal contains it.
+    /// Why the initial items cannot be loaded. Meant for the operator, so it is never sent in a refusal.
     load_error: Arc<Mutex<Option<String>>>,
 }
 
 impl Reads {
-    /// Reads `state`, and starts its indexer. `is_loaded` says whether its first items are known to be there.
+    /// Creates the reader of `state`, and starts its indexer. `is_loaded` is whether the initial items are known to be
+    /// loaded.
     pub fn new(
         name: &str,
         raft: Raft,
@@ -107,12 +109,14 @@ impl Reads {
         self.fault.get().map_or(Ok(()), |why| Err(Refusal::Unavailable(why.clone())))
     }
 
-    /// The stall of this replica's disk, if the others have gone on without it. Watchers must then follow another replica.
+    /// Returns the stall of this replica's disk if other replicas have applied more meanwhile. Watchers must then
+    /// switch to another replica.
     pub fn left_behind(&self) -> Option<Stall> {
-        self.state.db().syncs().stall().filter(|_| self.newest_known() > self.state.applied())
+        let stall = self.state.db().syncs().stall()?;
+        (self.newest_known() > self.state.applied()).then_some(stall)
     }
 
-    /// Refuses until the first items are known to be loaded.
+    /// Refuses if this replica has stopped serving, or the initial items are not yet known to be loaded.
     pub fn check_loaded(&self) -> Result<(), Refusal> {
         self.check_fault()?;
         if self.is_loaded.load(Ordering::Relaxed) {
@@ -121,24 +125,22 @@ impl Reads {
         Err(Refusal::Unavailable("the first items are being loaded".to_owned()))
     }
 
-    /// The greatest revision that any replica is known to have applied. This one may lag far behind.
+    /// The highest revision that any replica is known to have applied. This replica may be far behind it.
     pub fn newest_known(&self) -> Revision {
         let others =
             self.peers.replicas().filter_map(|peer| self.peers.last_status(peer.id)).map(|status| status.applied);
         others.chain([self.state.applied()]).max().unwrap_or(0)
     }
 
-    /// The name of this replica.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// The id of this replica.
     pub fn id(&self) -> NodeId {
         *self.raft.node_id()
     }
 
-    /// Reaches all replicas, this one included.
+    /// A client for all replicas, including this replica.
     pub fn peers(&self) -> &CatalogClient {
         &self.peers
     }
@@ -151,15 +153,14 @@ impl Reads {
         &self.bulk
     }
 
-    /// The counters of this replica.
     pub fn metrics(&self) -> &Metrics {
         self.state.db().metrics()
     }
 
-    /// Reads a view, once this replica has reached the state that `at` asks for.
+    /// Reads the data that `view` selects, once this replica has reached the state that `at` requires.
     ///
     /// # Errors
-    /// It was not reached within `wait`, there is no quorum, or too many expensive reads wait.
+    /// The state was not reached within `wait`, there is no quorum, or too many expensive reads are queued.
     pub async fn read_v2(&self, view: &ReadScope, at: ReadAt, wait: Duration) -> Result<Parts, Refusal> {
         let deadline = Instant::now() + wait;
         let revision = match at {
@@ -175,12 +176,12 @@ impl Reads {
         Parts::read_in(self, view, deadline + MIN_BULK_WAIT.saturating_sub(wait)).await
     }
 
-    /// As [`Reads::read_v2`], for a frozen scope.
+    /// Like [`Reads::read_v2`], for a scope of the older, frozen protocol.
     pub async fn read(&self, view: &protocol::ReadScope, at: ReadAt, wait: Duration) -> Result<Parts, Refusal> {
         self.read_v2(&view.clone().into(), at, wait).await
     }
 
-    /// Reads a view if that is cheap and needs no waiting.
+    /// Reads the data that `view` selects if that is cheap and needs no waiting. Otherwise returns `None`.
     pub fn read_now(&self, view: &ReadScope, at: ReadAt) -> Option<Result<Parts, Refusal>> {
         let reached = match at {
             ReadAt::Local => true,
@@ -191,17 +192,18 @@ impl Reads {
         read.filter(|read| !read.as_ref().is_ok_and(Parts::may_wait))
     }
 
-    /// As [`Reads::confirm_read_index`], but refuses until the first items are loaded. A front end or follower that starts here
-    /// must not start with an empty store.
+    /// Like [`Reads::confirm_read_index`], but refuses until the initial items are loaded, so that a front end or
+    /// follower that starts from this index does not see an empty store.
     pub async fn read_index(&self, deadline: Instant) -> Result<Revision, Refusal> {
-        // Checked first: items that are loaded meanwhile may be beyond the revision. Reported last: a follower must answer
-        // that it is not the leader.
+        // Check before getting the index, because items that are loaded meanwhile may come after the index. But return
+        // that error last, because a follower must answer that it is not the leader.
         let loaded = self.check_loaded();
         let revision = self.confirm_read_index(deadline).await?;
         loaded.map(|()| revision)
     }
 
-    /// As [`Reads::read_index`], for another replica.
+    /// Like [`Reads::read_index`], for a request from the follower `witness`, whose term may make asking the voters
+    /// unnecessary.
     pub async fn read_index_for(&self, witness: Witness, deadline: Instant) -> Result<Revision, Refusal> {
         if self.check_loaded().is_ok()
             && let Ok(Some(revision)) = timeout_at(deadline, self.leadership.confirmed_by(witness)).await
@@ -211,7 +213,8 @@ impl Reads {
         self.read_index(deadline).await
     }
 
-    /// What this replica can tell the leader for reads that have begun by now. Nothing if its data is in doubt.
+    /// This replica's identity and current term, with which the leader can confirm reads that have already begun.
+    /// `None` if this replica has stopped serving.
     pub fn witness(&self) -> Option<Witness> {
         self.check_fault().ok()?;
         Some(Witness { id: self.id(), incarnation: self.state.db().incarnation(), term: self.leadership.term_voted() })
@@ -224,7 +227,8 @@ impl Reads {
     /// [`Refusal::NotLeader`], or no quorum answered by the deadline.
     pub async fn confirm_read_index(&self, deadline: Instant) -> Result<Revision, Refusal> {
         let no_quorum = || Refusal::Unavailable("no quorum confirmed the leader in time".to_owned());
-        // openraft's lease proves nothing here. It only avoids a round of questions when no majority answers.
+        // We do not rely on openraft's lease for correctness. It only saves asking the voters when no majority
+        // responds.
         let wait = deadline.saturating_duration_since(Instant::now());
         let lease = LinearizerOption::new(None, true).with_wait_timeout(wait);
         let read_log_id = timeout_at(deadline, self.raft.get_read_log_id(lease)).await.map_err(|_| no_quorum())?;
@@ -252,8 +256,9 @@ impl Reads {
 
     /// Returns `revision` once it is committed.
     ///
-    /// A new leader's read index is that of its first entry, which a successor with a shorter log may never reach. Servers date
-    /// their commands by read indexes, and the rules refuse a command from a later revision, even the retry of a placed order.
+    /// A new leader's read index is that of its first entry, which a successor with a shorter log may never reach.
+    /// Servers stamp their commands with read indexes, and the rules refuse a command stamped with a future revision,
+    /// even the retry of a placed order.
     async fn once_committed(&self, revision: Revision, term: u64, deadline: Instant) -> Result<Revision, Refusal> {
         let mut receiver = self.raft.metrics();
         loop {
@@ -273,7 +278,6 @@ impl Reads {
         }
     }
 
-    /// The status of this replica.
     pub fn status(&self) -> Status {
         let metrics = self.raft.metrics().borrow_watched().clone();
         let (applied, state_hash, items, orders) = self.state.summary();
@@ -307,7 +311,8 @@ impl Reads {
         }
     }
 
-    /// As [`Reads::read_index`], but a follower asks the leader. From the answer it also learns that the first items are loaded.
+    /// Like [`Reads::read_index`], but a follower asks the leader. A successful response also proves that the initial
+    /// items are loaded.
     pub async fn read_index_from_leader(&self, deadline: Instant) -> Result<Revision, Refusal> {
         match self.read_index(deadline).await {
             Err(Refusal::NotLeader { .. }) => {}
@@ -325,15 +330,16 @@ impl Reads {
         }
     }
 
-    /// A revision that is not below any that a client has seen before the call. `None` when no leader with a quorum answers soon.
+    /// A revision at least as high as any that a client has seen before the call. `None` if no leader with a quorum
+    /// responds in time.
     pub async fn log_end(&self) -> Option<Revision> {
         self.read_index_from_leader(Instant::now() + LOG_END_TIMEOUT).await.ok()
     }
 
-    /// Waits until this replica has applied a revision.
+    /// Waits until this replica has applied `revision`.
     ///
     /// # Errors
-    /// It has not by the deadline, or its disk is stalled, so that another replica will be faster.
+    /// Fails at the deadline, or at once if this replica's disk is stalled, since another replica will then be faster.
     pub async fn wait_for(&self, revision: Revision, deadline: Instant) -> Result<(), Refusal> {
         let mut progress = self.state.watch_buffer().progress();
         if *progress.borrow() < revision

@@ -7,12 +7,12 @@ use tokio::time::sleep;
 
 use crate::{disk::Db, log::LogStore, threads};
 
-/// The store is quiet if in this time fewer bytes than this are appended.
+/// The store counts as quiet if, within this duration, fewer than this many bytes are appended to the log.
 const QUIET: (Duration, u64) = (Duration::from_secs(3), 64 << 10);
-/// Smaller buffers stay, so that a quiet shop does not write many small files.
+/// Buffers smaller than this are not flushed, so that a quiet shop does not write many small files.
 const MIN_BYTES: usize = 4 << 20;
 
-/// Never returns.
+/// Frees the log cache and flushes large write buffers whenever the store becomes quiet. Never returns.
 pub async fn run(db: Db, log: LogStore) {
     let mut freed_at = 0;
     loop {
@@ -23,7 +23,7 @@ pub async fn run(db: Db, log: LogStore) {
             freed_at = now;
             log.clear_cache_from(MIN_BYTES);
             let db = db.clone();
-            // It fails only when the runtime shuts down.
+            // `run_blocking` fails only when the runtime shuts down.
             let _ = threads::run_blocking(move || db.flush_buffers_from(MIN_BYTES)).await;
         }
     }

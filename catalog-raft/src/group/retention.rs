@@ -1,6 +1,6 @@
-//! The leader's part of erasure by age: while a step is due, it finds the orders and proposes it.
+//! The leader's part of erasure by age: whenever a step is due, it finds the orders to erase and proposes the step.
 //!
-//! Nothing is kept here between steps. `retention.rs` of the rules has the design.
+//! This module keeps no state between steps. The design is described in `retention.rs` of the rules.
 
 use std::{sync::Arc, time::Duration};
 
@@ -17,14 +17,17 @@ use crate::state::Raft;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// How often a long run, or one that cannot continue, is logged.
+/// The interval between log lines during a long or failing run of erasure by age.
 const LOG_EVERY: Duration = Duration::from_secs(30);
-/// A quiet store counts its time only with the next entry. This bounds the time that is lost with a leader.
+/// While erasure by age is on, an idle leader proposes an entry at least this often. Idle time reaches the replicated
+/// state only with the next entry, so this limits how much is lost when the leader fails.
 const MAX_IDLE: Duration = Duration::from_secs(60 * 60);
 
-/// Never returns. A step that fails is computed again, here or by the next leader.
+/// Runs erasure by age whenever this replica leads. Never returns. A failed step is computed again, here or by the next
+/// leader.
 ///
-/// No step is taken while a test clock has the turn: a run at one of its stops would postpone the run at its end.
+/// No step is taken while a test clock holds `turn`, because a run in the middle of a clock advance would postpone the
+/// run at its end.
 pub async fn run(raft: Raft, reads: Reads, proposals: Proposals, turn: Arc<Semaphore>) {
     let state = reads.state();
     let status = || state.retention().map(|(_, status)| status).unwrap_or_default();
@@ -60,7 +63,8 @@ pub async fn run(raft: Raft, reads: Reads, proposals: Proposals, turn: Arc<Semap
     }
 }
 
-/// Only one step is in flight, and the pool rests while the store is busy, so sales keep most of the time.
+/// Computes and commits one step of erasure by age. Only one step is in flight, and the pool that computes it is
+/// throttled while the store is busy, so orders take priority.
 pub(super) async fn take_step(reads: &Reads, proposals: &Proposals) -> anyhow::Result<()> {
     let state = reads.state().clone();
     state.written_revision()?;

@@ -1,7 +1,8 @@
-//! Removes erased data from this replica's files: takes a snapshot, purges the log, and has the database rewritten.
+//! Removes erased data from this replica's files (a scrub): takes a snapshot, purges the log, and rewrites the
+//! database.
 //!
-//! The replicated state has the revision of the last erasure, and each disk records how far it is scrubbed. So the work is
-//! found again after a crash, and by a replica that got the erasure only as part of a snapshot.
+//! The replicated state has the revision of the last erasure, and each disk records how far it is scrubbed. So pending
+//! work is detected after a crash, and by a replica that received the erasure only as part of a snapshot.
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
@@ -17,15 +18,15 @@ use crate::{
     threads,
 };
 
-/// The pause before each attempt, so that a series of erasures shares one.
+/// The delay before each scrub, so that one scrub covers a series of erasures.
 const DELAY: Duration = Duration::from_secs(4);
-/// After an attempt the replica rests this many times as long as it took, up to [`MAX_REST`].
+/// After a scrub, the replica pauses for this many times the scrub's duration, up to [`MAX_REST`].
 const REST_FACTOR: u32 = 4;
 const MAX_REST: Duration = Duration::from_secs(5 * 60);
-/// How long the log is kept for a follower that is catching up, or for the archiver. With the rest, this stays below the documented 10
-/// minutes.
+/// How long a scrub waits for a lagging follower or the archiver before it purges the log. Together with [`MAX_REST`],
+/// this stays below the documented 10 minutes.
 const READER_TIMEOUT: Duration = Duration::from_secs(4 * 60);
-/// How long an attempt waits for the purge, and for snapshots that others are writing.
+/// How long a scrub waits for the log to be purged, and for other snapshots to be completed.
 const STEP_TIMEOUT: Duration = Duration::from_secs(60);
 const POLL: Duration = Duration::from_millis(500);
 
@@ -35,9 +36,9 @@ pub struct Scrubber {
     pub state: Arc<State>,
     pub log: LogStore,
     pub snapshots: Snapshots,
-    /// How far the archive has come, if there is one.
+    /// The archive's progress, if the layout has an archive.
     pub archive: Option<Arc<ArchiveProgress>>,
-    /// Where an abandoned restore may have left a copy of a backup.
+    /// The paths at which an abandoned restore may have left a copy of a backup.
     pub staged_backups: [PathBuf; 2],
 }
 
@@ -49,7 +50,8 @@ impl Scrubber {
             until(|| self.state.scrub_to() > scrubbed).await;
             sleep(DELAY).await;
             let erased_at = self.state.erased_at();
-            // After the purge, such a follower would need a whole snapshot, and the archive would have a gap.
+            // Wait for lagging followers and the archiver. After the purge, a lagging follower would need a whole
+            // snapshot, and the archive would have a gap.
             let is_archived = || self.archive.as_ref().is_none_or(|archive| archive.archived() >= erased_at);
             let is_read = until(|| !self.snapshots.has_follower_before(erased_at) && is_archived());
             if timeout(READER_TIMEOUT, is_read).await.is_err() && !is_archived() {
@@ -65,14 +67,15 @@ impl Scrubber {
     }
 
     async fn scrub(&self, erased_at: Revision) -> anyhow::Result<()> {
-        // Also in a retry: a new snapshot makes openraft resume a purge that it has postponed.
+        // Request a snapshot on a retry too: a new snapshot makes openraft resume a purge that it has postponed.
         let requested = self.snapshots.request().map_err(|refusal| anyhow!("{refusal}"))?;
         let (_, snapshot) = self.snapshots.reaches(requested.applied).await.map_err(|why| anyhow!(why))?;
         self.raft.trigger().purge_log(erased_at).await?;
         let purged = until(|| self.log.purged_index() >= erased_at);
         timeout(STEP_TIMEOUT, purged).await.context("the log is still being sent to a follower")?;
 
-        // A snapshot from before the erasure may still be arriving, or be written although a newer one was installed.
+        // A snapshot from before the erasure may still be being received or written, even though a newer one is
+        // installed.
         let folder = self.state.dir().join(SNAPSHOTS);
         let unfinished = scrub::files_with_extension(&folder, UNFINISHED_SNAPSHOT)?;
         let finished = until(|| !unfinished.iter().any(|path| path.exists()));

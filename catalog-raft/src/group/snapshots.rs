@@ -1,5 +1,5 @@
-//! Decides when this replica takes a snapshot: when enough was appended since the last one, when that is old or damaged, or on
-//! request.
+//! Decides when this replica takes a snapshot: when the log has grown enough since the last snapshot, when that
+//! snapshot is old or damaged, or on request.
 
 use std::{sync::Arc, time::Duration};
 
@@ -19,17 +19,17 @@ use crate::{
     state::{Raft, Snapshot, SnapshotFile, State},
 };
 
-/// The log since the last snapshot must have at least the snapshot's bytes divided by this, however many entries it has. A large
-/// ledger would else be written again for a few small entries.
+/// A snapshot is taken for the number of entries only if the log since the last snapshot is at least that snapshot's
+/// size divided by this. Otherwise a large state would be rewritten for a few small entries.
 const ENTRIES_PROPORTION: u64 = 8;
 /// A follower that has answered within this time is up, and may be receiving a snapshot.
 const FOLLOWER_TIMEOUT: Duration = Duration::from_secs(3);
-/// A due snapshot waits for a follower until the log has this many times the bytes that make one due, and only while the disk has
-/// room for this many times the snapshot and the log.
+/// A due snapshot is postponed for a lagging follower until the log reaches this many times the size that triggers a
+/// snapshot, and only while the disk has room for this many times the snapshot and the log.
 const SPARE: u64 = 4;
 /// How often this replica checks whether a snapshot is due.
 const CHECK: Duration = Duration::from_secs(1);
-/// How often a backup looks whether its snapshot is complete.
+/// How often a backup checks whether its snapshot is complete.
 const POLL: Duration = Duration::from_millis(100);
 
 /// Takes this replica's snapshots. Cheap to clone.
@@ -47,7 +47,7 @@ impl Snapshots {
         Self { name: name.into(), raft, state, space, requested: Arc::default() }
     }
 
-    /// Requests a snapshot of what is applied now, unless the last one has all of it.
+    /// Requests a snapshot of the applied state, unless the last snapshot is up to date.
     pub fn request(&self) -> Result<SnapshotAsked, Refusal> {
         let asked = SnapshotAsked { snapshot: self.last(), applied: self.state.applied() };
         if asked.is_there() {
@@ -61,7 +61,7 @@ impl Snapshots {
         Ok(asked)
     }
 
-    /// As [`Snapshots::request`], but writes even the same snapshot again, which checks the database.
+    /// Like [`Snapshots::request`], but also rewrites an up-to-date snapshot, which verifies the database.
     pub fn request_fresh(&self) -> Result<SnapshotAsked, Refusal> {
         let asked = self.request()?;
         if asked.is_there() && self.disk_trouble().is_none() {
@@ -72,10 +72,12 @@ impl Snapshots {
         Ok(asked)
     }
 
-    /// Waits for a snapshot that goes up to `applied` at least. Returns its revision and file, or why there is none.
+    /// Waits for a snapshot that includes the revision `applied`. Returns its revision and file, or why it cannot be
+    /// taken.
     pub async fn reaches(&self, applied: Revision) -> Result<(Revision, SnapshotFile), String> {
         loop {
-            // A sound file will do if the disk cannot take a new one.
+            // If the snapshot is due to be rewritten but that is impossible, the existing file will do, unless it is
+            // damaged.
             let current = self.state.current_snapshot();
             let will_do = !current.is_due() || !current.is_damaged() && self.trouble().is_some();
             if self.last() >= applied && will_do {
@@ -91,7 +93,7 @@ impl Snapshots {
         }
     }
 
-    /// Why a snapshot that was requested is not coming.
+    /// Why a requested snapshot cannot be taken: the disk is stalled or full, or the last attempt failed.
     pub fn trouble(&self) -> Option<String> {
         self.disk_trouble().or_else(|| self.state.snapshot_failures().last())
     }
@@ -101,9 +103,9 @@ impl Snapshots {
         stall.or_else(|| self.space.is_low().then(|| self.space.to_string()))
     }
 
-    /// Takes a snapshot when one is requested, or when the log since the last one has enough entries or bytes. A snapshot holds the
-    /// whole ledger, so the bytes required grow with it: writing snapshots stays in proportion to writing the log. Returns when
-    /// Raft ends.
+    /// Takes a snapshot when one is requested, or when the log since the last snapshot has enough entries or bytes. A
+    /// snapshot holds all orders, so the threshold grows with its size, which keeps the cost of snapshots proportional
+    /// to that of the log. Returns when Raft stops.
     pub async fn run(self, log: LogStore, layout: Layout) {
         let raft = &self.raft;
         let state = &self.state;
@@ -145,16 +147,16 @@ impl Snapshots {
         }
     }
 
-    /// Whether the next snapshot should wait for a follower that needs the last one. A newer snapshot makes Raft purge the log
-    /// behind the last one, and a follower that is receiving that would have to start again, over and over. `bytes` is the log since
-    /// the last snapshot.
+    /// Whether the next snapshot should wait for a follower that needs the previous snapshot. A new snapshot makes Raft
+    /// purge the log that follows the previous one, so a follower that is receiving it would have to start again, over
+    /// and over. `bytes` is the size of the log since the previous snapshot.
     fn is_follower_behind(&self, bytes: u64) -> bool {
         let purged = self.raft.metrics().borrow_watched().purged.as_ref().map_or(0, |id| id.index);
         self.has_follower_before(purged)
             && self.space.has_room_for(self.state.snapshot_bytes().saturating_add(bytes).saturating_mul(SPARE))
     }
 
-    /// Whether this replica leads a follower that is up and lacks the entry at `revision`.
+    /// Whether this replica leads, and a responsive follower lacks the entry at `revision`.
     pub(super) fn has_follower_before(&self, revision: Revision) -> bool {
         let metrics = self.raft.metrics().borrow_watched().clone();
         let index = |id: &Option<crate::raft::LogId>| id.as_ref().map_or(0, |id| id.index);
@@ -164,13 +166,13 @@ impl Snapshots {
         needs_snapshot(revision, answering.map(|(_, matched)| index(matched)))
     }
 
-    /// The index up to which the last snapshot goes; 0 without one.
+    /// The last log index in the latest snapshot, or 0 if there is no snapshot.
     fn last(&self) -> u64 {
         self.raft.metrics().borrow_watched().snapshot.as_ref().map_or(0, |id| id.index)
     }
 }
 
-/// Whether a follower needs entries that are purged, which only a snapshot can replace. `matched` is what each has.
+/// Whether any follower lacks entries up to the index `purged`. `matched` yields the last index that each follower has.
 fn needs_snapshot(purged: u64, mut matched: impl Iterator<Item = u64>) -> bool {
     matched.any(|matched| matched < purged)
 }

@@ -1,7 +1,8 @@
-//! Names the sick machine and its symptom, for `/readyz`, the status, the metrics and the log. Nothing here affects Raft.
+//! Diagnoses which machine is unhealthy ("sick") and how, for `/readyz`, the status, the metrics and the log. Nothing
+//! here affects Raft.
 //!
-//! A replica with several bad links and no good one names itself. Otherwise it names the replica at the other end, because a sick
-//! machine may be unable to tell anybody.
+//! A replica with several bad links and no good link reports itself. Otherwise it reports the replica at the other end
+//! of the bad link, because a sick machine may be unable to report anything.
 
 mod history;
 
@@ -22,9 +23,10 @@ use self::history::{CHECK, History, Probe};
 use super::reads::Reads;
 use crate::network::{Failover, PROBE_TIMEOUT, tolerance};
 
-/// A probe that is this much later than normal counts as lost: TCP sends a packet again after 200 ms.
+/// A probe that is this much later than normal counts as lost, since TCP retransmits a packet after 200 ms.
 const LOST_AFTER: Duration = Duration::from_millis(150);
-/// How long a stalled handshake shows that small packets pass. The next attempt ends within that time.
+/// For how long a stalled handshake counts as proof that small packets get through. The next attempt to connect ends
+/// within this time.
 const STALL_COUNTS: Duration = Duration::from_secs(5);
 const SLOW_SYNC: Duration = Duration::from_millis(250);
 
@@ -34,7 +36,7 @@ pub enum Symptom {
     NoCommits(Duration),
     SlowResponses(Duration),
     SlowDisk(Duration),
-    /// With the share of bad probes, in percent.
+    /// Probes are often late or lost. The value is the percentage of bad probes.
     Unreliable(usize),
 }
 
@@ -42,7 +44,7 @@ pub enum Symptom {
 enum LinkState {
     Good,
     Bad(Symptom),
-    /// It says nothing about this machine, for example because the other replica is down.
+    /// The link gives no evidence about this machine's health, for example because the other replica is down.
     Unknown,
 }
 
@@ -70,7 +72,7 @@ impl Symptom {
         }
     }
 
-    /// How long it must last before it is reported.
+    /// How long the symptom must last before it is reported.
     fn reported_after(self) -> Duration {
         match self {
             // After a partition, small requests may get through before the next probe does.
@@ -111,13 +113,13 @@ impl Symptoms {
         self.lock().clone()
     }
 
-    /// The finding about this replica that makes it unready. A slow replica still serves.
+    /// The finding that makes this replica unready, if any. A replica that is merely slow stays ready.
     pub fn disabling(&self) -> Option<Finding> {
         let disables = |symptom| matches!(symptom, Symptom::LargePacketsLost | Symptom::NoCommits(_));
         self.findings().into_iter().find(|finding| finding.replica == self.reads.name() && disables(finding.symptom))
     }
 
-    /// Never returns.
+    /// Keeps the findings up to date, and logs when a symptom appears or disappears. Never returns.
     pub async fn run(self: Arc<Self>) {
         let mut ages = BTreeMap::new();
         let mut histories = BTreeMap::new();
@@ -159,12 +161,12 @@ impl Symptoms {
 
     fn of_link(&self, id: NodeId, history: &mut History) -> LinkState {
         let link = self.failover.links().get(id);
-        // A distance that has always been there is no sickness, as long as the timeouts allow for it.
+        // A round trip that has always been long is not a symptom, as long as the timeouts allow for it.
         let election_min = Duration::from_millis(self.failover.raft().config().election_timeout_min);
         let normal = election_min.min(link.best.unwrap_or_default() * 2 + tolerance(election_min));
         let failure = link.failure.map(|(how, _)| how);
         match failure {
-            // Its process has ended. Restarts are no sickness of the machine.
+            // The other replica's process has ended. A restart is not a symptom of a sick machine.
             Some(ErrorKind::ConnectionRefused) => *history = History::default(),
             Some(ErrorKind::UnexpectedEof | ErrorKind::ConnectionReset) => history.record(Probe::Good),
             None if link.delay() <= normal => history.record(Probe::Good),
@@ -174,7 +176,8 @@ impl Symptoms {
         if let Some(percent) = history.unreliable() {
             return LinkState::Bad(Symptom::Unreliable(percent));
         }
-        // The client's status requests are small, but with TLS it cannot reconnect.
+        // The client's status requests show that small packets get through. With TLS the client cannot reconnect, so a
+        // stalled handshake counts too.
         let small_ones_pass =
             self.reads.peers().is_live(id) || link.stalled_at.is_some_and(|at| at.elapsed() < STALL_COUNTS);
         match failure {
@@ -191,7 +194,7 @@ impl Symptoms {
     }
 }
 
-/// Whom the replica `own` names, given its links to the others.
+/// Decides which replicas the replica `own` reports as sick, given the state of its link to each other replica.
 fn blame(own: &str, links: &[(&str, LinkState)]) -> Vec<Finding> {
     let findings = Vec::from_iter(links.iter().filter_map(|&(name, state)| match state {
         LinkState::Bad(symptom) => Some(Finding { replica: name.to_owned(), symptom }),

@@ -1,7 +1,8 @@
 //! The test clock of a dev store: skips from deadline to deadline, and does the leader's timed work at each.
 //!
-//! One long skip would be wrong, because deadlines cause others: a hold that ends gives its units to a waiting list,
-//! whose next claim begins at that moment. `skip.rs` of the rules has the effects of each entry.
+//! One long skip would be wrong, because a deadline can create further deadlines: an expiring hold passes its units to
+//! the next customer in a waiting list, whose hold starts at that moment. `skip.rs` of the rules describes the effects
+//! of each entry.
 
 use std::{
     collections::VecDeque,
@@ -27,9 +28,9 @@ const MAX_REMEMBERED: usize = 1_000;
 pub struct TestClock {
     reads: Reads,
     proposals: Proposals,
-    /// Held during an advance, and by each step of erasure by age.
+    /// Held while the clock is advanced and during each step of erasure by age, so that the two never overlap.
     turn: Arc<Semaphore>,
-    /// The id and the seconds of recent requests, and how far ahead each has wanted the clock, in milliseconds.
+    /// For each recent request: its id, the seconds that it asked for, and the resulting clock offset in milliseconds.
     targets: Mutex<VecDeque<(CommandId, u64, u64)>>,
 }
 
@@ -38,7 +39,8 @@ impl TestClock {
         Self { reads, proposals, turn, targets: Mutex::default() }
     }
 
-    /// Returns once all that the time causes has happened. A retry under the same key completes the first request.
+    /// Advances the clock, and returns once everything that became due has happened. A retry with the same key
+    /// completes the first request.
     pub async fn advance(&self, key: &Key, advance: Advance) -> Result<Clock, Problem> {
         let _turn = self.turn.acquire().await.expect("the semaphore is never closed");
         let target_ms = self.target(key.id, advance.seconds)?;
@@ -61,11 +63,8 @@ impl TestClock {
         }
         let target_ms = dev_store::ahead_ms() + seconds * 1_000;
         if target_ms > MAX_AHEAD_SECONDS * 1_000 {
-            return Err(Problem::new(
-                422,
-                "invalid",
-                "the clock can be at most 100 years ahead: start a new dev store",
-            ));
+            let detail = "the clock can be at most 100 years ahead: start a new dev store";
+            return Err(Problem::new(422, "invalid", detail));
         }
         targets.push_front((id, seconds, target_ms));
         targets.truncate(MAX_REMEMBERED);
@@ -74,7 +73,8 @@ impl TestClock {
 
     async fn move_to(&self, target_ms: u64) -> anyhow::Result<()> {
         let state = self.reads.state();
-        // A run that a new setting has asked for belongs to the old date.
+        // First finish any erasure by age that is already due, for example after a new setting, so that it uses the old
+        // date.
         self.erase_aged().await?;
         loop {
             ensure!(!state.db().space().is_low(), "{}", state.db().space());
@@ -84,7 +84,7 @@ impl TestClock {
             if left_ms == 0 && longest_ms != Some(0) {
                 return self.erase_aged().await;
             }
-            // Whole seconds, so that a thousand holds of the same second need one entry.
+            // Round up to whole seconds, so that a thousand holds that expire in the same second need only one entry.
             let step_ms = longest_ms.map_or(left_ms, |longest_ms| longest_ms.min(left_ms).next_multiple_of(1_000));
             self.proposals.skip(step_ms).await.map_err(|refusal| anyhow!("{refusal}"))?;
         }

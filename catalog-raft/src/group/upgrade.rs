@@ -1,5 +1,5 @@
-//! Raises the group's level once all members run a program that knows a newer one. Until then, a member can go back to the program
-//! that it ran before.
+//! Raises the group's feature level once all members run a program that supports a newer level. Until then, a member
+//! can be rolled back to its previous program.
 
 use std::{sync::Arc, time::Duration};
 
@@ -19,28 +19,28 @@ use crate::{
     state::{Raft, State},
 };
 
-/// How often the leader looks whether the level can rise.
+/// How often the leader checks whether the feature level can be raised.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// How long all members must have run the new program before the level rises by itself.
+/// How long all members must have run the new program before the feature level is raised automatically.
 const TRIAL_MS: u64 = 24 * 60 * 60 * 1000;
 
 #[derive(Debug)]
 pub struct Upgrades {
     pub identity: Arc<Identity>,
     pub raft: Raft,
-    /// Its state, which has the level.
+    /// The replicated state, which contains the current feature level.
     pub state: Arc<State>,
-    /// Proposes the entry that raises it.
+    /// Proposes the entry that raises the feature level.
     pub proposals: Proposals,
     pub programs: Arc<Programs>,
-    /// Whether an operator holds the upgrade.
+    /// The operators' notes, which record whether the upgrade is on hold.
     pub notes: Arc<NoteBook>,
-    /// Whether the layout holds every upgrade.
+    /// Whether the layout disables automatic upgrades.
     pub is_held: bool,
 }
 
 impl Upgrades {
-    /// Raises the level when it is time. Returns never.
+    /// Raises the feature level when that is due and this replica leads. Never returns.
     pub async fn run(&self) {
         loop {
             next_tick(POLL_INTERVAL).await;
@@ -53,7 +53,7 @@ impl Upgrades {
         }
     }
 
-    /// Answers a request of an operator.
+    /// Handles an operator's request to show, hold or finish the upgrade.
     pub async fn answer(&self, step: UpgradeStep) -> Response {
         if !self.raft.is_leader() {
             let leader = self.raft.metrics().borrow_watched().current_leader;
@@ -108,7 +108,8 @@ impl Upgrades {
     }
 }
 
-/// What happens next to a group of this level, whose members run these programs. `None` is a member that does not answer.
+/// Decides the next upgrade step for a group at feature level `level`. `members` has each member's name and program, or
+/// `None` if the member does not respond.
 fn next_rise(level: u8, members: &[(&str, Option<&ReplicaProgram>)], is_held: bool, now_ms: u64) -> Rise {
     let newest = |program: Option<&ReplicaProgram>| program.map_or(0, |program| program.newest_level);
     if members.iter().all(|(_, program)| newest(*program) <= level) {
@@ -124,7 +125,7 @@ fn next_rise(level: u8, members: &[(&str, Option<&ReplicaProgram>)], is_held: bo
         return Rise::Held(to);
     }
     let since = members.iter().filter_map(|(_, program)| Some(program.as_ref()?.since_ms)).max();
-    // Members that have never run another program cannot go back to one.
+    // A time of 0 means that no member has ever run another program. There is nothing to roll back to, so do not wait.
     let due = since.filter(|since| *since > 0).map_or(0, |since| since.saturating_add(TRIAL_MS));
     Rise::In { level: to, ms: due.saturating_sub(now_ms) }
 }

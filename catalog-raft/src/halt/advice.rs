@@ -1,28 +1,31 @@
-//! The operator's next step for a halted replica. It depends on what the replicas that still run have done with the entry.
+//! Chooses the operator's next step for a halted replica, depending on whether the running replicas have applied the
+//! entry on which it failed.
 
 use catalog_model::protocol::Status;
 use cluster_config::hint::{TOOL, UPGRADE};
 use server_kit::failed_entry::{FailedEntry, RUNBOOK};
 
-/// The images set this variable. They have neither `make` nor `cluster-config`.
+/// The environment variable that our container images set. They contain neither `make` nor `cluster-config`, so the
+/// advice differs.
 const IN_CONTAINER: &str = "CATALOG_STORE_IN_CONTAINER";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum NextStep {
-    /// A majority runs, but has not applied the entry yet. Or the other replicas have not been asked yet.
+    /// A majority is running but has not applied the failed entry yet, or the other replicas have not been queried yet.
     Wait,
-    /// A majority has applied the entry, so the store sells.
+    /// A majority has applied the failed entry, so the store is available and only this replica needs repair.
     RepairReplica { version: String },
-    /// The entry may have been acknowledged, and too few replicas run.
+    /// A replica has applied the failed entry, so it may have been acknowledged, but no majority is running.
     InstallProgram { replica: String, version: String },
-    /// No running replica has applied the entry, and a request may be its cause.
+    /// No running replica has applied the failed entry, and a client's request may have caused the failure.
     FixOrRescue,
-    /// The same, but no request can be blocked.
+    /// No running replica has applied the failed entry, and there is no request that could be blocked to avoid the
+    /// failure.
     Fix,
 }
 
 impl NextStep {
-    /// `running` has the status of each other replica that responds.
+    /// Chooses the next step for the failed `entry`. `running` has the status of each other replica that responds.
     pub(super) fn of(entry: &FailedEntry, voters: usize, running: &[Status]) -> Self {
         let majority = voters / 2 + 1;
         let running: Vec<&Status> = running.iter().filter(|status| status.voters.contains(&status.id)).collect();
@@ -36,7 +39,7 @@ impl NextStep {
         }
     }
 
-    /// For programs and alerts.
+    /// The step's stable code, for programs and alerts.
     pub(super) fn code(&self) -> &'static str {
         match self {
             Self::Wait => "wait",
@@ -47,7 +50,7 @@ impl NextStep {
         }
     }
 
-    /// For the operator of the replica `name`.
+    /// The instructions for the operator of the replica `name`.
     pub(super) fn text(&self, name: &str) -> String {
         let mut install = UPGRADE.to_string();
         let mut rescue = format!("{TOOL} rescue");

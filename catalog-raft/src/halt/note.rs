@@ -1,4 +1,5 @@
-//! The note about a failed entry: a JSON file in the replica's folder. It stays until that entry has been applied.
+//! The record of a log entry on which the rules panicked: a JSON file in the data folder, kept until that entry has
+//! been applied.
 
 use std::{
     fs, io,
@@ -13,9 +14,9 @@ use server_kit::failed_entry::FailedEntry;
 use crate::{build_id::build_id, state::State};
 
 const FILE: &str = "failed-entry.json";
-/// After so many failures of one build on one entry, the replica halts.
+/// The replica halts once the same build has failed on the same entry this many times.
 const MAX_FAILURES: u32 = 2;
-/// Between two checks whether the noted entry has been applied.
+/// The interval between checks whether the failed entry has been applied.
 const POLL: Duration = Duration::from_millis(100);
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,13 +27,14 @@ pub struct Note {
 }
 
 impl Note {
-    /// Whether this build has given up on the entry.
+    /// Whether the running build has failed on the entry too often to try again.
     pub fn is_final(&self) -> bool {
         self.failures >= MAX_FAILURES && self.entry.build == build_id()
     }
 }
 
-/// A note that cannot be read counts as none: the replica tries the entry again, and then writes a new one.
+/// Reads the record of a failed entry. An unreadable record counts as absent: the replica tries the entry again, and
+/// writes a new record if it fails.
 pub fn read(data: &Path) -> Option<Note> {
     serde_json::from_slice(&fs::read(data.join(FILE)).ok()?).ok()
 }
@@ -44,7 +46,7 @@ pub(super) fn add_failure(data: &Path, entry: &FailedEntry) -> io::Result<Note> 
     Ok(note)
 }
 
-/// Lets the next start try the entry once more.
+/// Lowers the failure count, so that the next start tries the entry once more.
 pub(super) fn allow_retry(data: &Path, entry: &FailedEntry) -> io::Result<()> {
     write(data, &Note { entry: entry.clone(), failures: MAX_FAILURES - 1 })
 }
@@ -53,7 +55,7 @@ fn write(data: &Path, note: &Note) -> io::Result<()> {
     cluster_config::file::replace(&data.join(FILE), serde_json::to_vec_pretty(note)?, 0o640)
 }
 
-/// Removes the note about the entry `index` once `state` includes that entry.
+/// Removes the record of the failed entry `index` once `state` includes that entry.
 pub async fn remove_when_applied(data: PathBuf, index: u64, state: Arc<State>) {
     while state.applied() < index {
         tokio::time::sleep(POLL).await;

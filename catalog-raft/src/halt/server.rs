@@ -1,4 +1,5 @@
-//! The ports of a halted replica. It passes its liveness probe, serves its status and metrics, and refuses all else.
+//! Serves the ports of a halted replica: passes the liveness probe, serves the status and metrics, and refuses
+//! everything else.
 
 use std::{
     io,
@@ -47,9 +48,9 @@ use super::{advice::NextStep, note};
 use crate::{log::LogStore, metrics_page::write_halted, raft::Membership, state};
 
 const LIMITS: http::Limits = http::Limits { connections: 256, head: Duration::from_secs(30) };
-/// Connections to the peer port that are refused at the same time. More wait in the kernel's queue.
+/// The maximum number of connections to the peer port that are handled at once. Others wait in the kernel's backlog.
 const MAX_PEERS: usize = 64;
-/// Between two rounds of asking the other replicas, and after a connection could not be accepted.
+/// The pause between two rounds of querying the other replicas, and after a failure to accept a connection.
 const PAUSE: Duration = Duration::from_millis(250);
 const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -64,7 +65,8 @@ pub struct Halted {
 }
 
 impl Halted {
-    /// Keeps nothing open, so that `catalog-raft --rescue` can read the folder of a halted replica.
+    /// Copies what a halted replica reports. Keeps no file open, so that `catalog-raft --rescue` can read the data
+    /// folder.
     pub fn new(
         entry: FailedEntry,
         node: &CatalogNode,
@@ -123,7 +125,7 @@ impl Halted {
         }
     }
 
-    /// Front ends show the reason of the refusal in the Cluster view.
+    /// Refuses every connection to the peer port, with a reason that front ends show in the Cluster view.
     async fn refuse_peers(self: &Arc<Self>, listener: TcpListener) {
         let permits = Arc::new(Semaphore::new(MAX_PEERS));
         while let Ok(permit) = permits.clone().acquire_owned().await {
@@ -134,7 +136,7 @@ impl Halted {
             let halted = self.clone();
             tokio::spawn(async move {
                 let limit = halted.security.transport.connect_timeout(HELLO_TIMEOUT * 2);
-                // The sender treats any failure as it treats the refusal.
+                // Errors can be ignored: the peer treats a failed connection like a refusal.
                 let _ = timeout(limit, halted.refuse(socket)).await;
                 drop(permit);
             });
@@ -147,15 +149,13 @@ impl Halted {
         let (hello, _reader, mut writer) = frame::accept(stream).await?;
         let is_trusted = peer.is_some() || !transport.is_tls_only();
         let is_told = is_trusted && matches!(hello.purpose, Purpose::Client | Purpose::Watch | Purpose::Backup);
-        let mut reason = "it has halted".to_owned();
-        if is_told {
-            reason = format!("{reason}\n{}", self.reason());
-        }
+        let reason = if is_told { format!("it has halted\n{}", self.reason()) } else { "it has halted".to_owned() };
         frame::answer_hello(&mut writer, &Welcome::Refused(reason)).await
     }
 }
 
-/// Serves until `signal` resolves. A signal comes from an operator, so the next start tries the entry again.
+/// Serves the ports of a halted replica until `signal` resolves. The signal means that an operator has stopped the
+/// replica, so the next start tries the entry again.
 pub async fn serve(
     halted: Halted,
     layout: &Layout,

@@ -1,5 +1,5 @@
-//! Group commit: one fdatasync makes everything durable that waits for it. Then the mark is written, and the waiting callers are
-//! notified, never before the sync has returned. A failed sync ends the process.
+//! Group commit: one fdatasync serves all waiting requests. Only after the sync has returned is the mark (`mark.rs`)
+//! updated and are the callers notified. A failed sync ends the process.
 
 #[cfg_attr(feature = "simulation", path = "flusher/simulated.rs")]
 mod threaded;
@@ -24,10 +24,11 @@ use crate::{
     raft::{LogId, TypeConfig, Vote},
 };
 
-/// The most requests that one sync serves. The queue itself has no bound, because a sender that blocked on a hung disk would stop
-/// the runtime. It cannot grow for long: a stalled follower takes no entries, and a stalled leader hands over.
+/// The maximum number of requests that one sync serves. The queue itself is unbounded, because a sender that blocked on
+/// a hung disk would stall the runtime. It cannot grow for long: a stalled follower accepts no entries, and a stalled
+/// leader hands over.
 const QUEUE: usize = 4096;
-/// A slower sync is logged: it comes near the election timeouts.
+/// A sync that takes longer than this is logged, because it approaches the election timeouts.
 const SLOW_SYNC: Duration = Duration::from_millis(100);
 
 /// A request for a sync.
@@ -35,29 +36,29 @@ pub enum Flush {
     /// Entries were appended up to `last`.
     Append {
         last: LogId,
-        /// Called when they are durable.
+        /// Called when the appended entries are durable.
         callback: IOFlushed<TypeConfig>,
     },
     Vote {
         vote: Vote,
-        /// Notified when it is durable.
+        /// Notified when the vote is durable.
         done: oneshot::Sender<()>,
     },
-    /// The entries after `after` are about to be truncated.
+    /// The entries after `after` are about to be truncated, so the mark of synced entries must be lowered.
     Lower {
-        /// The last entry that stays.
+        /// The last entry that remains after the truncation.
         after: Option<LogId>,
-        /// Notified when the mark is lowered durably.
+        /// Notified when the lowered mark of synced entries is durable.
         done: oneshot::Sender<()>,
     },
-    /// Everything written before must become durable.
+    /// Everything written before this request must become durable.
     Barrier {
-        /// Notified when it is.
+        /// Notified when all earlier writes are durable.
         done: oneshot::Sender<()>,
     },
 }
 
-/// The flusher's counters since the start.
+/// Statistics of the disk syncs since startup.
 #[derive(Debug)]
 pub struct FlushStats {
     largest: AtomicU64,
@@ -77,7 +78,7 @@ impl FlushStats {
         self.largest.load(Relaxed)
     }
 
-    /// Requests served by each sync.
+    /// The histogram of the number of requests per sync.
     pub fn sizes(&self) -> &Histogram {
         &self.sizes
     }
@@ -93,7 +94,7 @@ impl FlushStats {
     }
 }
 
-/// Sends requests to the worker that syncs. Dropping this waits until all of them are served.
+/// Sends sync requests to a background worker. Dropping the flusher waits until all pending requests are served.
 #[derive(Debug)]
 pub struct Flusher {
     worker: Worker,
@@ -101,7 +102,7 @@ pub struct Flusher {
 }
 
 impl Flusher {
-    /// Starts the worker. Only the worker writes the mark from now on.
+    /// Starts the worker that syncs. From now on only that worker writes the `mark` file.
     pub fn start(db: Db, mark: MarkFile) -> std::io::Result<Self> {
         let stats = Arc::new(FlushStats::default());
         let worker = Worker::start(Syncing::new(db, mark, Arc::clone(&stats)))?;
@@ -110,17 +111,17 @@ impl Flusher {
 
     pub fn send(&self, flush: Flush) {
         if !self.worker.send(flush) {
-            // The worker ends only with this handle, or by a panic. Then nothing can be made durable any more.
-            fatal("the flusher is gone", &"it panicked");
+            // The worker ends only when this handle is dropped, or by a panic. Without it, nothing can be made durable.
+            fatal("the flusher is gone", &"the thread that syncs the disk has panicked; report this bug");
         }
     }
 
-    /// Sends the request that `flush` makes, and waits until it is served.
+    /// Sends the sync request that `flush` builds, and waits until it is served.
     pub async fn wait(&self, flush: impl FnOnce(oneshot::Sender<()>) -> Flush) {
         let (done, waiter) = oneshot::channel();
         self.send(flush(done));
         if waiter.await.is_err() {
-            fatal("the flusher is gone", &"it panicked");
+            fatal("the flusher is gone", &"the thread that syncs the disk has panicked; report this bug");
         }
     }
 
@@ -129,7 +130,7 @@ impl Flusher {
     }
 }
 
-/// Serves requests: first [`Syncing::sync`], then [`Syncing::notify`].
+/// The worker's state. It serves each batch of requests by calling [`Syncing::sync`] and then [`Syncing::notify`].
 struct Syncing {
     db: Db,
     mark: MarkFile,
@@ -148,11 +149,15 @@ impl Syncing {
         let time = started.elapsed();
         self.stats.count(requests, time);
         if time > SLOW_SYNC {
-            tracing::warn!(millis = time.as_millis(), requests, "a sync of the disk was slow");
+            tracing::warn!(
+                millis = time.as_millis(),
+                requests,
+                "a sync of the disk was slow: check the disk if this recurs"
+            );
         }
     }
 
-    /// Writes the mark, then notifies those who wait.
+    /// Records the synced entries and votes in the mark file, then notifies the senders of `batch`.
     fn notify(&mut self, batch: &mut Vec<Flush>) {
         let running = self.db.syncs().begin();
         if let Err(error) = update_mark(&mut self.mark, batch) {
@@ -170,7 +175,7 @@ impl Syncing {
     }
 }
 
-/// Records in the mark what a sync has made durable, in order.
+/// Applies the requests of a synced `batch` to the mark file, in order.
 fn update_mark(file: &mut MarkFile, batch: &[Flush]) -> std::io::Result<()> {
     let mut mark = file.mark();
     for flush in batch {
@@ -191,7 +196,7 @@ fn update_mark(file: &mut MarkFile, batch: &[Flush]) -> std::io::Result<()> {
 fn notify(flush: Flush) {
     match flush {
         Flush::Append { callback, .. } => callback.io_completed(Ok(())),
-        // The receiver may be gone.
+        // The caller may have stopped waiting, so a failed send is fine.
         Flush::Vote { done, .. } | Flush::Lower { done, .. } | Flush::Barrier { done } => _ = done.send(()),
     }
 }

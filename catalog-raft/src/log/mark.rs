@@ -1,12 +1,12 @@
-//! The mark: the last synced log id and vote, in a small file beside the database.
+//! The mark: the last synced log id and vote, kept in a small file next to the database.
 //!
-//! RocksDB recovers to the last consistent point of its WAL, so damage in the middle of the WAL silently undoes synced entries and
-//! votes. The replica could then vote twice in a term, or help to elect a leader that lacks committed entries. The mark reveals it:
-//! everything that it names must have been recovered.
+//! RocksDB recovers to the last consistent point of its WAL, so corruption in the middle of the WAL silently undoes
+//! synced entries and votes. The replica could then vote twice in a term, or help to elect a leader that lacks
+//! committed entries. The mark detects this: everything that it records must have been recovered.
 //!
-//! The file has two slots, each in a sector of its own. They are written in turn with a growing number, so a torn write leaves the
-//! other one. The mark is written after each sync and not synced itself: a power failure only leaves an older one. Only lowering the
-//! mark must be durable.
+//! The file has two slots, each in its own sector. They are written alternately with an increasing number, so a torn
+//! write leaves the other slot intact. The mark is written after each sync but is not synced itself, since a power
+//! failure only leaves an older mark. Only lowering the mark must be durable.
 
 use std::{
     fs::{self, File},
@@ -26,13 +26,13 @@ use crate::{
     raft::Vote,
 };
 
-/// The file's name in the replica's folder.
+/// The name of the file in the data folder that records the last synced entry and vote.
 pub const FILE: &str = "mark";
-/// Distance between the slots: more than a sector of any disk.
+/// The distance between the file's two slots: at least the sector size of any disk.
 const SLOT_DISTANCE: u64 = 4096;
-/// Bytes of a slot: less than a sector of any disk, so that it is rarely torn.
+/// The size of a slot: smaller than any disk's sector, so that a write is rarely torn.
 const SLOT_BYTES: usize = 128;
-/// Checksum and length.
+/// The size of a slot's header, which holds a checksum and a length.
 const HEADER: usize = 8;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -41,20 +41,20 @@ pub struct Mark {
     pub vote: Option<StoredVote>,
 }
 
-/// What was recovered from the disk.
+/// The log ids and the vote that were found in the database at startup.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Recovered {
-    /// The last entry; without entries, the last one purged.
+    /// The last log entry, or the last purged entry if the log is empty.
     pub last: Option<StoredLogId>,
     pub purged: Option<StoredLogId>,
-    /// The entry at the mark's index, if there is one.
+    /// The entry at the index that the mark records as synced, if the log has one there.
     pub at_mark: Option<StoredLogId>,
     pub vote: Option<StoredVote>,
 }
 
 impl Mark {
-    /// Checks that nothing synced is missing. The mark is lowered before each truncation, so its entry is in the log until it is
-    /// purged.
+    /// Checks that no synced entry or vote is missing from `recovered`. The mark is lowered before each truncation, so
+    /// the entry that it records must be in the log unless it has been purged.
     pub fn verify(&self, recovered: &Recovered) -> Result<(), String> {
         if let Some(synced) = self.log {
             let purged = recovered.purged.is_some_and(|purged| purged.index >= synced.index);
@@ -88,14 +88,14 @@ fn shown(id: &StoredLogId) -> String {
     format!("{}.{}", id.term, id.index)
 }
 
-/// The content of a slot.
+/// One of the two copies of the mark in its file. The copy with the higher `number` is the newer.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Slot {
     number: u64,
     mark: Mark,
 }
 
-/// The file of the mark.
+/// The open file that records the last synced log id and vote.
 #[derive(Debug)]
 pub struct MarkFile {
     file: File,
@@ -104,8 +104,8 @@ pub struct MarkFile {
 }
 
 impl MarkFile {
-    /// Opens the mark in the replica's folder `dir`. A missing one is created only if the log store is `fresh`: without a vote or an
-    /// entry.
+    /// Opens the mark file in the data folder `dir`. A missing file is created only if the log store is `fresh`,
+    /// meaning that it has no vote and no entry.
     pub fn open(dir: &Path, fresh: bool) -> Result<Self, OpenError> {
         let path = dir.join(FILE);
         if !path.exists() {
@@ -127,7 +127,7 @@ impl MarkFile {
         self.mark
     }
 
-    /// Writes what has been synced. The file itself is not synced.
+    /// Records `mark` as the last synced log id and vote. The file itself is not synced.
     pub fn write(&mut self, mark: Mark) -> io::Result<()> {
         if mark == self.mark {
             return Ok(());
@@ -136,8 +136,9 @@ impl MarkFile {
         self.write_next()
     }
 
-    /// Lowers the mark to `after`, before the entries behind it are truncated, and syncs it: if a power failure kept the truncation and
-    /// lost the lower mark, a healthy disk would be refused. Both slots are written, so that none names a truncated entry.
+    /// Lowers the mark to `after` before the later entries are truncated, and syncs the file: if a power failure kept
+    /// the truncation but lost the lower mark, a healthy disk would be refused. Both slots are written, so that neither
+    /// refers to a truncated entry.
     pub fn lower(&mut self, after: Option<StoredLogId>) -> io::Result<()> {
         if self.mark.log.map(|log| log.index) <= after.map(|after| after.index) {
             return Ok(());
@@ -155,7 +156,8 @@ impl MarkFile {
     }
 }
 
-/// Creates the file under another name first, so that a crash leaves either no mark or one with two good slots.
+/// Creates the mark file under a temporary name and renames it, so that a crash leaves either no file or a complete
+/// file.
 fn create(dir: &Path, path: &Path) -> io::Result<()> {
     let draft: PathBuf = path.with_extension("new");
     let mut bytes = Vec::new();
@@ -181,7 +183,7 @@ fn encode(slot: &Slot) -> [u8; SLOT_BYTES] {
     bytes
 }
 
-/// A slot; `None` if it is damaged.
+/// Reads slot number `place` (0 or 1) of the mark file. Returns `None` if the slot is damaged.
 fn read_slot(file: &File, place: u64) -> Option<Slot> {
     let mut bytes = [0; SLOT_BYTES];
     file.read_exact_at(&mut bytes, place * SLOT_DISTANCE).ok()?;

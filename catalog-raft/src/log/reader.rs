@@ -1,5 +1,5 @@
-//! Reads the Raft log: from memory where the newest entries are, else from disk. Missing or damaged entries are an error, which ends
-//! the process.
+//! Reads the Raft log: the newest entries from memory, and older entries from disk. A missing or damaged entry is an
+//! error, which ends the process.
 
 use std::{
     collections::VecDeque,
@@ -26,8 +26,8 @@ use crate::{
     threads,
 };
 
-/// Bytes that are read at once for replication and for applying. More would not be faster, and many may read at once. A larger entry
-/// is read alone.
+/// The maximum bytes of log entries per read, for replication and for applying. Larger reads would not be faster, and
+/// many readers may be active at once. An entry that exceeds the limit is read alone.
 pub const CHUNK_BYTES: usize = 2 << 20;
 
 impl LogStore {
@@ -58,7 +58,7 @@ impl LogStore {
     /// The first entries of `range`, or `None` if its start is purged.
     async fn read_chunk(&self, range: Range<u64>) -> io::Result<Option<Vec<Entry>>> {
         let entries = self.read(range.clone(), CHUNK_BYTES).await?;
-        // Judged after the read, since a purge may come at any moment before it.
+        // Check after the read, since a purge may happen at any moment before the read.
         let is_purged = match entries.first() {
             Some(first) => first.log_id.index != range.start,
             None => {
@@ -70,7 +70,7 @@ impl LogStore {
 }
 
 impl Memory {
-    /// The part of `range` that has entries.
+    /// The part of `range` for which the log has entries.
     fn present_in(&self, range: &Range<u64>) -> Range<u64> {
         range.start.max(self.present.start)..range.end.min(self.present.end)
     }
@@ -79,8 +79,8 @@ impl Memory {
 impl Inner {
     fn read_disk(&self, range: &Range<u64>, max_bytes: usize) -> io::Result<Vec<Entry>> {
         let (present, mut rows) = {
-            // An iterator shows the database as it was when it was created. Created under the lock, it matches `present`, whatever is
-            // truncated or purged later.
+            // An iterator sees the database as it was when the iterator was created. Creating it under the lock makes
+            // it match `present`, despite later truncations or purges.
             let memory = self.read_memory();
             let present = memory.present_in(range);
             if present.is_empty() {
@@ -93,13 +93,10 @@ impl Inner {
         let mut entries = Vec::new();
         let mut bytes = 0;
         for index in present {
-            let Some((key, value)) = rows.item() else {
+            let Some((_, value)) = rows.item().filter(|(key, _)| log_index(key) == Some(index)) else {
                 rows.status().map_err(io::Error::other)?;
                 return Err(damaged(index, "it is missing"));
             };
-            if log_index(key) != Some(index) {
-                return Err(damaged(index, "it is missing"));
-            }
             bytes += value.len();
             if bytes > max_bytes && !entries.is_empty() {
                 break;
@@ -118,7 +115,7 @@ impl Inner {
         let mut options = ReadOptions::default();
         options.set_iterate_lower_bound(log_key(range.start));
         options.set_iterate_upper_bound(log_key(range.end));
-        // A follower that catches up reads everything once, and must not displace what others have in the cache.
+        // A follower that is catching up reads each entry once, and must not evict other data from the block cache.
         options.fill_cache(false);
         self.db.raw().raw_iterator_cf_opt(self.db.cf(CF_LOG), options)
     }
@@ -154,12 +151,12 @@ impl RaftLogReader<TypeConfig> for LogStore {
         Ok(self.vote())
     }
 
-    /// Returns nothing for a purged range. openraft then sends no entries, whereas an error would end the process.
+    /// Returns no entries for a purged range. openraft then sends none, whereas an error would end the process.
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> Result<Vec<Entry>, io::Error> {
         Ok(self.read_chunk(start..end).await?.unwrap_or_default())
     }
 
-    /// Reads in chunks, because a restart may apply all of a long log at once.
+    /// Streams the entries of `range` in chunks, because a restart may have to apply a long log in one call.
     async fn entries_stream<RB>(&mut self, range: RB) -> impl Stream<Item = Result<Entry, io::Error>> + OptionalSend
     where
         RB: RangeBounds<u64> + Clone + Debug + OptionalSend,

@@ -1,4 +1,5 @@
-//! Finds the bounds of the log and the vote when the store opens, and checks them against the mark. Removes the entries behind a gap.
+//! Recovers the bounds of the log and the vote at startup, and checks them against the mark (`mark.rs`). If a power
+//! failure left a gap in the log, removes the entries after the gap.
 
 use std::ops::Range;
 
@@ -23,18 +24,18 @@ pub struct Found {
     /// The last entry known to be committed.
     pub committed: Option<LogId>,
     pub purged: Option<LogId>,
-    /// The last entry; without entries, the last one purged.
+    /// The last log entry, or the last purged entry if the log is empty.
     pub last: Option<LogId>,
-    /// The indexes of the entries.
+    /// The range of indexes that the log contains.
     pub present: Range<u64>,
-    /// The mark. Nothing that it names is missing.
+    /// The file that records the last synced entry and vote. Both have been verified to be in the database.
     pub mark: MarkFile,
 }
 
-/// Recovers the log.
+/// Reads the log's bounds and the vote from `db`, and verifies that nothing synced is missing.
 ///
 /// # Errors
-/// The disk is damaged, or has lost something that it had synced.
+/// The disk is damaged, or has lost data that it had synced.
 pub fn recover(db: &Db) -> Result<Found, OpenError> {
     let vote: Option<StoredVote> = read_meta(db, META_VOTE)?;
     let purged: Option<StoredLogId> = read_meta(db, META_PURGED)?;
@@ -64,12 +65,12 @@ pub fn recover(db: &Db) -> Result<Found, OpenError> {
     })
 }
 
-/// The last log id, and the range from the first to the last index.
+/// Returns the last log id, and the range of indexes that the log contains.
 fn find_log(db: &Db, purged: Option<StoredLogId>) -> Result<(Option<StoredLogId>, Range<u64>), OpenError> {
     let start = purged.map_or(0, |purged| purged.index + 1);
     let mut entries = db.raw().raw_iterator_cf(db.cf(CF_LOG));
     let damaged = |what: String| OpenError::damaged(db.dir(), what);
-    // Not from the first key: RocksDB would step over all that was purged.
+    // Do not seek to the first key: RocksDB would have to skip over all purged entries.
     entries.seek(log_key(start));
     entries.status().map_err(|error| damaged(error.to_string()))?;
     let Some(key) = entries.key() else {
@@ -87,10 +88,10 @@ fn find_log(db: &Db, purged: Option<StoredLogId>) -> Result<(Option<StoredLogId>
     Ok((Some(last), first..last.index + 1))
 }
 
-/// The first missing index after what was synced.
+/// Returns the first index after the `synced` entry that is missing from the log.
 ///
-/// RocksDB itself notices when the end of a WAL file is missing and there is a next one (`options.rs`), but not for files that earlier
-/// releases wrote without chaining them.
+/// RocksDB itself detects a truncated WAL file that is followed by another (`options.rs`), but not in files that
+/// earlier releases wrote without chaining them.
 fn find_gap(db: &Db, present: &Range<u64>, synced: Option<StoredLogId>) -> Result<Option<u64>, OpenError> {
     let start = synced.map_or(present.start, |synced| synced.index.max(present.start));
     let mut entries = db.raw().raw_iterator_cf(db.cf(CF_LOG));
@@ -105,7 +106,8 @@ fn find_gap(db: &Db, present: &Range<u64>, synced: Option<StoredLogId>) -> Resul
     Ok(None)
 }
 
-/// Removes the entries behind a gap, durably. No other replica was told that they are here. Whether they were committed is unknown.
+/// Durably removes the entries `behind`, which follow a gap in the log. They were never synced, so this replica has not
+/// acknowledged them. The commit hint is deleted too, as it may refer to them.
 fn remove_behind_gap(db: &Db, behind: Range<u64>) -> Result<(), OpenError> {
     let applied = read_applied(db).map_err(|error| OpenError::damaged(db.dir(), error))?.revision();
     let last = behind.start - 1;

@@ -1,7 +1,7 @@
-//! The Raft log and vote in RocksDB, and the order of their writes. Other files here sync, recover and read them.
+//! Stores the Raft log and vote in RocksDB, and orders their writes. The sibling modules sync, recover and read them.
 //!
-//! openraft calls the writing methods one after the other. Each writes a single batch, so a crash never leaves a hole in the log.
-//! Between calls `Memory` equals what a reader of the database sees.
+//! openraft calls the writing methods one after the other. Each writes a single batch, so a crash never leaves a hole
+//! in the log. Between calls, `Memory` matches what a reader of the database sees.
 
 use std::{
     io,
@@ -35,11 +35,12 @@ use crate::{
     raft::{Entry, LogId, TypeConfig, Vote},
 };
 
-/// Why a leader may ask to remove committed entries. It never does while all replicas keep what they have synced.
+/// The fatal error for a leader's request to truncate committed entries, which cannot happen unless replicas have lost
+/// synced data.
 const LOST_BY_OTHERS: &str = "the leader lacks committed entries that this replica has: other replicas have lost them, most likely because a \
     folder was restored from an older copy; keep this folder, stop all servers, and see \"Outdated or swapped data folders\" in docs/operations/recovery.md";
 
-/// The log store of a replica. Clones share everything. Dropping the last one waits for pending syncs.
+/// The log store of a replica. Clones share the same log. Dropping the last clone waits for pending syncs.
 #[derive(Debug, Clone)]
 pub struct LogStore {
     pub(super) inner: Arc<Inner>,
@@ -53,18 +54,19 @@ pub(super) struct Inner {
     bytes_appended: AtomicU64,
 }
 
-/// What is known of the log without reading it. The lock is held during a write that removes entries, so that a reader sees all of
-/// them or none.
+/// The log's bounds, vote and newest entries, cached in memory. Its lock is held during a write that removes entries,
+/// so that a reader sees either all of those entries or none.
 #[derive(Debug)]
 pub(super) struct Memory {
     vote: Option<Vote>,
     last_vote: Option<(Instant, u32)>,
-    /// A hint that is written with the next entries. It needs no write of its own, since `applied` is written with each.
+    /// The last entry known to be committed. Only a hint, so it is stored with the next entries and needs no write of
+    /// its own: the state machine stores its applied log id with every write.
     committed: Option<LogId>,
     pub(super) purged: Option<LogId>,
-    /// The last entry; without entries, the last one purged.
+    /// The last log entry, or the last purged entry if the log is empty.
     last: Option<LogId>,
-    /// The indexes of the entries.
+    /// The range of indexes that the log contains.
     pub(super) present: Range<u64>,
     pub(super) tail: Tail,
 }
@@ -82,7 +84,7 @@ impl LogStore {
         Ok(Self { inner: Arc::new(inner) })
     }
 
-    /// When this process last saved a vote, and how many it has saved since it knew a leader.
+    /// When this process last saved a vote, and how many votes it has saved since it last knew a leader.
     pub fn last_vote(&self) -> Option<(Instant, u32)> {
         self.inner.read_memory().last_vote
     }
@@ -93,32 +95,32 @@ impl LogStore {
         memory.vote.is_none() && memory.last.is_none()
     }
 
-    /// Index of the last entry; without entries, of the last one purged; 0 in an empty log.
+    /// The index of the last log entry, or else of the last purged entry, or else 0.
     pub fn last_index(&self) -> u64 {
         self.inner.read_memory().last.map_or(0, |last| last.index)
     }
 
-    /// Index of the last entry purged, or 0. Raft's metrics report a purge before it is written.
+    /// The index of the last purged entry, or 0. Unlike Raft's metrics, this changes only once the purge is written.
     pub fn purged_index(&self) -> u64 {
         self.inner.read_memory().purged.map_or(0, |purged| purged.index)
     }
 
-    /// Bytes of commands appended since start.
+    /// The bytes of commands that were appended to the log since startup.
     pub fn bytes_appended(&self) -> u64 {
         self.inner.bytes_appended.load(Relaxed)
     }
 
-    /// Drops the entries in memory if they take at least so many bytes. They are read from disk then.
+    /// Clears the in-memory cache of entries if it holds at least `bytes` bytes. The entries are then read from disk.
     pub fn clear_cache_from(&self, bytes: usize) {
         self.inner.write_memory().tail.clear_from(bytes);
     }
 
-    /// The counters of the flusher.
+    /// Statistics of the disk syncs.
     pub fn flush_stats(&self) -> Arc<FlushStats> {
         Arc::clone(self.inner.flusher.stats())
     }
 
-    /// The term of the last synced vote. No answer of this replica has named a later one.
+    /// The term of the last synced vote. This replica has never sent a response with a later term.
     pub fn term_voted(&self) -> u64 {
         self.vote().map_or(0, |vote| StoredVote::from(vote).term)
     }
@@ -134,7 +136,8 @@ impl LogStore {
 }
 
 impl Inner {
-    /// A panic under the lock ends the process. Until then everything written is valid.
+    /// Locks the in-memory state for reading. Poisoning is ignored, because a panic ends the process, and the data
+    /// stays valid until then.
     pub(super) fn read_memory(&self) -> RwLockReadGuard<'_, Memory> {
         self.memory.read().unwrap_or_else(PoisonError::into_inner)
     }
@@ -180,13 +183,11 @@ impl Inner {
         let memory = self.read_memory();
         let first = entries[0].log_id.index;
         // An empty log may start at any index.
-        let anywhere = memory.last.is_none();
-        let follows = anywhere || first == memory.present.end;
+        let follows = memory.last.is_none() || first == memory.present.end;
         if !follows || entries.windows(2).any(|pair| pair[0].log_id.index + 1 != pair[1].log_id.index) {
-            return Err(io::Error::new(
-                io::ErrorKind::InvalidInput,
-                format!("entries from {first} on would leave a hole in the log {:?}", memory.present),
-            ));
+            let why =
+                format!("entries from {first} on would leave a hole in the log {:?}: report this bug", memory.present);
+            return Err(io::Error::new(io::ErrorKind::InvalidInput, why));
         }
         Ok(memory.committed)
     }
@@ -250,8 +251,8 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         let mut batch = WriteBatch::default();
         batch.put_cf(self.inner.db.cf(CF_META), META_VOTE, to_bytes(&StoredVote::from(*vote)));
         self.inner.db.write(batch);
-        // That the candidate of a durable vote has won is no new promise, and the sync of its first entry covers it. This saves an
-        // election two of its five syncs.
+        // Skip the sync if this only marks an already durable vote as committed: that is no new promise, and the sync
+        // of the leader's first entry covers it. This saves two of an election's five syncs.
         let as_cast = StoredVote { committed: false, ..(*vote).into() };
         if self.last_vote().is_none() || self.vote().map(StoredVote::from) != Some(as_cast) {
             self.inner.flusher.wait(|done| Flush::Vote { vote: *vote, done }).await;
@@ -291,7 +292,8 @@ impl RaftLogStorage<TypeConfig> for LogStore {
             let what = format!("it has none after {last}, and up to {committed} all were committed and applied here");
             fatal(LOST_BY_OTHERS, &what);
         }
-        // Sent through the flusher, behind all appends, so that none of them raises the mark again.
+        // Lower the mark through the flusher's queue, after all pending appends, so that no append raises the mark
+        // again.
         self.inner.flusher.wait(|done| Flush::Lower { after: last_log_id, done }).await;
         self.inner.truncate_after(last_log_id);
         Ok(())

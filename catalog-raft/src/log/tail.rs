@@ -1,5 +1,5 @@
-//! The newest entries of the log in memory, so that applying and replication need not read back what was just appended. Bounded by
-//! bytes and by count.
+//! A cache of the newest log entries, so that applying and replication need not read back what was just appended. It is
+//! limited both in bytes and in entries.
 
 use std::{collections::VecDeque, mem::size_of, ops::Range};
 
@@ -7,12 +7,12 @@ use openraft::EntryPayload;
 
 use crate::raft::Entry;
 
-/// The most entries held, however small they are.
+/// The maximum number of cached log entries, however small they are.
 pub const MAX_ENTRIES: usize = 16 * 1024;
-/// Counted for a membership, in bytes. Memberships are rare, and not worth measuring.
+/// The size in bytes that is assumed for a membership entry. Membership entries are rare, and not worth measuring.
 const MEMBERSHIP_BYTES: usize = 1024;
 
-/// About the bytes that an entry takes in memory.
+/// The approximate size of `entry` in memory, in bytes.
 pub fn entry_bytes(entry: &Entry) -> usize {
     size_of::<Entry>()
         + match &entry.payload {
@@ -22,7 +22,7 @@ pub fn entry_bytes(entry: &Entry) -> usize {
         }
 }
 
-/// Consecutive entries at the end of the log. Empty if the last one alone exceeds the limit.
+/// A cache of consecutive entries at the end of the log. Empty if the last entry alone exceeds `max_bytes`.
 #[derive(Debug)]
 pub struct Tail {
     entries: VecDeque<Entry>,
@@ -42,8 +42,8 @@ impl Tail {
         }
     }
 
-    /// Adds entries at the end, and drops the oldest ones beyond the limits. Entries that do not continue the held ones replace them
-    /// all.
+    /// Adds entries at the end, and evicts the oldest entries to stay within the limits. An entry that does not
+    /// directly follow the cached entries clears the cache first.
     pub fn append(&mut self, entries: impl IntoIterator<Item = Entry>) {
         for entry in entries {
             if !self.entries.is_empty() && entry.log_id.index != self.range().end {
@@ -59,10 +59,10 @@ impl Tail {
 
     /// Drops the entries from `index` on.
     pub fn truncate(&mut self, index: u64) {
-        while self.entries.back().is_some_and(|entry| entry.log_id.index >= index) {
-            if let Some(entry) = self.entries.pop_back() {
-                self.bytes -= entry_bytes(&entry);
-            }
+        while self.entries.back().is_some_and(|entry| entry.log_id.index >= index)
+            && let Some(entry) = self.entries.pop_back()
+        {
+            self.bytes -= entry_bytes(&entry);
         }
     }
 
@@ -73,14 +73,15 @@ impl Tail {
         }
     }
 
-    /// Drops all entries if they take at least so many bytes.
+    /// Clears the cache if it holds at least `bytes` bytes.
     pub fn clear_from(&mut self, bytes: usize) {
         if self.bytes >= bytes {
             self.clear();
         }
     }
 
-    /// The entries of `range`, as many as fit into `max_bytes` but at least one; `None` when a part of `range` is not held.
+    /// The entries of `range`, as many as fit into `max_bytes` but at least one. `None` unless all of `range` is
+    /// cached.
     pub fn get(&self, range: Range<u64>, max_bytes: usize) -> Option<Vec<Entry>> {
         let held = self.range();
         if range.is_empty() || range.start < held.start || range.end > held.end {

@@ -1,5 +1,6 @@
-//! Measures how long a log entry spends in each stage on its leader. The code that moves the log on records when entries pass each point;
-//! the proposer reads these times in the end. Nothing waits: an entry whose slot was overwritten is not counted.
+//! Measures how long a log entry spends in each stage on the leader. The log store and the state machine record when
+//! entries pass each point, and the proposer reads these times when it has the answers. Nothing blocks: an entry whose
+//! slot was overwritten is not counted.
 
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
@@ -7,33 +8,33 @@ use catalog_net::timing::{Stage, Timing};
 use server_kit::metrics::Histogram;
 use tokio::time::Instant;
 
-/// Entries whose times are kept: more than are ever in progress at once.
+/// The number of entries whose times are kept, which is more than are ever in flight at once.
 const SLOTS: usize = 2 * catalog_net::batch::MAX_IN_FLIGHT;
 const POINTS: usize = 4;
-/// An entry that is older than this, and not applied, holds up the others.
+/// An entry that is still not applied after this many microseconds is considered to be blocking later entries.
 const OVERDUE: Micros = 100_000;
 
-/// A point that each entry passes.
+/// A milestone that each log entry passes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Point {
-    /// It is in the log, not yet synced, and being sent to the followers.
+    /// The entry is in the log but not yet synced, and is being sent to the followers.
     Appended,
-    /// This replica's disk has synced it.
+    /// The entry is synced to this replica's disk.
     Synced,
-    /// It is known to be committed.
+    /// The entry is known to be committed.
     Committed,
-    /// It is applied, and sent to watchers.
+    /// The entry is applied, and sent to watchers.
     Applied,
 }
 
 /// Microseconds since the replica started, plus one. 0 means never.
 pub type Micros = u64;
 
-/// When entries passed each point, and how long each stage took.
+/// Records when log entries pass each [`Point`], and keeps a histogram of each stage's duration.
 #[derive(Debug)]
 pub struct Stages {
     base: Instant,
-    /// The last entry that was recorded at each point.
+    /// For each [`Point`], the index of the last entry that passed it.
     upto: [AtomicU64; POINTS],
     slots: [Slot; SLOTS],
     queued: Histogram,
@@ -68,7 +69,7 @@ impl Default for Stages {
 
 impl Stages {
     pub fn now(&self) -> Micros {
-        // 2^64 microseconds are half a million years.
+        // The cast cannot overflow: 2^64 microseconds are half a million years.
         self.base.elapsed().as_micros() as Micros + 1
     }
 
@@ -93,12 +94,13 @@ impl Stages {
         }
     }
 
-    /// Records that a submission that came at `arrived` is about to be proposed.
+    /// Records the queueing time of a submission that arrived at `arrived` and is about to be proposed.
     pub fn taken(&self, arrived: Micros) {
         self.queued.observe(self.now().saturating_sub(arrived));
     }
 
-    /// Records that the proposer has the answers to the entry at `index`, which it began to propose at `taken`.
+    /// Records that the proposer has received the answers to the entry at `index`, whose proposal began at `taken`.
+    /// Returns the duration of each stage.
     pub fn answered(&self, index: u64, taken: Micros) -> Timing {
         self.answered_at(index, taken, self.now())
     }
@@ -112,7 +114,7 @@ impl Stages {
         if slot.index.load(Relaxed) != index || [appended, committed, applied].contains(&0) {
             return timing;
         }
-        // Both followers may be faster than this disk. Then its sync took at least until now.
+        // Both followers may have been faster than this replica's disk. The local sync then lasts at least until now.
         let synced = if synced == 0 { now } else { synced };
         let spans = [
             (&self.proposed, taken, appended),
@@ -131,7 +133,8 @@ impl Stages {
         timing
     }
 
-    /// What submissions wait for at present: the stage of the oldest unapplied entry, or their turn if the log advances.
+    /// The stage that currently delays submissions: that of the oldest unapplied entry if the entry is overdue, and
+    /// otherwise the leader's queue.
     pub fn bottleneck(&self) -> Stage {
         self.bottleneck_at(self.now())
     }
@@ -151,7 +154,7 @@ impl Stages {
         }
     }
 
-    /// All stages with their names.
+    /// The histogram of each stage, with the stage's label.
     pub fn all(&self) -> [(&'static str, &Histogram); 6] {
         [
             ("queued", &self.queued),

@@ -5,7 +5,7 @@ use server_kit::metrics::{Counter, Exposition};
 
 const CAUSES: [&str; 4] = ["sold-out", "timed-out", "withdrawn", "left"];
 
-/// What became of places since this replica started.
+/// Counts waiting-list entries by what happened to them, and sale openings, since this replica started.
 #[derive(Debug, Default)]
 pub struct WaitingMetrics {
     joined: Counter,
@@ -15,7 +15,7 @@ pub struct WaitingMetrics {
 }
 
 impl WaitingMetrics {
-    /// Counts what one entry did.
+    /// Adds the counts from one applied log entry.
     pub fn add(&self, counts: WaitingCounts) {
         let WaitingCounts { joined, served, sold_out, timed_out, withdrawn, left, openings } = counts;
         self.joined.inc_by(joined);
@@ -28,10 +28,15 @@ impl WaitingMetrics {
 
     /// Adds the counters to `/metrics`.
     pub fn publish(&self, page: &mut Exposition<'_>) {
-        page.counter("catalog_places_joined_total", "Places that joined a waiting list.", self.joined.get());
-        page.counter("catalog_places_promoted_total", "Places that became holds.", self.promoted.get());
+        page.counter("catalog_places_joined_total", "Entries added to waiting lists.", self.joined.get());
+        page.counter("catalog_places_promoted_total", "Waiting-list entries that became holds.", self.promoted.get());
         let ended = CAUSES.into_iter().zip(self.ended.iter().map(Counter::get));
-        page.counters("catalog_places_ended_total", "Places that ended without units, by cause.", "cause", ended);
+        page.counters(
+            "catalog_places_ended_total",
+            "Waiting-list entries that got no units, by cause.",
+            "cause",
+            ended,
+        );
         page.counter("catalog_sale_openings_total", "Sales that opened, on time or by hand.", self.openings.get());
     }
 }

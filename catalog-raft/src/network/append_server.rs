@@ -23,12 +23,12 @@ use super::{
 };
 use crate::disk::Db;
 
-/// Answers that go out in one write.
+/// The maximum number of append responses that are sent in one write.
 const MAX_ANSWERS_PER_WRITE: usize = 64;
-/// Reading pauses while so many receipts wait to be sent.
+/// Reading from the leader pauses while this many receipts for parts of an append are waiting to be sent.
 const MAX_RECEIPTS: usize = 4;
 
-/// Serves one connection for entries.
+/// Serves one connection on which the leader sends log entries.
 pub(super) async fn serve(
     failover: &Arc<Failover>,
     reader: FrameReader<OwnedReadHalf>,
@@ -42,7 +42,7 @@ pub(super) async fn serve(
         match appends.next().await {
             Ok(Some(request)) => Some((request, (appends, ended))),
             end => {
-                // The receiver is gone if sending the answers failed first.
+                // The send fails harmlessly if the connection has already ended because writing a response failed.
                 let _ = ended.send(end.map(drop));
                 None
             }
@@ -83,7 +83,7 @@ struct Appends {
 }
 
 impl Appends {
-    /// The next append, once it is complete and may go to Raft.
+    /// Reads the next complete append request, and returns it once the fence lets it pass to Raft.
     async fn next(&mut self) -> io::Result<Option<AppendRequest>> {
         let mut parts = BytesMut::new();
         while let Some(mut frame) = self.reader.next().await? {
@@ -110,8 +110,8 @@ impl Appends {
     }
 }
 
-/// Ends the connection when entries arrive and the disk is full or stalled. The leader sends them again later. Heartbeats have a
-/// connection of their own, so this replica stays a follower.
+/// Fails, which closes the connection, if the disk is stalled, or is full and the append has entries. The leader
+/// resends them later. Heartbeats use another connection, so this replica stays a follower.
 fn check_disk(db: &Db, has_entries: bool) -> io::Result<()> {
     if let Some(stall) = db.syncs().stall() {
         return Err(io::Error::other(stall.to_string()));

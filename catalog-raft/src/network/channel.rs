@@ -1,7 +1,7 @@
-//! A channel to one peer for one purpose. It connects when first needed and keeps the connection while it works.
+//! A channel to one peer for one purpose. It connects on first use, and reconnects after a failure.
 //!
-//! If a call is cancelled, the channel keeps a connection that is still being made. It replaces one that owes a response, so a late
-//! response is never taken for that of another request.
+//! If a call is cancelled, a pending attempt to connect continues. But a connection with an unanswered request is
+//! replaced, so that a late response is never mistaken for the response to another request.
 
 use std::{
     collections::HashMap,
@@ -20,9 +20,10 @@ use crate::raft::Peer;
 
 /// How long a connection and its handshake may take, on top of the measured round trips.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(400);
-/// If an attempt takes this long, another one is made beside it: TCP repeats a lost first packet only after a second.
+/// If an attempt to connect takes this long, another is started in parallel, because TCP retransmits a lost SYN only
+/// after a second.
 const NEXT_ATTEMPT_AFTER: Duration = Duration::from_millis(100);
-/// Attempts to connect to one peer at a time.
+/// The maximum number of concurrent attempts to connect to one peer.
 const MAX_ATTEMPTS: usize = 8;
 
 /// A channel to one peer for one purpose.
@@ -34,7 +35,7 @@ pub(super) struct Channel {
     open: Option<OpenConnection>,
 }
 
-/// Where a channel leads, and who uses it.
+/// The peer that a channel connects to, the connection's purpose, and this replica's own identity.
 #[derive(Debug, Clone)]
 pub(super) struct Destination {
     pub own: Arc<Identity>,
@@ -43,12 +44,12 @@ pub(super) struct Destination {
     pub purpose: Purpose,
 }
 
-/// A connection with its unanswered requests.
+/// A connection and the number of its unanswered requests.
 #[derive(Debug)]
 pub(super) struct OpenConnection {
     connected: Connected,
     unanswered: usize,
-    /// Must not be used again: it has failed, or a request may have been written in part.
+    /// Whether the connection must not be reused, because it has failed or a request may have been partly written.
     is_broken: bool,
 }
 
@@ -57,12 +58,13 @@ impl Channel {
         Self { to, connect_timeout: CONNECT_TIMEOUT, attempts: JoinSet::new(), open: None }
     }
 
-    /// The timeout of a request, if `nearby` is enough on a local network.
+    /// The timeout for a request to this peer: `nearby`, the timeout on a local network, extended for the link's
+    /// round-trip time.
     pub fn timeout(&self, nearby: Duration) -> Duration {
         self.to.own.links.timeout(self.to.target, nearby)
     }
 
-    /// Whether it has a connection that can be used.
+    /// Whether the channel has a usable connection.
     pub fn is_open(&self) -> bool {
         self.open.as_ref().is_some_and(OpenConnection::is_usable)
     }
@@ -78,7 +80,7 @@ impl Channel {
 
     /// Sends a request and returns the answer. The peer may receive the request twice.
     pub async fn ask(&mut self, asks: &[u8], answers: u8) -> io::Result<Frame> {
-        // The peer may have restarted since the connection was last used.
+        // If an existing connection fails, retry on a new connection: the peer may have restarted since the last use.
         if self.is_open()
             && let Ok(answer) = self.ask_once(asks, answers).await
         {
@@ -96,10 +98,10 @@ impl Channel {
         answer.inspect_err(|_| self.open = None)
     }
 
-    /// A new connection, or one that a cancelled call has begun.
+    /// Returns a new connection, reusing an attempt that a cancelled call has started if possible.
     pub async fn connect(&mut self) -> io::Result<Connected> {
         while let Some(ended) = self.attempts.try_join_next() {
-            // An attempt that failed earlier says nothing about now.
+            // Ignore earlier attempts that failed: the peer may be reachable by now.
             if let Ok(Ok(connected)) = ended {
                 return Ok(self.connected(connected));
             }
@@ -130,7 +132,7 @@ impl Destination {
         let within = self.own.links.timeout(self.target, nearby);
         let connected = self.own.connect(self.target, &self.peer.address, self.purpose, within).await?;
         if connected.incarnation != self.peer.incarnation {
-            // The lost disk may have voted, so a new one must not vote under the same id.
+            // The member's lost disk may have voted, so a new disk must not vote under the same id.
             let message = format!("{} answers with another disk than the one that joined the group", self.peer.name);
             tracing::warn!("{message}; replace it under a new id");
             return Err(io::Error::new(io::ErrorKind::PermissionDenied, message));
@@ -148,7 +150,7 @@ impl OpenConnection {
         !self.is_broken && self.unanswered == 0
     }
 
-    /// Unanswered requests of the present call.
+    /// The number of unanswered requests on this connection.
     pub fn in_flight(&self) -> usize {
         self.unanswered
     }
@@ -158,7 +160,7 @@ impl OpenConnection {
         self.is_broken = true;
     }
 
-    /// Sends a request, in a frame. If this is cancelled, the connection is not used again.
+    /// Sends a request that is already framed. If this call is cancelled, the connection is not used again.
     pub async fn send(&mut self, request: &[u8]) -> io::Result<()> {
         self.is_broken = true;
         catalog_net::send(&mut self.connected.writer, request).await?;
@@ -167,12 +169,12 @@ impl OpenConnection {
         Ok(())
     }
 
-    /// The next answer to a request of the present call. Safe to cancel.
+    /// Reads the next response, which must be a frame of kind `kind`. Safe to cancel.
     pub async fn answer(&mut self, kind: u8) -> io::Result<Frame> {
         expected(self.any_answer().await?, kind)
     }
 
-    /// The same, of whatever kind.
+    /// Reads the next response, of any kind. Safe to cancel.
     pub async fn any_answer(&mut self) -> io::Result<Frame> {
         let frame = self.connected.reader.next().await?.ok_or_else(closed)?;
         self.unanswered -= 1;
@@ -188,13 +190,13 @@ impl OpenConnection {
     }
 }
 
-/// The channels for votes, one for each peer. They outlive the client of one vote: over a slow network, a vote that had to connect
-/// first would never be asked in time.
+/// The channels for vote requests, one per peer. They outlive openraft's client for a single vote, because on a slow
+/// network a vote request that had to connect first would always time out.
 #[derive(Debug, Default)]
 pub(super) struct VoteChannels(Mutex<HashMap<NodeId, Channel>>);
 
 impl VoteChannels {
-    /// Lends the channel to a peer.
+    /// Takes the vote channel for the peer `to`, or creates one. The channel is put back when the result is dropped.
     pub fn lend(self: &Arc<Self>, to: Destination) -> BorrowedChannel {
         let known = self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(&to.target);
         let channel = known.filter(|channel| channel.to.peer == to.peer).unwrap_or_else(|| Channel::new(to));
@@ -202,7 +204,7 @@ impl VoteChannels {
     }
 }
 
-/// A channel that returns to its owner when this is dropped.
+/// A vote channel that is put back into its [`VoteChannels`] on drop.
 pub(super) struct BorrowedChannel {
     channel: Option<Channel>,
     owner: Arc<VoteChannels>,
@@ -225,7 +227,7 @@ impl DerefMut for BorrowedChannel {
 impl Drop for BorrowedChannel {
     fn drop(&mut self) {
         let mut channels = self.owner.0.lock().unwrap_or_else(PoisonError::into_inner);
-        // A request that has timed out must not displace a connection that was made meanwhile.
+        // The channel of a request that timed out must not replace a working connection that was made meanwhile.
         if let Some(channel) = self.channel.take()
             && !channels.get(&channel.to.target).is_some_and(Channel::is_open)
         {
@@ -235,11 +237,12 @@ impl Drop for BorrowedChannel {
 }
 
 pub(super) fn expected(frame: Frame, kind: u8) -> io::Result<Frame> {
-    if frame.kind == kind {
-        Ok(frame)
-    } else {
-        Err(io::Error::new(io::ErrorKind::InvalidData, format!("an unexpected frame {}", frame.kind)))
-    }
+    if frame.kind == kind { Ok(frame) } else { Err(unexpected_frame(frame.kind)) }
+}
+
+/// The error for a frame whose kind is not allowed at this point of a connection.
+pub fn unexpected_frame(kind: u8) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, format!("an unexpected frame {kind}: check the sender's version"))
 }
 
 pub(super) fn closed() -> io::Error {

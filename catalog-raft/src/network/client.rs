@@ -34,16 +34,16 @@ use crate::{
     state::{Snapshot, SnapshotFile},
 };
 
-/// How long a follower may take to store what it was sent. A disk may stall for long and recover. A follower that is down is
-/// noticed by the heartbeats, not here.
+/// The timeout for a follower to store entries or a vote. Long, because a disk may stall and recover. A follower that
+/// is down is detected by the heartbeats instead.
 const STORE_TIMEOUT: Duration = Duration::from_secs(5);
-/// For how many intervals a heartbeat's response is awaited, on top of the measured round trips. No other heartbeat goes to that
-/// follower meanwhile. After that the connection may have been cut: TCP then repeats its packets at growing intervals,
-/// while a new connection gets through at once.
+/// The timeout for a heartbeat's response, in heartbeat intervals, on top of the measured round trips. The follower
+/// gets no other heartbeat meanwhile. After the timeout a new connection is made: if the network was cut, TCP
+/// retransmits at growing intervals, while a new connection gets through at once.
 const HEARTBEAT_INTERVALS: u32 = 4;
 /// How long a follower may take to install a snapshot that it has received.
 const INSTALL_TIMEOUT: Duration = Duration::from_secs(600);
-/// After a snapshot that could not be sent, before the next attempt.
+/// The pause before retrying after a snapshot could not be sent.
 const SNAPSHOT_PAUSE: Duration = Duration::from_secs(2);
 /// The longest time that a follower may take to store one chunk of a snapshot.
 const CHUNK_TIMEOUT: Duration = Duration::from_secs(30);
@@ -51,7 +51,7 @@ const CHUNK_TIMEOUT: Duration = Duration::from_secs(30);
 type RpcResult<T> = Result<T, RPCError<TypeConfig>>;
 type Answers<'s> = BoxStream<'s, RpcResult<AppendResult<TypeConfig>>>;
 
-/// Makes clients for the members of the group.
+/// Creates the clients with which Raft reaches the other members of the group.
 #[derive(Debug, Clone)]
 pub struct Network {
     elections: Elections,
@@ -63,26 +63,22 @@ impl Network {
         Self { elections, votes: Arc::default() }
     }
 
-    /// A client that shares the channel for votes with all others to this peer.
+    /// A client for `peer` that uses the vote channel, which all clients for that peer share.
     pub fn to_voter(&self, target: NodeId, peer: &Peer) -> PeerClient {
         self.client(target, peer, Purpose::RaftVote)
     }
 
-    /// Whether a follower that has the log up to `matched` lacks more than `max_bytes`, and more than it has just been receiving
-    /// in a quarter of a second.
+    /// Whether a follower that has the log up to `matched` lags by more than `max_bytes`, and also by more than it has
+    /// recently been receiving in a quarter of a second.
     pub async fn has_backlog(&self, follower: NodeId, matched: u64, max_bytes: usize) -> bool {
         let limit = max_bytes.max(self.elections.own.transfers.recent_bytes(follower) / 2);
         !self.elections.log.ends_within(matched, limit).await
     }
 
     fn client(&self, target: NodeId, peer: &Peer, purpose: Purpose) -> PeerClient {
-        let to = Destination { own: self.elections.own.clone(), target, peer: peer.clone(), purpose };
-        PeerClient {
-            votes: self.votes.clone(),
-            channel: Channel::new(to.clone()),
-            to,
-            elections: self.elections.clone(),
-        }
+        let Self { elections, votes } = self.clone();
+        let to = Destination { own: elections.own.clone(), target, peer: peer.clone(), purpose };
+        PeerClient { votes, channel: Channel::new(to.clone()), to, elections }
     }
 }
 
@@ -112,7 +108,8 @@ pub struct PeerClient {
 }
 
 impl PeerClient {
-    /// Sends a request over the channel for votes and returns the answer. `within` is the timeout on a local network.
+    /// Sends a frame of kind `asks` over the shared vote channel, and returns the response of kind `answers`. `within`
+    /// is the timeout on a local network.
     async fn ask(&mut self, asks: u8, payload: &[u8], answers: u8, within: Duration) -> RpcResult<Frame> {
         let mut channel = self.votes.lend(Destination { purpose: Purpose::RaftVote, ..self.to.clone() });
         let mut request = BytesMut::new();
@@ -145,7 +142,8 @@ impl PeerClient {
             } else if window.is_empty() {
                 return Ok(());
             } else {
-                // A follower that has lost power closes no connection. Starting again costs the time spent so far.
+                // A follower that has lost power does not close its connection, so time out. The timeout grows with the
+                // time spent so far, which a restart of the transfer would waste.
                 let limit = began.elapsed().clamp(STORE_TIMEOUT, CHUNK_TIMEOUT);
                 let receipt = tokio::select! {
                     biased;
@@ -177,10 +175,10 @@ impl PeerClient {
         let frame = timeout(INSTALL_TIMEOUT, read(&mut connected, kind::SNAPSHOT_INSTALLED))
             .await
             .map_err(|_| timed_out("the installation of a snapshot"))?
-            // The follower has the whole file, so it may have found it damaged.
+            // The follower has received the whole file, so a failure may mean that it found the file damaged.
             .inspect_err(|_| snapshot.snapshot.suspect())?;
         let installed = began.elapsed() - sent;
-        tracing::info!("{} has installed it in another {} ms", self.to.peer.name, installed.as_millis());
+        tracing::info!("{} has installed the snapshot in another {} ms", self.to.peer.name, installed.as_millis());
         Ok(decode::<SnapshotInstalled>(&frame.payload)?.vote.into())
     }
 }
@@ -254,8 +252,8 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
             match self.send_snapshot(vote, snapshot).await {
                 Ok(vote) => Ok(SnapshotResponse::new(vote)),
                 Err(error) => {
-                    tracing::warn!("sending a snapshot to {} failed: {error}", self.to.peer.name);
-                    // openraft would retry ten times a second, even a follower that has no disk space.
+                    tracing::warn!("sending a snapshot to {} failed: {error}: will be retried", self.to.peer.name);
+                    // Without a pause, openraft would retry ten times a second, even if the follower has no disk space.
                     sleep(SNAPSHOT_PAUSE).await;
                     Err(StreamingError::Unreachable(Unreachable::new(&error)))
                 }
@@ -287,7 +285,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
     }
 }
 
-/// The next frame about a snapshot, which must be of this kind.
+/// Reads the next frame of a snapshot transfer, which must be of kind `kind`.
 async fn read(connected: &mut frame::Connected, kind: u8) -> io::Result<Frame> {
     expected(connected.reader.next().await?.ok_or_else(closed)?, kind)
 }

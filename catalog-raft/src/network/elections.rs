@@ -1,14 +1,15 @@
-//! Gives each election the time that the disks and the network need.
+//! Gives each election as much time as the disks and the network need.
 //!
-//! openraft's election timeout is fixed, and an election takes three syncs in a row. But every new election begins with a pre-vote.
-//! So while the last one may still succeed, this replica neither grants a pre-vote nor counts one that it is granted.
+//! openraft's election timeout is fixed, but an election takes three consecutive syncs. Every new election begins with
+//! a pre-vote. So while the previous election may still succeed, this replica neither grants pre-votes nor counts those
+//! that it receives.
 
 use std::{sync::Arc, time::Duration};
 
 use super::identity::Identity;
 use crate::{disk::Db, log::LogStore};
 
-/// The most that failed elections add.
+/// The maximum time by which failed elections extend the next election.
 const MAX_BACKOFF: Duration = Duration::from_secs(3);
 
 #[derive(Debug, Clone)]
@@ -20,11 +21,11 @@ pub struct Elections {
 }
 
 impl Elections {
-    /// Whether the election in which this replica has last voted needs more time.
+    /// Whether the election in which this replica last voted may still succeed, so that no new election should start.
     pub(super) fn is_under_way(&self) -> bool {
         self.log.last_vote().is_some_and(|(at, undecided)| {
             let timeout = self.step() + backoff(self.election_min, undecided.saturating_sub(1));
-            // Random, so that two candidates who have split the vote do not stand together again.
+            // Add jitter, so that two candidates that have split the vote do not run at the same time again.
             at.elapsed() < timeout.mul_f64(rand::random_range(1.0..1.5))
         })
     }
@@ -35,7 +36,7 @@ impl Elections {
     }
 }
 
-/// Covers what is not measured, after `failed` elections in a row.
+/// The extra time that an election gets after `failed` consecutive failures, to cover delays that are not measured.
 fn backoff(election_min: Duration, failed: u32) -> Duration {
     election_min.saturating_mul(2_u32.saturating_pow(failed) - 1).min(MAX_BACKOFF)
 }

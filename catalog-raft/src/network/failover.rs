@@ -1,20 +1,21 @@
-//! Starts an election at once when a majority has evidence against the leader.
+//! A failure detector that starts an election at once when a majority has evidence that the leader has failed.
 //!
-//! Raft's election timeout must be long enough for a busy leader, and it never ends while heartbeats arrive, even from a leader that
-//! commits nothing. So followers look for evidence instead: the leader's host refuses a probe (`probes.rs`), its pulses have stopped
-//! (`silence.rs`), or a majority without it would be much faster (`slowness.rs`). A follower with evidence polls the other voters
-//! (`succession.rs`). The followers decide, because a sick leader cannot be relied on to hand over.
+//! Raft's election timeout must be long enough for a busy leader, and never expires while heartbeats arrive, even from
+//! a leader that commits nothing. So followers look for evidence instead: the leader's host refuses a probe
+//! (`probes.rs`), the leader's liveness messages ("pulses") have stopped (`silence.rs`), or a majority without the
+//! leader would be much faster (`slowness.rs`). A follower with evidence polls the other voters (`succession.rs`). The
+//! followers decide, because a sick leader cannot be relied on to hand over.
 //!
 //! # Invariants
 //!
-//! - Neither a briefly busy leader nor a paused follower is evidence: pulses have a thread of their own, and followers count
-//!   ticks, not time.
-//! - Nothing from before a leader's election counts against it.
-//! - The election is an ordinary one and no read relies on a lease, so a false alarm costs an election and nothing
-//!   else.
-//! - A voter that has long heard no leader counts against each one. Otherwise a leader without a majority could keep its last
-//!   followers from voting for good. openraft's `quorum_loss_probe_interval` would end that too, but it silences a leader whenever
-//!   its lease runs out, which turns a short pause of the followers into an election.
+//! - Neither a briefly busy leader nor a paused follower causes evidence: pulses have their own thread, and followers
+//!   count timer ticks, not elapsed time.
+//! - Nothing that happened before a leader's election counts against that leader.
+//! - The election is an ordinary Raft election and no read relies on a lease, so a false alarm costs only an election.
+//! - A voter that has been without a leader for long counts as having evidence against any leader. Otherwise a leader
+//!   without a majority could keep its last followers from voting forever. openraft's `quorum_loss_probe_interval`
+//!   would prevent that too, but it silences a leader whenever its lease runs out, which turns a short pause of the
+//!   followers into an election.
 //! - A replica of 1.0.0 closes the connection when it is polled, and counts as a voter without evidence.
 
 use std::{
@@ -55,37 +56,39 @@ use crate::{
     state::Raft,
 };
 
-/// For how long new evidence has the voters polled in quick succession. After that they are polled once a tick.
+/// After new evidence against the leader, the voters are polled every [`POLL_PAUSE`] for this long, and then once per
+/// tick.
 const POLL_QUICKLY_FOR: Duration = Duration::from_millis(400);
 const POLL_PAUSE: Duration = Duration::from_millis(5);
-/// For how long a poll shows that its sender has evidence.
+/// For how long an incoming poll counts as proof that its sender has evidence against the leader.
 const POLL_COUNTS_FOR: Duration = TICK.saturating_mul(2);
-/// For how long after the loss of a leader a slow replica gets no pre-vote. After that, any leader is better than none.
+/// For how long after the loss of a leader a slow replica is refused pre-votes. After that, any leader is better than
+/// none.
 const SLOW_CANDIDATE_WAITS: Duration = Duration::from_secs(3);
 
-/// Watches the leader, and tells other voters what it has seen.
+/// The failure detector: monitors the leader, and shares its observations with the other voters.
 #[derive(Debug)]
 pub struct Failover {
     raft: Raft,
     elections: Elections,
     /// Set once this replica's data is known to be damaged.
     damage: Arc<SetOnce<String>>,
-    /// Whether this replica says that it is a preferred leader.
+    /// Whether this replica announces itself as a preferred leader.
     is_preferred: AtomicBool,
     silence: Silence,
     progress: Progress,
     fence: Fence,
     watched: Mutex<Watched>,
-    /// There may be new evidence.
+    /// Notified when there may be new evidence against the leader.
     news: Arc<Notify>,
 }
 
 #[derive(Debug, Default)]
 struct Watched {
-    /// The leader, and since when this replica has followed it.
+    /// The vote of the monitored leader, and since when this replica has followed that leader.
     leader: Option<(Vote, Instant)>,
     slowness: Slowness,
-    /// About which leader each voter has last polled, and when.
+    /// For each voter, which leader its last poll was about, and when the poll arrived.
     polls: BTreeMap<NodeId, (Vote, Instant)>,
 }
 
@@ -115,7 +118,7 @@ impl Failover {
         &self.fence
     }
 
-    /// Returns when Raft ends.
+    /// Probes the other replicas and monitors each leader, until Raft stops.
     pub async fn run(self: Arc<Self>, roles: Roles) {
         tokio::spawn(probes::run(self.elections.own.clone(), roles.clone(), self.news.clone()));
         tokio::select! {
@@ -140,11 +143,15 @@ impl Failover {
         }
     }
 
-    /// Watches the leader of `vote`, if that is another replica and this one is a voter. Never returns.
+    /// Monitors the leader of `vote`, provided that this replica is a voter and not the leader itself. Never returns.
     async fn watch(&self, vote: Vote, membership: &Membership) {
-        let (StoredVote { node, committed, .. }, own) = (vote.into(), &self.elections.own);
+        let StoredVote { node, committed, .. } = vote.into();
+        let own = &self.elections.own;
         let follows = committed && node != own.id && membership.voter_ids().any(|id| id == own.id);
-        let Some(leader) = membership.get_node(&node).filter(|_| follows) else { return pending().await };
+        let leader = match membership.get_node(&node) {
+            Some(leader) if follows => leader,
+            _ => return pending().await,
+        };
         let since = Instant::now();
         self.watched().leader = Some((vote, since));
         let polls = async {
@@ -166,7 +173,8 @@ impl Failover {
 
     async fn count_pulses(&self, vote: Vote) {
         loop {
-            // On a long link, one lost packet holds up the pulses behind it for a round trip.
+            // Allow extra time on a high-latency link, where one lost packet delays the following pulses by a round
+            // trip.
             self.silence.listen(pulses::interval(&self.raft) + self.links().to_majority() / 3).await;
             if self.silence.has_evidence(vote) {
                 self.news.notify_one();
@@ -184,7 +192,7 @@ impl Failover {
         }
     }
 
-    /// What speaks against the leader of `vote` at this moment.
+    /// The current evidence that the leader of `vote` has failed, as a phrase for the log.
     fn evidence(&self, vote: Vote) -> Option<&'static str> {
         let (_, since) = self.watched().leader.filter(|(watched, _)| *watched == vote)?;
         match self.links().get(StoredVote::from(vote).node).failure {
@@ -199,12 +207,12 @@ impl Failover {
         let link = self.links().get(id);
         let excess =
             self.pace_without(id).map_or(Duration::ZERO, |pace| pace.excess(link.delay(), link.condition.stuck));
-        // The short queue of a transfer would move to the next leader.
+        // Excuse a small delay that is caused by sending bulk data: the next leader would have the same delay.
         let is_excused = link.condition.is_transferring && excess <= self.elections.election_min;
         if is_excused { Duration::ZERO } else { excess }
     }
 
-    /// The voters that would soon be replaced as leaders, for their links or their disks.
+    /// The voters whose links or disks are so slow that, as leaders, they would soon be replaced.
     fn slow_voters(&self, membership: &Membership) -> BTreeSet<NodeId> {
         let Elections { own, election_min, .. } = &self.elections;
         let sync = |id| if id == own.id { self.db().syncs().recent() } else { self.links().get(id).condition.sync };
@@ -220,12 +228,9 @@ impl Failover {
     fn pace_without(&self, left_out: NodeId) -> Option<Pace> {
         let members = self.raft.metrics().borrow_watched().membership_config.clone();
         let others = members.voter_ids().filter(|id| ![left_out, self.elections.own.id].contains(id));
-        let pace = Pace::of(
-            others.map(|id| self.links().get(id)),
-            members.voter_ids().count() / 2,
-            self.db().syncs().recent(),
-        );
-        pace.filter(|_| self.db().is_fit_to_lead())
+        let links = others.map(|id| self.links().get(id));
+        let pace = Pace::of(links, members.voter_ids().count() / 2, self.db().syncs().recent())?;
+        self.db().is_fit_to_lead().then_some(pace)
     }
 
     /// For how long this replica has led without committing, if its followers' disks and distance do not explain that.
@@ -235,7 +240,7 @@ impl Failover {
         (pace.excess(Duration::ZERO, stuck) > self.elections.election_min).then_some(stuck)
     }
 
-    /// The response to a probe.
+    /// This replica's health, which is sent in response to a probe.
     pub(super) fn condition(&self) -> Condition {
         Condition {
             is_fit: self.is_fit_to_lead(),
@@ -250,7 +255,7 @@ impl Failover {
         self.is_preferred.store(is_preferred, Relaxed);
     }
 
-    /// Whether a replica has said that it is a preferred leader.
+    /// Whether the replica `id` has announced itself as a preferred leader.
     pub fn is_preferred(&self, id: NodeId) -> bool {
         if id == self.elections.own.id {
             self.is_preferred.load(Relaxed)
@@ -259,7 +264,8 @@ impl Failover {
         }
     }
 
-    /// Whether another replica would give no evidence against itself as the leader, and its disk is not much slower than this one's.
+    /// Whether the replica `id` would make a good leader: it is reachable, not slow enough to be replaced, and its disk
+    /// is not much slower than this replica's.
     pub fn could_lead(&self, id: NodeId) -> bool {
         let link = self.links().get(id);
         let tolerance = tolerance(self.elections.election_min);
@@ -267,7 +273,8 @@ impl Failover {
         link.failure.is_none() && has_good_disk && self.excess(id) <= tolerance
     }
 
-    /// Whether `candidate` may have a pre-vote that Raft would grant.
+    /// Whether to grant `candidate` a pre-vote that Raft has approved. False during another election, and briefly for a
+    /// slow candidate.
     pub(super) fn admits(&self, candidate: NodeId) -> bool {
         let contact = self.raft.metrics().borrow_watched().last_leader_contact;
         let can_choose = contact.is_some_and(|at| at.elapsed() < SLOW_CANDIDATE_WAITS);
@@ -275,7 +282,8 @@ impl Failover {
         !is_passed_over && !self.elections.is_under_way()
     }
 
-    /// The response to another follower's poll. Only those with evidence poll, so an election is near if they are a majority.
+    /// Responds to another follower's poll about the leader of `vote`. Only followers with evidence poll, so once a
+    /// majority has polled, an election is imminent and the leader's entries are held back.
     pub(super) async fn respond_to_poll(&self, sender: NodeId, vote: Vote) -> Option<LeaderReport> {
         let members = self.raft.metrics().borrow_watched().membership_config.clone();
         self.watched().polls.retain(|_, (_, at)| at.elapsed() < POLL_COUNTS_FOR);
@@ -288,12 +296,14 @@ impl Failover {
         self.report(vote).await
     }
 
-    /// For long enough that the successor can be nominated, and ask for votes.
+    /// Holds back the entries of the leader of `vote` for long enough that a successor can be nominated and request
+    /// votes.
     fn close_fence(&self, vote: Vote) {
         self.fence.close(vote, self.elections.election_min / 2 + self.elections.step() * 2);
     }
 
-    /// Whether this replica has neither heard a leader nor voted for longer than an election should take to begin.
+    /// Whether this replica has neither heard from a leader nor voted for longer than it should take an election to
+    /// begin.
     fn is_leaderless(&self) -> bool {
         let long = Duration::from_millis(self.raft.config().election_timeout_max) * 2;
         let metrics = self.raft.metrics().borrow_watched().clone();
@@ -303,18 +313,20 @@ impl Failover {
             && !self.elections.is_under_way()
     }
 
-    /// What this replica knows of the leader of `vote`. `None` if it has moved on to another leader or election.
+    /// This replica's report on the leader of `vote`. `None` if this replica has moved on to another leader or
+    /// election.
     async fn report(&self, vote: Vote) -> Option<LeaderReport> {
-        let leaderless_at = Some(self.elections.log.term_voted()).filter(|_| self.is_leaderless());
+        let term = self.elections.log.term_voted();
+        let leaderless_at = self.is_leaderless().then_some(term);
         let is_gone = leaderless_at.is_some() || self.evidence(vote).is_some();
         let is_fit = self.is_fit_to_lead();
-        // `with_raft_state` would log an error for each timeout.
+        // Use `external_request`, because `with_raft_state` would log an error for each timeout.
         let (sender, report) = oneshot::channel();
         let request = self.raft.external_request(move |state| {
             let follows = *state.vote_ref() == vote;
-            // Raft has a later term than the disk while it saves a vote.
+            // Compare the terms, because Raft has a later term than the disk while it is saving a new vote.
             let is_leaderless = leaderless_at == Some(StoredVote::from(*state.vote_ref()).term);
-            let last_log_id = state.log_ids.last().copied().filter(|_| is_fit && follows).map(Into::into);
+            let last_log_id = if is_fit && follows { state.log_ids.last().copied().map(Into::into) } else { None };
             let _ = sender.send((follows || is_leaderless).then_some(LeaderReport { is_gone, last_log_id }));
         });
         timeout(response_timeout(&self.raft), async { tokio::join!(request, report).1 }).await.ok()?.ok()?

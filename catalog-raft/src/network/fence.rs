@@ -1,7 +1,8 @@
 //! Holds back a leader's entries while its followers elect a successor.
 //!
-//! The successor is the follower with the longest log. A sick leader may still be sending, and if one more entry reached only another
-//! follower, that one would refuse its vote. The sick leader would then win the next election, because it has all entries.
+//! The successor is the follower with the longest log. A sick leader may still be sending, and if one more entry
+//! reached only a different follower, that follower would refuse to vote for the successor. The sick leader would then
+//! win the next election, because it has all entries.
 
 use std::{
     sync::{Mutex, PoisonError},
@@ -16,12 +17,13 @@ use crate::raft::Vote;
 pub(super) struct Fence(Mutex<Option<(Vote, Instant)>>);
 
 impl Fence {
-    /// Holds back the entries of the leader of `vote` for so long.
+    /// Holds back the entries of the leader of `vote` for `time`.
     pub fn close(&self, vote: Vote, time: Duration) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some((vote, Instant::now() + time));
     }
 
-    /// Returns when entries of the leader of `vote` may go to Raft. That refuses them if the election has succeeded.
+    /// Waits until entries from the leader of `vote` may be passed to Raft. If a successor was elected meanwhile, Raft
+    /// rejects them.
     pub async fn pass(&self, vote: Vote) {
         let closed = || *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         while let Some((_, until)) = closed().filter(|(held, until)| *held == vote && Instant::now() < *until) {

@@ -16,10 +16,10 @@ use super::{
 };
 use crate::{disk::Db, state::Raft};
 
-/// How long a stalled replica waits for Raft to take a heartbeat.
+/// How long a replica with a stalled disk waits for Raft to accept a heartbeat.
 const PASS_ON_TIMEOUT: Duration = Duration::from_millis(5);
-/// For how long a stalled replica still passes heartbeats to Raft. They keep it from standing for election, but each takes some
-/// memory until the sync returns.
+/// For how long a replica with a stalled disk still passes heartbeats to Raft. They keep the replica from starting an
+/// election, but each uses some memory until the sync returns.
 const PASSED_ON_FOR: Duration = Duration::from_secs(60);
 
 /// Serves one connection for heartbeats.
@@ -37,7 +37,8 @@ pub(super) async fn serve(
     Ok(())
 }
 
-/// Fails while the disk is stalled: the leader must not count on this replica then.
+/// Passes a heartbeat to Raft and returns the response. Fails while the disk is stalled, so that the leader does not
+/// count on this replica.
 pub(super) async fn answer(raft: &Raft, db: &Db, request: AppendRequest) -> io::Result<AppendAnswer> {
     if let Some(stall) = db.syncs().stall() {
         if stall.0 < PASSED_ON_FOR {

@@ -1,4 +1,4 @@
-//! Who this replica is, as it introduces itself on every connection.
+//! This replica's identity, which it sends in the handshake of every connection.
 
 use std::{io, sync::OnceLock, time::Duration};
 
@@ -7,29 +7,43 @@ use catalog_net::{
     Transport,
     frame::{self, Connected, Hello, Purpose, ReplicaProgram},
 };
+use cluster_config::{CatalogNode, Layout};
 
 use super::{links::Links, transfers::Transfers};
 use crate::raft::newest_level;
 
-/// The identity of this replica.
 #[derive(Debug)]
 pub struct Identity {
     pub cluster: String,
-    /// `catalog-2`.
+    /// The replica's name, such as `catalog-2`.
     pub name: String,
     pub id: NodeId,
-    /// The incarnation of its disk.
+    /// The random id of the replica's database.
     pub incarnation: u128,
     pub since_ms: u64,
-    /// The id of its group, as soon as there is one.
+    /// The id of the replica's group, once the group has an id.
     pub group: OnceLock<u128>,
     pub transport: Transport,
-    /// How far away the other replicas are.
+    /// Measurements of the links to the other replicas.
     pub links: Links,
     pub transfers: Transfers,
 }
 
 impl Identity {
+    /// The identity of the replica `node`. `since_ms` is since when its disk has run a program of this feature level.
+    pub fn new(layout: &Layout, node: &CatalogNode, incarnation: u128, since_ms: u64, transport: Transport) -> Self {
+        Self {
+            cluster: layout.cluster.clone(),
+            name: node.name.clone(),
+            id: node.id,
+            incarnation,
+            since_ms,
+            group: OnceLock::new(),
+            transport,
+            links: Links::default(),
+            transfers: Transfers::default(),
+        }
+    }
     /// Connects to the replica `receiver` at `address`.
     pub async fn connect(
         &self,
@@ -44,7 +58,7 @@ impl Identity {
         Ok(connected)
     }
 
-    /// The first message on a connection to `receiver`.
+    /// The handshake message for a connection to `receiver`.
     fn hello(&self, receiver: NodeId, purpose: Purpose) -> Hello {
         Hello {
             magic: frame::MAGIC,
@@ -58,7 +72,7 @@ impl Identity {
         }
     }
 
-    /// What other replicas must know of this program and its data.
+    /// The description of this program's version and group that is sent to other replicas.
     pub fn program(&self) -> ReplicaProgram {
         ReplicaProgram {
             version: server_kit::version::text().to_owned(),

@@ -1,4 +1,5 @@
-//! What the probes of `probes.rs` have measured of each other replica. Timeouts and the judgement of the leader follow from it.
+//! The measurements of each link to another replica, taken by `probes.rs`. Timeouts and the leader's failure detector
+//! are based on them.
 
 use std::{
     collections::BTreeMap,
@@ -12,40 +13,40 @@ use tokio::time::Instant;
 
 use super::wire::Condition;
 
-/// Timeouts follow the round trip up to here.
+/// The upper limit on the round-trip time that is used to compute timeouts.
 const LONGEST_ROUND_TRIP: Duration = Duration::from_secs(1);
-/// For a request on a new connection: TCP, TLS, our handshake, and the request itself.
+/// The round trips of a request on a new connection: TCP, TLS, our handshake, and the request itself.
 const ROUND_TRIPS_PER_REQUEST: u32 = 4;
 
 #[derive(Debug, Default)]
 pub struct Links(Mutex<BTreeMap<NodeId, Link>>);
 
-/// The link to one replica.
+/// The measurements of the link to one replica.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Link {
-    /// The last round trips, the newest first.
+    /// The last three round-trip times, newest first.
     recent: [Duration; 3],
     /// The shortest round trip since this process started.
     pub best: Option<Duration>,
-    /// When the oldest probe without a response was begun.
+    /// When the oldest unanswered probe was started.
     waiting_since: Option<Instant>,
-    /// How and when the last probe failed, unless it succeeded.
+    /// How and when the last probe failed. `None` if it succeeded.
     pub failure: Option<(ErrorKind, Instant)>,
     /// When a handshake last stalled, unless a probe has succeeded since.
     pub stalled_at: Option<Instant>,
-    /// What the replica said in its last response.
+    /// The health that the other replica reported in its last response to a probe.
     pub(super) condition: Condition,
 }
 
 impl Link {
-    /// The usual round trip. One outlier does not change it.
+    /// The median of the last three round-trip times, which ignores a single outlier.
     pub fn round_trip(&self) -> Duration {
         let mut sorted = self.recent;
         sorted.sort_unstable();
         sorted[1]
     }
 
-    /// The round trip at this moment. It grows for as long as a response is missing.
+    /// The latest round-trip time, or the age of an unanswered probe if that is longer.
     pub fn delay(&self) -> Duration {
         self.recent[0].max(self.waiting_since.map_or(Duration::ZERO, |since| since.elapsed()))
     }
@@ -56,12 +57,13 @@ impl Links {
         self.lock().get(&id).copied().unwrap_or_default()
     }
 
-    /// The usual round trip to a replica, for use in a timeout.
+    /// The median round-trip time to the replica `id`, capped for use in a timeout.
     pub fn round_trip(&self, id: NodeId) -> Duration {
         self.get(id).round_trip().min(LONGEST_ROUND_TRIP)
     }
 
-    /// The same for the farthest replica of the nearest majority, or of all that respond if they are fewer.
+    /// The round-trip time to the farthest replica of the nearest majority, capped for use in a timeout. If fewer
+    /// replicas respond, the farthest of those counts.
     pub fn to_majority(&self) -> Duration {
         let links = self.lock();
         let responding = links.values().filter(|link| link.failure.is_none() && link.best.is_some());
@@ -71,7 +73,7 @@ impl Links {
         round_trips.pop().unwrap_or_default().min(LONGEST_ROUND_TRIP)
     }
 
-    /// How long a sync has recently taken at the slowest of the fastest replicas that make a majority with this one.
+    /// The recent sync time of the slowest disk among the fastest replicas that form a majority with this replica.
     pub fn sync_of_majority(&self) -> Duration {
         let links = self.lock();
         let syncs = links.values().filter(|link| link.failure.is_none()).map(|link| link.condition.sync);
@@ -79,12 +81,13 @@ impl Links {
         syncs.clone().filter(is_enough).min().unwrap_or_default()
     }
 
-    /// The timeout of a request to a replica, if `nearby` is enough on a local network.
+    /// The timeout for a request to the replica `id`: `nearby`, the timeout on a local network, extended for the link's
+    /// round-trip time.
     pub fn timeout(&self, id: NodeId, nearby: Duration) -> Duration {
         nearby + self.round_trip(id) * ROUND_TRIPS_PER_REQUEST
     }
 
-    /// Sets a round trip for the time until the first probe.
+    /// Sets an estimated round-trip time, which is used until the first probe returns.
     pub fn estimate(&self, id: NodeId, round_trip: Duration) {
         self.lock().entry(id).or_default().recent = [round_trip; 3];
     }
@@ -98,14 +101,7 @@ impl Links {
         let link = links.entry(id).or_default();
         let [last, before, _] = if link.best.is_some() { link.recent } else { [round_trip; 3] };
         let best = Some(link.best.map_or(round_trip, |best| best.min(round_trip)));
-        *link = Link {
-            recent: [round_trip, last, before],
-            best,
-            waiting_since: None,
-            failure: None,
-            stalled_at: None,
-            condition,
-        };
+        *link = Link { recent: [round_trip, last, before], best, condition, ..Link::default() };
     }
 
     pub(super) fn failed(&self, id: NodeId, how: ErrorKind) {

@@ -1,7 +1,8 @@
-//! Answers to appends that are waiting to be sent.
+//! Buffers responses to appends, so that redundant responses cost no extra message.
 //!
-//! A follower also answers an append that only commits earlier entries, and that answer repeats the one before. It tells the leader
-//! nothing, and alone it would cost a message and a wake-up, so it waits for the next answer that says something new.
+//! A follower also responds to an append that only commits earlier entries, and that response repeats the previous one.
+//! Sending it alone would cost a message and a wake-up for no new information, so it is sent with the next response
+//! that differs.
 
 use std::time::Duration;
 
@@ -11,11 +12,11 @@ use tokio::time::Instant;
 
 use super::wire::{AppendAnswer, kind};
 
-/// How long an answer without news may wait: far less than the leader's timeout, and much more than the next entry takes under
-/// load.
+/// How long a response that repeats the previous one may be delayed: far less than the leader's timeout, and much
+/// longer than the gap between entries under load.
 const MAX_DELAY: Duration = Duration::from_millis(20);
 
-/// The pending answers of one connection.
+/// The unsent append responses of one connection.
 #[derive(Debug)]
 pub(super) struct PendingAcks {
     bytes: BytesMut,
@@ -24,7 +25,6 @@ pub(super) struct PendingAcks {
 }
 
 impl PendingAcks {
-    /// For a connection that carries entries.
     pub fn new() -> Self {
         Self { bytes: BytesMut::new(), last: None, due: Instant::now() }
     }
@@ -40,7 +40,6 @@ impl PendingAcks {
         }
     }
 
-    /// Whether no answer is pending.
     pub fn is_empty(&self) -> bool {
         self.bytes.is_empty()
     }

@@ -1,7 +1,7 @@
 //! Probes each other replica twice a second, and records the result in `links.rs`.
 //!
-//! A probe and its response each fill a packet, and are served by the threads that serve Raft. So whatever would delay an entry
-//! delays them too. The frame is one that every release responds to.
+//! A probe and its response each fill a packet, and are handled by the threads that serve Raft. So whatever would delay
+//! an entry delays a probe too. Probes use a frame kind that every release answers.
 
 use std::{io, sync::Arc, time::Duration};
 
@@ -25,9 +25,10 @@ use super::{
 const INTERVAL: Duration = Duration::from_millis(500);
 /// After this time without a response, the connection is replaced.
 pub const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
-/// Longer than that of other channels, which rely on the round trip that a probe has measured.
+/// The connect timeout for probes. Longer than that of other channels, which add the round-trip time that a probe has
+/// measured.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(1_200);
-/// The pause after a connection has ended. It doubles up to [`INTERVAL`].
+/// The initial pause before reconnecting after a probe failed. It doubles up to [`INTERVAL`].
 const FIRST_PAUSE: Duration = Duration::from_millis(5);
 
 /// Probes the members of the group until Raft ends. Notifies `failed` of each failure.
@@ -62,7 +63,7 @@ async fn keep_probing(to: Destination, failed: Arc<Notify>) {
     }
 }
 
-/// Probes over one connection, until that fails.
+/// Sends probes over one connection until the connection fails.
 async fn probe(to: &Destination, channel: &mut Channel) -> io::Result<std::convert::Infallible> {
     let links = &to.own.links;
     links.sent(to.target);
@@ -79,7 +80,7 @@ async fn probe(to: &Destination, channel: &mut Channel) -> io::Result<std::conve
         links.received(to.target, sent.elapsed(), Condition::decode(&response.payload)?);
         tokio::select! {
             () = next => {}
-            // The replica sends nothing by itself, so this is the end of its process, or of the connection.
+            // The peer never sends unprompted, so a completed read means that its process or the connection has ended.
             _ = connected.reader.next() => return Err(closed()),
         }
     }

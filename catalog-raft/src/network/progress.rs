@@ -1,5 +1,5 @@
-//! Measures for how long this replica, as the leader, has been unable to commit. Bytes that reach a majority are progress too:
-//! another leader would have to send them as well.
+//! Measures for how long this replica, as the leader, has been unable to commit. Bulk data that reaches a majority
+//! counts as progress too, because another leader would also have to send it.
 
 use std::{
     sync::atomic::{AtomicU32, Ordering::Relaxed},
@@ -12,7 +12,8 @@ use openraft::{Instant as _, ServerState, async_runtime::watch::WatchReceiver};
 use super::{slowness::TICK, succession::is_majority, transfers::Transfers};
 use crate::state::Raft;
 
-/// Counts ticks, so a commit that takes less than one is never noticed, however busy the leader is.
+/// The number of consecutive ticks in which the leader made no progress. A commit that takes less than a tick never
+/// counts as stuck, however busy the leader is.
 #[derive(Debug, Default)]
 pub(super) struct Progress(AtomicU32);
 
@@ -21,11 +22,11 @@ impl Progress {
         TICK * self.0.load(Relaxed)
     }
 
-    /// Never returns.
+    /// Checks the leader's progress once per tick. Never returns.
     pub async fn run(&self, raft: &Raft, transfers: &Transfers) {
         let metrics = raft.metrics();
         let mut awaited = None;
-        // openraft refuses writes while the last response of a majority is older.
+        // openraft refuses writes while the last acknowledgement by a majority is older than this lease.
         let lease = Duration::from_millis(raft.config().election_timeout_max);
         loop {
             next_tick(TICK).await;

@@ -1,7 +1,8 @@
-//! While this replica leads, sends a pulse to every other voter several times per election timeout. `silence.rs` counts the missing ones.
+//! While this replica leads, sends a pulse (a small liveness message) to every other voter several times per election
+//! timeout. `silence.rs` counts the missing pulses.
 //!
-//! Pulses have a thread of their own, so a leader that is only busy keeps sending them. An older replica closes the connection, and
-//! never has evidence of silence.
+//! Pulses have their own thread, so a leader that is merely busy keeps sending them. A replica of an older release
+//! closes the connection, and never treats silence as evidence.
 
 use std::{io, sync::Arc, time::Duration};
 
@@ -16,17 +17,17 @@ use tokio::{task::JoinSet, time::sleep};
 use super::{channel::Destination, identity::Identity, roles::Roles, wire::kind};
 use crate::{disk::codec::StoredVote, state::Raft, threads};
 
-/// Pulses within the shortest election timeout.
+/// The number of liveness messages (pulses) that the leader sends within the minimum election timeout.
 const PER_ELECTION_TIMEOUT: u32 = 6;
 /// The pause after a connection has failed.
 const RECONNECT_PAUSE: Duration = Duration::from_millis(250);
 
-/// The time between two pulses.
+/// The interval between two liveness messages (pulses) from the leader.
 pub(super) fn interval(raft: &Raft) -> Duration {
     Duration::from_millis(raft.config().election_timeout_min) / PER_ELECTION_TIMEOUT
 }
 
-/// Sends the pulses of the replica `own` until Raft ends.
+/// Starts a thread that sends liveness messages (pulses) to the voters whenever this replica leads, until Raft stops.
 pub fn start_pulses(own: Arc<Identity>, raft: &Raft, mut roles: Roles) -> io::Result<()> {
     let interval = interval(raft);
     threads::spawn_apart("pulses", async move {

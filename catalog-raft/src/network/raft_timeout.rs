@@ -1,5 +1,5 @@
-//! Bounds the wait for this replica's own Raft. It answers nothing while it installs a snapshot or waits for a hung disk, and the
-//! connections that peers abandon meanwhile must not pile up.
+//! A timeout for calls to this replica's own Raft task. Raft does not respond while it installs a snapshot or waits for
+//! a hung disk, and connections that peers abandon meanwhile must not pile up.
 
 use std::{error::Error, io, time::Duration};
 
@@ -9,7 +9,7 @@ use tokio::time::timeout;
 /// may wait for two syncs.
 pub(super) const RAFT_TIMEOUT: Duration = Duration::from_secs(4);
 
-/// Raft's answer, if it comes within [`RAFT_TIMEOUT`].
+/// Awaits a call to Raft, and fails if that takes longer than [`RAFT_TIMEOUT`].
 pub(super) async fn in_time<T, E: Error + Send + Sync + 'static>(
     call: impl Future<Output = Result<T, E>>,
 ) -> io::Result<T> {

@@ -1,14 +1,15 @@
-//! Tells tasks when the vote, this replica's role or the membership changes.
+//! Notifies tasks when the vote, this replica's role or the membership changes.
 //!
-//! openraft's server metrics also change with every message from the leader. Watching them directly would wake each task, and the
-//! thread of the pulses, twice for every entry.
+//! openraft's server metrics also change with every message from the leader. Watching them directly would wake each
+//! task, and the thread that sends pulses, twice for every entry.
 
 use openraft::{async_runtime::watch::WatchReceiver, metrics::RaftServerMetrics};
 use tokio::sync::watch;
 
 use crate::{raft::TypeConfig, state::Raft};
 
-/// Only `vote`, `state` and `membership_config` are current. It is closed when Raft ends.
+/// A watch on Raft's server metrics that is updated only when `vote`, `state` or `membership_config` changes, so other
+/// fields may be stale. Closed when Raft stops.
 pub type Roles = watch::Receiver<RaftServerMetrics<TypeConfig>>;
 
 pub fn watch_roles(raft: &Raft) -> Roles {

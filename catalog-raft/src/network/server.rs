@@ -1,4 +1,4 @@
-//! Passes what other replicas send to Raft, and answers them.
+//! Passes the requests of other replicas to Raft, and sends the responses.
 
 use std::{io, path::Path, sync::Arc, time::Duration};
 
@@ -27,7 +27,7 @@ const SNAPSHOT_SILENCE: Duration = Duration::from_secs(30);
 /// Serves one Raft connection, after its handshake, until it closes.
 ///
 /// # Errors
-/// The socket's, or `InvalidData`. Either closes the connection.
+/// A socket error, or `InvalidData` for a protocol violation. Either closes the connection.
 pub async fn serve_raft(
     failover: &Arc<Failover>,
     log: &LogStore,
@@ -71,10 +71,9 @@ async fn serve_votes(
                 let request = decode::<VoteFrame>(&frame.payload)?.into_request(None);
                 let candidate = StoredVote::from(request.vote).node;
                 let mut response = in_time(raft.pre_vote(request)).await?;
-                // Only now: Raft may have been saving a vote.
+                // Check after Raft has answered, because Raft may have been saving a vote meanwhile.
                 response.vote_granted &= failover.admits(candidate);
-                let answer = VoteAnswer::from(response);
-                write_frame(&mut writer, kind::VOTE_ANSWER, &encode(&answer)).await?;
+                write_frame(&mut writer, kind::VOTE_ANSWER, &encode(&VoteAnswer::from(response))).await?;
             }
             kind::TERM => {
                 let question: u64 = decode(&frame.payload)?;
@@ -104,7 +103,7 @@ async fn serve_votes(
                 };
                 write_frame(&mut writer, kind::TRANSFER_ANSWER, &encode(&answer)).await?;
             }
-            other => return Err(invalid(format!("an unexpected frame {other} among votes"))),
+            other => return Err(super::unexpected_frame(other)),
         }
     }
     Ok(())
@@ -125,7 +124,8 @@ async fn receive_snapshot(
         Some(frame) if frame.kind == kind::SNAPSHOT_BEGIN => decode::<SnapshotBegin>(&frame.payload)?,
         _ => return Err(invalid("a snapshot without its beginning".to_owned())),
     };
-    // Once for the file and once for the rows in the database. The file stays until there is a newer one.
+    // The snapshot needs space twice: for the file, which is kept until there is a newer one, and for its rows in the
+    // database.
     if !space.has_room_for(begin.length.saturating_mul(2)) {
         tracing::warn!("refused a snapshot of {} bytes: {space}", begin.length);
         return Err(io::Error::new(io::ErrorKind::StorageFull, space.to_string()));
@@ -141,9 +141,8 @@ async fn receive_snapshot(
             _ => return Err(invalid("an incomplete snapshot".to_owned())),
         }
     }
-    let last_log_id = begin.last_log_id.map(Into::into);
     let meta = SnapshotMeta {
-        last_log_id,
+        last_log_id: begin.last_log_id.map(Into::into),
         last_membership: StoredMembership::new(begin.membership_log_id.map(Into::into), begin.membership.into()),
     };
     let file = receiver.finish(&meta).await?;

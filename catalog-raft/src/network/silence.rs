@@ -1,7 +1,8 @@
-//! Decides whether the leader has fallen silent: its process is paused, or its machine or network is gone.
+//! Detects that the leader has fallen silent, because its process is paused, or its machine or network is gone.
 //!
-//! A follower counts its own ticks since the last pulse, heartbeat or append, not time, so its own pause is no evidence. Neither is the
-//! silence of a leader that has never sent a pulse, such as one of an older release.
+//! A follower counts its own timer ticks since the leader's last pulse (liveness message), heartbeat or append, not
+//! elapsed time, so a pause of the follower is not evidence. Nor is the silence of a leader that has never sent a
+//! pulse, such as a leader of an older release.
 
 use std::{
     sync::{Mutex, MutexGuard, PoisonError},
@@ -15,13 +16,13 @@ use tokio::{
 
 use crate::raft::Vote;
 
-/// So many ticks without a sign of life are evidence.
+/// This many consecutive ticks without a message from the leader are evidence that it has failed.
 const MISSED: u32 = 3;
-/// After evidence against one leader, there is none against the next for this long. On a network that keeps stalling, Raft's longer
-/// timeouts then decide.
+/// After one leader was found silent, silence does not count against the next leader for this long. On a network that
+/// keeps stalling, Raft's longer timeouts then decide.
 const PAUSE: Duration = Duration::from_secs(10);
 
-/// What a follower has heard of its leader.
+/// Tracks a follower's recent messages from its leader.
 #[derive(Debug, Default)]
 pub(super) struct Silence {
     heard: Mutex<Heard>,
@@ -33,12 +34,12 @@ struct Heard {
     /// The latest leader that has sent a pulse.
     leader: Option<Vote>,
     missed: u32,
-    /// The last leader against which there was evidence, and when.
+    /// The last leader that was found silent, and when.
     accused: Option<(Vote, Instant)>,
 }
 
 impl Silence {
-    /// Notes a pulse of the leader of `vote`.
+    /// Records a pulse (liveness message) from the leader of `vote`.
     pub fn pulse(&self, vote: Vote) {
         let mut heard = self.lock();
         if heard.leader <= Some(vote) {
@@ -48,7 +49,7 @@ impl Silence {
         }
     }
 
-    /// Notes another message of the leader of `vote`.
+    /// Records a heartbeat from the leader of `vote`.
     pub fn heard(&self, vote: Vote) {
         let mut heard = self.lock();
         if heard.leader == Some(vote) {
@@ -57,7 +58,8 @@ impl Silence {
         }
     }
 
-    /// Notes entries of the leader of `vote`: on a narrow link its pulses wait behind them. They are frequent, so this wakes no task.
+    /// Records an append from the leader of `vote` as a sign of life, since on a slow link pulses queue behind entries.
+    /// Appends are frequent, so this wakes no task.
     pub fn appended(&self, vote: Vote) {
         let mut heard = self.lock();
         if heard.leader == Some(vote) {
@@ -65,7 +67,8 @@ impl Silence {
         }
     }
 
-    /// Waits for a sign of life, and counts a tick if a pulse is overdue. While pulses come, no timer wakes this replica.
+    /// Waits for a sign of life from the leader, and counts a missed tick if its next pulse is overdue. While pulses
+    /// arrive, no timer fires.
     pub async fn listen(&self, between_pulses: Duration) {
         if timeout(between_pulses * 7 / 5, self.sign_of_life.notified()).await.is_err() {
             self.tick();

@@ -1,28 +1,29 @@
-//! The rule by which a leader that still runs is replaced: a majority without it would be much faster.
+//! Decides when to replace a leader that is still running: when a majority without it would be much faster.
 //!
-//! The rule does not ask for the cause. Delay, jitter, a narrow link, lost large packets and a starved processor all show in the
-//! round trip of a probe, or in the time for which the leader has been unable to commit.
+//! The rule ignores the cause. Delay, jitter, a slow link, lost large packets and a starved processor all show in the
+//! round-trip time of a probe, or in the time for which the leader has been unable to commit.
 //!
 //! # Invariants
 //!
-//! - The comparison is relative, so what slows all replicas alike causes no election.
-//! - Slowness that moves with the leadership comes from the load. Each further leader then gets four times as long.
+//! - The comparison is relative, so a slowdown of all replicas causes no election.
+//! - If successive leaders are all slow, the cause is the load. So each further leader is tolerated four times as long.
 
 use std::time::Duration;
 
 use super::links::Link;
 
-/// The time between two observations.
+/// The interval at which the leader's speed is sampled.
 pub(super) const TICK: Duration = Duration::from_millis(250);
-/// The score that is evidence: five grave observations in a row, or twenty mild ones.
+/// The slowness score at which a leader should be replaced: five consecutive `GRAVE` samples, or twenty `MILD` samples.
 const LIMIT: u32 = 20;
 const GRAVE: u32 = 4;
 const MILD: u32 = 1;
-/// What a good observation takes off. It does not reset the score, because jitter lets some probes through.
+/// How much a good sample lowers the slowness score. It does not reset the score, because with jitter some probes are
+/// fast.
 const GOOD: u32 = 2;
-/// After so many good observations in a row, the last election has helped.
+/// After this many consecutive good samples, the leader counts as healthy, and the score and the backoff are reset.
 const RECOVERED: u32 = 12;
-/// With so many, a leader gets 21 minutes.
+/// The limit on the backoff's exponent. At the limit, a slow leader is tolerated for 21 minutes.
 const MAX_SLOW_LEADERS: u32 = 5;
 
 /// How fast this replica could work with a majority.
@@ -33,7 +34,8 @@ pub(super) struct Pace {
 }
 
 impl Pace {
-    /// With the nearest `needed` of `others`, if so many are fit.
+    /// The pace that this replica could reach with the nearest `needed` of the links `others`. `None` if too few of
+    /// those replicas are healthy.
     pub fn of(others: impl Iterator<Item = Link>, needed: usize, own_sync: Duration) -> Option<Self> {
         let mut fit: Vec<_> = others.filter(|link| link.failure.is_none() && link.condition.is_fit).collect();
         fit.sort_by_cached_key(Link::delay);
@@ -43,23 +45,25 @@ impl Pace {
         Some(Self { round_trip, commit: round_trip + sync })
     }
 
-    /// By how much a replica is slower than this pace explains. A healthy commit may wait for the sync before its own.
+    /// By how much a replica's `round_trip`, or the time for which it has been `stuck` without a commit, exceeds what
+    /// this pace explains. The margin allows for a commit that waits for an earlier sync.
     pub fn excess(self, round_trip: Duration, stuck: Duration) -> Duration {
         round_trip.saturating_sub(self.round_trip * 2).max(stuck.saturating_sub(self.commit * 3))
     }
 }
 
-/// The smallest excess that counts: 40 ms by default. Zones of one region differ by much less.
+/// How much slower than the other replicas a leader may be without counting as slow: 40 ms by default. Zones of one
+/// region differ by much less.
 pub fn tolerance(election_min: Duration) -> Duration {
     election_min / 5
 }
 
-/// What a follower has observed of its leaders.
+/// A follower's score of how slow its leader is.
 #[derive(Debug, Default)]
 pub(super) struct Slowness {
     score: u32,
     good_in_a_row: u32,
-    /// How many leaders in a row before this one were slow.
+    /// How many consecutive leaders before the current leader were slow.
     slow_leaders: u32,
 }
 

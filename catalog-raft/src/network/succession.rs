@@ -1,5 +1,6 @@
-//! Polls the voters about their leader. If a majority has evidence against it, the voter with the longest log is told to stand, as
-//! in a handover. Slow voters are neither awaited nor chosen if the others are a majority.
+//! Polls the voters about their leader. If a majority has evidence that the leader has failed, the voter with the
+//! longest log is told to start an election, as in a handover. Slow voters are neither awaited nor chosen if the other
+//! voters form a majority.
 
 use std::{
     cmp::Reverse,
@@ -32,24 +33,26 @@ use crate::{
     state::Raft,
 };
 
-/// How long a nearby voter may take to respond, in intervals between pulses.
+/// The timeout for a voter's response to a poll on a local network, in pulse intervals.
 const RESPONSE_INTERVALS: u32 = 4;
-/// After so many polls with a majority, a successor is nominated although the logs still grow: a follower of 1.2.0 keeps taking entries.
+/// After this many polls with a majority against the leader, a successor is nominated even if the logs are still
+/// growing: a follower of 1.2.0 keeps accepting entries.
 const MAX_UNSETTLED: u32 = 10;
 
-/// A voter and the end of its log.
+/// A voter and the id of its last log entry.
 type Successor = (NodeId, Option<StoredLogId>);
 type Reports = BTreeMap<NodeId, LeaderReport>;
 
-/// The polls about one leader.
+/// The state of the polls about one suspected leader.
 pub(super) struct Succession<'a> {
     raft: &'a Raft,
     vote: Vote,
     leader: &'a str,
     configs: &'a [BTreeSet<NodeId>],
-    /// The other voters, without the leader. These channels are not those of Raft's votes, which an older replica must not close.
+    /// A channel to each other voter except the leader. These are separate from Raft's vote channels, because an older
+    /// replica closes the connection when it is polled.
     voters: BTreeMap<NodeId, Channel>,
-    /// Whom the last poll chose.
+    /// The successor that the previous poll chose.
     previous: Option<Successor>,
     unsettled: u32,
 }
@@ -62,12 +65,11 @@ impl<'a> Succession<'a> {
             Some((target, Channel::new(Destination { own: own.clone(), target, peer, purpose: Purpose::RaftVote })))
         });
         let configs = membership.get_joint_config();
-        let voters = voters.collect();
-        Self { raft, vote, leader, configs, voters, previous: None, unsettled: 0 }
+        Self { raft, vote, leader, configs, voters: voters.collect(), previous: None, unsettled: 0 }
     }
 
-    /// Polls the voters once, and nominates a successor if they agree. `own` is this replica's report. Calls
-    /// `agreed` whenever a majority has evidence.
+    /// Polls the voters once, and nominates a successor if they agree. `own` is this replica's report. Calls `agreed`
+    /// if a majority has evidence against the leader.
     pub async fn decide(
         &mut self,
         own: impl Future<Output = Option<LeaderReport>>,
@@ -76,19 +78,18 @@ impl<'a> Succession<'a> {
     ) {
         let chosen = successor(self.configs, &self.poll(own, slow).await, slow).inspect(|_| agreed());
         self.unsettled = chosen.map_or(0, |_| self.unsettled + 1);
-        // Two polls must agree: a voter that is still appending the leader's last entries would reject a shorter log.
-        if let Some(successor) = chosen.filter(|_| chosen == self.previous || self.unsettled >= MAX_UNSETTLED) {
-            tracing::info!(
-                "a majority finds {} gone or too slow: replica {} stands for election",
-                self.leader,
-                successor.0
-            );
+        // Two consecutive polls must agree: a voter that is still appending the leader's last entries would reject a
+        // candidate with a shorter log.
+        if let Some(successor @ (id, _)) = chosen
+            && (chosen == self.previous || self.unsettled >= MAX_UNSETTLED)
+        {
+            tracing::info!("a majority finds {} gone or too slow: replica {id} stands for election", self.leader);
             self.nominate(successor).await;
         }
         self.previous = chosen;
     }
 
-    /// The reports of the voters that have not moved on to another leader or election.
+    /// Collects the reports of the voters that have not moved on to another leader or election.
     async fn poll(&mut self, own: impl Future<Output = Option<LeaderReport>>, slow: &BTreeSet<NodeId>) -> Reports {
         let raft = self.raft;
         let vote = StoredVote::from(self.vote);
@@ -115,7 +116,8 @@ impl<'a> Succession<'a> {
         reports
     }
 
-    /// Hands over on the leader's behalf. A replica that has voted since then ignores it. If it fails, Raft's timeouts apply.
+    /// Hands the leadership to the successor on the leader's behalf. A replica that has voted since then ignores the
+    /// request. If it fails, Raft's timeouts apply.
     async fn nominate(&mut self, (id, last_log_id): Successor) {
         let transfer = TransferLeaderRequest::new(self.vote, id, last_log_id.map(Into::into));
         let _ = self.raft.handle_transfer_leader(transfer.clone()).await;
@@ -126,7 +128,7 @@ impl<'a> Succession<'a> {
     }
 }
 
-/// A voter's response; `None` if there is none in time.
+/// Sends a request to a voter and returns the response, or `None` on an error or timeout.
 async fn request<T: DeserializeOwned>(
     raft: &Raft,
     channel: &mut Channel,
@@ -145,8 +147,8 @@ pub(super) fn response_timeout(raft: &Raft) -> Duration {
     pulses::interval(raft) * RESPONSE_INTERVALS
 }
 
-/// The voter to elect, if a majority of each configuration finds the leader gone. The lowest id breaks a tie, so that all who poll
-/// choose the same one.
+/// The voter to elect, if a majority of each voter set has evidence against the leader. The lowest id breaks a tie, so
+/// that all polling replicas choose the same voter.
 fn successor(configs: &[BTreeSet<NodeId>], reports: &Reports, slow: &BTreeSet<NodeId>) -> Option<Successor> {
     if !is_majority(configs, |id| has_evidence(reports, id)) {
         return None;
@@ -160,7 +162,7 @@ fn has_evidence(reports: &Reports, id: NodeId) -> bool {
     reports.get(&id).is_some_and(|report| report.is_gone)
 }
 
-/// Whether more than half of the voters of each configuration count.
+/// Whether `counts` is true for more than half of the voters in each voter set.
 pub(super) fn is_majority(configs: &[BTreeSet<NodeId>], counts: impl Fn(NodeId) -> bool) -> bool {
     configs.iter().all(|config| config.iter().filter(|id| counts(**id)).count() > config.len() / 2)
 }

@@ -1,4 +1,4 @@
-//! How many bytes of long appends and snapshots each other replica has lately confirmed.
+//! Counts how many bytes of large appends and snapshots each other replica has recently acknowledged.
 
 use std::{
     collections::BTreeMap,
@@ -12,7 +12,8 @@ use tokio::time::Instant;
 
 use super::window::Window;
 
-/// Bytes count as recent in the period of their receipt, and in the next.
+/// Acknowledged bytes count as recent during the period of this length in which they were acknowledged, and during the
+/// next period.
 const PERIOD: Duration = Duration::from_millis(250);
 
 #[derive(Debug)]
@@ -36,12 +37,12 @@ impl Default for Transfers {
 }
 
 impl Transfers {
-    /// Notes the newest level that a replica has named in a handshake.
+    /// Records from a handshake the newest feature level that the replica `id` supports.
     pub(super) fn connected(&self, id: NodeId, level: Option<u8>) {
         self.lock().entry(id).or_default().takes_parts = level >= Some(Level::Ten as u8);
     }
 
-    /// Releases up to 1.3.0 take an append only in one frame.
+    /// Whether the replica `id` accepts an append in parts. Releases up to 1.3.0 accept it only in one frame.
     pub(super) fn takes_parts(&self, id: NodeId) -> bool {
         self.lock().get(&id).is_some_and(|receiver| receiver.takes_parts)
     }
@@ -58,7 +59,7 @@ impl Transfers {
         self.lock().get_mut(&id).map_or(0, |receiver| receiver.at(self.start.elapsed()).recent_bytes())
     }
 
-    /// Whether any transfer advances.
+    /// Whether any replica has recently acknowledged part of a large append or a snapshot.
     pub(super) fn is_active(&self) -> bool {
         self.lock().values_mut().any(|receiver| receiver.at(self.start.elapsed()).recent_bytes() > 0)
     }
@@ -69,7 +70,7 @@ impl Transfers {
 }
 
 impl Receiver {
-    /// Forgets the bytes that are no longer recent.
+    /// Advances to the period that contains `time`, dropping the bytes that are no longer recent.
     fn at(&mut self, time: Duration) -> &mut Self {
         let period = time.as_millis() / PERIOD.as_millis();
         if period > self.period {

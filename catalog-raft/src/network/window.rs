@@ -1,42 +1,48 @@
-//! Decides how much of a long append or a snapshot may be in flight: enough to fill the link, but not its queue.
+//! Flow control for large appends and snapshots: keeps enough data in flight to fill the link, but not the link's
+//! queue.
 //!
-//! TCP alone fills the queue before a narrow link, and then heartbeats, probes and orders wait there for seconds. So the data
-//! goes in parts, each of which gets a receipt, and the window is what the link delivers in a little more than a round trip.
+//! TCP alone fills the queue in front of a slow link, and then heartbeats, probes and orders wait there for seconds. So
+//! the data is sent in parts, each of which is acknowledged by a receipt, and the window is what the link delivers in a
+//! little more than a round trip.
 //!
-//! The round trip of the empty link is measured again and again, with one part alone. All transfers of a replica do so at the same
-//! moments, as in TCP's BBR. Otherwise each would take the queue of the others for distance, and add to it.
+//! The round-trip time of the empty link is measured periodically, with a single part in flight. All transfers of a
+//! replica measure at the same moments, as in TCP's BBR. Otherwise each would mistake the queue that the others cause
+//! for latency, and add to it.
 
 use std::{collections::VecDeque, future::pending, time::Duration};
 
 use tokio::time::{Instant, sleep_until};
 
-/// The delay that a transfer may add to a link, on top of half its round trip.
+/// The queueing delay that a transfer may add to a link, on top of half the link's round-trip time.
 const QUEUE: Duration = Duration::from_millis(20);
-/// Parts are spread over the round trip, but may leave this early, so that a short link needs no timer.
+/// Parts are paced over the round trip, but may be sent this much early, so that a low-latency link needs no timer.
 const BURST: Duration = Duration::from_millis(5);
 const MIN_PART: usize = 1 << 10;
 const MAX_PART: usize = 64 << 10;
 const PARTS_PER_WINDOW: usize = 8;
 const MAX_WINDOW: usize = 8 << 20;
-/// A window starts as if the link carried so many bytes a second, and other traffic cannot push it below that.
+/// The rate in bytes per second that determines the initial and minimum window, so that other traffic cannot starve a
+/// transfer.
 const MIN_RATE: f64 = 64_000.0;
-/// The most by which a window grows in a round trip. A traffic shaper lets the first bytes through at full speed.
+/// The maximum factor by which the window grows per round trip. Limited because a traffic shaper lets the first bytes
+/// through at full speed.
 const MAX_GROWTH: f64 = 3.0;
-/// A measurement leaves the link empty for a round trip, so at least this many lie between two.
+/// The minimum number of round trips between two measurements of the round-trip time, each of which leaves the link
+/// empty for one round trip.
 const ROUND_TRIPS_PER_MEASUREMENT: u32 = 8;
-/// A longer round trip is taken for a queue.
+/// The upper limit on the measured round-trip time. Anything longer is assumed to be queueing.
 const LONGEST_ROUND_TRIP: Duration = Duration::from_millis(500);
-/// After so long a pause the link may have changed, and the window starts again.
+/// After a pause this long the link may have changed, so the window is reset.
 const IDLE: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
 pub(super) struct Window {
-    /// Measurements are due a whole number of seconds after this.
+    /// Measurements of the round-trip time are due at whole seconds after this instant.
     start: Instant,
     measure_at: Instant,
     last_receipt: Instant,
     next_at: Instant,
-    /// Only `next_at` holds the next part back.
+    /// Whether the next part fits into the window and is only waiting for `next_at`.
     is_early: bool,
     round_trip: Duration,
     size: usize,
@@ -48,7 +54,7 @@ pub(super) struct Window {
 struct Part {
     bytes: usize,
     sent: Instant,
-    /// The bytes in flight then, including its own.
+    /// The bytes in flight when this part was sent, including the part itself.
     in_flight: usize,
 }
 
@@ -67,12 +73,13 @@ impl Window {
         }
     }
 
-    /// Whether all parts have their receipt.
+    /// Whether all sent parts have been acknowledged.
     pub fn is_empty(&self) -> bool {
         self.parts.is_empty()
     }
 
-    /// How many of the `unsent` bytes to send as the next part. `None` if there are none, or a receipt or [`Self::due`] must come first.
+    /// Returns how many of the `unsent` bytes to send as the next part, and counts them as in flight. `None` if there
+    /// are no bytes, or if the caller must first wait for a receipt or for [`Self::due`].
     pub fn next_part(&mut self, unsent: usize, now: Instant) -> Option<usize> {
         if self.is_empty() && now - self.last_receipt > IDLE {
             self.size = 0;
@@ -91,12 +98,12 @@ impl Window {
         Some(bytes)
     }
 
-    /// Returns when a part that was too early may be sent.
+    /// Waits until a part that pacing has delayed may be sent. Never returns if no part is delayed.
     pub async fn due(&self) {
         if self.is_early { sleep_until(self.next_at).await } else { pending().await }
     }
 
-    /// Takes the receipt for the oldest part, and returns its length.
+    /// Processes the receipt for the oldest part in flight, adjusts the window, and returns the part's length.
     pub fn receipt(&mut self, now: Instant) -> usize {
         let Some(part) = self.parts.pop_front() else { return 0 };
         let took = now - part.sent;

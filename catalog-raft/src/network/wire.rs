@@ -1,4 +1,5 @@
-//! The messages between replicas. They are types of our own, append-only, under the version of the frames.
+//! The messages between replicas. We define our own types, which are versioned with the frames. To stay compatible,
+//! only ever append to them.
 
 use std::time::Duration;
 
@@ -11,74 +12,78 @@ use openraft::raft::{
 };
 use serde::{Deserialize, Serialize};
 
+use super::channel::expected;
 use crate::{
     disk::codec::{StoredEntry, StoredLogId, StoredMembership, StoredVote},
     raft::TypeConfig,
 };
 
-/// Kinds of frames between replicas. Those of the client protocol are below 10.
+/// The kinds of frames between replicas. The kinds below 10 belong to the client protocol.
 pub mod kind {
-    /// [`super::AppendFrame`].
+    /// Log entries or a heartbeat: an [`super::AppendFrame`].
     pub const APPEND: u8 = 10;
-    /// [`super::AppendAnswer`].
+    /// The response to an append: an [`super::AppendAnswer`].
     pub const APPEND_ANSWER: u8 = 11;
     /// [`super::VoteFrame`]: requests a vote.
     pub const VOTE: u8 = 12;
     /// [`super::VoteFrame`]: requests a pre-vote, before the term is raised.
     pub const PRE_VOTE: u8 = 13;
-    /// [`super::VoteAnswer`], to both.
+    /// The response to a vote or pre-vote request: a [`super::VoteAnswer`].
     pub const VOTE_ANSWER: u8 = 14;
-    /// [`super::TransferFrame`].
+    /// A request to take over the leadership: a [`super::TransferFrame`].
     pub const TRANSFER: u8 = 15;
-    /// [`super::TransferAnswer`].
+    /// The response to a leadership transfer: a [`super::TransferAnswer`].
     pub const TRANSFER_ANSWER: u8 = 16;
-    /// [`super::SnapshotBegin`].
+    /// The start of a snapshot transfer: a [`super::SnapshotBegin`].
     pub const SNAPSHOT_BEGIN: u8 = 17;
     /// The next bytes of a snapshot file.
     pub const SNAPSHOT_CHUNK: u8 = 18;
     /// The snapshot file is complete.
     pub const SNAPSHOT_END: u8 = 19;
-    /// [`super::SnapshotInstalled`].
+    /// The response to a complete snapshot: a [`super::SnapshotInstalled`].
     pub const SNAPSHOT_INSTALLED: u8 = 20;
-    /// A chunk has arrived and is being written.
+    /// Acknowledges that a chunk of a snapshot has arrived and is being written.
     pub const SNAPSHOT_CHUNK_ANSWER: u8 = 21;
-    /// Asks whether the disk has space and responds. Sent by a leader before it hands over. With a payload, which is
-    /// only padding, it is a probe.
+    /// Asks whether a replica's disk has space and is responsive. A leader sends this before it hands over. With a
+    /// payload, which is only padding, the frame is a probe of the link.
     pub const SPACE: u8 = 22;
-    /// The answer: a `bool`, or to a probe a [`super::Condition`].
+    /// The response to [`SPACE`]: a `bool`, or a [`super::Condition`] if the request was a probe.
     pub const SPACE_ANSWER: u8 = 23;
-    /// Asks for the last term that a replica has voted in. Sent by a leader before it answers a read. A `u64`: the question's
-    /// number.
+    /// Asks for the last term in which a replica has voted. A leader sends this before it answers a read. The payload
+    /// is the request's number, a `u64`.
     pub const TERM: u8 = 24;
-    /// The answer: that number, and the term.
+    /// The response to [`TERM`]: the request's number and the term.
     pub const TERM_ANSWER: u8 = 25;
-    /// Asks a voter whether the leader's process is gone: the leader's vote.
+    /// Asks a voter whether it has evidence that the leader has failed. The payload is the leader's vote.
     pub const LEADER_CHECK: u8 = 26;
-    /// The response: a [`super::LeaderReport`], or none if the voter follows another leader or is electing one.
+    /// The response to [`LEADER_CHECK`]: a [`super::LeaderReport`], or `None` if the voter follows another leader or is
+    /// in an election.
     pub const LEADER_REPORT: u8 = 27;
-    /// Shows that the leader is alive: its vote. There is no response.
+    /// Shows that the leader is alive. The payload is the leader's vote, and there is no response.
     pub const PULSE: u8 = 28;
-    /// The next bytes of a long [`super::AppendFrame`]. An empty [`APPEND`] follows the last part. Since level 10.
+    /// The next bytes of a large [`super::AppendFrame`]. An empty [`APPEND`] follows the last part. Sent only to
+    /// programs that support feature level 10.
     pub const APPEND_PART: u8 = 32;
-    /// A part has arrived. That says nothing about the disk.
+    /// Acknowledges that an [`APPEND_PART`] has arrived, not that it is on disk.
     pub const APPEND_RECEIPT: u8 = 33;
 }
 
 /// The length of a probe and of its response: more than fits into an Ethernet packet.
 pub const PROBE_BYTES: usize = 1_500;
 
-/// What a replica says of itself in response to a probe. Zeros pad it, so a field that a later release appends reads as zero.
+/// A replica's health, sent in response to a probe. The response is padded with zeros, so a field that a later release
+/// appends reads as zero.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Condition {
-    /// Its disk has space and responds. Releases up to 1.2.0 send only this.
+    /// Whether the replica's disk has space and is responsive. Releases up to 1.2.0 send only this field.
     pub is_fit: bool,
-    /// How long its syncs take.
+    /// How long the replica's disk syncs currently take.
     pub sync: Duration,
-    /// For how long it has led without being able to commit.
+    /// For how long the replica has led without being able to commit.
     pub stuck: Duration,
-    /// Its layout names it as a preferred leader, and its clock is right.
+    /// Whether the replica's layout lists it as a preferred leader, and its clock is right.
     pub is_preferred: bool,
-    /// It is sending long appends or a snapshot, which delays its other messages a little.
+    /// Whether the replica is sending large appends or a snapshot, which delays its other messages a little.
     pub is_transferring: bool,
 }
 
@@ -94,7 +99,7 @@ impl Condition {
             (is_fit, []) => Ok(Self { is_fit, ..Self::default() }),
             _ => {
                 let sent: Self = decode_first(bytes)?.0;
-                // No calculation with them can overflow then.
+                // Cap the peer's durations, so that no calculation with them can overflow.
                 let longest = Duration::from_secs(3_600);
                 Ok(Self { sync: sent.sync.min(longest), stuck: sent.stuck.min(longest), ..sent })
             }
@@ -102,16 +107,16 @@ impl Condition {
     }
 }
 
-/// What a follower has found out about its leader.
+/// A follower's response to a poll about its leader.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeaderReport {
-    /// It has evidence against the leader, or has long been without any.
+    /// Whether the follower has evidence that the leader has failed, or has long been without a leader.
     pub is_gone: bool,
-    /// The end of its own log. `None` also if it cannot succeed this leader.
+    /// The follower's last log entry. `None` if the log is empty, or the follower cannot succeed this leader.
     pub last_log_id: Option<StoredLogId>,
 }
 
-/// AppendEntries. Without entries it is a heartbeat, or only commits earlier entries.
+/// Raft's AppendEntries request. Without entries it is a heartbeat, or only commits earlier entries.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AppendFrame {
     vote: StoredVote,
@@ -141,24 +146,19 @@ impl AppendFrame {
     }
 }
 
-/// An [`AppendFrame`] as Raft takes it.
+/// An [`AppendFrame`] in openraft's form.
 pub type AppendRequest = AppendEntriesRequest<TypeConfig>;
 
 /// Decodes a frame of a connection that carries only appends.
 pub fn decode_append(frame: Frame) -> std::io::Result<AppendRequest> {
-    match frame.kind {
-        kind::APPEND => AppendFrame::decode(&frame.payload),
-        other => Err(std::io::Error::new(
-            std::io::ErrorKind::InvalidData,
-            format!("an unexpected frame {other} among appends"),
-        )),
-    }
+    AppendFrame::decode(&expected(frame, kind::APPEND)?.payload)
 }
 
-/// Drops a commit index of a later term than the leader's own.
+/// Drops a commit index from a later term than the leader's own.
 ///
-/// With such an index, a follower of 1.0.0 would commit entries that were replaced. openraft ignores one that it receives. It should
-/// send none either, but that depends on a race which no test of ours can provoke.
+/// With such an index, a follower of 1.0.0 would commit entries that were replaced. The current openraft ignores such
+/// an index when it receives one. It should not send one either, but that depends on a race which our tests cannot
+/// provoke.
 fn own_commit(vote: StoredVote, commit: Option<StoredLogId>) -> Option<StoredLogId> {
     commit.filter(|commit| commit.term <= vote.term)
 }
@@ -166,9 +166,9 @@ fn own_commit(vote: StoredVote, commit: Option<StoredLogId>) -> Option<StoredLog
 /// The answer to an [`AppendFrame`], sent once all its entries are synced.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AppendAnswer {
-    /// The log matches and is synced up to here.
+    /// The follower's log matches the leader's, and is synced, up to this entry.
     Matching(Option<StoredLogId>),
-    /// The log lacks this entry.
+    /// The follower's log lacks this entry.
     Conflict(StoredLogId),
     /// The replica has seen a greater vote.
     HigherVote(StoredVote),
@@ -178,7 +178,8 @@ impl From<AppendResult<TypeConfig>> for AppendAnswer {
     fn from(result: AppendResult<TypeConfig>) -> Self {
         match result {
             Ok(matching) => Self::Matching(matching.map(Into::into)),
-            // Released peers cannot read a hint. Without one, the leader finds the last common entry by bisection.
+            // Released versions cannot read openraft's hint. Without a hint, the leader finds the last common entry by
+            // bisection.
             Err(AppendError::Conflict { log_id: id, hint: _ }) => Self::Conflict(id.into()),
             Err(AppendError::HigherVote(vote)) => Self::HigherVote(vote.into()),
         }
@@ -195,7 +196,7 @@ impl From<AppendAnswer> for AppendResult<TypeConfig> {
     }
 }
 
-/// RequestVote.
+/// Raft's RequestVote request, also used for pre-votes.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct VoteFrame {
     vote: StoredVote,
@@ -214,10 +215,11 @@ impl From<VoteRequest<TypeConfig>> for VoteFrame {
 }
 
 impl VoteFrame {
-    /// The request for a voter whose present vote is `own`.
+    /// Converts the frame to openraft's request, for a voter whose current vote is `own`.
     ///
-    /// openraft wants to know which leader has handed over, and the frame only says that one has. But a successor stands in the term
-    /// after that leader's, and a term has one leader. So it is the voter's leader exactly if the terms are consecutive.
+    /// openraft needs to know which leader has handed over, but the frame only says that a handover took place. A
+    /// successor runs in the term after its predecessor's, and a term has only one leader. So the predecessor is the
+    /// voter's leader exactly if the terms are consecutive.
     pub fn into_request(self, own: Option<StoredVote>) -> VoteRequest<TypeConfig> {
         let is_predecessor = |own: &StoredVote| own.committed && own.term.checked_add(1) == Some(self.vote.term);
         VoteRequest {
@@ -280,15 +282,15 @@ impl From<TransferFrame> for TransferLeaderRequest<TypeConfig> {
 /// The answer to a [`TransferFrame`].
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TransferAnswer {
-    /// It will stand for election.
+    /// The replica has accepted the transfer, and the successor will start an election.
     Accepted,
-    /// It follows another vote now.
+    /// The replica's vote is no longer the vote of the leader that is handing over.
     VoteChanged {
-        /// As the leader saw it.
+        /// The vote of the leader that is handing over.
         expected: StoredVote,
         actual: StoredVote,
     },
-    /// It lacks entries, or has not synced them.
+    /// The replica lacks entries, or has not synced them.
     LogNotFlushed {
         /// The leader's last entry.
         expected: Option<StoredLogId>,
@@ -303,7 +305,7 @@ pub struct SnapshotBegin {
     pub vote: StoredVote,
     /// The last entry that the snapshot includes.
     pub last_log_id: Option<StoredLogId>,
-    /// The log id of its membership.
+    /// The log id of the snapshot's membership.
     pub membership_log_id: Option<StoredLogId>,
     pub membership: StoredMembership,
     /// The length of the file, in bytes.

@@ -1,16 +1,16 @@
-//! The newest level that this program knows. Programs built for tests can pretend to be of an earlier release.
+//! The newest feature level that this program supports. Debug builds can pretend to be an earlier release, for tests.
 
 use std::sync::LazyLock;
 
 use catalog_rules::Level;
 
-/// The environment variable with the level that a program built for tests knows.
+/// The environment variable that overrides the newest supported feature level in debug builds.
 const PRETENDED: &str = "CATALOG_TEST_NEWEST_LEVEL";
 
-/// The newest level that this program knows.
+/// The newest feature level that this program supports.
 pub fn newest_level() -> Level {
     static NEWEST: LazyLock<Level> = LazyLock::new(|| {
-        let pretended = std::env::var(PRETENDED).ok().filter(|_| cfg!(debug_assertions));
+        let pretended = if cfg!(debug_assertions) { std::env::var(PRETENDED).ok() } else { None };
         pretended.and_then(|number| Level::of(number.parse().ok()?)).unwrap_or(Level::NEWEST)
     });
     *NEWEST

@@ -1,18 +1,20 @@
-//! Chooses the history. The newest may be that of an empty store which was founded after the loss, so this never guesses.
+//! Chooses which of the archive's histories to recover. It never guesses, because the newest history may belong to an
+//! empty store that was founded after the data was lost.
 
 use std::io::{IsTerminal, stderr, stdin};
 
-use anyhow::{bail, ensure};
+use anyhow::{anyhow, bail, ensure};
 use archive::{History, Store, format_time};
 use server_kit::{output::note, table::table};
 
-/// The only history, the one whose id begins with `wanted`, or the one that the user names at a terminal.
+/// Chooses the only history, the history whose id begins with `wanted`, or the history that the user picks at a
+/// terminal.
 pub(super) async fn choose(store: &Store, all: &[History], wanted: Option<&str>) -> anyhow::Result<History> {
     ensure!(
         all.iter().any(|history| !history.bases.is_empty()),
         "{store} has no base to recover from: give the `url` of the layout's [archive]"
     );
-    // One without a base counts too: it may have the newest orders, and must not be passed over in silence.
+    // Offer histories without a base too: such a history may have the newest orders, and must not be skipped silently.
     let chosen = select(store, all, wanted).await?;
     if chosen.bases.is_empty() {
         note(list(store, all).await?);
@@ -31,14 +33,14 @@ async fn select(store: &Store, all: &[History], wanted: Option<&str>) -> anyhow:
     }
     note(list(store, all).await?);
     if let Some(wanted) = wanted {
-        bail!("--history {wanted} does not name exactly one of these histories");
+        bail!("--history {wanted} does not name exactly one of these histories: give an id from the list");
     }
     let ask = "the archive has several histories, since each founding, restore and rollback begins one";
     ensure!(stdin().is_terminal() && stderr().is_terminal(), "{ask}: name one with --history");
     note(format_args!("{ask}. Which one? Type the beginning of its id:"));
     let mut answer = String::new();
     stdin().read_line(&mut answer)?;
-    named(answer.trim()).ok_or_else(|| anyhow::anyhow!("`{}` does not name exactly one of them", answer.trim()))
+    named(answer.trim()).ok_or_else(|| anyhow!("`{}` does not name exactly one history: try again", answer.trim()))
 }
 
 async fn list(store: &Store, all: &[History]) -> anyhow::Result<String> {

@@ -1,5 +1,6 @@
-//! Finds the erasures that a recovered state lacks, so that it brings no erased customer back: the later ones of its own history,
-//! and those of all histories that restores and rollbacks connect it with. Removed tokens are found in the same way.
+//! Finds the erasures that a recovered state lacks, so that a recovery does not bring erased customers back. It
+//! searches the rest of the state's own history, and all histories that are connected to it by restores and rollbacks.
+//! Removed tokens are found in the same way.
 
 use std::{
     collections::BTreeSet,
@@ -17,15 +18,16 @@ use server_kit::output::note;
 
 use super::source::{Source, is_unusable};
 
-/// What going back in time must not undo.
+/// The erasures and token removals that a recovery to an earlier state must not undo.
 #[derive(Default)]
 pub(super) struct Later {
-    /// Orders, holds and places.
+    /// The ids of the erased orders, holds and waiting-list entries.
     pub erased: BTreeSet<OrderId>,
     pub removed_tokens: BTreeSet<TokenHash>,
 }
 
-/// What was erased or removed after `revision` of `history`, or in a related history. Bases are unpacked in `folder`.
+/// Collects the erasures and token removals after `revision` in `history`, and in related histories. Base backups are
+/// unpacked in `folder`.
 pub(super) async fn beyond(
     source: &Source,
     all: &[History],
@@ -40,7 +42,7 @@ pub(super) async fn beyond(
     later.removed_tokens.extend(removed_in_gaps(source, &own, revision, folder).await?);
     let family = family(all, history.id);
     for other in all.iter().filter(|other| other.id != history.id) {
-        // Without a base and a note, nothing tells whose it is.
+        // Without a base backup or a recorded parent, it is unknown whether the history belongs to this store.
         let is_orphan = other.bases.is_empty() && other.parent().is_none();
         if !is_orphan && !family.contains(&other.id) {
             continue;
@@ -59,7 +61,8 @@ pub(super) async fn beyond(
     Ok(later)
 }
 
-/// The removed tokens of the newest base, unless the segments after `after` lead to it. A base has all earlier removals.
+/// If the log has a gap between `after` and the newest base backup, returns the removed tokens of that base, which
+/// includes all earlier removals.
 async fn removed_in_gaps(
     source: &Source,
     history: &History,
@@ -84,7 +87,7 @@ async fn removed_in_gaps(
     }
 }
 
-/// `id`, and all histories that parents connect it with, also those that were deleted.
+/// The history `id` and all histories connected to it by parent links, including deleted histories.
 fn family(all: &[History], id: HistoryId) -> BTreeSet<HistoryId> {
     let mut family = BTreeSet::from([id]);
     let links = || all.iter().filter_map(|history| Some([history.id, history.parent()?]));
@@ -94,7 +97,7 @@ fn family(all: &[History], id: HistoryId) -> BTreeSet<HistoryId> {
     family
 }
 
-/// Up to which revision `history` has the writes of `other`; 0 unless that is an ancestor.
+/// The revision up to which `history` contains the writes of `other`, or 0 if `other` is not an ancestor.
 fn shared(all: &[History], history: &History, other: HistoryId) -> Revision {
     let line = std::iter::successors(Some(history), |child| all.iter().find(|it| Some(it.id) == child.parent()));
     let mut revision = Revision::MAX;
@@ -107,8 +110,8 @@ fn shared(all: &[History], history: &History, other: HistoryId) -> Revision {
     0
 }
 
-/// Collects the erasures after `after`, and warns of those after `new_after` that cannot be read. A recovery that has to stop
-/// before damage must still be possible.
+/// Adds the erasures and token removals after the revision `after` to `found`. Unreadable revisions after `new_after`
+/// cause only a warning, because it must remain possible to recover the state before a damaged segment.
 async fn collect(
     source: &Source,
     history: &mut History,

@@ -1,4 +1,4 @@
-//! A state machine without a group, which begins with a base and applies archived entries.
+//! A standalone state machine that starts from a base backup and applies archived log entries.
 
 use std::{collections::BTreeSet, fs, path::Path, time::Instant};
 
@@ -27,7 +27,7 @@ use crate::{
     state::{SNAPSHOTS, StateMachine, apply_until_failure, read_applied},
 };
 
-/// Segments that are downloaded at the same time. A quiet day has thousands of small ones.
+/// The number of segments that are downloaded concurrently. A quiet day has thousands of small segments.
 const DOWNLOADS: usize = 32;
 
 pub(super) struct Replay {
@@ -35,7 +35,7 @@ pub(super) struct Replay {
     /// The archived entry before which the replay has stopped, because the rules panic on it.
     pub failed: Option<FailedEntry>,
     db: Db,
-    /// The last revision at which the state hash was compared.
+    /// The last revision at which the state hash was verified against the archive.
     verified: Revision,
 }
 
@@ -48,25 +48,21 @@ impl Replay {
         fs::rename(base, folder.join(SNAPSHOTS).join(&name))?;
         db.raw().put_cf(db.cf(CF_STATE), STATE_INSTALLING, name)?;
         note("loading it");
-        Ok(Self {
-            machine: StateMachine::open(db.clone()).context("the base cannot be loaded")?,
-            failed: None,
-            db,
-            verified: revision,
-        })
+        let machine = StateMachine::open(db.clone()).context("the base cannot be loaded")?;
+        Ok(Self { machine, failed: None, db, verified: revision })
     }
 
     pub fn revision(&self) -> Revision {
         self.machine.state().applied()
     }
 
-    /// The time of the last write; 0 if it is unknown.
+    /// The timestamp of the last applied write, or 0 if it is unknown.
     pub fn time_ms(&self) -> u64 {
         read_applied(&self.db).map_or(0, |applied| applied.state.clock.time_ms)
     }
 
-    /// Applies the entries up to `target`. A segment that cannot be used is dropped from `history`, and another copy takes its
-    /// place. Returns why it has stopped early, if it has.
+    /// Applies the archived entries up to `target`. An unusable segment is dropped from `history`, and another copy is
+    /// tried. Returns the reason if `target` was not reached.
     pub async fn apply(
         &mut self,
         source: &Source,
@@ -95,7 +91,8 @@ impl Replay {
         }))
     }
 
-    /// Compares each state hash that the segments have. Returns the first segment that cannot be used.
+    /// Applies the segments of `chain` up to `target`, verifying each state hash that they contain. Stops at the first
+    /// unusable segment, and returns it with the error.
     async fn apply_chain(
         &mut self,
         source: &Source,
@@ -116,7 +113,9 @@ impl Replay {
                 break;
             }
             let (revision, hash) = self.machine.state().hash();
-            if let Some(expected) = state_hash.filter(|_| revision == name.last) {
+            if revision == name.last
+                && let Some(expected) = state_hash
+            {
                 ensure!(
                     hash == expected,
                     "the state at revision {revision} differs from the one that the replicas had: recover what is before \
@@ -133,12 +132,15 @@ impl Replay {
         Ok(None)
     }
 
-    /// Erases these orders, holds and places, in entries of their own.
+    /// Erases the orders, holds and waiting-list entries `ids`, by appending new log entries.
     pub async fn erase(&mut self, ids: BTreeSet<OrderId>) -> anyhow::Result<()> {
         let ids = Vec::from_iter(ids);
         for ids in ids.chunks(MAX_ERASED_IDS) {
             self.append(Action::Erase(Erasure::new(ids.to_vec())), Level::Six).await?;
-            ensure!(self.machine.state().erased_at() == self.revision(), "a later erasure could not be applied");
+            ensure!(
+                self.machine.state().erased_at() == self.revision(),
+                "a later erasure could not be applied: report this bug"
+            );
         }
         if !ids.is_empty() {
             note(format_args!("applied the later erasures of {} orders and holds", grouped(ids.len() as u64)));
@@ -146,7 +148,7 @@ impl Replay {
         Ok(())
     }
 
-    /// Records those of these removals that the state lacks.
+    /// Removes the tokens `hashes` from the state, unless they are already removed.
     pub async fn remove_tokens(&mut self, hashes: &BTreeSet<TokenHash>) -> anyhow::Result<()> {
         let missing = Vec::from_iter(hashes.difference(&self.removed_tokens()).copied());
         if missing.is_empty() {
@@ -175,7 +177,7 @@ impl Replay {
         }
     }
 
-    /// Applies `action` in an entry of at least `level`, in which no time passes.
+    /// Applies `action` in a new log entry of at least feature level `level`, without advancing the store's time.
     async fn append(&mut self, action: Action, level: Level) -> anyhow::Result<()> {
         let applied = read_applied(&self.db)?;
         let last = applied.last_log_id.context("the state has no revision")?;

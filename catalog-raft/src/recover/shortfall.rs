@@ -1,4 +1,5 @@
-//! What happens when a recovery cannot reach its target: it fails and names what it can reach, unless less was asked for.
+//! Handles a recovery that cannot reach its target: it fails and names the revision that it can reach, unless
+//! `--allow-partial` was given.
 
 use std::fmt::Display;
 
@@ -13,7 +14,8 @@ pub(super) struct Shortfall {
 }
 
 impl Shortfall {
-    /// The recovery ends at `reached`, whose time is `time_ms`, because of `obstacle`.
+    /// Reports that `obstacle` ends the recovery at the revision `reached`, whose time is `time_ms`: as a warning if a
+    /// partial recovery is allowed, and otherwise as an error.
     pub fn of_revision(self, obstacle: impl Display, reached: Revision, time_ms: u64) -> anyhow::Result<()> {
         let time = format_time(time_ms);
         ensure!(

@@ -14,24 +14,24 @@ use server_kit::{output::note, text::grouped};
 
 use crate::{disk::codec::decode_entry, raft::Entry};
 
-/// Between two lines of progress.
+/// The interval between two progress messages.
 pub(super) const PROGRESS_EVERY: Duration = Duration::from_secs(5);
 
-/// An archive and its keys.
+/// An archive and the private keys that decrypt it.
 pub(super) struct Source {
     pub store: Store,
     pub identities: Identities,
 }
 
-/// The content of a segment.
+/// The content of an archived log segment.
 pub(super) struct Entries {
     pub entries: Vec<Entry>,
-    /// The state hash after the last one, if it is known.
+    /// The state hash after the last entry, if the segment has one.
     pub state_hash: Option<u128>,
 }
 
 impl Source {
-    /// Puts a base into `folder` as a backup.
+    /// Downloads, decrypts and checks a base backup. Returns the path of the backup file, which is in `folder`.
     pub async fn base(&self, name: &BaseName, checksum: Option<Checksum>, folder: &Path) -> anyhow::Result<PathBuf> {
         let mut download =
             Download { file: BufWriter::new(tempfile::tempfile_in(folder)?), bytes: 0, reported: Instant::now() };
@@ -42,7 +42,8 @@ impl Source {
         let unpacked = (|| {
             let mut backup = BufWriter::new(File::create(&path)?);
             let mut input = match self.identities.decrypt(BufReader::new(&object), name.keys) {
-                // A damaged header can look like another key, which would rule out the older bases too.
+                // Check for damage: a damaged header can look like a missing key, which would rule out the older bases
+                // too.
                 Err(error) if error.kind() == ErrorKind::PermissionDenied && differs(&object, checksum)? => {
                     let why = format!("it is damaged: its checksum differs. Its header says that {error}");
                     return Err(io::Error::new(ErrorKind::InvalidData, why));
@@ -67,7 +68,7 @@ impl Source {
         Ok(path)
     }
 
-    /// The entries of a segment.
+    /// Downloads, decrypts and decodes a log segment.
     pub async fn segment(&self, name: &SegmentName) -> anyhow::Result<Entries> {
         let mut object = Vec::new();
         self.store.read(&name.key(), &mut object).await?;
@@ -86,7 +87,7 @@ impl Source {
     }
 }
 
-/// Shows the progress of a base's download.
+/// A writer that prints the progress of a base backup's download.
 struct Download {
     file: BufWriter<File>,
     bytes: u64,
@@ -114,7 +115,8 @@ fn differs(mut object: &File, checksum: Option<Checksum>) -> io::Result<bool> {
     Ok(checksum.is_some_and(|checksum| checksum != hasher.finish()))
 }
 
-/// Whether the object is damaged or needs another key, rather than that the network or this machine's disk has failed.
+/// Whether `error` means that an archive object is damaged or needs another key, as opposed to a failure of the network
+/// or the local disk.
 pub(super) fn is_unusable(error: &anyhow::Error) -> bool {
     let is_damaged =
         error.is::<Unusable>() && matches!(kind(error), Some(ErrorKind::InvalidData | ErrorKind::UnexpectedEof));
@@ -129,7 +131,7 @@ fn kind(error: &anyhow::Error) -> Option<ErrorKind> {
     error.downcast_ref::<io::Error>().map(io::Error::kind)
 }
 
-/// The context of an error in an object that was downloaded.
+/// The error context that marks a downloaded archive object as unusable. Holds the object's URL.
 #[derive(Debug)]
 struct Unusable(String);
 

@@ -15,7 +15,7 @@ use super::{
 };
 use crate::group::clocks::now_ms;
 
-/// How long the next heartbeat of a live archiver may take.
+/// How long to wait for the next heartbeat of a running archiver.
 const HEARTBEAT_TIMEOUT: Duration = Heartbeat::INTERVAL.saturating_mul(3);
 const HEARTBEAT_POLL: Duration = Duration::from_secs(1);
 /// By how much correct clocks may differ.
@@ -24,7 +24,7 @@ const CLOCK_SLACK_MS: u64 = 60_000;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Until {
     Revision(Revision),
-    /// Before the first entry that is later than this, in milliseconds since the Unix epoch.
+    /// Recover up to just before the first entry that is later than this time, in milliseconds since the Unix epoch.
     Time(u64),
 }
 
@@ -32,7 +32,7 @@ impl FromStr for Until {
     type Err = &'static str;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        // Other commands print revisions with commas.
+        // Accept commas, because other commands print revisions with thousands separators.
         let revision = text.replace(',', "").parse().map(Self::Revision);
         revision.or_else(|_| parse_time(text).map(Self::Time)).map_err(
             |_| "give a revision, or a time with its offset, such as 2026-12-24T14:30:00Z or 2026-12-24T15:30+01:00",
@@ -40,7 +40,8 @@ impl FromStr for Until {
     }
 }
 
-/// Returns the last revision to apply, and lists the segments from the base before it on.
+/// Resolves `until` to the last revision to apply, and lists in `history` the segments that follow the preceding base
+/// backup.
 pub(super) async fn find(
     source: &Source,
     history: &mut History,
@@ -69,19 +70,19 @@ pub(super) async fn find(
     }
 }
 
-/// Up to which time the history is known to be complete.
+/// The time up to which the archived history is known to be complete.
 fn known_ms(history: &History) -> u64 {
     let writes = history.segments.iter().map(|segment| segment.name.time_ms);
     let bases = history.bases.iter().map(|base| base.name.time_ms);
     writes.chain(bases).chain(history.heartbeat().map(|heartbeat| heartbeat.time_ms)).max().unwrap_or(0)
 }
 
-/// Gives a live archiver the time to reach a moment that has just passed.
+/// If `time_ms` has only just passed and an archiver seems to be running, waits for the archive to reach that time.
 async fn wait_for(source: &Source, history: &mut History, time_ms: u64) -> anyhow::Result<()> {
     let began = Instant::now();
     let timeout_ms = HEARTBEAT_TIMEOUT.as_millis() as u64;
     let is_expected = |history: &History| {
-        // Any recent object is a sign of life: a new archiver has written no heartbeat yet.
+        // Any recent object shows that an archiver is running. A new archiver has not written a heartbeat yet.
         let known_ms = known_ms(history);
         known_ms < time_ms && time_ms.max(now_ms()) - known_ms < timeout_ms && began.elapsed() < HEARTBEAT_TIMEOUT
     };
@@ -101,7 +102,8 @@ async fn at_time(source: &Source, history: &History, time_ms: u64, shortfall: Sh
     let time = format_time(time_ms);
     let entries = from_first_later(source, history, time_ms, shortfall).await?;
     let target = entries.first().map_or(history.end(), |(revision, _)| revision - 1);
-    // Then the first later entry is in no segment.
+    // If a base at or before `target` is already later than the requested time, the first later entry is missing from
+    // the log.
     let mut bases = history.bases.iter().map(|base| base.name);
     if let Some(base) = bases.find(|base| base.time_ms > time_ms && base.revision <= target) {
         let Some(before) = history.spans().into_iter().rfind(|span| span.last < base.revision) else {
@@ -153,7 +155,8 @@ async fn from_first_later(
     let mut later = Vec::from_iter(history.segments.iter().map(|it| it.name).filter(|name| name.time_ms > time_ms));
     later.sort_by_key(|name| name.first);
     let Some(&first) = later.first() else { return Ok(Vec::new()) };
-    // All entries before `first` are early enough, so only a copy that begins with it can take its place.
+    // All entries before the segment `first` are early enough, so only a copy that starts at the same revision can
+    // replace it.
     let mut obstacle = String::new();
     for name in later.iter().take_while(|name| name.first == first.first) {
         let entries = match source.segment(name).await {
@@ -176,7 +179,7 @@ async fn from_first_later(
     Ok(vec![(first.first, first.time_ms)])
 }
 
-/// Says where the history begins, which is after `target`.
+/// The error message for a `target` that lies before the first base backup of `history`.
 pub(super) fn before_first_base(history: &History, target: impl std::fmt::Display) -> String {
     let (revision, time_ms) = history.bases.first().map_or((0, 0), |base| (base.name.revision, base.name.time_ms));
     let parent = history.parent().map(|id| format!(", and earlier states are in its parent: --history {id}"));

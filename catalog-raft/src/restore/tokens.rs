@@ -1,4 +1,4 @@
-//! Says which tokens a restored store accepts.
+//! Prints which tokens a restored store accepts.
 
 use std::path::Path;
 
@@ -8,7 +8,8 @@ use server_kit::{
     security::token_file::{self, Contents, Token},
 };
 
-/// `removed` are the backup's removals, and `file` has the tokens of the layout.
+/// Prints which of the tokens in the layout's token `file` the restored store accepts. `removed` are the tokens that
+/// the backup records as removed.
 pub(super) fn describe(file: &Path, removed: &[TokenHash]) {
     let contents = match Contents::read(file) {
         Ok(contents) => contents,

@@ -1,4 +1,4 @@
-//! Reads the file of the first items. Errors name lines and columns as `catalogctl import` does.
+//! Reads the file of a new store's initial items. Errors name lines and columns as `catalogctl import` does.
 
 use std::{
     collections::{BTreeMap, BTreeSet, btree_map::Entry},
@@ -13,12 +13,13 @@ use cluster_config::Layout;
 use csv_core::ReadFieldResult;
 use item_files::{Currency, Faults, Found, Row, Rows, TOLD, WARNING, check_cost_currency};
 
-/// The most rows of a file. A replica holds all items in memory, at some hundred bytes each.
+/// The maximum number of rows in the file of initial items. A replica holds all items in memory, at a few hundred bytes
+/// each.
 const MAX_ROWS: usize = 10_000_000;
-/// The most bytes of their titles and topics.
+/// The maximum total size of the titles and topics in the file of initial items.
 const MAX_BYTES: usize = 2 << 30;
 
-/// The books of the original store.
+/// The sample books that a new store starts with if the layout names no item file.
 const SEVEN_BOOKS: &str = include_str!("seven_books.csv");
 
 /// The items that a new group starts with, sorted by number, with the kits last.
@@ -33,9 +34,9 @@ fn open(path: &Path) -> anyhow::Result<File> {
     let name = path.display();
     ensure!(
         path.is_file(),
-        "{name}: there is no such file; put it there, or correct `items`, a path from the layout's folder on"
+        "{name}: there is no such file; put it there, or correct `items`, which is relative to the layout's folder"
     );
-    File::open(path).with_context(|| format!("{name} cannot be opened"))
+    File::open(path).with_context(|| format!("{name} cannot be opened: check its permissions"))
 }
 
 fn parse(mut source: impl Read + Seek, name: &str, currency: Option<Currency>) -> anyhow::Result<Vec<NewItem>> {
@@ -86,7 +87,8 @@ fn parse(mut source: impl Read + Seek, name: &str, currency: Option<Currency>) -
     if faults.count > 0 { Err(wrong(&faults)) } else { Ok(items) }
 }
 
-/// Adds the lines of item numbers that occur more than once. This reads the file again, because keeping all lines could take millions.
+/// Adds a fault for each repeated occurrence of the item numbers `twice`. Reads the file again, because remembering the
+/// line of every row could take millions of entries.
 fn name_twice(faults: &mut Faults, source: impl Read, twice: &BTreeSet<ItemNumber>) {
     let mut lines = BTreeMap::new();
     let mut rows = Rows::new(source).ok();
@@ -101,11 +103,11 @@ fn name_twice(faults: &mut Faults, source: impl Read, twice: &BTreeSet<ItemNumbe
     }
 }
 
-/// Whether the file has at most `given` rows, valid or not. A store that has loaded them all may start with a file that is no longer
-/// valid.
+/// Whether the layout's item file has at most `given` rows, valid or not. A store that has loaded all rows may start
+/// even if the file is no longer valid.
 pub fn is_all_loaded(layout: &Layout, given: usize) -> bool {
     let Some(Ok(mut file)) = layout.items.as_deref().map(open) else { return false };
-    // The lines of a workbook or feed say nothing about its rows.
+    // The rows of a workbook (ZIP) or an XML feed cannot be counted as CSV records.
     let mut start = [0; 2];
     if file.read_exact(&mut start).is_ok() && matches!(&start, b"PK" | [b'<', _]) || file.rewind().is_err() {
         return false;
@@ -113,7 +115,7 @@ pub fn is_all_loaded(layout: &Layout, given: usize) -> bool {
     let mut reader = csv_core::Reader::new();
     let mut field = [0; 4096];
     let mut buffer = vec![0; 64 << 10];
-    // The first is the header.
+    // This count includes the header row.
     let mut rows = 0;
     loop {
         let Ok(count) = file.read(&mut buffer) else { return false };

@@ -1,4 +1,5 @@
-//! The level of a new group: the highest that all its founders know, from before it serves its first request.
+//! Sets the feature level of a new group, before it serves its first request, to the highest level that all its
+//! founders support.
 
 use std::time::Duration;
 
@@ -15,11 +16,13 @@ use crate::{
     state::Raft,
 };
 
-/// How long to wait for a founder that has just gone down. Without it the group serves, and rises when it is back.
+/// How long to wait for the feature level of a founder that has just gone down. After that the group serves at its
+/// current level, and is upgraded when the founder is back.
 const TIMEOUT: Duration = Duration::from_secs(3);
 const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
-/// Raises a new group to its founders' level. Leaves alone a group that is in use or being upgraded, which must be able to go back.
+/// Raises a new group to the highest feature level that all founders support. Does nothing if the group is in use or
+/// being upgraded, because a rollback must stay possible.
 pub(super) async fn set_first_level(raft: &Raft, reads: &Reads, proposals: &Proposals) -> Result<(), Refusal> {
     let state = reads.state();
     let is_unused = state.group() == 0 && state.view().is_ok_and(|view| !view.was_ever_filled());

@@ -1,4 +1,5 @@
-//! Reads first items that need more than our five columns: an import into an empty store, with the numbers chosen here.
+//! Reads initial items from a file that has more than the five basic columns. This works like an import into an empty
+//! store, except that the item numbers are assigned here.
 
 use std::{collections::HashSet, io::Read};
 
@@ -8,7 +9,8 @@ use item_files::{Currency, Faults, Options, Plan, Pricing, Sheet, Unreadable, WA
 pub const NO_CURRENCY: &str = "the file has prices: name their currency in the layout, as in currency = \"USD\"; for \
                                cluster-config dev, name it with --currency";
 
-/// Sorted by number, with the kits last. Every replica gets the same numbers from the same file.
+/// Reads the items of a file, sorted by number, with the kits last. Every replica assigns the same numbers to the same
+/// file.
 pub fn read(source: impl Read, name: &str, currency: Option<Currency>) -> Result<Vec<NewItem>, Faults> {
     let refuse = |why| Faults::from(Unreadable { line: 1, why });
     let sheet = Sheet::open(source, &Options::default())?;

@@ -1,6 +1,8 @@
-//! The client port of a replica: the catalog's part of both HTTP surfaces, its status, health and metrics.
+//! The client port of a replica: the replica's part of the `/v1` API and of the compatible routes, and its status,
+//! health and metrics.
 //!
-//! Reads use this replica's own state unless the request asks for more. Writes go to the leader.
+//! Reads use this replica's own state unless the request asks for stronger consistency. Writes are forwarded to the
+//! leader.
 
 mod backend;
 mod compat;
@@ -43,22 +45,22 @@ use crate::{
     metrics_page::MetricsPage,
 };
 
-/// For clients. Servers have a port of their own.
+/// The limits for HTTP clients. Other servers use the peer port, and do not count against them.
 const LIMITS: http::Limits = http::Limits { connections: 4_096, head: Duration::from_secs(30) };
-/// How long the leader and a majority may take to answer a readiness check, and this replica to catch up with that answer.
-/// Round trips add to it, but tools wait for only a second.
+/// The timeout for a readiness check to get a read index from the leader and to catch up with it. Round-trip times are
+/// added, but tools wait only a second in total.
 const READY_TIMEOUT: Duration = Duration::from_millis(500);
 
 #[derive(Debug)]
 pub struct Api {
     /// Reads the state, and reaches the leader.
     pub reads: Reads,
-    /// Whether the other replicas accept this one.
+    /// Reports whether the other replicas accept this replica.
     pub integrity: Arc<IntegrityMonitor>,
-    /// Whether snapshots can be written.
+    /// Reports whether snapshots can be written.
     pub snapshots: Snapshots,
     pub metrics: Arc<MetricsPage>,
-    /// How long a request may take in all.
+    /// The total time that a request may take.
     pub deadline: Duration,
     /// Whether the replica is shutting down.
     pub draining: AtomicBool,
@@ -66,7 +68,7 @@ pub struct Api {
     pub log_requests: bool,
     /// The layout's `blocked_requests`.
     pub blocked_requests: Vec<String>,
-    /// Only a dev store has one.
+    /// The test clock, which only a dev store has.
     pub test_clock: Option<Arc<TestClock>>,
 }
 
@@ -93,27 +95,27 @@ fn router(api: Arc<Api>) -> Router {
         .layer(map_response(no_store))
 }
 
-/// Forbids caches to keep a response unless it allows that itself.
+/// Adds `Cache-Control: no-store` to a response that has no `Cache-Control` header.
 async fn no_store(mut response: Response) -> Response {
     response.headers_mut().entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
     response
 }
 
-/// What `GET /v1/status` adds to what replicas tell each other.
+/// The body of `GET /v1/status`: the status that replicas exchange, plus further fields for operators.
 #[derive(Debug, Serialize)]
 struct FullStatus {
     #[serde(flatten)]
     status: Status,
-    /// The level of the group: the rules by which it applies entries.
+    /// The group's feature level: the version of the rules by which it applies entries.
     level: u8,
     /// The last backup of the group that this replica knows of.
     last_backup: Option<LastBackup>,
-    /// How far the archive has come, if the layout has one.
+    /// The archive's progress, if the layout has an archive.
     #[serde(skip_serializing_if = "Option::is_none")]
     archive: Option<ArchiveStatus>,
-    /// What an operator should mend, although the replica may be ready.
+    /// Problems that an operator should fix, even though the replica may be ready.
     warnings: Vec<String>,
-    /// Why no snapshot is written.
+    /// Why snapshots cannot be written.
     #[serde(skip_serializing_if = "Option::is_none")]
     snapshot_error: Option<String>,
     /// The ids and fingerprints of the requests that this replica refuses while it leads.
@@ -128,12 +130,9 @@ struct LastBackup {
 }
 
 fn status(api: &Api) -> axum::Json<FullStatus> {
-    let last_backup = api
-        .integrity
-        .notes()
-        .get()
-        .backup
-        .map(|backup| LastBackup { revision: backup.revision, age_seconds: backup.age().as_secs() });
+    let backup = api.integrity.notes().get().backup;
+    let last_backup =
+        backup.map(|backup| LastBackup { revision: backup.revision, age_seconds: backup.age().as_secs() });
     let level = api.reads.state().level() as u8;
     let archive = api.metrics.archive.as_deref();
     let warnings = [
@@ -178,7 +177,7 @@ impl Api {
         self.metrics.symptoms.findings().iter().map(ToString::to_string).collect()
     }
 
-    /// Why this replica is not ready. A ready one can serve linearizable reads, alone or through the leader.
+    /// Why this replica is not ready. A ready replica can serve linearizable reads, alone or through the leader.
     async fn unready(&self) -> Option<String> {
         if self.draining.load(Ordering::Relaxed) {
             return Some("shutting down".to_owned());
@@ -195,7 +194,8 @@ impl Api {
         if self.reads.state().view().is_err() {
             return Some("a snapshot is being installed".to_owned());
         }
-        // A replica with an empty disk could ask the leader too, but it may yet be refused.
+        // Check the membership first: a replica with an empty disk could get a read index too, but the group may still
+        // refuse it.
         let status = self.reads.status();
         if !status.voters.contains(&self.reads.id()) {
             let joins = !status.voters.is_empty();
@@ -227,8 +227,7 @@ impl Api {
         if self.log_requests {
             let key = response.headers().get(IDEMPOTENCY_KEY).and_then(|key| key.to_str().ok());
             let status = response.status().as_u16();
-            let took = began.elapsed();
-            let ms = took.as_secs_f64() * 1e3;
+            let ms = began.elapsed().as_secs_f64() * 1e3;
             tracing::info!(%method, path, status, request_id = key, ms, "request");
         }
     }

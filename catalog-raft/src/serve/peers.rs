@@ -46,15 +46,14 @@ use crate::{
     state::Raft,
 };
 
-/// Open connections. More wait in the kernel's queue.
+/// The maximum number of open connections to the peer port. Others wait in the kernel's backlog.
 const MAX_CONNECTIONS: usize = 1024;
-/// The longest name of a sender, in bytes.
+/// The maximum length in bytes of the sender's name in a handshake.
 const MAX_NAME: usize = 64;
 
-/// What the peer port serves.
+/// The parts of a running replica, which serve the requests at the peer port.
 #[derive(Debug)]
 pub struct Peers {
-    /// The identity of this replica.
     pub identity: Arc<Identity>,
     pub raft: Raft,
     pub failover: Arc<Failover>,
@@ -72,7 +71,7 @@ pub struct Peers {
     pub backups: Backups,
     pub archive: ArchiveSource,
     pub upgrades: Arc<Upgrades>,
-    /// Refused connections that were logged.
+    /// Remembers which refused connections were logged, to avoid repeating them.
     pub refusals: RefusalLog,
     /// Whether each submitted command gets a line in the log.
     pub log_requests: bool,
@@ -97,8 +96,8 @@ pub async fn serve(peers: Arc<Peers>, listener: TcpListener) {
                 });
             }
             Err(error) => {
-                // Most likely the file descriptors are used up. Connections that end free some.
-                tracing::warn!("cannot accept a connection: {error}");
+                // Most likely the process is out of file descriptors. Pause until closing connections free some.
+                tracing::warn!("cannot accept a connection: {error}: check the limit on open files");
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
         }
@@ -112,7 +111,7 @@ impl Peers {
         let (stream, peer) = accepted.inspect_err(|error| self.security.handshake_failed(from, error))?;
         let holder = peer.as_ref().map(|peer| peer.holder);
         let retired = &self.security.retired;
-        // One that is retired already may stay for the little that it is permitted.
+        // A peer that is already retired may stay connected, for the few requests that it is still permitted.
         let not_yet_retired = holder.filter(|holder| retired.check(*holder).is_ok());
         tokio::select! {
             biased;
@@ -122,7 +121,7 @@ impl Peers {
         }
     }
 
-    /// Serves the holder of a certificate, or somebody on a plain connection.
+    /// Serves one connection. `holder` is the identity in the peer's certificate, or `None` without TLS.
     async fn serve(self: &Arc<Self>, stream: Stream, from: SocketAddr, holder: Option<Principal>) -> io::Result<()> {
         let (hello, mut reader, mut writer) = frame::accept(stream).await?;
         let actor = holder.map_or_else(|| Actor::anyone(from), |holder| Actor { who: holder.to_string(), from });
@@ -175,11 +174,11 @@ impl Peers {
         }
     }
 
-    /// Why a connection is refused: it is meant for another cluster or replica, does not name its sender, or comes from another
-    /// disk than the one that joined the group under this id.
+    /// Returns why a connection must be refused, for example because it is meant for another cluster or replica, does
+    /// not name its sender, or comes from a different disk than the one that joined the group under its id.
     ///
-    /// An unknown replica is not refused: there are no members before the group is founded, and a replica that lags behind a
-    /// change of the members must follow, and vote for, one that has joined since (Raft dissertation 4.1).
+    /// An unknown replica is not refused: there are no members before the group is founded, and a replica that has
+    /// missed a membership change must follow, and vote for, a replica that has joined since (Raft dissertation 4.1).
     fn refusal(&self, hello: &Hello) -> Option<String> {
         let own = &self.identity;
         if hello.cluster != own.cluster {
@@ -215,7 +214,7 @@ impl Peers {
         let metrics = self.raft.metrics().borrow_watched().clone();
         let membership = metrics.membership_config.membership();
         let Some(member) = membership.get_node(&id) else {
-            // A new member has a greater id than all members before it, so a smaller unknown id belongs to a former one.
+            // A new member has a higher id than all earlier members, so a lower unknown id belongs to a removed member.
             let is_gone = membership.nodes().any(|(member, _)| *member > id) && hello.purpose != Purpose::Probe;
             return is_gone.then(|| format!("replica {id} was removed from the group: add it under a new id"));
         };
@@ -224,7 +223,7 @@ impl Peers {
     }
 }
 
-/// Whether a sender's name is one that can stand in a log line.
+/// Whether `sender` is a name that is safe to put in a log line.
 fn is_name(sender: &str) -> bool {
     (1..=MAX_NAME).contains(&sender.len()) && sender.bytes().all(|byte| byte == b' ' || byte.is_ascii_graphic())
 }

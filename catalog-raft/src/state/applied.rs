@@ -1,4 +1,5 @@
-//! What is stored beside the rows of the state: the last applied entry and the membership.
+//! The metadata that is stored with the state's rows: the last applied entry, the membership, and the catalogue's
+//! hashes and counts.
 
 use std::io;
 
@@ -21,19 +22,21 @@ use crate::{
     raft,
 };
 
-/// The version of the stored bytes. In version 1 the state is a [`MetaBefore`], in version 2 a [`Meta4`], in version 3 a [`Meta5`].
+/// The version byte of a stored [`Applied`]. Its `state` is a [`MetaBefore`] in version 1, a [`Meta4`] in version 2,
+/// and a [`Meta5`] in version 3.
 const APPLIED_VERSION: u8 = 4;
 const WITH_META_4: u8 = 2;
 const WITH_META_5: u8 = 3;
 
-/// Written in the same batch as the rows of each entry.
+/// The last applied entry, the membership and the catalogue's metadata. Written in the same batch as the rows of each
+/// entry.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Applied<State = Meta> {
     pub last_log_id: Option<StoredLogId>,
     /// The log id of the membership.
     pub membership_log_id: Option<StoredLogId>,
     pub membership: StoredMembership,
-    /// The catalogue's hashes and counts. They must stay last, because they may end in optional fields.
+    /// The catalogue's hashes and counts. This field must stay last, because it may end in optional fields.
     pub state: State,
 }
 
@@ -45,7 +48,7 @@ impl Default for Applied {
 }
 
 impl<State> Applied<State> {
-    /// The same with the state of another version.
+    /// Converts the `state` field to another version's type.
     fn with_state<Other: From<State>>(self) -> Applied<Other> {
         let Self { last_log_id, membership_log_id, membership, state } = self;
         Applied { last_log_id, membership_log_id, membership, state: state.into() }
@@ -53,13 +56,13 @@ impl<State> Applied<State> {
 }
 
 impl Applied {
-    /// The revision; 0 before the first entry.
+    /// The last applied revision, or 0 before the first entry.
     pub fn revision(&self) -> Revision {
         self.last_log_id.map_or(0, |id| id.index)
     }
 }
 
-/// Encodes it in the version that belongs to the group's level.
+/// Encodes `applied` in the version that belongs to the group's feature level.
 pub fn encode_applied(applied: &Applied) -> Vec<u8> {
     let (version, mut bytes) = match applied.state.level {
         Level::One | Level::Two | Level::Three | Level::Four => {
@@ -71,15 +74,12 @@ pub fn encode_applied(applied: &Applied) -> Vec<u8> {
     bytes
 }
 
-/// Decodes it from any version.
+/// Decodes a stored [`Applied`] of any version.
 pub fn decode_applied(bytes: &[u8]) -> io::Result<Applied> {
     match bytes.split_first() {
         Some((&APPLIED_VERSION, rest)) => match decode::<Applied>(rest)? {
             applied if applied.state.level >= Level::Five => Ok(applied),
-            _ => Err(io::Error::new(
-                io::ErrorKind::InvalidData,
-                "the stored state names a level that its version never had",
-            )),
+            _ => Err(io::Error::new(io::ErrorKind::InvalidData, "the stored state has an impossible feature level")),
         },
         Some((&WITH_META_5, rest)) => decode(rest).map(Applied::<Meta5>::with_state),
         Some((&WITH_META_4, rest)) => decode(rest).map(Applied::<Meta4>::with_state),
@@ -87,7 +87,7 @@ pub fn decode_applied(bytes: &[u8]) -> io::Result<Applied> {
     }
 }
 
-/// Reads it from the database.
+/// Reads the record of the last applied entry from `db`. Returns the default for a new database.
 pub fn read_applied(db: &Db) -> io::Result<Applied> {
     match db.raw().get_cf(db.cf(CF_STATE), STATE_APPLIED).map_err(io::Error::other)? {
         Some(bytes) => decode_applied(&bytes),

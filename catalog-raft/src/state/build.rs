@@ -1,7 +1,8 @@
-//! Builds snapshots. The view is frozen at once, and written to a file while the replica goes on.
+//! Builds snapshots. A consistent view of the state is captured at once, and written to a file while the replica keeps
+//! working.
 //!
-//! The file holds the whole ledger. A thread of low priority writes it, and syncs it in pieces: each sync of the log would wait for
-//! all that is not yet written.
+//! The file holds all orders, so it can be large. A low-priority thread writes it and syncs it in pieces, because each
+//! sync of the log would otherwise wait for all of the file's unwritten data.
 
 use std::{
     io,
@@ -26,10 +27,10 @@ use crate::{
     threads,
 };
 
-/// Bytes of tables that RocksDB reads ahead: tables are read from end to end.
+/// RocksDB's read-ahead size while a snapshot reads whole tables.
 const READ_AHEAD: usize = 1 << 20;
 
-/// Returns one snapshot, of the moment at which this was created.
+/// Returns one snapshot, of the state at the time when the builder was created.
 #[derive(Debug)]
 pub struct SnapshotBuilder {
     source: Option<Source>,
@@ -37,7 +38,7 @@ pub struct SnapshotBuilder {
     folder: PathBuf,
 }
 
-/// Where the file comes from.
+/// A builder's snapshot file: already saved, or still being written.
 #[derive(Debug)]
 pub(super) enum Source {
     Saved(Box<SavedSnapshot>),
@@ -50,15 +51,17 @@ impl SnapshotBuilder {
     }
 }
 
-/// Starts to write a snapshot, and returns once its view is frozen. Nothing may be applied before that. The file is written by a
-/// thread of its own, because the iterators borrow the database.
+/// Starts to write a snapshot, and returns once the state has been captured. No entry may be applied before then. The
+/// file is written by a dedicated thread, because the iterators borrow the database.
 pub(super) async fn start(state: &State, folder: &Path) -> oneshot::Receiver<io::Result<SavedSnapshot>> {
     state.write_deferred();
-    let (db, items, target) = (state.db().clone(), state.read_lock().view(), folder.to_owned());
+    let db = state.db().clone();
+    let items = state.read_lock().view();
+    let target = folder.to_owned();
     let write = move |frozen: &dyn Fn()| write_snapshot(&db, items, &target, frozen);
     threads::spawn_until_ready("snapshot", write)
         .await
-        .unwrap_or_else(|error| fatal("no thread for a snapshot", &error))
+        .unwrap_or_else(|error| fatal("no thread for a snapshot: check the limit on threads", &error))
 }
 
 impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
@@ -72,26 +75,28 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
         };
         tracing::info!("snapshot of {} bytes up to {:?}", file.len(), header.last_log_id);
         let newest = self.state.current_snapshot().advance((header.clone(), file.clone()));
-        // Only now is this one durable under its name, so that the older ones can go.
+        // The older snapshots can be removed only now that the new snapshot is durable under its final name.
         let folder = self.folder.clone();
         threads::run_blocking(move || snapshot::remove_older(&folder, &newest)).await??;
         Ok(Snapshot { meta: snapshot::meta_of(&header), snapshot: file })
     }
 }
 
-/// Writes a snapshot. All iterators are opened before `frozen` is called. Nothing is applied until then, so they all show the same
-/// moment. A snapshot of RocksDB's own would do too, but when it is released, RocksDB rewrites all files of the last level that were
-/// moved there without a compaction, which is most of the ledger.
+/// Writes a snapshot file. All iterators are opened before `frozen` is called, and nothing is applied until then, so
+/// they all see the same state.
+///
+/// A RocksDB snapshot would do too, but on its release RocksDB rewrites all files that were moved to the last level
+/// without a compaction, which is most of the orders.
 fn write_snapshot(db: &Db, items: View, folder: &Path, frozen: impl FnOnce()) -> io::Result<SavedSnapshot> {
     let open = |table| {
         let mut options = ReadOptions::default();
-        // The rows are read once, and must not displace in the cache what orders look up.
+        // The rows are read only once, and must not evict the data that orders need from the block cache.
         options.fill_cache(false);
         options.set_readahead_size(READ_AHEAD);
         (table, db.raw().raw_iterator_cf_opt(db.cf(column_family(table)), options))
     };
-    // Opening the items' iterator copies their write buffer under RocksDB's lock, and the state machine waits for it. So this thread
-    // still has its normal priority here.
+    // Opening the items' iterator copies their write buffer under RocksDB's lock, while the state machine waits. So
+    // this thread keeps its normal priority until `frozen` is called.
     let tables: Vec<_> = Table::in_snapshots().map(open).collect();
     let applied = read_applied(db)?;
     frozen();
@@ -108,7 +113,7 @@ fn write_snapshot(db: &Db, items: View, folder: &Path, frozen: impl FnOnce()) ->
         rows.status().map_err(io::Error::other)?;
         check.end_of(table);
     }
-    // Before the file gets its name, so that it replaces no sound one.
+    // Verify the rows before the file gets its final name, so that a corrupt snapshot never replaces a good snapshot.
     check.finish(applied.revision(), applied.state.hashes).map_err(io::Error::other)?;
     Ok((header, writer.finish()?))
 }

@@ -1,7 +1,7 @@
-//! The newest snapshot of a replica, and whether it must be written again.
+//! Tracks a replica's newest snapshot, and whether it must be rewritten.
 //!
-//! A snapshot only repeats the database, so a damaged one is set aside and rebuilt. Writing one checks the database (`row_check.rs`),
-//! so it is also rebuilt every day.
+//! A snapshot only duplicates the database, so a damaged snapshot is moved aside and rebuilt. Writing a snapshot
+//! verifies the database (`row_check.rs`), so it is also rebuilt every day.
 
 use std::{
     io,
@@ -17,7 +17,7 @@ use super::snapshot::{self, Header, SnapshotFile};
 use crate::{disk::fatal, threads};
 
 const RENEW_AFTER: Duration = Duration::from_secs(24 * 60 * 60);
-/// The same without any snapshot, from the start of the process.
+/// How long after startup a replica without any snapshot writes its first.
 const FIRST_AFTER: Duration = Duration::from_secs(60 * 60);
 
 /// A complete snapshot file and its header.
@@ -30,7 +30,8 @@ pub struct CurrentSnapshot(Arc<Mutex<Current>>);
 struct Current {
     saved: Option<SavedSnapshot>,
     renew_at: Instant,
-    /// `saved` was set aside. openraft must always get a snapshot, so it stays here until the next one; a follower would refuse it.
+    /// Whether `saved` was found damaged and moved aside. It is kept until the next snapshot, because openraft must
+    /// always get one; a follower would refuse the damaged file.
     is_damaged: bool,
     is_verifying: bool,
     damaged: u64,
@@ -45,8 +46,8 @@ impl CurrentSnapshot {
             Current { saved: None, renew_at, is_damaged: false, is_verifying: false, damaged: 0, set_aside: None };
         if let Some(path) = snapshot::newest_path(folder)? {
             let opened = snapshot::open(&path).and_then(|(header, file)| {
-                // One that is ahead is about to be installed. Others are verified later, so that a start does not take longer the
-                // more orders there are.
+                // A snapshot that is ahead of the database is about to be installed, so verify it now. Otherwise verify
+                // it later, so that startup time does not grow with the number of orders.
                 if header.last_log_id.is_some_and(|id| id.index > applied) {
                     snapshot::verify(&path)?;
                 } else {
@@ -70,12 +71,12 @@ impl CurrentSnapshot {
         self.lock().saved.clone()
     }
 
-    /// The revision of the snapshot; 0 without one.
+    /// The revision of the newest snapshot, or 0 if there is none.
     pub fn revision(&self) -> Revision {
         self.lock().saved.as_ref().and_then(|(header, _)| header.last_log_id).map_or(0, |id| id.index)
     }
 
-    /// The length of the file; 0 without one.
+    /// The size of the newest snapshot in bytes, or 0 if there is none.
     pub(super) fn bytes(&self) -> u64 {
         self.lock().saved.as_ref().map_or(0, |(_, file)| file.len())
     }
@@ -84,10 +85,11 @@ impl CurrentSnapshot {
         self.lock().replace(saved);
     }
 
-    /// Keeps the newer one of the two and returns its file.
+    /// Makes the given snapshot current unless the current snapshot is newer. Returns the file of the snapshot that is
+    /// now current.
     pub(super) fn advance(&self, (header, file): SavedSnapshot) -> SnapshotFile {
         let mut current = self.lock();
-        // One installed in the meantime may be newer, and the log is purged up to there.
+        // A snapshot that was installed meanwhile may be newer. It must be kept, because the log is purged up to it.
         match &current.saved {
             Some((newer, its_file)) if newer.last_log_id > header.last_log_id => its_file.clone(),
             _ => {
@@ -97,7 +99,7 @@ impl CurrentSnapshot {
         }
     }
 
-    /// Whether a snapshot must be written, even if nothing was applied since the last.
+    /// Whether a snapshot must be written, even if nothing was applied since the last snapshot.
     pub fn is_due(&self) -> bool {
         self.lock().renew_at <= Instant::now()
     }
@@ -110,12 +112,12 @@ impl CurrentSnapshot {
         self.lock().is_damaged
     }
 
-    /// How many files were found damaged since the start.
+    /// How many snapshot files were found damaged since startup.
     pub fn damaged(&self) -> u64 {
         self.lock().damaged
     }
 
-    /// Lasts until the operator deletes the damaged file.
+    /// A warning that a snapshot was found damaged. It lasts until the operator deletes the damaged file.
     pub fn warning(&self) -> Option<String> {
         let path = self.lock().set_aside.clone()?;
         path.exists().then(|| {
@@ -123,22 +125,22 @@ impl CurrentSnapshot {
         })
     }
 
-    /// Verifies the file in the background if it is under suspicion.
+    /// Verifies the newest snapshot in the background if it has been marked as suspect.
     pub fn verify_if_suspect(&self) {
         let mut current = self.lock();
-        let saved = current.saved.as_ref().filter(|_| !current.is_verifying && !current.is_damaged);
+        let saved = if current.is_verifying || current.is_damaged { None } else { current.saved.as_ref() };
         let Some(file) = saved.map(|(_, file)| file.clone()).filter(SnapshotFile::take_suspicion) else { return };
         current.is_verifying = true;
         drop(current);
         let this = self.clone();
         threads::spawn_low_priority("verify", move || this.verify(&file))
-            .unwrap_or_else(|error| fatal("no thread to verify a snapshot", &error));
+            .unwrap_or_else(|error| fatal("no thread to verify a snapshot: check the limit on threads", &error));
     }
 
     fn verify(&self, file: &SnapshotFile) {
         match snapshot::verify(file.path()) {
             Ok(_) => tracing::info!("verified the snapshot {}", file.path().display()),
-            // A newer snapshot has replaced it.
+            // A newer snapshot has replaced this file, so the error does not matter.
             Err(_) if !file.has_its_name() => {}
             Err(error) if is_damage(&error) => {
                 let moved = snapshot::set_aside(file.path());

@@ -1,7 +1,8 @@
 //! Applies one entry, and turns a panic in the rules into a description of that entry.
 //!
-//! The panic is caught only to describe it. The catalogue is half changed afterwards, and must be thrown away. Nor may
-//! a replica go on without the command: another replica, with another build or sound memory, may have applied it.
+//! The panic is caught only to describe it. The catalogue is half changed afterwards, and must be discarded. Nor may a
+//! replica continue without the command: another replica, with a different build or without a memory fault, may have
+//! applied it.
 
 use std::{
     backtrace::{Backtrace, BacktraceStatus},
@@ -16,16 +17,17 @@ use server_kit::failed_entry::{FailedCommand, FailedEntry, Stage};
 
 use crate::{build_id::build_id, disk::codec::StoredLogId, raft::Commands};
 
-/// The longest message that is reported, in characters. A report must fit into the refusal of a handshake.
+/// The maximum length in characters of a reported panic message. The report must fit into the refusal of a handshake.
 const MAX_MESSAGE: usize = 300;
 
 thread_local! {
     static IS_IN_RULES: Cell<bool> = const { Cell::new(false) };
-    /// The place and the message of the last panic in the rules.
+    /// The source location and the message of the last panic in the rules.
     static PANIC: Cell<Option<(String, String)>> = const { Cell::new(None) };
 }
 
-/// Keeps panics in the rules from the present panic hook, which would log the whole message and might abort.
+/// Installs a panic hook that records panics in the rules instead of passing them to the previous hook, which would log
+/// the whole message and might abort.
 pub fn describe_panics_in_rules() {
     let other_panics = panic::take_hook();
     panic::set_hook(Box::new(move |panic| {
@@ -48,14 +50,17 @@ fn message_of(panic: &PanicHookInfo<'_>) -> String {
     constant.or(formatted).unwrap_or("no message").chars().take(MAX_MESSAGE).collect()
 }
 
-/// A formatted message may quote a customer's name or note: `Debug` does so in double quotes, and a bad slice in backticks.
+/// Cuts a panic message before its first quotation, which may contain a customer's name or note: `Debug` uses double
+/// quotes, and a failed string slice uses backticks.
 fn before_quotation(message: &str) -> &str {
     let start = message.split(['"', '`', '\n']).next().unwrap_or_default();
     start.trim_end_matches([' ', ':'])
 }
 
+/// Applies one entry to `catalog`, and catches a panic in the rules.
+///
 /// # Errors
-/// Those of the ledger. After a panic, an error from which [`failed_entry`] gets the description.
+/// An error from reading `ledger`, or after a panic an error from which [`failed_entry`] extracts the description.
 pub(super) fn apply(
     catalog: &mut Catalogue,
     id: StoredLogId,
@@ -81,7 +86,7 @@ pub(super) fn apply(
     result.unwrap_or_else(|_| Err(io::Error::other(describe(id, entry, reached))))
 }
 
-/// The entry whose panic is behind `error`, if that is the cause.
+/// The description of the failed entry, if `error` was caused by a panic in the rules.
 pub(super) fn failed_entry(error: &io::Error) -> Option<&FailedEntry> {
     error.get_ref()?.downcast_ref()
 }

@@ -7,16 +7,17 @@ use std::{
 
 use catalog_model::Revision;
 
-/// Revisions between two samples.
+/// The state hash is sampled at every revision that is a multiple of this.
 const INTERVAL: u64 = 1_024;
-/// Samples that are kept: nine seconds at the highest rate measured, about 3,500 entries a second.
+/// The number of state hashes that are kept: nine seconds' worth at the highest measured rate, about 3,500 entries a
+/// second.
 const MAX_SAMPLES: usize = 32;
 
 #[derive(Debug, Default)]
 pub struct HashSamples(Mutex<VecDeque<(Revision, u128)>>);
 
 impl HashSamples {
-    /// Keeps the hash at `revision` if all replicas keep that one.
+    /// Records the state hash if `revision` is one that all replicas sample.
     pub fn record(&self, revision: Revision, hash: impl FnOnce() -> u128) {
         if revision.is_multiple_of(INTERVAL) {
             let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -32,7 +33,7 @@ impl HashSamples {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).iter().copied().collect()
     }
 
-    /// Removes all samples, because the state was replaced.
+    /// Removes all samples. Called when a snapshot has replaced the state.
     pub fn clear(&self) {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).clear();
     }

@@ -1,7 +1,8 @@
-//! Replaces the state by a snapshot.
+//! Replaces the state with a snapshot.
 //!
-//! A snapshot is too large for one write. So the first write records which file is being installed, the last one removes that
-//! record, and a start that finds it installs the file again. The file is verified first, so that a wrong one replaces nothing.
+//! A snapshot is too large for one write. So the first write records which file is being installed, the last write
+//! removes that record, and a start that finds the record installs the file again. The file is verified first, so that
+//! a corrupt file replaces nothing.
 
 use std::io;
 
@@ -17,37 +18,36 @@ use crate::{
         db::Db,
         keys::{CF_STATE, STATE_APPLIED, STATE_INSTALLING},
     },
-    state::{Applied, State, column_family, encode_applied, put_rows},
+    state::{State, column_family, encode_applied, put_rows},
 };
 
-/// About the bytes in one write to the database.
+/// The approximate size of each write to the database while a snapshot is installed.
 const WRITE_BYTES: usize = 4 << 20;
 /// Greater than every key of every table.
 const LAST_KEY: [u8; 32] = [0xff; 32];
 
-/// Replaces the state by `file`, which is complete and synced.
+/// Replaces the state with the snapshot `file`, which must be complete and synced.
 ///
 /// # Errors
-/// The file's. The snapshot must then be installed again.
+/// The file is unreadable or corrupt. The snapshot must then be installed again.
 pub(super) fn install(state: &State, file: &SnapshotFile) -> io::Result<Header> {
     state.set_installing(true);
-    let (header, installed) = {
-        // Waits for present readers. Later ones are refused.
-        drop(state.write_lock());
-        // The same for the indexer, which writes under the lock that this takes.
-        state.write_deferred();
-        replace(state.db(), file)?
-    };
+
+    // Wait for current readers. Later readers are refused.
+    drop(state.write_lock());
+    // Wait for the indexer too, which writes under the lock that `write_deferred` takes.
+    state.write_deferred();
+    let (header, installed) = replace(state.db(), file)?;
     let revision = installed.applied();
     let replaced = std::mem::replace(&mut *state.write_lock(), installed);
-    // Dropped without the lock: that takes a while for a large catalogue.
+    // Drop the old catalogue outside the lock, because that takes a while for a large catalogue.
     drop(replaced);
     state.watch_buffer().restart(revision);
     state.set_installing(false);
     Ok(header)
 }
 
-/// Repeats an installation that the end of the process has interrupted.
+/// Repeats a snapshot installation that was interrupted by the end of the process, if there is one.
 pub(super) fn resume(db: &Db, newest: Option<&SnapshotFile>) -> io::Result<()> {
     let Some(name) = db.raw().get_cf(db.cf(CF_STATE), STATE_INSTALLING).map_err(io::Error::other)? else {
         return Ok(());
@@ -88,12 +88,7 @@ fn replace(db: &Db, file: &SnapshotFile) -> io::Result<(Header, Catalogue)> {
         }
     }
     let header = reader.header;
-    let applied = Applied {
-        last_log_id: header.last_log_id,
-        membership_log_id: header.membership_log_id,
-        membership: header.membership.clone(),
-        state: header.state,
-    };
+    let applied = super::snapshot::applied_of(&header);
     batch.put_cf(db.cf(CF_STATE), STATE_APPLIED, encode_applied(&applied));
     db.put_format(&mut batch, applied.state.level.format());
     batch.delete_cf(db.cf(CF_STATE), STATE_INSTALLING);
@@ -103,7 +98,7 @@ fn replace(db: &Db, file: &SnapshotFile) -> io::Result<(Header, Catalogue)> {
     Ok((header, catalog))
 }
 
-/// The catalogue that the rows of a file make, checked against the hashes in its header.
+/// Builds the catalogue from the rows of a snapshot file, and verifies it against the hashes in the file's header.
 fn verified_catalog(file: &SnapshotFile) -> io::Result<Catalogue> {
     let mut reader = file.read()?;
     let mut restore = Restore::new(reader.header.state.horizon);
@@ -116,7 +111,7 @@ fn verified_catalog(file: &SnapshotFile) -> io::Result<Catalogue> {
     }
     let Header { last_log_id, state, .. } = &reader.header;
     let mut catalog = restore.verified(last_log_id.map_or(0, |id| id.index), state)?;
-    // Built now, because no client can read before the installation ends anyway.
+    // Build the search index now, because no client can read until the installation ends anyway.
     if let Some(mut index) = IndexBuilder::of(catalog.view()) {
         catalog.set_index(&mut index);
     }

@@ -1,4 +1,4 @@
-//! Reads all items from disk, on all processors: for a large shop this takes most of a start.
+//! Reads all items from disk in parallel. For a large shop this is most of the startup time.
 
 use std::{io, thread};
 
@@ -9,10 +9,10 @@ use rocksdb::{Range, ReadOptions};
 
 use crate::disk::db::Db;
 
-/// Bytes that RocksDB reads ahead.
+/// RocksDB's read-ahead size while the items are loaded.
 const READ_AHEAD: usize = 1 << 20;
 
-/// All items, in at most `count` consecutive ranges.
+/// Reads all items from disk, as at most `count` consecutive ranges that are read in parallel.
 pub(super) fn read(db: &Db, count: usize) -> io::Result<Vec<ItemRange>> {
     let ends: Vec<_> = boundaries(db, count as u64).into_iter().map(Some).chain([None]).collect();
     let starts = [None].into_iter().chain(ends.iter().copied());
@@ -26,7 +26,7 @@ pub(super) fn read(db: &Db, count: usize) -> io::Result<Vec<ItemRange>> {
     })
 }
 
-/// Item numbers that divide the rows into `count` ranges of about the same bytes.
+/// Item numbers that divide the items table into `count` ranges of about the same size in bytes.
 fn boundaries(db: &Db, count: u64) -> Vec<ItemNumber> {
     let size_below = |number: ItemNumber| {
         let key = item_key(number);
@@ -34,13 +34,13 @@ fn boundaries(db: &Db, count: u64) -> Vec<ItemNumber> {
     };
     let all = size_below(ItemNumber::MAX);
     let mut boundaries: Vec<_> = (1..count).map(|n| least(|number| size_below(number) >= all * n / count)).collect();
-    // A compaction between two searches may change the sizes.
+    // Sort, because a compaction between two searches may change the sizes.
     boundaries.sort_unstable();
     boundaries.dedup();
     boundaries
 }
 
-/// The least number for which `holds` is true. It must then be true for all greater ones.
+/// Finds by binary search the lowest number for which `holds` is true. `holds` must be true for all higher numbers too.
 fn least(holds: impl Fn(ItemNumber) -> bool) -> ItemNumber {
     let mut from = 0;
     let mut to = ItemNumber::MAX;

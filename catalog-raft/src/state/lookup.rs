@@ -1,4 +1,5 @@
-//! Finds orders and remembered commands by id: on disk and, for the state machine, also among rows that are not yet written.
+//! Looks up orders and the stored results of commands by id: on disk and, for the state machine, also among rows that
+//! are not yet written.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -20,11 +21,11 @@ use crate::{
     state::{column_family, rows},
 };
 
-/// Applied rows that are not yet on disk and may be looked up.
+/// Rows that have been applied but not yet written to disk, and that later entries of the same batch may look up.
 #[derive(Debug, Default)]
 pub(super) struct Pending {
     orders: HashMap<OrderId, Arc<Order>>,
-    /// The other rows that `apply` may read; `None` for deleted ones.
+    /// The pending rows, other than orders, that `apply` may read. The value is `None` for a deleted row.
     rows: BTreeMap<(Table, Vec<u8>), Option<Vec<u8>>>,
 }
 
@@ -42,7 +43,7 @@ impl Pending {
     }
 }
 
-/// The ledger on disk together with the pending rows.
+/// The stored orders and command results: the rows on disk, overlaid with the pending rows.
 pub(super) struct DiskLedger<'a> {
     pub db: &'a Db,
     pub pending: &'a Pending,
@@ -77,7 +78,8 @@ impl Ledger for DiskLedger<'_> {
 
     fn idempotency_keys_from(&self, revision: Revision) -> io::Result<Option<IdempotencyKeyRow>> {
         let key = revision_key(revision);
-        // Pending rows are newer than all written ones, and only delete rows older than any that is looked up.
+        // Search the disk first: pending rows are newer than all written rows, and delete only rows older than any that
+        // is looked up.
         if let Some(row) = rows(self.db, Table::IdempotencyKeys.spec().name, &key).next() {
             let (key, value) = row?;
             return Ok(Some((read_revision_key(&key)?, value.into())));

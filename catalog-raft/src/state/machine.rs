@@ -1,8 +1,8 @@
 //! The state machine that openraft drives: it applies committed entries, and builds and installs snapshots.
 //!
-//! The changes of a batch of entries, its orders, remembered outcomes and `last_applied` are one write. It goes into the same WAL
-//! behind the entries, unsynced, so the state on disk is never ahead of the log. The answers are sent before it is written, since a
-//! majority has the entries in its log.
+//! The changes of a batch of entries, including orders, stored outcomes and `last_applied`, form one write. It goes
+//! unsynced into the same WAL as the entries, after them, so the state on disk is never ahead of the log. The answers
+//! are sent before that write, since a majority already has the entries in its log.
 
 use std::{
     fs, io,
@@ -34,11 +34,12 @@ use crate::{
     threads,
 };
 
-/// The folder of snapshots inside a replica's folder.
+/// The name of the subfolder for snapshots in a replica's data folder.
 pub const SNAPSHOTS: &str = "snapshots";
-/// The most entries whose changes are written together.
+/// The maximum number of entries whose changes are written in one batch.
 const MAX_ENTRIES_PER_WRITE: usize = 64;
-/// A few orders. A follower applies them without yielding, which saves context switches.
+/// The size up to which an entry counts as short: a few orders. A follower applies a short entry without yielding,
+/// which saves context switches.
 const SHORT_ENTRY_BYTES: usize = 400;
 
 type EntryToApply = EntryResponder<TypeConfig>;
@@ -50,11 +51,13 @@ pub struct StateMachine {
     applied: Applied,
     folder: PathBuf,
     next: NextSnapshot,
-    /// Ends the process after a panic in the rules, given the replica's folder. Without it, applying returns an error.
+    /// Called with the data folder after a panic in the rules, to end the process. If `None`, applying returns an error
+    /// instead.
     pub on_failed_entry: Option<fn(&Path, &FailedEntry) -> !>,
 }
 
-/// The snapshot that is written before openraft hears of it: openraft would end the store over one that cannot be written.
+/// The progress of the next snapshot. The file is written before openraft learns of it, because openraft shuts down if
+/// a snapshot fails.
 #[derive(Debug, Default)]
 enum NextSnapshot {
     #[default]
@@ -63,7 +66,7 @@ enum NextSnapshot {
 }
 
 impl StateMachine {
-    /// Reads the state from disk, and first completes an installation that was interrupted.
+    /// Completes an interrupted snapshot installation, if any, and loads the state from disk.
     pub fn open(db: Db) -> io::Result<Self> {
         let folder = db.dir().join(SNAPSHOTS);
         fs::create_dir_all(&folder)?;
@@ -102,7 +105,7 @@ impl StateMachine {
             let (level, commands) = commands.unwrap_or((catalog.level(), Commands::new(0, Vec::new())));
             let ledger = DiskLedger { db, pending: &pending };
             let applied = guard::apply(&mut catalog, entry.log_id.into(), level, &commands, &ledger);
-            // Still under the lock, so that nobody reads the half-changed state.
+            // End the process while still holding the lock, so that nothing reads the half-changed state.
             let applied = applied.inspect_err(|error| self.end_if_entry_failed(error))?;
             self.state.hash_samples().record(index, || catalog.hash());
             if decoded.len() > 0 {
@@ -152,8 +155,8 @@ impl StateMachine {
     }
 }
 
-/// Gives this core to the threads that this one has just woken. Linux often queues them behind it although another core is idle;
-/// clients then waited 0.1 to 0.4 ms while this thread went on with its next work.
+/// Yields the core to the threads that this thread has just woken. Linux often queues them on the same core although
+/// another is idle, which delayed clients by 0.1 to 0.4 ms.
 fn let_others_run() {
     std::thread::yield_now();
 }
@@ -196,12 +199,12 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             let has_clients = chunk.iter().any(|(_, responder)| responder.is_some());
             let is_long = chunk.len() > 1 || chunk.iter().any(|(entry, _)| is_long(entry));
             if is_long && !has_clients {
-                // No client waits for a follower.
+                // No client waits for these entries on a follower, so let other threads go first.
                 let_others_run();
             }
             self.apply_together(chunk)?;
             if is_long || has_clients {
-                // The answers go out first.
+                // Let the answers be sent before the rows are written.
                 tokio::task::yield_now().await;
                 let_others_run();
             }
@@ -215,8 +218,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         self.builder(Source::Writing(saved))
     }
 
-    /// Starts to write a snapshot, and returns a builder in a later call, when the file is complete. openraft ends the store when a
-    /// builder fails; a failure here is logged and the snapshot tried again later.
+    /// Starts to write a snapshot, and returns a builder in a later call, once the file is complete. openraft shuts
+    /// down when a builder fails, whereas a failure here is only logged, and the snapshot is retried later.
     async fn try_create_snapshot_builder(&mut self, force: bool) -> Option<SnapshotBuilder> {
         if force {
             return Some(self.get_snapshot_builder().await);
@@ -236,7 +239,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
                 }
                 Err(oneshot::error::TryRecvError::Empty) => (NextSnapshot::Writing(result), None),
                 Err(oneshot::error::TryRecvError::Closed) => {
-                    crate::disk::db::fatal("a snapshot's thread is gone", &"it panicked")
+                    crate::disk::db::fatal("a snapshot's thread is gone", &"it panicked; report this bug")
                 }
             },
         };
@@ -249,15 +252,10 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         let state = self.state.clone();
         let installed = file.clone();
         let header = threads::run_blocking(move || install::install(&state, &installed)).await??;
-        self.applied = Applied {
-            last_log_id: header.last_log_id,
-            membership_log_id: header.membership_log_id,
-            membership: header.membership.clone(),
-            state: header.state,
-        };
+        self.applied = snapshot::applied_of(&header);
         self.state.set_level(self.applied.state.level);
         self.state.hash_samples().clear();
-        // A snapshot that is being written is older than this one.
+        // Abandon any snapshot that is being written, since it is older than the installed snapshot.
         self.next = NextSnapshot::None;
         self.state.snapshot_failures().clear();
         self.state.current_snapshot().replace((header, file.clone()));
@@ -267,11 +265,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     }
 
     async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot>, io::Error> {
-        Ok(self
-            .state
-            .current_snapshot()
-            .get()
-            .map(|(header, file)| Snapshot { meta: snapshot::meta_of(&header), snapshot: file }))
+        let saved = self.state.current_snapshot().get();
+        Ok(saved.map(|(header, file)| Snapshot { meta: snapshot::meta_of(&header), snapshot: file }))
     }
 }
 
@@ -280,7 +275,7 @@ impl StateMachine {
         SnapshotBuilder::new(source, self.state.clone(), self.folder.clone())
     }
 
-    /// Keeps the last snapshot that programs of before the upgrade can read, under a name of its own.
+    /// Keeps the last snapshot from before a feature level upgrade as a backup file, which older programs can restore.
     fn keep_rollback_snapshot(&self, risen_to: Level) {
         let Some((_, file)) = self.state.current_snapshot().get() else { return };
         match snapshot::keep_before(risen_to as u8, &file, self.state.dir()) {
@@ -289,7 +284,7 @@ impl StateMachine {
         }
     }
 
-    /// Removes the older snapshots. Large files are freed in pieces, which takes a while.
+    /// Removes the snapshots older than `newest` in the background, because large files are freed slowly.
     fn remove_older_in_background(&self, newest: SnapshotFile) {
         let folder = self.folder.clone();
         tokio::spawn(async move {
@@ -302,7 +297,8 @@ impl StateMachine {
 
     async fn start_next(&self) -> NextSnapshot {
         let space = self.state.db().space();
-        // The ledger grows, so the new snapshot may be longer than the last one. Twice its length is a generous guess.
+        // Orders accumulate, so the new snapshot may be larger than the last. Twice the last size is a generous
+        // estimate.
         if space.has_room_for(self.state.snapshot_bytes().saturating_mul(2)) {
             NextSnapshot::Writing(build::start(&self.state, &self.folder).await)
         } else {

@@ -1,4 +1,5 @@
-//! Applies entries for the recovery tools, which have no group. They stop before an entry on which the rules panic.
+//! Applies entries for the recovery tools, which run without a group, and stops before an entry on which the rules
+//! panic.
 
 use std::io;
 
@@ -17,14 +18,16 @@ use crate::{
     threads,
 };
 
-/// Returns the first entry that cannot be applied. `machine` then has the state before that entry.
+/// Applies `entries`, and returns the first entry on which the rules panic, if any. `machine` then has the state before
+/// that entry.
 pub async fn apply_until_failure(
     machine: &mut StateMachine,
     mut entries: Vec<Entry>,
 ) -> io::Result<Option<FailedEntry>> {
     let Err(error) = apply(machine, entries.clone()).await else { return Ok(None) };
     let Some(mut failed) = guard::failed_entry(&error).cloned() else { return Err(error) };
-    // The memory is half changed, but the disk has nothing of the entries that were applied together with this one.
+    // The state in memory is half changed, but nothing of the failed batch has reached the disk. So reload the state,
+    // and apply the entries before the failed entry again.
     let db = machine.state().db().clone();
     *machine = StateMachine::open(db.clone())?;
     let stored = machine.state().applied();
@@ -41,7 +44,8 @@ async fn apply(machine: &mut StateMachine, entries: Vec<Entry>) -> io::Result<()
     machine.apply(stream::iter(entries.into_iter().map(|entry| Ok((entry, None))))).await
 }
 
-/// Bisects the commands of an entry that fails outside of them. `None` if it also fails without any command.
+/// Finds by bisection the command that makes `entry` panic, when the panic occurs outside any single command. `None` if
+/// the entry also panics without commands.
 fn find_cause(db: &Db, entry: &Entry) -> io::Result<Option<FailedCommand>> {
     let EntryPayload::Normal(batch) = &entry.payload else { return Ok(None) };
     let (level, whole) = batch.decode()?;

@@ -1,4 +1,4 @@
-//! What clients read of the state: each answer comes with the revision that it shows.
+//! The reads of the state that clients make. Each result comes with the revision at which it was read.
 
 use std::io;
 
@@ -28,7 +28,8 @@ impl State {
         Ok(self.readable()?.view())
     }
 
-    /// Reads items of a view again, each together with its stock. One that was withdrawn meanwhile stays as the view had it.
+    /// Rereads `items` from the current state, adding each item's stock. An item that was withdrawn meanwhile keeps its
+    /// given details.
     pub fn with_stock(
         &self,
         items: Vec<ItemDetails>,
@@ -40,7 +41,7 @@ impl State {
             let mut details = catalog.with_stock(catalog.items().details(listed.item.item_number).unwrap_or(listed));
             details.stock.get_or_insert(Stock { available: details.item.quantity, held: 0, per_customer: None });
             details.rank = rank;
-            if let Some(profile) = details.profile.as_mut().filter(|_| without_attributes) {
+            if without_attributes && let Some(profile) = &mut details.profile {
                 std::sync::Arc::make_mut(profile).attributes = Default::default();
             }
             details
@@ -58,7 +59,7 @@ impl State {
         self.read_ledger(|catalog, disk| catalog.hold(id, disk))
     }
 
-    /// Reads memory and disk at one revision. A disk that cannot be read ends the process.
+    /// Calls `read` with the catalogue and the stored orders at the same revision. A disk error ends the process.
     pub(super) fn read_ledger<T>(
         &self,
         read: impl FnOnce(&Catalogue, &DiskLedger<'_>) -> io::Result<T>,
@@ -69,13 +70,13 @@ impl State {
         Ok((catalog.applied(), found.unwrap_or_else(|error| fatal_read("the order ledger", &error))))
     }
 
-    /// A page of holds or places.
+    /// A page of holds or waiting-list entries.
     pub fn holds(&self, query: &HoldQuery) -> Result<(Revision, Data), Installing> {
         let catalog = self.readable()?;
         Ok((catalog.applied(), catalog.hold_page(query)))
     }
 
-    /// What each token holds and waits for.
+    /// Each token's holds and waiting-list entries.
     pub fn holders(&self) -> Result<(Revision, Data), Installing> {
         let catalog = self.readable()?;
         Ok((catalog.applied(), Data::Holders(catalog.holders())))
@@ -86,37 +87,40 @@ impl State {
         Ok(self.readable()?.held_stock())
     }
 
-    /// How far erasure by age has come.
+    /// The settings and progress of erasure by age.
     pub fn retention(&self) -> Result<(Revision, RetentionStatus), Installing> {
         let catalog = self.readable()?;
         Ok((catalog.applied(), catalog.retention()))
     }
 
-    /// How far the waiting list of an item has come.
+    /// The status of an item's waiting list.
     pub fn waiting_list(&self, item_number: ItemNumber) -> Result<(Revision, Data), Installing> {
         let catalog = self.readable()?;
         Ok((catalog.applied(), Data::WaitingList(catalog.waiting_list(item_number))))
     }
 
-    /// A view for the feed of changed items and the id of the group, if its level has the feed.
+    /// A view of the items for the change feed, and the group's id. `None` if the group's feature level is too low for
+    /// the feed.
     pub fn view_for_changes(&self) -> Result<Option<(View, u128)>, Installing> {
         let catalog = self.readable()?;
         Ok((catalog.level() >= Level::Seven).then(|| (catalog.view(), catalog.group())))
     }
 
-    /// All subscriptions, without their secrets.
+    /// All webhook subscriptions, without their secrets.
     pub fn webhooks(&self) -> Result<(Revision, Vec<Webhook>), Installing> {
         let catalog = self.readable()?;
         Ok((catalog.applied(), catalog.webhooks().map(|stored| stored.webhook.clone()).collect()))
     }
 
-    /// The ids of all subscriptions. A restored store has none until it has paused them.
+    /// The ids of all webhook subscriptions. Empty in a restored store until it has paused them, so that nothing is
+    /// delivered before.
     pub fn webhooks_to_send(&self) -> Vec<CommandId> {
         let catalog = self.read_lock();
-        catalog.webhooks().filter(|_| !catalog.meta().must_pause_sales).map(|stored| stored.webhook.id).collect()
+        let ids = catalog.webhooks().map(|stored| stored.webhook.id);
+        if catalog.meta().must_pause_sales { Vec::new() } else { ids.collect() }
     }
 
-    /// A subscription with its secrets.
+    /// A webhook subscription with its secrets.
     pub fn webhook(&self, id: CommandId) -> Option<StoredWebhook> {
         self.read_lock().webhooks().find(|stored| stored.webhook.id == id).cloned()
     }

@@ -26,7 +26,7 @@ use crate::disk::{
 
 type FoundOrder = Result<(Shortages, OrderDetails), Absence>;
 
-/// The stored state at one revision.
+/// A consistent view of the database's tables at one revision.
 struct DiskTables<'a> {
     db: &'a Db,
     snapshot: Snapshot<'a>,
@@ -53,7 +53,7 @@ impl Tables for DiskTables<'_> {
 }
 
 impl State {
-    /// The current revision, once the database has all its rows.
+    /// Writes any pending rows to the database, and returns the revision that the database now has.
     pub fn written_revision(&self) -> Result<Revision, Installing> {
         let catalog = self.readable()?;
         self.write_deferred();
@@ -80,7 +80,7 @@ impl State {
         Ok(self.readable()?.shortages())
     }
 
-    /// An order or why there is none, and the shortages of the shelves that it needs.
+    /// An order or why there is none, with the stock shortages at the locations that must supply the order.
     pub fn order_and_shortages(&self, id: OrderId) -> Result<(Revision, FoundOrder), Installing> {
         self.read_ledger(|catalog, disk| {
             Ok(catalog.order(id, disk)?.map(|order| (catalog.shortages_of(&order), order)))

@@ -1,16 +1,16 @@
-//! Makes a backup the first state of a new group.
+//! Makes a backup the initial state of a new group.
 //!
-//! The new group's revisions and terms lie far beyond those of the old one. So clients that know later revisions than
-//! the backup has learn that those are gone, and commands that were under way are refused as expired.
+//! The new group's revisions and terms are far higher than the old group's. So clients that have seen revisions after
+//! the backup learn that those are gone, and commands that were in flight are refused as expired.
 //!
-//! A fixed jump from the backup's revision would not do: a backup cannot know that it was restored before, so two
+//! A fixed jump from the backup's revision would not do: a backup does not record that it was restored before, so two
 //! restores would use the same revisions. The first revision comes from the clock instead: microseconds since 2025. No
-//! group appends a million entries a second, so each restore starts beyond all earlier groups. If the clock is
+//! group appends a million entries a second, so each restore starts above all earlier groups. If the clock is
 //! implausible, the jump is random.
 //!
 //! # Invariants
 //!
-//! - With a correct clock, no revision is given twice, however often a backup is restored.
+//! - With a correct clock, no revision is used twice, however often a backup is restored.
 //! - Each restore begins a new history, with a new group id.
 
 use std::{
@@ -35,39 +35,44 @@ use crate::disk::{
     keys::{CF_META, CF_STATE, META_PURGED, META_RESTORED, META_VOTE, STATE_INSTALLING},
 };
 
-/// 2025-01-01, since the Unix epoch. Counted from there, revisions fit the 15 digits of a spreadsheet for 31 years.
+/// 2025-01-01, as the time since the Unix epoch. Revisions counted from this date fit a spreadsheet's 15 digits for 31
+/// years.
 const EPOCH: Duration = archive::REVISION_EPOCH;
-/// Microseconds since [`EPOCH`] that a correct clock can show. The end leaves ample room below 2^53, up to which JavaScript is exact.
+/// The microseconds since [`EPOCH`] that a correct clock can show. The upper end leaves ample room below 2^53, up to
+/// which JavaScript's numbers are exact.
 const PLAUSIBLE: Range<u64> = 10_000_000_000_000..1 << 52;
-/// With a wrong clock, revisions jump by a random number of this range: more than the old group can have used since the backup.
+/// If the clock is wrong, a restore raises the revision by a random number in this range, which is more than the old
+/// group can have used since the backup.
 const JUMPS: Range<u64> = 10_000_000_000..1_000_000_000_000;
-/// Terms jump too, by one for every 10 ms: no election is that fast.
+/// A restored group's first term is its first revision divided by this. That is one term per 10 ms, faster than any
+/// election.
 const REVISIONS_PER_TERM: u64 = 10_000;
 
-/// Which backup a group was founded with.
+/// Identifies the backup that a group was restored from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Restored {
     pub revision: Revision,
-    /// The hash of its state.
+    /// The backup's state hash.
     pub hash: u128,
 }
 
 impl Restored {
-    /// For the backup in this file, of which only the beginning is read.
+    /// Identifies the file `backup`. Only its header is read.
     pub fn of(backup: &Path) -> io::Result<Self> {
         let Header { last_log_id, state, .. } = SnapshotReader::open(backup)?.header;
         Ok(Self { revision: last_log_id.map_or(0, |id| id.index), hash: state.hashes.sum() })
     }
 
-    /// The backup that the group of this disk was founded with, if any.
+    /// The backup that the group of `db` was restored from, if any.
     pub fn on(db: &Db) -> io::Result<Option<Self>> {
         let bytes = db.raw().get_pinned_cf(db.cf(CF_META), META_RESTORED).map_err(io::Error::other)?;
         bytes.map(|bytes| from_bytes(&bytes)).transpose()
     }
 }
 
-/// Puts the state of `backup` on the empty disk of replica `founder`, as that of a new group with these members, who all know `level`.
-/// The next [`StateMachine::open`](super::StateMachine::open) installs it. If this is interrupted, the disk is still empty.
+/// Writes the state of `backup` to the empty disk of the replica `founder`, as the state of a new group with `members`,
+/// which all support the feature level `level`. The next [`StateMachine::open`](super::StateMachine::open) installs the
+/// state. If this is interrupted, the disk is still empty.
 pub fn bootstrap_from_backup(
     db: &Db,
     backup: &Path,
@@ -118,7 +123,7 @@ pub fn bootstrap_from_backup(
     Ok(())
 }
 
-/// Where the log of a group starts that is restored `now` from a backup that ends at `before`.
+/// The first log id of a group that is restored at the time `now` from a backup that ends at `before`.
 fn first_log_id(before: StoredLogId, now: SystemTime) -> StoredLogId {
     let micros = now.duration_since(UNIX_EPOCH + EPOCH).ok().and_then(|time| u64::try_from(time.as_micros()).ok());
     let index = micros.filter(|micros| PLAUSIBLE.contains(micros) && *micros > before.index).unwrap_or_else(|| {

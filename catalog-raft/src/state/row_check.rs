@@ -1,7 +1,7 @@
-//! Checks the rows of the database against the state hash, while a snapshot reads them.
+//! Verifies the database's rows against the state hash while a snapshot reads them.
 //!
-//! The state hash is a running sum, so replicas keep agreeing on it after a bit has flipped in a row. RocksDB's checksums do not
-//! cover its write buffers and its cache.
+//! The state hash is a running sum, so replicas keep agreeing on it even after a bit has flipped in a row. RocksDB's
+//! checksums do not cover its write buffers and its cache.
 
 use catalog_model::Revision;
 use catalog_rules::{
@@ -9,14 +9,14 @@ use catalog_rules::{
     rows::{Hashes, Table},
 };
 
-/// The stored data is not what was applied.
+/// The stored rows do not match the state hash at this revision.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error("its rows at revision {0} do not match their hash, which points to faulty memory or a faulty disk")]
 pub struct Mismatch(Revision);
 
 #[derive(Debug)]
 pub(super) struct RowCheck {
-    /// The items in memory, at the revision of the rows.
+    /// The items in memory, at the same revision as the rows that are checked.
     items: View,
     found: Hashes,
 }
@@ -34,7 +34,8 @@ impl RowCheck {
         }
     }
 
-    /// Lets go of the items after their table. Until then, each sale copies the page of its item.
+    /// Releases the view of the items once their table has been read. While the view is held, each sale has to copy its
+    /// item's page.
     pub fn end_of(&mut self, table: Table) {
         if table == Table::Items {
             self.items = View::default();

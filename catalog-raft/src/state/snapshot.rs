@@ -1,7 +1,7 @@
-//! Snapshot files: written from a frozen view, received in chunks, and read row by row, always in bounded memory. The package
-//! snapshot-file has their format.
+//! Snapshot files: written from a consistent view, received in chunks, and read row by row, always in bounded memory.
+//! The package snapshot-file defines their format.
 //!
-//! A file gets its name only when it is complete, synced and, if received, verified.
+//! A file gets its final name only when it is complete, synced and, if it was received, verified.
 
 mod reader;
 mod receiver;
@@ -34,28 +34,28 @@ use crate::{
     raft, threads,
 };
 
-/// About the bytes of rows in one frame.
+/// The approximate size of the rows in one frame of a snapshot file.
 const FRAME_BYTES: usize = 256 << 10;
-/// Bytes that are synced together while a file is written. A sync of the log may wait for that many: one in a hundred took 9.5 ms
-/// beside pieces of 4 MB, and 1.3 ms beside those of 256 kB.
+/// A snapshot file is synced each time this many bytes have been written. A sync of the log may have to wait for them:
+/// its p99 latency was 9.5 ms with pieces of 4 MB, and 1.3 ms with 256 kB.
 const SYNC_BYTES: u64 = 256 << 10;
-/// The mode of files, which have customers' names.
+/// The file mode of snapshots, which contain customers' names.
 const PRIVATE: u32 = 0o600;
-/// The extension of complete files.
+/// The extension of complete snapshot files.
 const SUFFIX: &str = "snap";
-/// The extension of backups.
+/// The extension of snapshots that are kept as backups.
 const KEPT: &str = "backup";
-/// How the names of those begin that a rise of the group's level leaves.
+/// The name prefix of the backup that is kept when the group's feature level is raised.
 const BEFORE: &str = "before-level-";
-/// The extension of files that are being written. A start removes those that a crash has left.
+/// The extension of snapshot files that are being written. Files left by a crash are removed at startup.
 pub const UNFINISHED: &str = "tmp";
-/// The name of the last file that was found damaged.
+/// The name to which a damaged snapshot is renamed. Only the latest such file is kept.
 pub const SET_ASIDE: &str = "last.damaged";
 
 /// Describes a snapshot. The first frame of its file.
 pub type Header = snapshot_file::Header<StoredLogId, StoredMembership>;
 
-/// The header of a snapshot of this state, in the format that belongs to the group's level.
+/// The header for a snapshot of the state `applied`, in the format that belongs to the group's feature level.
 pub fn header_of(applied: &super::Applied) -> Header {
     Header {
         format: applied.state.level.format(),
@@ -66,6 +66,12 @@ pub fn header_of(applied: &super::Applied) -> Header {
     }
 }
 
+/// The record of the last applied entry after the snapshot with this `header` is installed.
+pub fn applied_of(header: &Header) -> super::Applied {
+    let Header { last_log_id, membership_log_id, membership, state, .. } = header.clone();
+    super::Applied { last_log_id, membership_log_id, membership, state }
+}
+
 pub fn meta_of(header: &Header) -> raft::SnapshotMeta {
     let membership = header.membership.clone().into();
     raft::SnapshotMeta {
@@ -74,7 +80,7 @@ pub fn meta_of(header: &Header) -> raft::SnapshotMeta {
     }
 }
 
-/// A complete snapshot file. Cheap to clone, and still readable when a newer one has replaced it.
+/// A complete snapshot file. Cheap to clone, and still readable after a newer snapshot has replaced it.
 #[derive(Debug, Clone)]
 pub struct SnapshotFile {
     file: Arc<File>,
@@ -90,7 +96,7 @@ impl SnapshotFile {
         Ok(Self { file: Arc::new(file), path, length, is_suspect: Arc::default() })
     }
 
-    /// Its length in bytes, never 0.
+    /// The file's length in bytes, never 0.
     #[allow(clippy::len_without_is_empty, reason = "a snapshot is never empty")]
     pub fn len(&self) -> u64 {
         self.length
@@ -100,7 +106,7 @@ impl SnapshotFile {
         &self.path
     }
 
-    /// Has the file verified soon.
+    /// Marks the file as possibly damaged, so that it is verified soon.
     pub fn suspect(&self) {
         self.is_suspect.store(true, Relaxed);
     }
@@ -114,12 +120,13 @@ impl SnapshotFile {
         written.ok().and_then(|written| written.elapsed().ok()).unwrap_or_default()
     }
 
-    /// Whether it was neither removed, nor replaced by another snapshot of the same revision.
+    /// Whether the path still refers to this file, which was neither removed nor replaced by another snapshot of the
+    /// same revision.
     pub(super) fn has_its_name(&self) -> bool {
         matches!((self.file.metadata(), self.path.metadata()), (Ok(open), Ok(named)) if open.ino() == named.ino())
     }
 
-    /// Up to `length` bytes from `offset`.
+    /// Reads up to `length` bytes of the file, starting at `offset`.
     pub async fn read_at(&self, offset: u64, length: usize) -> io::Result<Vec<u8>> {
         let file = self.file.clone();
         let length = length.min(usize::try_from(self.length - offset).unwrap_or(usize::MAX));
@@ -131,7 +138,7 @@ impl SnapshotFile {
         .await?
     }
 
-    /// Starts to read its rows.
+    /// Opens a reader for the snapshot's rows.
     pub fn read(&self) -> io::Result<SnapshotReader> {
         SnapshotReader::open(&self.path)
     }
@@ -152,7 +159,7 @@ pub struct SnapshotWriter {
 }
 
 impl SnapshotWriter {
-    /// Starts a file in `folder`.
+    /// Starts to write a snapshot file in `folder`, under a temporary name.
     pub fn begin(folder: &Path, header: Header) -> io::Result<Self> {
         let (unfinished, file) = Unfinished::create(folder)?;
         let mut writer = Self {
@@ -188,7 +195,7 @@ impl SnapshotWriter {
         Ok(())
     }
 
-    /// Completes and syncs the file, and then gives it its name.
+    /// Completes and syncs the file, and then renames it to its final name.
     pub fn finish(mut self) -> io::Result<SnapshotFile> {
         self.flush_rows()?;
         let trailer = encode(&(self.rows, self.items));
@@ -225,7 +232,8 @@ impl SnapshotWriter {
     }
 }
 
-/// Reads a complete file and checks its hashes, in little memory. The installation checks the items together with their orders.
+/// Reads a whole snapshot file and verifies its hashes, using little memory. That the items are consistent with their
+/// orders is checked only at installation.
 pub fn verify(path: &Path) -> io::Result<Header> {
     SnapshotReader::open(path)?.verify(path)
 }
@@ -242,7 +250,7 @@ pub fn newest_path(folder: &Path) -> io::Result<Option<PathBuf>> {
             _ => {}
         }
     }
-    // Names sort by index.
+    // The file names sort by log index.
     whole.sort();
     let Some(path) = whole.pop() else { return Ok(None) };
     for older in whole {
@@ -279,8 +287,8 @@ pub fn remove_older(folder: &Path, kept: &SnapshotFile) -> io::Result<()> {
     Ok(())
 }
 
-/// Gives a snapshot a second name, `before-level-LEVEL.backup` in `folder`, under which it stays when there are newer ones. Of such
-/// files only the last is kept. Other backups there are not ours to remove.
+/// Hard-links a snapshot as `before-level-LEVEL.backup` in `folder`, so that it survives newer snapshots. Removes
+/// earlier files with that prefix, but no other backups in the folder.
 pub fn keep_before(level: u8, file: &SnapshotFile, folder: &Path) -> io::Result<PathBuf> {
     let kept = folder.join(format!("{BEFORE}{level}")).with_extension(KEPT);
     for entry in fs::read_dir(folder)? {
@@ -291,13 +299,13 @@ pub fn keep_before(level: u8, file: &SnapshotFile, folder: &Path) -> io::Result<
         }
     }
     fs::hard_link(&file.path, &kept)?;
-    // An earlier release may have written the file.
+    // An earlier release may have written the file with wider permissions.
     fs::set_permissions(&kept, fs::Permissions::from_mode(PRIVATE))?;
     File::open(folder)?.sync_all()?;
     Ok(kept)
 }
 
-/// A file under a temporary name. It is removed if this is dropped before it is published.
+/// A file with a temporary name, which is deleted on drop unless it has been published.
 #[derive(Debug)]
 struct Unfinished(PathBuf);
 
@@ -321,7 +329,7 @@ impl Unfinished {
 impl Drop for Unfinished {
     fn drop(&mut self) {
         if !self.0.as_os_str().is_empty() {
-            // If this fails, the next start removes it.
+            // If the removal fails, the next start removes the file.
             let _ = fs::remove_file(&self.0);
         }
     }

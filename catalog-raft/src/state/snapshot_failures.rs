@@ -1,4 +1,4 @@
-//! Remembers that snapshots could not be written, for those who wait for one and for the metrics.
+//! Records failures to write a snapshot, for callers that wait for a snapshot and for the metrics.
 
 use std::{
     io,
@@ -10,10 +10,10 @@ use tokio::time::Instant;
 
 use super::row_check::Mismatch;
 
-/// After a failure, before the next attempt that nobody has asked for.
+/// The pause after a failed snapshot before the next automatic attempt.
 const RETRY_AFTER: Duration = Duration::from_secs(10);
 
-/// The failed snapshots of a replica.
+/// A replica's failed attempts to write a snapshot.
 #[derive(Debug, Default)]
 pub struct SnapshotFailures(Mutex<Failures>);
 
@@ -39,12 +39,13 @@ impl SnapshotFailures {
         self.add(error.to_string());
     }
 
-    /// Set for good once a snapshot has found the database damaged.
+    /// The database corruption that a snapshot has detected, if any. Once set, it is never cleared.
     pub fn mismatch(&self) -> Option<Mismatch> {
         self.lock().mismatch.clone()
     }
 
-    /// Forgets the last one, because a snapshot has succeeded or a new attempt is wanted now.
+    /// Forgets the last failure, because a snapshot has succeeded or an immediate retry is wanted. Does nothing once
+    /// corruption was detected.
     pub fn clear(&self) {
         let mut failures = self.lock();
         if failures.mismatch.is_none() {
@@ -52,17 +53,17 @@ impl SnapshotFailures {
         }
     }
 
-    /// How many there were since the start.
+    /// The number of failed snapshots since startup.
     pub fn count(&self) -> u64 {
         self.lock().count
     }
 
-    /// Why the last attempt failed, if it did.
+    /// Why the last attempt to write a snapshot failed, if it did.
     pub fn last(&self) -> Option<String> {
         self.lock().last.as_ref().map(|(_, why)| format!("a snapshot could not be written: {why}"))
     }
 
-    /// Whether another attempt is due.
+    /// Whether a snapshot may be attempted now: the last failure is old enough, and the database is not corrupt.
     pub(super) fn may_retry(&self) -> bool {
         self.mismatch().is_none() && self.lock().last.as_ref().is_none_or(|(at, _)| at.elapsed() >= RETRY_AFTER)
     }

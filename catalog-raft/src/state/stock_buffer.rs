@@ -1,4 +1,5 @@
-//! The bounded buffer of stock events. A watcher that falls behind it loses its cached stock, but not its stream.
+//! A bounded buffer of stock events for watchers. A watcher that falls behind the buffer must drop its cached stock,
+//! but keeps its stream.
 
 use std::{
     collections::VecDeque,
@@ -7,7 +8,7 @@ use std::{
 
 use catalog_model::{Revision, stock_events::StockEvent};
 
-/// The most items in all kept events.
+/// The maximum total number of items in the buffered stock events.
 const MAX_ITEMS: usize = 20_000;
 
 #[derive(Debug, Default)]
@@ -15,7 +16,7 @@ pub struct StockBuffer(Mutex<Kept>);
 
 #[derive(Debug, Default)]
 struct Kept {
-    /// In ascending order of revision.
+    /// The buffered events, in ascending order of revision.
     events: VecDeque<StockEvent>,
     items: usize,
     /// The revision of the last event that was dropped.
@@ -23,7 +24,7 @@ struct Kept {
 }
 
 impl StockBuffer {
-    /// Call it before watchers can see the event's revision.
+    /// Adds an event, and evicts old events if necessary. Must be called before watchers can see the event's revision.
     pub fn push(&self, event: StockEvent) {
         let mut kept = self.lock();
         kept.items += weight(&event);
@@ -35,7 +36,8 @@ impl StockBuffer {
         }
     }
 
-    /// Events that cover the revisions `(after, upto]`.
+    /// The events for the revisions `(after, upto]`, or a single event that covers all items if some were already
+    /// evicted.
     pub fn between(&self, after: Revision, upto: Revision) -> Vec<StockEvent> {
         let kept = self.lock();
         if after < kept.floor {

@@ -1,7 +1,8 @@
 //! The bounded buffer of changes that all watchers share.
 //!
-//! A watcher is only a position in it. One that is too slow finds its position gone and has to reload, however many watchers there
-//! are. An event too large for a frame is dropped at once, so that watchers reload instead of receiving what they must refuse.
+//! A watcher is only a position in the buffer, so memory does not grow with the number of watchers. A watcher that is
+//! too slow finds its position evicted, and has to reload. An event that is too large for a frame is dropped at once,
+//! so that watchers reload instead of receiving a frame that they must refuse.
 
 use std::{
     collections::VecDeque,
@@ -16,11 +17,12 @@ use catalog_rules::EncodedEvent;
 
 use super::stock_buffer::StockBuffer;
 
-/// The most changes kept: about a minute at 3,500 entries a second of one popular item, and 3 s at 60,000 changes a second.
+/// The maximum number of buffered changes: about a minute at 3,500 entries a second for one popular item, and 3 s at
+/// 60,000 changes a second.
 pub const MAX_CHANGES: usize = 200_000;
-/// The most changes in one frame, unless a single event has more.
+/// The maximum number of changes in one frame, unless a single event has more.
 const FRAME_CHANGES: usize = 2_000;
-/// The most bytes of events in one frame. The rest of a frame takes less than 64.
+/// The maximum size of the events in one frame. The rest of a frame takes less than 64 bytes.
 const FRAME_BYTES: usize = MAX_PAYLOAD - 64;
 
 #[derive(Debug)]
@@ -32,17 +34,17 @@ pub struct WatchBuffer {
 
 #[derive(Debug)]
 struct Kept {
-    /// In ascending order of revision, all above `floor` and at most `upto`.
+    /// The buffered events, in ascending order of revision, all above `floor` and at most `upto`.
     events: VecDeque<EncodedEvent>,
     changes: usize,
     floor: Revision,
     upto: Revision,
 }
 
-/// The events after a position.
+/// The events that follow a watcher's position.
 #[derive(Debug, PartialEq, Eq)]
 pub struct EventRange {
-    /// Every event up to here is included.
+    /// `events` includes every event up to this revision.
     pub upto: Revision,
     pub events: Vec<Bytes>,
 }
@@ -55,22 +57,22 @@ pub struct Compacted {
 }
 
 impl WatchBuffer {
-    /// An empty buffer that starts after `at`.
+    /// An empty buffer that starts after the revision `at`.
     pub fn new(at: Revision) -> Self {
         let kept = Kept { events: VecDeque::new(), changes: 0, floor: at, upto: at };
         Self { kept: Mutex::new(kept), progress: watch::Sender::new(at), stock: StockBuffer::default() }
     }
 
-    /// Adds events and moves the end to `upto`, in one step, so that a watcher never sees the new end without its events.
+    /// Adds events and advances the buffer's end to `upto` atomically, so that a watcher never sees the new end without
+    /// its events.
     pub fn publish(&self, events: impl IntoIterator<Item = EncodedEvent>, upto: Revision) {
         let mut kept = self.lock();
         for event in events {
             debug_assert!(event.revision > kept.upto && event.revision <= upto, "events come in order, once");
             if event.encoded.len() > FRAME_BYTES {
+                let EncodedEvent { changes, revision, .. } = event;
                 tracing::warn!(
-                    "the {} changes of revision {} are too large for a frame",
-                    event.changes,
-                    event.revision
+                    "the {changes} changes of revision {revision} are too large for a frame: watchers reload"
                 );
                 *kept = Kept { events: VecDeque::new(), changes: 0, floor: event.revision, upto: kept.upto };
                 continue;
@@ -88,14 +90,15 @@ impl WatchBuffer {
         self.progress.send_replace(upto);
     }
 
-    /// Drops everything up to `at`, because an installed snapshot does not say which changes led there.
+    /// Empties the buffer and continues after the revision `at`. Called after installing a snapshot, which does not
+    /// contain the changes that led to it.
     pub fn restart(&self, at: Revision) {
         *self.lock() = Kept { events: VecDeque::new(), changes: 0, floor: at, upto: at };
         self.progress.send_replace(at);
     }
 
-    /// The events after `after`, as many as fit into one frame. For a position that is not reached yet, an empty range that ends
-    /// there.
+    /// The events after the revision `after`, as many as fit into one frame. If `after` has not been reached yet,
+    /// returns an empty range that ends at `after`.
     pub fn since(&self, after: Revision) -> Result<EventRange, Compacted> {
         let kept = self.lock();
         if after < kept.floor {
@@ -108,8 +111,7 @@ impl WatchBuffer {
         for event in kept.events.range(from..) {
             bytes += event.encoded.len();
             if changes >= FRAME_CHANGES || bytes > FRAME_BYTES {
-                let upto = event.revision - 1;
-                return Ok(EventRange { upto, events });
+                return Ok(EventRange { upto: event.revision - 1, events });
             }
             changes += event.changes;
             events.push(event.encoded.clone());
@@ -122,7 +124,7 @@ impl WatchBuffer {
         self.lock().floor
     }
 
-    /// The current end, as a receiver that can wait for it to move.
+    /// A receiver of the last published revision, with which callers can wait for new revisions.
     pub fn progress(&self) -> watch::Receiver<Revision> {
         self.progress.subscribe()
     }

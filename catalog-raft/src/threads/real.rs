@@ -8,7 +8,7 @@ use tokio::sync::oneshot;
 /// Whether this is a simulation.
 pub const IS_SIMULATED: bool = false;
 
-/// Runs blocking `work` on tokio's threads for that.
+/// Runs `work` on tokio's pool for blocking tasks.
 pub async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> io::Result<T> {
     Ok(tokio::task::spawn_blocking(work).await?)
 }
@@ -23,7 +23,7 @@ pub fn spawn(name: &str, work: impl FnOnce() + Send + 'static) -> io::Result<()>
     thread::Builder::new().name(name.to_owned()).spawn(work).map(drop)
 }
 
-/// Runs `task` on a thread and a runtime of its own, where no other task can delay it.
+/// Runs `task` on a dedicated thread and runtime, where no other task can delay it.
 pub fn spawn_apart(name: &str, task: impl Future<Output = ()> + Send + 'static) -> io::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     spawn(name, move || runtime.block_on(task))
@@ -44,13 +44,13 @@ pub fn spawn_and_wait(name: &str, timeout: Duration, work: impl FnOnce() + Send 
         work();
         drop(done);
     })?;
-    // Nothing is ever sent: this returns when the sender is dropped, or when the time is over.
+    // Nothing is ever sent: this returns when the sender is dropped, or at the timeout.
     let _ = is_done.recv_timeout(timeout);
     Ok(())
 }
 
-/// Starts a thread for `work`, and returns a receiver for its result once `work` has called the function that it is given. After that
-/// call the thread has a low priority.
+/// Starts a thread for `work`, and waits until `work` calls the function that it is given. Returns a receiver for the
+/// result. After that call, the thread runs at low priority.
 pub async fn spawn_until_ready<T: Send + 'static>(
     name: &str,
     work: impl FnOnce(&dyn Fn()) -> T + Send + 'static,
@@ -65,7 +65,7 @@ pub async fn spawn_until_ready<T: Send + 'static>(
         };
         let _ = done.send(work(&ready));
     })?;
-    // If the thread panics before, the channel closes, and the receiver of the result reports it.
+    // If the thread panics before it is ready, this channel closes, and the result's receiver reports the failure.
     is_ready.recv().await;
     Ok(result)
 }

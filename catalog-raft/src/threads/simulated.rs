@@ -1,4 +1,4 @@
-//! Runs work in a simulation: at once and on its only thread, while a random time passes that a disk would take. Compiled only with
+//! Runs work in a simulation: inline on the only thread, with a random simulated delay for the disk. Compiled only with
 //! the feature `simulation`, which no released program has.
 
 use std::{
@@ -16,25 +16,25 @@ use tokio::{
     sync::oneshot,
 };
 
-/// Whether this is a simulation. Its disk is not the machine's.
+/// Whether this is a simulation, which does not use the machine's disk.
 pub const IS_SIMULATED: bool = true;
 /// How long a sync takes by default, in microseconds.
 const SYNC_US: Range<u64> = 100..3_000;
-/// How long other work with files takes, in microseconds.
+/// How long file operations other than syncs take, in microseconds.
 const WORK_US: Range<u64> = 20..2_000;
 
 thread_local! {
     static SLOW: RefCell<BTreeMap<PathBuf, Duration>> = const { RefCell::new(BTreeMap::new()) };
-    /// The folder of each host that has synced, by its runtime.
+    /// The data folder of each simulated host that has synced, keyed by the host's runtime.
     static FOLDERS: RefCell<HashMap<runtime::Id, PathBuf>> = RefCell::default();
 }
 
-/// Makes every later sync, and all other work with files, of the replica in folder `dir` take so much longer.
+/// Delays every later sync and other file operation of the replica with the data folder `dir` by `by`.
 pub fn slow_syncs(dir: &Path, by: Duration) {
     SLOW.with_borrow_mut(|slow| slow.insert(dir.to_owned(), by));
 }
 
-/// Waits as long as a sync takes.
+/// Waits for the simulated duration of a sync.
 pub(crate) async fn sync_time(dir: &Path) {
     FOLDERS.with_borrow_mut(|folders| _ = folders.entry(Handle::current().id()).or_insert_with(|| dir.to_owned()));
     disk_time(SYNC_US).await;
@@ -52,23 +52,23 @@ pub(crate) fn coin_toss() -> bool {
     rand::random()
 }
 
-/// Runs `work` after its time has passed.
+/// Runs `work` after a simulated disk delay.
 pub async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> io::Result<T> {
     disk_time(WORK_US).await;
     Ok(work())
 }
 
-/// One.
+/// Always 1, because a simulation has a single thread.
 pub fn parallelism() -> usize {
     1
 }
 
-/// Does nothing: such threads look after the disk of the machine, which a simulation does not use.
+/// Does nothing: the threads that are started this way maintain the machine's disk, which a simulation does not use.
 pub fn spawn(_name: &str, _work: impl FnOnce() + Send + 'static) -> io::Result<()> {
     Ok(())
 }
 
-/// Runs `task` beside all others.
+/// Runs `task` on the simulation's runtime, like any other task.
 pub fn spawn_apart(_name: &str, task: impl Future<Output = ()> + Send + 'static) -> io::Result<()> {
     tokio::spawn(task);
     Ok(())
@@ -84,7 +84,7 @@ pub fn spawn_and_wait(_name: &str, _timeout: Duration, work: impl FnOnce() + Sen
     Ok(())
 }
 
-/// Runs `work` at once, and delivers its result when its time has passed.
+/// Runs `work` at once, and delivers its result after a simulated disk delay.
 pub async fn spawn_until_ready<T: Send + 'static>(
     _name: &str,
     work: impl FnOnce(&dyn Fn()) -> T + Send + 'static,

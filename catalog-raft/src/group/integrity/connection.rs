@@ -9,10 +9,10 @@ use tokio::time::{Instant, timeout};
 use super::reports::ReportAnswer;
 use crate::{group::agreed_time::Reading, network::Identity};
 
-/// The kind of the frame that carries a `ReplicaReport`, and of its answer.
+/// The frame kind of a `ReplicaReport`, and of the response to it.
 pub const REPORT: u8 = 31;
 
-/// A connection that is made when first needed and kept while it works.
+/// A connection for integrity reports to one replica. Opened on first use, and reopened after a failure.
 #[derive(Debug)]
 pub(super) struct ReportConnection {
     id: NodeId,
@@ -31,12 +31,13 @@ impl ReportConnection {
         &self.address
     }
 
-    /// The other replica's clock, if the last exchange has shown it.
+    /// The other replica's wall clock, if the last exchange returned a usable time.
     pub fn clock(&self) -> Option<Reading> {
         self.clock
     }
 
-    /// As [`ReportConnection::exchange`] before any probe. TCP's handshake shows the distance.
+    /// Like [`ReportConnection::exchange`], for use before the link has been probed: estimates the round-trip time from
+    /// a TCP handshake first.
     pub async fn first_exchange(
         &mut self,
         own: &Identity,
@@ -53,7 +54,7 @@ impl ReportConnection {
         own.connect(self.id, &self.address, Purpose::Probe, own.links.timeout(self.id, within)).await
     }
 
-    /// Sends an encoded report and returns the replica's name and answer; `None` when it does not answer.
+    /// Sends an encoded report, and returns the other replica's name and response, or `None` if it does not respond.
     pub async fn exchange(
         &mut self,
         own: &Identity,
@@ -71,10 +72,11 @@ impl ReportConnection {
             let frame = connected.reader.next().await?.filter(|frame| frame.kind == REPORT);
             let payload = frame.ok_or(io::ErrorKind::UnexpectedEof)?.payload;
             let (answer, rest) = decode_first(&payload)?;
-            // An older release sends no time. If this replica was paused, the time that it reads now is too old.
-            let its_time =
-                decode_first::<u64>(rest).ok().filter(|_| sent.elapsed() <= within + own.links.round_trip(self.id));
-            self.clock = its_time.map(|(its_ms, _)| Reading::new(its_ms));
+            // An older release sends no time. Ignore the time of a late response too: this replica may have been
+            // paused, so the time would be stale.
+            if sent.elapsed() <= within + own.links.round_trip(self.id) {
+                self.clock = decode_first(rest).ok().map(|(its_ms, _)| Reading::new(its_ms));
+            }
             self.connected = Some(connected);
             io::Result::Ok(answer)
         });

@@ -1,5 +1,5 @@
-//! What replicas report about themselves, and what follows from it: a folder that is older than before, a folder of another
-//! replica, or a state that differs. No clock, disk or socket.
+//! The integrity reports that replicas exchange, and the checks that detect an outdated data folder, another replica's
+//! folder, or a diverged state. The code uses no clock, disk or socket.
 
 use std::collections::BTreeMap;
 
@@ -9,40 +9,40 @@ use serde::{Deserialize, Serialize};
 
 use crate::{disk::Start, raft::Membership};
 
-/// What a replica reports about itself. Append-only.
+/// What a replica reports about itself. This is a wire format: add new fields only at the end.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReplicaReport {
     pub id: NodeId,
-    /// The incarnation of its disk.
+    /// The random id of the replica's database.
     pub incarnation: u128,
-    /// `host:port` of its peer port in its own layout.
+    /// The replica's peer address (`host:port`), according to its own layout.
     pub address: String,
-    /// The start of its folder.
+    /// Identifies the replica's current start with its data folder.
     pub start: Start,
-    /// Counts the reports of this start: they may arrive out of order.
+    /// The report's number since the replica started. Needed because reports may arrive out of order.
     pub sequence: u64,
-    /// Index of the last entry on its disk.
+    /// The index of the last log entry on the replica's disk.
     pub last_log: u64,
-    /// Everything up to here is applied and synced, so its log can never end before.
+    /// Everything up to this revision is applied and synced, so the replica's log can never again end earlier.
     pub synced: Revision,
-    /// The last term that it has voted in, synced.
+    /// The last term in which the replica has voted and synced the vote.
     pub term: u64,
-    /// Hashes of its state at some revisions, in ascending order.
+    /// The replica's state hashes at some revisions, in ascending order.
     pub hashes: Vec<(Revision, u128)>,
 }
 
-/// The answer to a [`ReplicaReport`]. Append-only.
+/// The response to a [`ReplicaReport`]. This is a wire format: add new fields only at the end.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportAnswer {
-    /// The report of the replica that answers.
+    /// The responding replica's own report.
     pub report: ReplicaReport,
-    /// Why it refuses the replica that has sent its report.
+    /// Why the responder refuses the sender of the report, if it does.
     pub refusal: Option<String>,
-    /// It may still refuse that replica, after more checks.
+    /// Whether the responder needs more checks and may still refuse the sender.
     pub is_undecided: bool,
 }
 
-/// What this replica remembers of another one, also after a restart. Append-only.
+/// What this replica has stored on disk about another replica. This is a stored format: add new fields only at the end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KnownReplica {
     incarnation: u128,
@@ -64,7 +64,7 @@ impl KnownReplica {
         self.incarnation == report.incarnation && self.start != report.start
     }
 
-    /// Whether this comes from a later report of the same start.
+    /// Whether `self` was recorded from a later report of the same start than `report`.
     fn is_newer(&self, report: &ReplicaReport) -> bool {
         self.start == report.start && self.sequence > report.sequence
     }
@@ -73,7 +73,7 @@ impl KnownReplica {
 /// Refuses a replica that runs on another disk than the one that joined the group.
 pub fn refuse_wrong_disk(membership: &Membership, name: &str, report: &ReplicaReport) -> Option<String> {
     let member = membership.get_node(&report.id)?;
-    // A replica with an empty disk finds out by itself, with a message that fits better: see `founding`.
+    // A replica with an empty disk detects the problem itself, with a better message: see `founding`.
     let is_empty = report.last_log == 0 && report.term == 0;
     (!is_empty && member.incarnation != report.incarnation).then(|| {
         format!(
@@ -83,7 +83,7 @@ pub fn refuse_wrong_disk(membership: &Membership, name: &str, report: &ReplicaRe
     })
 }
 
-/// Refuses a replica whose folder lacks something that it had before.
+/// Refuses a replica whose data folder lacks entries, votes or starts that the replica has reported before.
 pub fn refuse_older_copy(known: &KnownReplica, name: &str, report: &ReplicaReport) -> Option<String> {
     if known.incarnation != report.incarnation || known.is_newer(report) {
         return None;
@@ -92,9 +92,7 @@ pub fn refuse_older_copy(known: &KnownReplica, name: &str, report: &ReplicaRepor
         format!("it had entries up to {}, and now ends at {}", known.synced, report.last_log)
     } else if report.term < known.term {
         format!("it had voted in term {}, and now knows terms up to {}", known.term, report.term)
-    } else if (report.start.count, report.start.number) != (known.start.count, known.start.number)
-        && report.start.count <= known.start.count
-    {
+    } else if report.start != known.start && report.start.count <= known.start.count {
         format!("it had been started {} times, and this is start {}", known.start.count, report.start.count)
     } else {
         return None;
@@ -105,7 +103,7 @@ pub fn refuse_older_copy(known: &KnownReplica, name: &str, report: &ReplicaRepor
     ))
 }
 
-/// Adds a report to what is known. Of the same disk, the greatest index and term ever reported are kept.
+/// Records `report` in `known`. For the same disk, keeps the highest synced revision and term ever reported.
 pub fn remember(known: &mut BTreeMap<NodeId, KnownReplica>, report: &ReplicaReport) {
     if known.get(&report.id).is_some_and(|known| known.is_newer(report)) {
         return;
@@ -122,14 +120,15 @@ pub fn remember(known: &mut BTreeMap<NodeId, KnownReplica>, report: &ReplicaRepo
 pub struct Divergence {
     /// The revision at which the states differ.
     pub revision: Revision,
-    /// The replicas with another state than the majority; without a majority, all that reported one.
+    /// The replicas whose state differs from the majority's. Without a majority, all replicas that reported a hash.
     pub replicas: Vec<NodeId>,
     /// Whether a majority has the same state, so that the wrong ones are known.
     pub is_decided: bool,
 }
 
-/// Compares the state hashes that replicas of a group of `voters` have reported. States that differ once differ for good, so
-/// any revision will do: this takes the newest one at which a majority agrees.
+/// Compares the state hashes that the replicas of a group with `voters` voters have reported. States that have diverged
+/// never converge again, so any revision will do. Returns the newest difference at which a majority agrees, or else the
+/// newest difference.
 pub fn find_divergence(voters: usize, hashes: &BTreeMap<NodeId, Vec<(Revision, u128)>>) -> Option<Divergence> {
     let mut by_revision: BTreeMap<Revision, BTreeMap<NodeId, u128>> = BTreeMap::new();
     for (id, hashes) in hashes {

@@ -13,25 +13,26 @@ use crate::raft::Membership;
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Leader<'a> {
     pub id: NodeId,
-    /// The term of its vote in memory, which is never behind the saved one.
+    /// The term of the leader's vote in memory, which is never lower than that of the saved vote.
     pub term: u64,
     pub committed: Revision,
-    /// The term of that entry.
+    /// The term of the last committed entry.
     pub committed_term: u64,
-    /// The last membership in its log.
+    /// The latest membership in the leader's log.
     pub membership: &'a Membership,
     pub is_membership_committed: bool,
 }
 
 impl Leader<'_> {
-    /// `None` if the voters must be asked.
+    /// Returns the read index if the leader and `witness` suffice to confirm it, or `None` if the voters must be asked.
     pub fn read_index(&self, witness: Witness) -> Option<Revision> {
         let [voters] = &self.membership.get_joint_config()[..] else { return None };
         let agreeing = voters.iter().filter(|id| [self.id, witness.id].contains(id)).count();
         let is_majority = agreeing > voters.len() / 2;
         // Another disk under the same id knows nothing of the member's votes.
         let is_member = self.membership.get_node(&witness.id)?.incarnation == witness.incarnation;
-        // Until then, earlier leaders may have committed more than this one knows.
+        // Until the leader has committed an entry of its own term, earlier leaders may have committed more than it
+        // knows.
         let has_committed = self.committed_term == self.term;
         let is_confirmed = is_majority && is_member && witness.term == self.term;
         (is_confirmed && has_committed && self.is_membership_committed).then_some(self.committed)

@@ -25,12 +25,14 @@ use crate::{
     raft::{LogId, Peer},
 };
 
-/// A learner that lacks at most this many entries may vote: it gets them while the change is committed.
+/// A learner may become a voter if it lags by at most this many entries: it receives them while the change is
+/// committed.
 const MAX_LAG_TO_VOTE: u64 = 1_000;
-/// The same in bytes. Orders may wait for them.
+/// The maximum lag in bytes of a learner that becomes a voter. Orders may have to wait until these bytes are
+/// replicated.
 pub(super) const MAX_BYTES_TO_VOTE: usize = 512 << 10;
 
-/// A change as openraft takes it.
+/// A membership change in openraft's form.
 pub(super) type Changes = ChangeMembers<NodeId, Peer>;
 
 /// The group as its leader sees it.
@@ -38,53 +40,54 @@ pub(super) type Changes = ChangeMembers<NodeId, Peer>;
 pub(super) struct Group {
     /// The id of the leader, which is this replica.
     pub leader: NodeId,
-    /// The voters; while a change is half done, the old ones and then the new ones.
+    /// The voter sets: normally one, and during a joint change the old set followed by the new set.
     pub configs: Vec<BTreeSet<NodeId>>,
-    /// Milliseconds since the change was requested. Only a replica heard from since then counts as answering: one heard just
-    /// before may be down, and a change that counts on it would cost the quorum.
+    /// Milliseconds since the change was requested. Only a replica that has responded since then counts as reachable: a
+    /// replica that responded just before may be down, and relying on it could lose the quorum.
     pub requested_ms_ago: u64,
     /// Whether an entry of this leader's term is committed.
     pub has_committed_in_term: bool,
     /// Whether the newest membership is committed.
     pub is_committed: bool,
-    /// Log id of the membership.
+    /// The id of the log entry that contains the committed membership.
     pub log_id: Option<LogId>,
     /// The members and their progress.
     pub members: Members,
-    /// Those that lack more bytes than their links carry in a moment, however few entries that is.
+    /// The replicas that lag by too many bytes to catch up quickly, however few entries that is.
     pub backlogged: BTreeSet<NodeId>,
 }
 
-/// What the leader does about a change.
+/// What the leader does with a requested membership change.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Decision {
-    /// The group is as requested.
+    /// The membership is already as requested.
     AlreadyDone,
     Make(Changes),
-    /// Finish the change of voters that is half done. The requested one has to be decided again after it.
+    /// Complete the half-finished change of voters. The requested change must be decided again afterwards.
     Finish,
-    /// Hand the leadership to one of these first.
+    /// Hand the leadership to one of these voters first, because the change removes the leader.
     HandOver(BTreeSet<NodeId>),
 }
 
-/// Why a change is not made.
+/// Why a membership change or a handover is refused.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Refusal {
-    /// It may become possible within moments.
+    /// The request may succeed in a moment, so it is worth retrying.
     NotYet(String),
-    /// It stays impossible until somebody acts.
+    /// The request cannot succeed until the operator changes something.
     Final(String),
 }
 
 pub(super) fn decide(group: &Group, based_on: u64, change: &MemberChange) -> Result<Decision, Refusal> {
-    let Group { members, .. } = group;
+    let members = &group.members;
     if !group.is_committed {
-        return Err(Refusal::NotYet("another change of the group is under way".to_owned()));
+        return Err(Refusal::NotYet("another change of the group is under way: try again".to_owned()));
     }
     if members.index != based_on {
         return Err(Refusal::Final("the group has changed meanwhile: look at it again".to_owned()));
     }
-    // A leader without its majority would keep the change in its log, to be made whenever the majority is back.
+    // Check the quorum first. A leader without a majority would keep the change in its log, and it would take effect
+    // whenever the majority returns.
     for config in &group.configs {
         check_quorum(group, config)?;
     }
@@ -92,14 +95,14 @@ pub(super) fn decide(group: &Group, based_on: u64, change: &MemberChange) -> Res
         return Err(Refusal::NotYet("a new leader is still taking over: try again".to_owned()));
     }
     if let [_, .., new] = group.configs.as_slice() {
-        // The last leader ended between the two halves of a change.
+        // The previous leader failed between the two steps of a joint change.
         return unless_leader_goes(group, new, Decision::Finish);
     }
     match change {
         MemberChange::AddLearner(newcomer) => add_learner(group, newcomer),
         MemberChange::Voters(voters) => change_voters(group, voters.iter().copied().collect()),
         MemberChange::RemoveLearner(id) if members.votes(*id) => {
-            Err(Refusal::Final(format!("{} is a voter", name(members, *id))))
+            Err(Refusal::Final(format!("{} is a voter, not a learner", name(members, *id))))
         }
         MemberChange::RemoveLearner(id) if members.get(*id).is_none() => Ok(Decision::AlreadyDone),
         MemberChange::RemoveLearner(id) => Ok(Decision::Make(ChangeMembers::RemoveNodes([*id].into()))),
@@ -137,7 +140,7 @@ fn change_voters(group: &Group, voters: BTreeSet<NodeId>) -> Result<Decision, Re
         return Ok(Decision::AlreadyDone);
     }
     if voters.is_empty() {
-        return Err(Refusal::Final("a group without voters serves nobody".to_owned()));
+        return Err(Refusal::Final("a group without voters serves nobody: keep at least one".to_owned()));
     }
     for id in voters.iter().filter(|id| !members.votes(**id)) {
         check_caught_up(group, *id)?;
@@ -146,7 +149,7 @@ fn change_voters(group: &Group, voters: BTreeSet<NodeId>) -> Result<Decision, Re
     unless_leader_goes(group, &voters, Decision::Make(ChangeMembers::ReplaceAllVoters(voters.clone())))
 }
 
-/// `otherwise` if the leader stays among `voters`; else one of them has to lead first.
+/// Returns `otherwise` if the leader is among the new `voters`. If not, the leader must first hand over to one of them.
 fn unless_leader_goes(group: &Group, voters: &BTreeSet<NodeId>, otherwise: Decision) -> Result<Decision, Refusal> {
     if voters.contains(&group.leader) {
         return Ok(otherwise);
@@ -194,11 +197,10 @@ pub(super) fn successors(group: &Group, to: Option<NodeId>) -> Result<Vec<NodeId
     let mut unable = Vec::new();
     for id in others().filter(|id| to.is_none_or(|to| to == *id)) {
         let named = name(members, id);
-        let last = members.last_log;
         if !answers(group, id) {
             unable.push(format!("{named} does not answer"));
         } else if !can_lead_soon(group, id) {
-            unable.push(format!("{named} is at entry {} of {last}", matched(id)));
+            unable.push(format!("{named} is at entry {} of {}", matched(id), members.last_log));
         } else {
             able.push(id);
         }
@@ -233,7 +235,7 @@ fn check_caught_up(group: &Group, id: NodeId) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// Refuses unless a majority of `voters` answers the leader.
+/// Refuses unless a majority of `voters` has responded to the leader since the request.
 fn check_quorum(group: &Group, voters: &BTreeSet<NodeId>) -> Result<(), Refusal> {
     let needed = voters.len() / 2 + 1;
     let (answering, silent): (BTreeSet<NodeId>, BTreeSet<NodeId>) = voters.iter().partition(|id| answers(group, **id));

@@ -1,4 +1,4 @@
-//! Reads a view of the state, part by part, so that a long list never lies in memory as a whole.
+//! Reads data from the state in parts, so that a long list is never in memory as a whole.
 
 use catalog_model::{
     Revision, check_query,
@@ -11,16 +11,16 @@ use tokio::time::Instant;
 use super::Reads;
 use crate::state::{Installing, State};
 
-/// The data of one view.
+/// The result of one read, which is returned in one or more parts.
 pub struct Parts {
-    /// The revision of the state that it comes from.
+    /// The revision of the state that the data comes from.
     pub revision: Revision,
     /// The part that has been read already.
     first: Option<Data>,
     rest: Option<Box<ItemList>>,
 }
 
-/// The items that are still to be read. That takes no lock.
+/// The rest of a list of items. It is read from an immutable view, without a lock.
 struct ItemList {
     view: catalog_rules::View,
     query: ItemQuery,
@@ -36,7 +36,7 @@ impl ItemList {
         }
         let view = state.view().map_err(unavailable)?;
         if (query.topic.is_some() || query.words.is_some()) && !view.has_index() {
-            // The client then asks another replica.
+            // On `Unavailable`, the client retries at another replica.
             let why = format!("{replica} has just started, and is still building its search index");
             return Err(Refusal::Unavailable(why));
         }
@@ -58,45 +58,32 @@ impl ItemList {
 }
 
 impl Parts {
-    /// As [`Parts::read`], with the expensive work in the pool. Locks are taken here and not there: `apply` must never wait for a
-    /// thread of low priority.
+    /// Like [`Parts::read`], but runs the expensive work in the pool for bulk reads. Locks are taken before entering
+    /// the pool, because `apply` must never wait for a low-priority thread.
     pub(super) async fn read_in(reads: &Reads, view: &ReadScope, deadline: Instant) -> Result<Self, Refusal> {
         let Reads { bulk: pool, state, name: replica, .. } = reads;
-        match view {
+        let (revision, data) = match view {
             ReadScope::Items(query) => {
                 let list = ItemList::open(state, query, replica)?;
                 let is_short = list.view.given() <= SHORT_PAGE;
                 let parts = if is_short { list.read() } else { pool.run(deadline, || list.read()).await? };
-                parts.with_stock(state, query)
+                return parts.with_stock(state, query);
             }
             ReadScope::ItemSummary(query) => {
                 let list = ItemList::open(state, query, replica)?;
                 let revision = list.view.applied();
                 let summary = pool.run(deadline, move || list.view.summary(&list.query)).await?;
-                Ok(Self {
-                    revision,
-                    first: Some(Data::ItemSummary(summary.expect("`open` checks the index"))),
-                    rest: None,
-                })
+                (revision, Data::ItemSummary(summary.expect("`open` checks the index")))
             }
             ReadScope::Orders(_) | ReadScope::Journal(_) | ReadScope::Sales(_) => {
-                let (revision, data) = reads.read_reports(view, deadline).await?;
-                Ok(Self { revision, first: Some(data), rest: None })
+                reads.read_reports(view, deadline).await?
             }
-            ReadScope::ErasurePreview(query) => {
-                let (revision, data) = reads.preview_erasure(query.clone(), deadline).await?;
-                Ok(Self { revision, first: Some(data), rest: None })
-            }
-            ReadScope::Order(id) => {
-                let (revision, data) = reads.read_order(*id, deadline).await?;
-                Ok(Self { revision, first: Some(data), rest: None })
-            }
-            ReadScope::Changes(query) => {
-                let (revision, data) = reads.read_changes(query, deadline).await?;
-                Ok(Self { revision, first: Some(data), rest: None })
-            }
-            _ => Self::read(state, view, replica),
-        }
+            ReadScope::ErasurePreview(query) => reads.preview_erasure(query.clone(), deadline).await?,
+            ReadScope::Order(id) => reads.read_order(*id, deadline).await?,
+            ReadScope::Changes(query) => reads.read_changes(query, deadline).await?,
+            _ => return Self::read(state, view, replica),
+        };
+        Ok(Self { revision, first: Some(data), rest: None })
     }
 
     /// Whether this is an order with units left to ship, which only [`Parts::read_in`] reads completely.
@@ -105,7 +92,8 @@ impl Parts {
         order.shipping.as_ref().is_some_and(|shipping| !shipping.to_ship.is_empty())
     }
 
-    /// Adds the stock if `query` asks for it. Such a list has one part, because a view has no stock.
+    /// Adds each item's stock if `query` asks for it. Such a list has only one part, because the immutable view of the
+    /// items does not include their stock.
     fn with_stock(self, state: &State, query: &ItemQuery) -> Result<Self, Refusal> {
         match self.first {
             Some(Data::Items { items, more }) if query.with_stock => {
@@ -116,19 +104,13 @@ impl Parts {
         }
     }
 
-    /// Reads `view` from the state of the replica `replica`.
+    /// Reads the data that `view` selects from `state`. `replica` is this replica's name, for error messages.
     #[deny(clippy::wildcard_enum_match_arm)]
     pub(super) fn read(state: &State, view: &ReadScope, replica: &str) -> Result<Self, Refusal> {
-        let (revision, data) = match view {
-            ReadScope::Item(item_number) => {
-                let (revision, item) = state.item(*item_number).map_err(unavailable)?;
-                (revision, Data::Item(item))
-            }
+        let read = match view {
+            ReadScope::Item(number) => state.item(*number).map(|(at, item)| (at, Data::Item(item))),
             ReadScope::Items(query) => return ItemList::open(state, query, replica)?.read().with_stock(state, query),
-            ReadScope::Order(id) => {
-                let (revision, order) = state.order(*id).map_err(unavailable)?;
-                (revision, Data::Order(order))
-            }
+            ReadScope::Order(id) => state.order(*id).map(|(at, order)| (at, Data::Order(order))),
             ReadScope::Orders(_)
             | ReadScope::Journal(_)
             | ReadScope::Sales(_)
@@ -137,36 +119,22 @@ impl Parts {
             | ReadScope::ItemSummary(_) => {
                 unreachable!("these are bulk reads")
             }
-            ReadScope::Hold(id) => {
-                let (revision, hold) = state.hold(*id).map_err(unavailable)?;
-                (revision, Data::Hold(hold.map(Box::new)))
-            }
-            ReadScope::Retention => {
-                let (revision, status) = state.retention().map_err(unavailable)?;
-                (revision, Data::Retention(Box::new(status)))
-            }
-            ReadScope::Holders => state.holders().map_err(unavailable)?,
-            ReadScope::RemovedTokens(query) => state.removed_tokens(query).map_err(unavailable)?,
-            ReadScope::Holds(query) => state.holds(query).map_err(unavailable)?,
-            ReadScope::WaitingList(item_number) => state.waiting_list(*item_number).map_err(unavailable)?,
-            ReadScope::Stock(item_number) => {
-                let (revision, stock) = state.stock(*item_number).map_err(unavailable)?;
-                (revision, Data::Stock(stock))
-            }
-            ReadScope::Webhooks => {
-                let (revision, webhooks) = state.webhooks().map_err(unavailable)?;
-                (revision, Data::Webhooks(webhooks))
-            }
-            ReadScope::Shop => {
-                let (revision, shop) = state.shop().map_err(unavailable)?;
-                (revision, Data::Shop(shop))
-            }
-            _ => return Err(Refusal::Invalid(format!("{replica} does not know this read"))),
+            ReadScope::Hold(id) => state.hold(*id).map(|(at, hold)| (at, Data::Hold(hold.map(Box::new)))),
+            ReadScope::Retention => state.retention().map(|(at, status)| (at, Data::Retention(Box::new(status)))),
+            ReadScope::Holders => state.holders(),
+            ReadScope::RemovedTokens(query) => state.removed_tokens(query),
+            ReadScope::Holds(query) => state.holds(query),
+            ReadScope::WaitingList(number) => state.waiting_list(*number),
+            ReadScope::Stock(number) => state.stock(*number).map(|(at, stock)| (at, Data::Stock(stock))),
+            ReadScope::Webhooks => state.webhooks().map(|(at, webhooks)| (at, Data::Webhooks(webhooks))),
+            ReadScope::Shop => state.shop().map(|(at, shop)| (at, Data::Shop(shop))),
+            _ => return Err(Refusal::Invalid(format!("{replica} does not know this read: upgrade the replica"))),
         };
+        let (revision, data) = read.map_err(unavailable)?;
         Ok(Self { revision, first: Some(data), rest: None })
     }
 
-    /// As [`Parts::next_v2`], in the frozen type.
+    /// Like [`Parts::next_v2`], but converts the data to the older, frozen protocol.
     pub fn next_part(&mut self) -> Option<(protocol::Data, bool)> {
         self.next_v2().map(|(data, last)| (data.into_legacy(OrderForm::Full), last))
     }

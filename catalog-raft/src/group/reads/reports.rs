@@ -15,12 +15,12 @@ use tokio::time::{Instant, timeout_at};
 
 use super::{Reads, parts::unavailable};
 
-/// How long a read waits for the indexer. After a second its client would ask the next replica.
+/// How long a read waits for the indexer. Less than the second after which its client would try the next replica.
 const INDEX_WAIT: Duration = Duration::from_millis(500);
-/// From this percentage on, the indexer only lags behind a burst of writes, and is worth waiting for.
+/// From this percentage on, the indexer is merely lagging after a burst of writes, so a read waits until its deadline.
 const ALMOST_INDEXED: u8 = 98;
 
-/// When a read first found the index behind. Its time in the queue of expensive reads before that does not count.
+/// When a read first found the index incomplete. Time that the read spent queued before that does not count as waiting.
 #[derive(Default)]
 struct IndexWait(Option<Instant>);
 
@@ -31,7 +31,8 @@ impl IndexWait {
 }
 
 impl Reads {
-    /// Only an order that needs a short shelf goes to the pool, to find out whether it is one of those that wait.
+    /// Reads an order. If it needs stock from a location that is short of units, the pool for expensive reads works out
+    /// whether the order is among those that must wait.
     pub(super) async fn read_order(&self, id: OrderId, deadline: Instant) -> Result<(Revision, Data), Refusal> {
         let (revision, found) = self.state.order_and_shortages(id).map_err(unavailable)?;
         let order = match found {
@@ -45,8 +46,9 @@ impl Reads {
         Ok((revision, Data::Order(order)))
     }
 
-    /// Waits for the revision of a cursor. Either this replica lags or the cursor is from another history, and only the end of the log
-    /// tells which.
+    /// Waits until this replica has reached a cursor's revision, or the leader's read index if that is lower. A cursor
+    /// that is ahead means that this replica lags or that the cursor is from another history, and only the read index
+    /// shows which.
     async fn reach_cursor(&self, revision: Revision, deadline: Instant) -> Result<(), Refusal> {
         if revision <= self.state.applied() {
             return Ok(());
@@ -68,7 +70,8 @@ impl Reads {
         self.bulk.run(deadline, move || (view.applied(), Data::Changes(view.changes(group, &query)))).await
     }
 
-    /// Counts by the agreed time, as the erasure would. The last entry of a quiet store may be days old.
+    /// Counts the orders that an erasure by age would affect. Uses the replicas' agreed current time, as the erasure
+    /// would, because the last entry of an idle store may be days old.
     pub(super) async fn preview_erasure(
         &self,
         mut query: ErasurePreviewQuery,

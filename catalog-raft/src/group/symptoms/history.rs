@@ -1,16 +1,18 @@
-//! How the probes of one link have fared in the last minute. A link that loses packets is never bad for long, only often.
+//! The results of one link's probes in the last minute. A link that loses packets fails often but briefly, so only its
+//! history reveals the problem.
 
 use std::{collections::VecDeque, time::Duration};
 
-/// The time between two samples.
+/// The interval at which each link's state is sampled.
 pub const CHECK: Duration = Duration::from_millis(250);
-/// The samples of a minute.
+/// The number of samples that are kept per link: one minute.
 const WINDOW: usize = 240;
-/// A link that has been good, or bad, for so many samples in a row is just that.
+/// A link that has been good, or bad, for this many consecutive samples is steady and does not count as unreliable.
 const STEADY: usize = 80;
-/// Fewer bad spells are single events.
+/// A link counts as unreliable only after at least this many separate runs of bad samples.
 const MIN_SPELLS: usize = 3;
-/// A link is unreliable if its probes are lost for a tenth of the time, or late for this many times as long.
+/// A lost probe weighs as much as this many late probes. A link is unreliable if its probes are lost a tenth of the
+/// time.
 const LOST_WEIGHT: usize = 4;
 const UNRELIABLE: usize = LOST_WEIGHT * WINDOW / 10;
 
@@ -19,7 +21,7 @@ const UNRELIABLE: usize = LOST_WEIGHT * WINDOW / 10;
 pub enum Probe {
     Good,
     Late,
-    /// As late as a packet that TCP has to send again, or without a response.
+    /// The probe got no response, or was as late as a packet that TCP had to retransmit.
     Lost,
 }
 
@@ -38,12 +40,14 @@ impl History {
         (self.weight() >= UNRELIABLE).then(|| 100 * bad / self.0.len())
     }
 
-    /// Whether the link is far from unreliable. The links of a sick machine do not all reach the limit at the same moment.
+    /// Whether the link is well below the threshold for being unreliable. The margin is needed because the links of a
+    /// sick machine do not all reach the threshold at the same moment.
     pub fn is_sound(&self) -> bool {
         self.weight() < UNRELIABLE / 3
     }
 
-    /// The weight of the bad spells without the worst, so that one outage beside some outliers does not count.
+    /// The total weight of the runs of bad samples, without the worst run, so that one outage and a few outliers do not
+    /// make a link unreliable.
     fn weight(&self) -> usize {
         let samples = Vec::from_iter(self.0.iter().map(|probe| match probe {
             Probe::Good => 0,

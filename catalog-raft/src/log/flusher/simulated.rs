@@ -5,7 +5,7 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use super::{Flush, QUEUE, Syncing};
 use crate::threads as simulation;
 
-/// The task's queue. The task ends with its simulated host, whatever still waits.
+/// The queue of the simulated sync task. The task ends with its simulated host, even if requests are pending.
 #[derive(Debug)]
 pub(super) struct Worker(UnboundedSender<Flush>);
 

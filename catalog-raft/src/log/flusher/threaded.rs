@@ -1,4 +1,4 @@
-//! The thread that syncs.
+//! The background thread that syncs the database.
 
 use std::{
     sync::mpsc::{Receiver, Sender, channel},
@@ -7,7 +7,7 @@ use std::{
 
 use super::{Flush, QUEUE, Syncing};
 
-/// The thread and its queue.
+/// The sync thread and its request queue.
 #[derive(Debug)]
 pub(super) struct Worker {
     sender: Option<Sender<Flush>>,
@@ -21,7 +21,7 @@ impl Worker {
         Ok(Self { sender: Some(sender), thread: Some(thread) })
     }
 
-    /// Queues a request. False when the thread has ended.
+    /// Queues a sync request. Returns false if the sync thread has ended.
     pub(super) fn send(&self, flush: Flush) -> bool {
         self.sender.as_ref().is_some_and(|sender| sender.send(flush).is_ok())
     }
@@ -31,7 +31,7 @@ impl Drop for Worker {
     fn drop(&mut self) {
         self.sender = None;
         if let Some(thread) = self.thread.take() {
-            // If the thread panicked, that has been printed.
+            // If the thread panicked, the panic has already been printed.
             let _ = thread.join();
         }
     }

@@ -1,6 +1,7 @@
-//! One run of pipelined appends to a follower: requests go out as they come, and answers come back in order.
+//! One session of pipelined appends to a follower: requests are sent as they arrive, and responses come back in order.
 //!
-//! A long append goes in parts (`window.rs`). Each receipt restarts the timeout, so an append may take as long as its link needs.
+//! A large append is sent in parts (`window.rs`). Each part's receipt restarts the timeout, so an append may take as
+//! long as its link needs.
 
 use std::{io, time::Duration};
 
@@ -25,23 +26,24 @@ use crate::{
 
 type AppendResult = openraft::raft::AppendResult<TypeConfig>;
 
-/// Longer appends go in parts. Batches of orders are rarely so long.
+/// Appends larger than this are sent in parts. Batches of orders are rarely that large.
 const MAX_WHOLE_BYTES: usize = 16 << 10;
 
 pub(super) struct AppendSession<'s, S> {
     to: &'s Destination,
-    /// For each response.
+    /// The timeout for each response.
     timeout: Duration,
     connection: &'s mut OpenConnection,
-    /// `None` once it has ended.
+    /// Raft's stream of requests, or `None` once the stream has ended.
     requests: Option<S>,
     first: Option<AppendEntriesRequest<TypeConfig>>,
     /// When the oldest request in flight must be answered.
     answer_by: Instant,
     window: Window,
-    /// The rest of a long append. Later requests wait for it.
+    /// The unsent rest of a large append. Later requests wait until it is sent.
     unsent: Bytes,
-    /// The next answer is to a request that Raft has not made, and matters only if it is a refusal.
+    /// Whether the next response belongs to our own check of the follower's log, not to a request from Raft. That
+    /// response is passed on only if it is a refusal.
     is_checking: bool,
 }
 
@@ -49,7 +51,7 @@ impl<'s, S> AppendSession<'s, S>
 where
     S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + Unpin + 'static,
 {
-    /// Sends `first` and then `requests`.
+    /// Creates a session that sends `first` and then `requests` over `connection`.
     pub fn new(
         connection: &'s mut OpenConnection,
         to: &'s Destination,
@@ -70,29 +72,26 @@ where
         }
     }
 
-    /// The next answer, and the session if it goes on.
+    /// Returns the next response, together with the session unless it has ended.
     pub async fn next(mut self) -> Option<(io::Result<AppendResult>, Option<Self>)> {
         match self.next_answer().await {
             Ok(Some(answer)) if answer.is_ok() => Some((Ok(answer), Some(self))),
             Ok(None) => None,
             // After a refusal the follower answers none of the later requests.
-            Ok(Some(refusal)) => {
+            refusal_or_error => {
                 self.connection.discard();
-                Some((Ok(refusal), None))
-            }
-            Err(error) => {
-                self.connection.discard();
-                Some((Err(error), None))
+                Some((refusal_or_error.transpose()?, None))
             }
         }
     }
 
-    /// Sends requests until an answer comes; `None` when all are sent and answered.
+    /// Sends requests until a response arrives. Returns `None` when all requests have been sent and answered.
     async fn next_answer(&mut self) -> io::Result<Option<AppendResult>> {
         if let Some(first) = self.first.take() {
             self.send(&first).await?;
             if !self.unsent.is_empty() {
-                // Raft may still be searching for the end of the follower's log. A wrong guess must not cost megabytes.
+                // Check with an empty append first: Raft may still be searching for the end of the follower's log, and
+                // a wrong guess must not cost megabytes.
                 self.send(&AppendEntriesRequest { entries: Vec::new(), ..first }).await?;
                 self.is_checking = true;
             }
@@ -125,7 +124,8 @@ where
         }
     }
 
-    /// The last of the answers that have already arrived. It includes what those before it say, and each costs Raft some time.
+    /// Consumes `first` and all responses that have already arrived, and returns the first refusal or else the last
+    /// acknowledgement. That acknowledgement implies the earlier ones, and each would cost Raft some time.
     fn last_buffered(&mut self, first: Frame) -> io::Result<Option<AppendAnswer>> {
         let now = Instant::now();
         self.answer_by = now + self.timeout;
@@ -146,11 +146,11 @@ where
         Ok(last)
     }
 
-    /// Sends a short request, and leaves a long one to [`Self::send_parts`].
+    /// Sends a small request at once, and leaves a large request for [`Self::send_parts`].
     async fn send(&mut self, request: &AppendEntriesRequest<TypeConfig>) -> io::Result<()> {
         if request.entries.is_empty() && self.to.purpose == Purpose::RaftData {
-            // It only tells the follower what is committed. Clients that wait for an answer come first: a follower on this
-            // machine that applies their commands takes a core from them.
+            // This request only carries the commit index, so answer waiting clients first: a follower on the same
+            // machine would compete with them for a core while it applies the entries.
             tokio::task::yield_now().await;
         }
         let payload = AppendFrame::encode(request);
@@ -161,7 +161,7 @@ where
         self.send_frame(kind::APPEND, &payload).await
     }
 
-    /// Sends as much of a long append as the window allows.
+    /// Sends as much of a large append as the flow-control window allows.
     async fn send_parts(&mut self) -> io::Result<()> {
         while !self.unsent.is_empty()
             && let Some(bytes) = self.window.next_part(self.unsent.len(), Instant::now())
@@ -189,7 +189,7 @@ where
 
 impl<S> Drop for AppendSession<'_, S> {
     fn drop(&mut self) {
-        // The follower would take the next session's parts for the rest of this append.
+        // Do not reuse the connection, or the follower would treat the next session's parts as the rest of this append.
         if !self.unsent.is_empty() {
             self.connection.discard();
         }

@@ -1,4 +1,4 @@
-//! Asks a voter for the last term that it has voted in. A question does not wait for the answer to the one before it.
+//! Asks a voter for the last term in which it has voted. The requests are pipelined.
 
 use std::{io, time::Duration};
 
@@ -20,8 +20,9 @@ use crate::network::{
 };
 
 impl PeerClient {
-    /// Asks now, and again whenever `questions` changes, until all are answered. Calls `answered` with the value that `questions` had
-    /// when a question was sent, and with the term. `within` is the timeout on a local network.
+    /// Requests the peer's term now, and again whenever `questions` changes, until all requests are answered. For each
+    /// response, calls `answered` with the value that `questions` had when the request was sent, and with the term.
+    /// `within` is the timeout on a local network.
     pub async fn ask_terms(
         &self,
         questions: &mut watch::Receiver<u64>,
@@ -29,7 +30,7 @@ impl PeerClient {
         mut answered: impl FnMut(u64, u64),
     ) -> io::Result<()> {
         let mut channel = self.votes.lend(self.to.clone());
-        // The peer may have restarted since the connection was last used.
+        // If an existing connection fails, retry on a new connection: the peer may have restarted since the last use.
         if channel.is_open() && exchange(&mut channel, questions, within, &mut answered).await.is_ok() {
             return Ok(());
         }
@@ -37,7 +38,8 @@ impl PeerClient {
     }
 }
 
-/// After a failure the connection owes an answer, so it is not used again.
+/// Requests terms over one connection until all are answered. After a failure the connection has an unanswered request,
+/// so it is not reused.
 async fn exchange(
     channel: &mut Channel,
     questions: &mut watch::Receiver<u64>,

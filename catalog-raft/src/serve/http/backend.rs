@@ -1,4 +1,4 @@
-//! The replica as the backend of the shared routes.
+//! Implements the backend of the HTTP routes that replicas share with the other servers.
 
 use std::sync::Arc;
 
@@ -57,7 +57,7 @@ impl Backend for Api {
         };
         Box::pin(async move {
             let mut parts = self.reads.read_v2(&scope, at, deadline.saturating_duration_since(Instant::now())).await?;
-            // A page fits into one part.
+            // One page of results always fits into the first part.
             let (data, _) = parts.next_v2().ok_or_else(|| Refusal::Unavailable("the view has no data".to_owned()))?;
             Ok(Read { data, origin: Origin { revision: parts.revision, replica: self.reads.id(), cache_status: None } })
         })

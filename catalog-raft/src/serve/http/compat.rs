@@ -1,4 +1,4 @@
-//! The catalog's operations of the compatible surface.
+//! The replica's operations of the compatible routes, which serve older clients.
 
 use std::{sync::Arc, time::Instant};
 
@@ -28,10 +28,10 @@ use tokio_stream::{StreamExt, wrappers::ReceiverStream};
 use super::Api;
 use crate::group::reads::Parts;
 
-/// Parts of a long list that are read ahead of a slow client.
+/// How many parts of a long list are read ahead of a slow client.
 const PARTS_AHEAD: usize = 2;
 
-/// Answers all paths without a route of their own.
+/// Handles all paths that have no route of their own, which includes the compatible routes.
 pub(super) async fn answer(State(api): State<Arc<Api>>, request: Request) -> Response {
     let began = Instant::now();
     let at = read_at(request.headers(), request.uri().query());
@@ -44,7 +44,7 @@ pub(super) async fn answer(State(api): State<Arc<Api>>, request: Request) -> Res
 impl Api {
     async fn respond(&self, call: &mut Call, at: Result<ReadAt, String>) -> Handled {
         match operation_of(call).await? {
-            // Order servers sell, and front ends invalidate.
+            // Buys are served by order servers, and cache invalidations by front ends.
             Operation::Buy(_) | Operation::Invalidate(_) => {
                 Err(Refused::new(404, "not-found", "replicas do not serve this operation: ask a front end"))
             }
@@ -84,7 +84,7 @@ fn item_body(operation: &Operation, item: Option<&Item>) -> Bytes {
     }
 }
 
-/// A short list in one piece, a long one part by part as the client reads it.
+/// Responds with a list of items: a short list in one piece, and a long list streamed as the client reads it.
 fn list(operation: &Operation, first: Vec<Item>, last: bool, mut rest: Parts, pool: BulkPool) -> Response {
     let mut writer = match operation {
         Operation::Search(_) => ListWriter::search(),
@@ -92,17 +92,15 @@ fn list(operation: &Operation, first: Vec<Item>, last: bool, mut rest: Parts, po
     };
     let first = writer.part(&first);
     if last {
-        let body = [first, writer.end()].concat();
-        return json(StatusCode::OK, body);
+        return json(StatusCode::OK, [first, writer.end()].concat());
     }
     let (sender, receiver) = mpsc::channel::<Bytes>(PARTS_AHEAD);
     tokio::spawn(async move {
         loop {
             let next = move || {
-                let part = if let Some((Data::Items { items, .. }, _)) = rest.next_part() {
-                    Some(writer.part(&items))
-                } else {
-                    None
+                let part = match rest.next_part() {
+                    Some((Data::Items { items, .. }, _)) => Some(writer.part(&items)),
+                    _ => None,
                 };
                 (part, rest, writer)
             };
@@ -113,7 +111,7 @@ fn list(operation: &Operation, first: Vec<Item>, last: bool, mut rest: Parts, po
                 return;
             }
         }
-        // The client is gone if this fails.
+        // This send fails only if the client has disconnected.
         let _ = sender.send(writer.end()).await;
     });
     let stream = tokio_stream::once(first).chain(ReceiverStream::new(receiver)).map(Ok::<_, std::convert::Infallible>);
@@ -122,7 +120,7 @@ fn list(operation: &Operation, first: Vec<Item>, last: bool, mut rest: Parts, po
     response
 }
 
-/// The state that a read asks for. The default is this replica's own.
+/// The consistency that a request asks for. The default is this replica's current state.
 fn read_at(headers: &HeaderMap, query: Option<&str>) -> Result<ReadAt, String> {
     match query {
         None | Some("") => {}

@@ -1,4 +1,4 @@
-//! `POST /v1/test/clock` at the replica of a dev store. The front end passes its requests on to here.
+//! `POST /v1/test/clock` at the replica of a dev store. The front end forwards that route here.
 
 use std::sync::Arc;
 
@@ -23,7 +23,7 @@ pub(super) async fn advance(
     let mut call = Call::new(backend, request);
     let key = call.key()?;
     let advance = Advance::parse(&call.body().await?)?;
-    // In a task of its own, so that a client that hangs up does not stop the clock halfway.
+    // Run in a separate task, so that a client that disconnects does not stop the clock halfway.
     let advancing = tokio::spawn(async move { clock.advance(&key, advance).await });
     Ok(Json(advancing.await.expect("a panic ends the replica")?).into_response())
 }

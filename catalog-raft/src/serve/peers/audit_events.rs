@@ -8,7 +8,7 @@ use catalog_model::{
 use cluster_tls::Principal;
 use server_kit::security::audit::{Actor, Line, describe};
 
-/// What an operator does by a request, unless it only reads or submits commands.
+/// The audit log's description of an operator's request. `None` for requests that only read or submit commands.
 pub(super) fn name(request: &v2::Request) -> Option<String> {
     let v2::Request::Control(request) = request else { return None };
     Some(match request {
@@ -31,12 +31,13 @@ pub(super) fn name(request: &v2::Request) -> Option<String> {
     })
 }
 
-/// The lines that wait for the answer to a request, each with the place of its command.
+/// The audit lines that await the response to a request, each with the position of its command in the request.
 #[derive(Debug, Default)]
 pub(super) struct AuditEvents(Vec<(usize, Line)>);
 
 impl AuditEvents {
-    /// Servers write the lines of the changes that they pass on: only they know who asked.
+    /// The audit lines for `request`. Commands from other servers get none: those servers write the lines themselves,
+    /// since only they know who asked.
     pub fn of(actor: &Actor, holder: Option<Principal>, request: &v2::Request) -> Self {
         match (request, holder) {
             (v2::Request::Submit { commands, .. }, Some(Principal::Operator)) => {
@@ -48,11 +49,11 @@ impl AuditEvents {
         }
     }
 
-    /// The lines with their outcomes. `applied` is this replica's revision.
+    /// Completes the audit lines with the outcomes in `response`. `applied` returns this replica's revision.
     pub fn answered(self, response: &v2::Response, applied: impl Fn() -> Revision) -> impl Iterator<Item = Line> {
         self.0.into_iter().filter_map(move |(at, line)| {
             let (done, why, revision) = match response {
-                // The leader will be asked next.
+                // The client will retry at the leader, which writes the audit line.
                 v2::Response::Refused(Refusal::NotLeader { .. }) => return None,
                 v2::Response::Refused(Refusal::Unknown) => (None, None, None),
                 v2::Response::Refused(refusal) => (Some(false), Some(refusal.to_string()), None),

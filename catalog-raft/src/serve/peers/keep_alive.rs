@@ -1,5 +1,6 @@
-//! A client's status checks wait behind its long request, so on a narrow link it would take this replica for silent. While such a
-//! request advances, the client gets responses with an id that it never uses.
+//! Sends keep-alive responses while a large request is arriving. A client's status checks queue behind its large
+//! request, so on a slow link the client would consider this replica dead. The keep-alives have a request id that the
+//! client never uses.
 
 use std::{io, time::Duration};
 
@@ -8,10 +9,11 @@ use catalog_net::frame::{FrameReader, progress::next_with_progress};
 use tokio::{io::AsyncRead, sync::mpsc, time::Instant};
 
 const INTERVAL: Duration = Duration::from_millis(100);
-/// Clients below this level expect only responses that they have asked for.
+/// The lowest feature level at which clients tolerate unsolicited keep-alive responses.
 const KEEP_ALIVE_LEVEL: u8 = 10;
 
-/// The next frame of a client of `level`.
+/// Reads the next frame from a client of feature level `level`, sending keep-alives to `responses` while the frame is
+/// arriving.
 pub(super) async fn next_request<R: AsyncRead + Unpin>(
     reader: &mut FrameReader<R>,
     level: u8,
@@ -22,7 +24,7 @@ pub(super) async fn next_request<R: AsyncRead + Unpin>(
         if level >= KEEP_ALIVE_LEVEL && quiet_since.get_or_insert_with(Instant::now).elapsed() >= INTERVAL {
             quiet_since = Some(Instant::now());
             let response = ResponseEncoding::Level(level).encode(u64::MAX, Response::Refused(Refusal::Unknown));
-            // A full queue has enough signs of life.
+            // If the queue is full, its responses already show that this replica is alive.
             let _ = responses.try_send(response);
         }
     };

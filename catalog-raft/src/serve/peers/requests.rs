@@ -32,19 +32,19 @@ use super::{
 };
 use crate::group::reads::{Parts, Reads};
 
-/// Requests of one connection that are processed at once. More wait in its socket.
+/// The maximum number of concurrent requests per connection. Further requests wait in the socket.
 const MAX_REQUESTS: usize = 1024;
-/// Answers of one connection that wait to be written.
+/// The maximum number of queued responses per connection.
 const MAX_ANSWERS: usize = 256;
-/// Bytes at which a write takes no further answers.
+/// Queued responses are combined into one write until it reaches this size.
 const WRITE_BYTES: usize = 256 << 10;
-/// How long the client may read nothing.
+/// The connection is closed if the client reads nothing for this long.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
-/// The longest that a request may wait, whatever it asks for.
+/// The upper limit on the waiting time that a request may ask for.
 const MAX_WAIT: Duration = Duration::from_secs(60);
 
 impl Peers {
-    /// Serves a client that reads responses of `level`.
+    /// Serves the requests of one client, encoding the responses for feature level `level`.
     pub(super) async fn requests(
         self: &Arc<Self>,
         actor: &Actor,
@@ -56,7 +56,8 @@ impl Peers {
         let (answers, queue) = mpsc::channel(MAX_ANSWERS);
         let writing = tokio::spawn(write_answers(queue, writer));
         let permits = Arc::new(Semaphore::new(MAX_REQUESTS));
-        // With TLS the client does not notice that the writer has given up, until the reader is dropped too.
+        // Stop reading once the writer has given up: with TLS, the client notices that only when the reader is dropped
+        // too.
         while let Some(frame) = next_request(&mut reader, level, &answers).await?
             && !answers.is_closed()
         {
@@ -64,11 +65,12 @@ impl Peers {
                 let findings = self.symptoms.findings();
                 let sentences: Vec<_> =
                     findings.iter().map(|finding| (&finding.replica, finding.to_string())).collect();
-                // The loop ends if the writer has.
+                // If the writer has ended, the loop's condition ends the loop.
                 let _ = answers.send((SYMPTOMS, encode(&sentences))).await;
                 continue;
             }
-            // The id comes first, so that a request of a later version can be refused without losing the others.
+            // Decode the id separately, so that a request from a later version can be refused without closing the
+            // connection.
             let (id, body) = decode_first::<u64>(&frame.payload)?;
             let mut route = None;
             let (encoding, body) = match frame.kind {
@@ -80,12 +82,10 @@ impl Peers {
                 v2::REQUEST => (ResponseEncoding::Level(level), decode::<Request>(body)),
                 protocol::REQUEST => {
                     let body = decode::<protocol::Request>(body);
-                    (
-                        ResponseEncoding::Frozen(body.as_ref().map(ResponseForm::of).unwrap_or_default()),
-                        body.map(Request::from),
-                    )
+                    let form = body.as_ref().map(ResponseForm::of).unwrap_or_default();
+                    (ResponseEncoding::Frozen(form), body.map(Request::from))
                 }
-                kind => return Err(io::Error::new(io::ErrorKind::InvalidData, format!("an unexpected frame {kind}"))),
+                kind => return Err(crate::network::unexpected_frame(kind)),
             };
             let reply = Reply { id, encoding, answers: answers.clone() };
             let Ok(body) = body else {
@@ -103,7 +103,7 @@ impl Peers {
                 continue;
             }
             if let Request::Control(protocol::Request::Status) = body {
-                // Every other server asks several times a second.
+                // Answer status requests inline, because every other server sends several per second.
                 reply.send(control(self, protocol::Request::Status).await.into()).await;
                 continue;
             }
@@ -118,7 +118,8 @@ impl Peers {
                 && self.raft.is_leader()
                 && let Err(refusal) = self.reads.check_loaded()
             {
-                // An item that is added before the first ones would keep them out for good.
+                // Refuse writes until the initial items are loaded: an item added earlier would prevent their loading
+                // forever.
                 self.reads.metrics().refused(&refusal);
                 reply.send(Response::Refused(refusal)).await;
                 continue;
@@ -134,7 +135,7 @@ impl Peers {
         writing.await.map_err(io::Error::other)?
     }
 
-    /// Answers a read that needs no waiting. Most reads do not, so they need no task of their own.
+    /// Answers a read at once if it needs no waiting. That is true of most reads, which then need no task.
     fn read_now(&self, request: &Request) -> Option<Result<Parts, Refusal>> {
         match request {
             Request::Read { scope, at, .. } => self.reads.read_now(scope, *at),
@@ -143,7 +144,7 @@ impl Peers {
     }
 }
 
-/// Serves a request that neither submits nor reads.
+/// Serves a control request, which is any request other than a write or a read of data.
 async fn control(peers: &Peers, request: protocol::Request) -> protocol::Response {
     use protocol::{Request, Response};
     let Peers { reads, membership, snapshots, upgrades, .. } = peers;
@@ -171,10 +172,6 @@ fn wait(wait_ms: u32) -> Duration {
     Duration::from_millis(u64::from(wait_ms)).min(MAX_WAIT)
 }
 
-fn counted<T>(reads: &Reads, result: Result<T, Refusal>) -> Result<T, Refusal> {
-    result.inspect_err(|refusal| reads.metrics().refused(refusal))
-}
-
 /// The kind and the payload of a frame.
 type EncodedResponse = (u8, Vec<u8>);
 
@@ -185,14 +182,16 @@ struct Reply {
 }
 
 impl Reply {
-    /// The larger futures are boxed, because a task is copied several times, and most are submissions.
+    /// Processes a request and sends its response. The larger futures are boxed to keep the task small: it is copied
+    /// several times, and most requests are submissions.
     async fn request(&self, peers: &Peers, route: Option<Route>, request: Request, audit_events: AuditEvents) {
         let Peers { reads, security, .. } = peers;
         let report = |timing: &Timing| self.report(timing);
         let response = match (route, request) {
             (Some(route), request) => Box::pin(peers.routed(route, &request, MAX_WAIT, report)).await,
             (None, Request::Submit { commands, wait_ms }) => {
-                let logged: Vec<_> = commands.iter().filter(|_| peers.log_requests).map(|command| command.id).collect();
+                let logged =
+                    if peers.log_requests { commands.iter().map(|command| command.id).collect() } else { Vec::new() };
                 match peers.submit(commands, wait(wait_ms), report).await {
                     Ok(answers) => {
                         for (command, answer) in logged.iter().zip(&answers) {
@@ -226,14 +225,14 @@ impl Reply {
         if matches!(self.encoding, ResponseEncoding::Level(TIMING_LEVEL..)) {
             let mut payload = encode_with_room(&self.id, 2 * Timing::BYTES);
             timing.encode_onto(&mut payload);
-            // If the queue is full, responses go first.
+            // If the queue is full, drop the timing report in favour of responses.
             let _ = self.answers.try_send((TIMING, payload));
         }
     }
 
-    /// Sends all parts; false when the connection is closed.
+    /// Sends all parts of a read's result. Returns false if the connection is closed.
     async fn parts(&self, reads: &Reads, parts: Result<Parts, Refusal>) -> bool {
-        let mut parts = match counted(reads, parts) {
+        let mut parts = match parts.inspect_err(|refusal| reads.metrics().refused(refusal)) {
             Ok(parts) => parts,
             Err(refusal) => return self.send(Response::Refused(refusal)).await,
         };
@@ -263,7 +262,7 @@ impl Reply {
     }
 }
 
-/// The first frame of a response, and what did not fit into it.
+/// Encodes the first frame of a response, and returns it with the rest of the response if that did not fit.
 fn encode_response(
     id: u64,
     encoding: &ResponseEncoding,
@@ -275,7 +274,8 @@ fn encode_response(
     if bytes.len() <= MAX_PAYLOAD {
         return ((kind, bytes), rest);
     }
-    // The client would close the connection, and lose all that waits there.
+    // Send a refusal instead of an oversized frame, on which the client would close the connection and lose all its
+    // pending requests.
     let refusal = if is_committed {
         Refusal::Unknown
     } else {

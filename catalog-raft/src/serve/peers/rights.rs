@@ -1,7 +1,7 @@
 //! What the holder of a certificate may do at the peer port.
 //!
-//! A replica may do all that an operator may: whoever speaks Raft can read and write everything anyway. A retired one may only
-//! ask for status and members, from which it learns to stop.
+//! A replica may do everything that an operator may, since anyone who speaks Raft can read and write everything anyway.
+//! A retired replica may only ask for the status and the members, from which it learns that it must stop.
 
 use catalog_model::{
     protocol::Request as Control,
@@ -40,9 +40,10 @@ impl Peers {
     }
 }
 
-/// Refuses a connection whose sender is not the holder of its certificate, or may not come for this purpose.
+/// Refuses a connection whose handshake names someone other than the certificate's `holder`, or a purpose that is not
+/// permitted to the holder.
 fn check_hello(holder: Principal, hello: &Hello) -> Result<(), String> {
-    // An operator's tools have names of their own, and `archiver` may be one.
+    // An operator's tools choose their own names, so `archiver` counts as a claim only with an archiver's certificate.
     let named = Principal::parse(&hello.sender).filter(|named| *named != Principal::Archiver || *named == holder);
     let sender = named.unwrap_or(Principal::Operator);
     let replica = hello.sender_replica.map(|(id, _)| Principal::Catalog(id));
@@ -58,7 +59,7 @@ fn check_hello(holder: Principal, hello: &Hello) -> Result<(), String> {
     }
 }
 
-/// Only a replica itself may say how it has voted.
+/// Refuses a routed request that reports another replica's term: only a replica itself may say how it has voted.
 fn check_route(holder: Principal, route: Option<Route>) -> Result<(), String> {
     match route {
         Some(Route::From(witness)) if holder != Principal::Catalog(witness.id) => {
@@ -68,7 +69,7 @@ fn check_route(holder: Principal, route: Option<Route>) -> Result<(), String> {
     }
 }
 
-/// Refuses a request that is not the business of this kind of server.
+/// Refuses a request that the role of the certificate's `holder` does not permit.
 fn check_request(holder: Principal, request: &Request) -> Result<(), String> {
     let asks_about_group =
         matches!(request, Request::Control(Control::ReadIndex { .. } | Control::Status | Control::Members { .. }));

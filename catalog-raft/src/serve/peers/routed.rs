@@ -1,4 +1,5 @@
-//! Serves requests that go to the leader through a replica: as that replica, or as the leader.
+//! Serves requests that are relayed to the leader through another replica, both on the relaying replica and on the
+//! leader.
 
 use std::time::Duration;
 
@@ -13,7 +14,8 @@ use tokio::time::Instant;
 use super::Peers;
 
 impl Peers {
-    /// The sender's rights must have been checked: the leader sees only those of this replica.
+    /// Relays a request to the leader, or as the leader answers a relayed request for a read index. The caller must
+    /// have checked the sender's rights, because the leader sees only the relaying replica's certificate.
     pub(super) async fn routed(
         &self,
         route: Route,
@@ -34,7 +36,7 @@ impl Peers {
                 let Some(peer) = members.membership().get_node(&leader) else {
                     return Response::Refused(Refusal::NotLeader { leader: Some(leader) });
                 };
-                let witness = self.reads.witness().filter(|_| is_read);
+                let witness = if is_read { self.reads.witness() } else { None };
                 self.reads.peers().relay(leader, peer.incarnation, request, witness, deadline, report).await
             }
             Route::From(witness) if is_read => match self.reads.read_index_for(witness, deadline).await {

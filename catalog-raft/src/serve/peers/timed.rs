@@ -1,7 +1,7 @@
-//! Commits a submission, and tells its sender where the time has gone.
+//! Commits a submission, and reports to its sender how long each stage took.
 //!
-//! A sender stops listening at its deadline, or when another replica leads. So a submission that waits is reported at
-//! intervals, and not only with its response.
+//! A sender stops listening at its deadline, or when another replica leads. So the timing of a delayed submission is
+//! reported periodically, and not only with its response.
 
 use std::{pin::pin, time::Duration};
 
@@ -17,7 +17,8 @@ use super::Peers;
 const REPORT_EVERY: Duration = Duration::from_millis(250);
 
 impl Peers {
-    /// Each call of `report` replaces the one before.
+    /// Commits `commands`, and calls `report` with the time spent so far, periodically and at the end. Each report
+    /// supersedes the previous report.
     pub(super) async fn submit(
         &self,
         commands: Vec<Command>,
@@ -39,10 +40,11 @@ impl Peers {
         }
     }
 
-    /// Tells the followers' disks from the rest of the `wait` for a majority.
+    /// Moves the estimated time of the followers' disk syncs out of the stage `wait` and into a stage of its own.
     fn with_followers(&self, mut timing: Timing, wait: Stage) -> Timing {
         timing.leader = self.identity.id;
-        // An entry may wait for the sync before its own. The leader syncs meanwhile.
+        // Allow for two syncs, since an entry may wait for the previous sync. Subtract the leader's sync, which runs in
+        // parallel.
         let syncing = (self.identity.links.sync_of_majority() * 2).saturating_sub(timing.get(Stage::Sync));
         timing.shift(wait, Stage::FollowerSync, syncing);
         timing

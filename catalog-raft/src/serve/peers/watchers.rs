@@ -15,10 +15,11 @@ use catalog_net::{
 
 use crate::{
     group::reads::Reads,
+    network::unexpected_frame,
     state::watch_buffer::{Compacted, EventRange},
 };
 
-/// How long a watcher may read nothing.
+/// The connection is closed if the watcher reads nothing for this long.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Serves a watcher until it closes the connection or falls behind the buffer, or the replica stops.
@@ -30,7 +31,7 @@ pub(super) async fn serve(
 ) -> io::Result<()> {
     let from: WatchFrom = match reader.next().await? {
         Some(frame) if frame.kind == WATCH_FROM => decode(&frame.payload)?,
-        Some(frame) => return Err(unexpected(frame.kind)),
+        Some(frame) => return Err(unexpected_frame(frame.kind)),
         None => return Ok(()),
     };
     let buffer = reads.state().watch_buffer();
@@ -44,24 +45,22 @@ pub(super) async fn serve(
         let reached = *progress.borrow_and_update();
         is_in_log |= position <= reached;
         if !is_in_log {
-            // Other replicas may have applied more, or the position may be from a former store under this name.
+            // The position is ahead of this replica. Either other replicas have applied more, or the position is from
+            // an earlier store with the same name.
             match reads.log_end().await {
                 Some(end) if end < position => {
-                    write(&mut writer, &encode(&WatchFrame::Compacted { oldest: buffer.oldest() })).await?;
-                    return Ok(());
+                    return write(&mut writer, &encode(&WatchFrame::Compacted { oldest: buffer.oldest() })).await;
                 }
                 end => is_in_log = end.is_some(),
             }
         }
         let (mut frame, upto) = match buffer.since(position) {
             Ok(EventRange { upto, events }) => (events_frame(position, upto, &events), upto),
-            Err(Compacted { oldest }) => {
-                write(&mut writer, &encode(&WatchFrame::Compacted { oldest })).await?;
-                return Ok(());
-            }
+            Err(Compacted { oldest }) => return write(&mut writer, &encode(&WatchFrame::Compacted { oldest })).await,
         };
         if upto > position || is_idle {
-            // Below that level, a cache might keep the incomplete stock response of an older replica.
+            // Send stock events only from `STOCK_LEVEL` on. Below it, a cache might keep an older replica's incomplete
+            // stock response.
             if wants_stock && reads.state().level() as u8 >= STOCK_LEVEL {
                 stock_events::append(&mut frame, &buffer.stock.between(position, upto), upto);
             }
@@ -77,7 +76,7 @@ pub(super) async fn serve(
                 None => is_idle = true,
             },
             frame = reader.next() => match frame? {
-                Some(frame) => return Err(unexpected(frame.kind)),
+                Some(frame) => return Err(unexpected_frame(frame.kind)),
                 None => return Ok(()),
             },
         }
@@ -86,8 +85,4 @@ pub(super) async fn serve(
 
 async fn write(writer: &mut OwnedWriteHalf, frame: &[u8]) -> io::Result<()> {
     write_frame_unless_stalled(writer, WATCH, frame, WRITE_TIMEOUT).await
-}
-
-fn unexpected(kind: u8) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, format!("an unexpected frame {kind} from a watcher"))
 }

@@ -1,4 +1,4 @@
-//! Keeps the indexes of orders, the journal and sales close behind the state, in the background.
+//! Updates the indexes of orders, the journal and sales in the background, shortly after the state changes.
 
 use std::{
     sync::{Arc, Weak},
@@ -23,16 +23,18 @@ use crate::{
     threads,
 };
 
-/// The pause between two rounds. While the commit rate is high and no query waits, a round is one batch.
+/// The pause between two rounds of indexing. While the commit rate is high and no query waits, a round indexes only one
+/// batch.
 const PAUSE: Duration = Duration::from_secs(2);
-/// While the store is written to, a short tail is indexed only in one of so many rounds: each batch rewrites sums.
+/// While the store is being written to, a small backlog is indexed only once in this many rounds, because each batch
+/// rewrites the sales totals.
 const SHORT_TAIL_ROUNDS: u32 = 15;
-/// The most customer rows in one write, for which the log has to wait.
+/// The maximum number of customer index rows per write, since writes to the log have to wait for it.
 const ROWS_PER_WRITE: usize = 1024;
-/// How many rows of sales may stay in the write buffer once the indexer rests.
+/// When the indexer has caught up, it flushes the sales table's write buffer if that has more rows than this.
 const MAX_BUFFERED_SUMS: u64 = 10_000;
 
-/// A handle of the indexer's task, which ends with the state. Cheap to clone.
+/// A handle to the indexer's task, which ends when the state is dropped. Cheap to clone.
 #[derive(Debug, Clone, Default)]
 pub struct Indexer {
     wanted: Arc<Notify>,
@@ -47,11 +49,11 @@ impl Indexer {
         indexer
     }
 
-    /// Has the indexer catch up without pauses, and returns after its next step.
+    /// Makes the indexer catch up without pauses, and returns after its next batch.
     pub async fn hurry(&self) {
         let mut stepped = self.stepped.subscribe();
         self.wanted.notify_one();
-        // It cannot fail, since `self` has the sender.
+        // `changed` cannot fail, since `self` holds the sender.
         let _ = stepped.changed().await;
     }
 
@@ -68,10 +70,10 @@ impl Indexer {
                 if state.db.space().is_low() {
                     break;
                 }
-                let step =
-                    threads::run_blocking(move || state.index_step(is_urgent, is_urgent || is_quiet || round == 0))
-                        .await;
-                // The runtime is shutting down, or the step has panicked, which ends the process.
+                let takes_short_tail = is_urgent || is_quiet || round == 0;
+                let step = threads::run_blocking(move || state.index_step(is_urgent, takes_short_tail)).await;
+                // An error means that the runtime is shutting down, or that the step has panicked, which ends the
+                // process.
                 let Ok(reached) = step else { return };
                 self.stepped.send_replace(());
                 if (rate.is_high(applied()) && !is_urgent) || reached.is_none_or(|reached| reached >= target) {
@@ -99,7 +101,8 @@ impl State {
         reached
     }
 
-    /// Each batch rewrites the same sums, and a query steps over all their old versions until a flush drops them.
+    /// Flushes the sales table if its write buffer is large. Each batch rewrites the same totals, and queries must skip
+    /// all their old versions until a flush drops them.
     fn flush_sums(&self) {
         let db = self.db.raw();
         let sales = self.db.cf(column_family(Table::Sales));
@@ -108,28 +111,27 @@ impl State {
             && !self.db.space().is_low()
             && let Err(error) = self.db.flush(column_family(Table::Sales), false)
         {
-            tracing::warn!("the index of sales could not be flushed: {error}");
+            tracing::warn!("the index of sales could not be flushed: {error}: check the disk");
         }
     }
 
-    /// Writes a batch that was computed from `source`. `None` if a snapshot has replaced that, or the disk is almost full.
+    /// Writes an index batch that was computed from `source`, and returns its revision. `None` if a snapshot has
+    /// replaced the state since, or the disk is almost full.
     pub(super) fn write_index(&self, source: &DiskTables<'_>, batch: &IndexBatch) -> Option<Revision> {
         let customers = batch.customers.chunks(ROWS_PER_WRITE).map(|rows| (rows, true));
         for (rows, are_customers) in customers.chain([(&batch.rows[..], false)]) {
-            // Neither an erasure nor an installation reaches the disk between the checks and the write.
+            // This lock keeps erasures and snapshot installations from reaching the disk between the checks and the
+            // write.
             let writing = self.unwritten.lock().expect(NOT_POISONED);
             let now =
                 self.tables().ok().filter(|now| now.generation == source.generation && !self.db.space().is_low())?;
             let may_be_erased = are_customers && now.applied.state.erased_at != source.applied.state.erased_at;
             let mut write = batch_of(rows.iter().map(RowWrite::size));
-            put_rows(
-                &self.db,
-                &mut write,
-                rows.iter().filter(|row| !(may_be_erased && or_fatal(is_erased(&now, row)))),
-            );
+            let kept = rows.iter().filter(|row| !(may_be_erased && or_fatal(is_erased(&now, row))));
+            put_rows(&self.db, &mut write, kept);
             self.db.write(write);
             drop(writing);
-            // The lock is not fair, and the state machine may be waiting for it.
+            // Yield, because the lock is not fair and the state machine may be waiting for it.
             std::thread::yield_now();
         }
         Some(batch.revision)

@@ -21,7 +21,7 @@ impl SnapshotReader {
         Ok(Self { header, rows })
     }
 
-    /// The next rows; `None` after the last ones, when the trailer has been checked.
+    /// The next batch of rows. Returns `None` at the end of the file, after checking the trailer.
     pub fn next_rows(&mut self) -> io::Result<Option<Rows>> {
         self.rows.next_rows()
     }

@@ -37,7 +37,7 @@ impl SnapshotReceiver {
         threads::run_blocking(move || file.write_all_at(&bytes, offset)).await?
     }
 
-    /// Syncs and verifies the file, and gives it its name.
+    /// Syncs the received file, verifies it against `meta`, and renames it to its final name.
     pub async fn finish(mut self, meta: &raft::SnapshotMeta) -> io::Result<SnapshotFile> {
         let meta = meta.clone();
         threads::run_blocking(move || {
