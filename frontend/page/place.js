@@ -166,7 +166,8 @@ export class Place {
    * @returns {string[]}
    */
   #describe() {
-    const [held, list] = [this.#held, this.#list];
+    const held = this.#held;
+    const list = this.#list;
     if (!held) return ["Joining the list", ""];
     if (held.state !== "waiting") return ENDINGS[held.state] ?? ["The wait is over", "Nothing was bought."];
     const cutOff = this.#isCutOff && "The shop does not answer. You keep your place.";

@@ -36,7 +36,8 @@ export function countdown(opensAt) {
   if (offset === null) return "Not open yet";
   const seconds = Math.ceil((Date.parse(opensAt) - offset - performance.now()) / 1000);
   if (seconds <= 0) return "Opening";
-  const [hours, minutes] = [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60];
+  const hours = Math.floor(seconds / 3600);
+  const minutes = Math.floor(seconds / 60) % 60;
   if (hours >= 48) return `Opens in ${many(Math.floor(hours / 24), "day")}`;
   return `Opens in ${hours > 0 ? `${hours}:${twoDigits(minutes)}` : minutes}:${twoDigits(seconds % 60)}`;
 }

@@ -1,8 +1,10 @@
 // Decides whether a call may hedge, that is, send another attempt while an earlier attempt is still running. This
 // module does no I/O and reads no clock. Times are in seconds.
 
-const [TOKENS, CALLS_PER_TOKEN] = [5, 10];
-const [PROBE_INTERVAL, QUIET] = [1, 5];
+const TOKENS = 5;
+const CALLS_PER_TOKEN = 10;
+const PROBE_INTERVAL = 1;
+const QUIET = 5;
 const LATENCY_DECAY = 0.9;
 /** Matches the routes that are slow even on a healthy store, and expensive to run twice. */
 export const HEAVY = /^[^?]*(\/v1\/sales|\/preview|:(batch|erase|export|import)|\/webhooks\/[^/]+\/test)(\?|$)/;

@@ -12,7 +12,8 @@ import { jsonObject } from "./wire.js";
  * The revision must expire, because after the store is wiped it would make every read fail.
  */
 const SESSION = 5;
-const [FIRST_PAUSE, LONGEST_PAUSE] = [0.05, 1];
+const FIRST_PAUSE = 0.05;
+const LONGEST_PAUSE = 1;
 /** Seconds until a call that was not allowed to hedge (send a parallel attempt) checks again. */
 const RECHECK = 0.05;
 /** Node.js error codes for a failed connection or TLS handshake, which prove that the request was never sent. */

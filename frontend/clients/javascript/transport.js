@@ -61,7 +61,8 @@ export class Transport {
    * @param {object} [query] omit the query for a route that may not accept the parameter `read`
    */
   async read(path, query) {
-    const [began, catchesUp] = [now(), query && this.frontEnds.mayLagDelivery()];
+    const began = now();
+    const catchesUp = query && this.frontEnds.mayLagDelivery();
     const { min_revision = 0, ...filters } = filtersOf(query ?? {});
     if (catchesUp) filters.read = "linearizable";
     const attempts = new Attempts(this.frontEnds, this.limits, `GET /v1${path}`);
@@ -175,7 +176,9 @@ export class Transport {
     /** @type {Record<string, string>} */
     const headers = { Accept: "text/event-stream", "X-Request-Id": attempts.trace.requestId };
     while (!signal?.aborted) {
-      const [attempt, alarm, parse] = [attempts.begin(), new Alarm(attempts.secondsToOpen(), signal), eventParser()];
+      const attempt = attempts.begin();
+      const alarm = new Alarm(attempts.secondsToOpen(), signal);
+      const parse = eventParser();
       /** @type {unknown} */
       let failure = new Error("the stream has ended");
       /**

@@ -158,7 +158,8 @@ export const itemOf = (item) => ({ tracked: true, on_sale: true, ...item, in_sto
 /** Parses a byte stream into Server-Sent Events. An incomplete event is never returned. */
 export function eventParser() {
   const decoder = new TextDecoder();
-  let [rest, fields] = ["", /** @type {Record<string, string>} */ ({})];
+  let rest = "";
+  let fields = /** @type {Record<string, string>} */ ({});
   return function* (/** @type {Uint8Array} */ chunk) {
     const lines = (rest + decoder.decode(chunk, { stream: true })).split(/\r?\n/);
     rest = lines.pop() ?? "";

@@ -61,7 +61,8 @@ const changedBy = (cost, change) => Number((BigInt(cost) * BigInt(10_000 + chang
 /** @type {Form} */
 export function changePrices(items, onDone) {
   const how = selectField("how", "Change", [["percent", "By a percentage"], ["fixed", "To one price"]]);
-  const [percent, price] = [percentField("percent", "Percent", "Such as +5 or -20. Prices are rounded to the smallest unit."), priceField(undefined)];
+  const percent = percentField("percent", "Percent", "Such as +5 or -20. Prices are rounded to the smallest unit.");
+  const price = priceField(undefined);
   const isFixed = () => how.read() === "fixed";
   price.element.hidden = true;
   how.element.addEventListener("change", () => ([percent.element.hidden, price.element.hidden] = [isFixed(), !isFixed()]));

@@ -11,11 +11,13 @@ const percent = (fraction) => `${(100 * fraction).toFixed(3)}%`;
  * @type {(amounts: number[]) => number[]}
  */
 function ticksFor(amounts) {
-  const [low, high] = [Math.min(0, ...amounts), Math.max(1, ...amounts)];
+  const low = Math.min(0, ...amounts);
+  const high = Math.max(1, ...amounts);
   const rough = Math.max(1, (high - low) / 4);
   const magnitude = 10 ** Math.floor(Math.log10(rough));
   const step = magnitude * ([1, 2, 5].find((factor) => factor * magnitude >= rough) ?? 10);
-  const [top, bottom] = [Math.ceil(high / step), Math.floor(low / step)];
+  const top = Math.ceil(high / step);
+  const bottom = Math.floor(low / step);
   return Array.from({ length: top - bottom + 1 }, (_, index) => (top - index) * step);
 }
 

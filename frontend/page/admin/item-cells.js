@@ -55,7 +55,8 @@ export function sumOf(items, figure) {
  */
 export function priceOf(items) {
   const costs = items.map((item) => item.cost);
-  const [low, high] = [Math.min(...costs), Math.max(...costs)];
+  const low = Math.min(...costs);
+  const high = Math.max(...costs);
   return h("span", { class: "price-range" }, low < high ? [h("span", {}, `${money(low)} –`), " "] : [], h("span", {}, money(high)));
 }
 
@@ -79,7 +80,8 @@ export function stockOf(all) {
   const tracked = items.filter((item) => item.tracked !== false);
   if (tracked.length === 0) return [muted("Not tracked")];
   const sum = (/** @type {(item: Item) => number} */ units) => tracked.reduce((total, item) => total + units(item), 0);
-  const [held, promised] = [sum((item) => item.held), sum((item) => item.promised ?? 0)];
+  const held = sum((item) => item.held);
+  const promised = sum((item) => item.promised ?? 0);
   const owing = tracked.filter((item) => item.owed);
   const owed = `${count(sum((item) => item.owed ?? 0))} owed`;
   return [

@@ -49,7 +49,8 @@ export const RETRIES = 5;
  */
 export function runJob({ steps, ...report }) {
   const sizeOf = () => steps.reduce((sum, { size }) => sum + size, 0);
-  const [total, begun] = [sizeOf(), Date.now()];
+  const total = sizeOf();
+  const begun = Date.now();
   const sendNext = async () => {
     if (Date.now() - begun > RETRY_WITHIN_MS) throw new Problem({ status: 422, data: { detail: "this job began too long ago to continue safely. Check what was saved, then start again" } });
     // Split only a step that has no idempotency key yet. A step with a key may have taken effect, and must not change.
@@ -99,7 +100,8 @@ export function showProgress({ title, noun, measure, sendNext, warning, remarks,
   };
 
   const run = async () => {
-    let [message, mayContinue] = ["Stopped.", true];
+    let message = "Stopped.";
+    let mayContinue = true;
     isStopping = false;
     addEventListener("beforeunload", warn);
     dialog.addEventListener("cancel", stop);

@@ -113,7 +113,8 @@ export function overviewPage(page) {
   const low = card("Low or sold out", link("View all", "items", { show: "low" }), lowItems(page).element);
   if (!may("read")) return [...top, ...firstStepsOr(page, ...work, locked("read", "sales"), low)];
   work.push(recentWarnings(page));
-  const [days, best] = [salesByDay(page), bestSellers(page)];
+  const days = salesByDay(page);
+  const best = bestSellers(page);
   const filters = new Filters(page, days, best);
   const controls = h("div", { class: "filters inline" },
     filters.select("days", "Period", PERIODS), filters.select("as", "View", [["", "Chart"], ["table", "Table"]]), filters.channel());

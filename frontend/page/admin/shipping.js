@@ -127,7 +127,8 @@ export function reallocate(order, locations) {
     fields: [...units.fields, ...options],
     submit: "Change location",
     write: () => {
-      const [lines, values] = [units.read(), valuesOf(options)];
+      const lines = units.read();
+      const values = valuesOf(options);
       const done = `${locationName(locations, values.to)} now ships ${many(unitsIn(lines), "unit")} of order ${orderName(order)}.`;
       const path = `/v1/orders/${order.id}/reallocations`;
       const body = { ...values, lines, restock: values.restock === "yes" };

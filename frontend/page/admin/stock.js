@@ -88,7 +88,9 @@ function recount(item, locations) {
    * @type {Map<string, number>}
    */
   const latest = new Map();
-  let [location, counted, races] = ["", 0, 0];
+  let location = "";
+  let counted = 0;
+  let races = 0;
   const choice = choiceField("changed", "The stock has changed", [["difference", "Apply my difference"], ["count", "Keep my count"]], "Choose whether to apply your difference or to keep your count.");
   choice.element.hidden = true;
   const place = locationFields(locations);

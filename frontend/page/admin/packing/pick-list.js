@@ -99,7 +99,8 @@ export function pickListPage(page) {
     if (orders.length + unmatched.length === 0) return { sheets: [], remarks: [`No orders to ship${describeScope(scope, locations)}.`] };
     const shelves = new Shelves(await itemsOf(orders, signal));
     const picks = picksOf(orders, shelves, scope.location);
-    const [units, missing] = [picks.reduce((sum, pick) => sum + pick.quantity, 0), picks.reduce((sum, pick) => sum + (pick.missing ?? 0), 0)];
+    const units = picks.reduce((sum, pick) => sum + pick.quantity, 0);
+    const missing = picks.reduce((sum, pick) => sum + (pick.missing ?? 0), 0);
     const codes = [...new Set(picks.map(({ location = "" }) => location))].sort(compare);
     const unknown = unmatched.flatMap((order) => unmatchedOf(order)
       .filter((line) => line.canMatch)

@@ -20,7 +20,8 @@ export function barcode(text) {
   const values = [...text].map((letter) => letter.charCodeAt(0) - " ".charCodeAt(0));
   const check = values.reduce((sum, value, index) => sum + value * (index + 1), START_B) % CHECK_MODULUS;
   const widths = [START_B, ...values, check, STOP].flatMap((value) => [...SYMBOLS[value]].map(Number));
-  let [x, path] = [QUIET, ""];
+  let x = QUIET;
+  let path = "";
   for (const [index, width] of widths.entries()) {
     if (index % 2 === 0) path += `M${x} 0h${width}v1h-${width}z`;
     x += width;

@@ -58,7 +58,8 @@ export function watchKeys(input) {
     strokes = [];
     let first = Math.max(all.length - 1, 0);
     while (first > 0 && all[first].at - all[first - 1].at < PAUSE_MS) first -= 1;
-    const [burst, time] = [all.slice(first), end?.timeStamp ?? performance.now()];
+    const burst = all.slice(first);
+    const time = end?.timeStamp ?? performance.now();
     const isScan = end && pace(burst, time) <= SCANNER_GAP_MS && time - burst[burst.length - 1].at < PAUSE_MS;
     if (!isScan) return { typed: input.value.trim(), scanned: "", isSlow: pace(all, time) > PERSON_GAP_MS };
     const caret = input.selectionStart ?? input.value.length;

@@ -170,7 +170,8 @@ class ScanScreen {
   /** @param {string} code */
   #scan(code) {
     this.#code.focus();
-    const [place, command] = [this.#place(), commandIn(code)];
+    const place = this.#place();
+    const command = commandIn(code);
     const mode = ALL_MODES.find((one) => modeCommand(one) === command);
     const location = this.#locations?.find((one) => `at.${one.code}` === command);
     if (command === "undo" || command === "save") record(place, { kind: command });
@@ -230,7 +231,8 @@ class ScanScreen {
     const lines = linesOf(mode).reverse();
     this.#totals = totalsOf(mode);
     patch(this.#modes, ALL_MODES.map((one) => {
-      const [tab, open] = [button(MODES[one].name, () => this.#choose({ mode: one })), linesOf(one).length + doubtsOf(one).length];
+      const tab = button(MODES[one].name, () => this.#choose({ mode: one }));
+      const open = linesOf(one).length + doubtsOf(one).length;
       setAttr(tab, "aria-pressed", String(one === mode));
       if (open > 0 && one !== mode) tab.append(" ", h("span", { class: "count" }, count(open), h("span", { class: "unseen" }, " not saved")));
       return tab;

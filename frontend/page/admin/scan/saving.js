@@ -40,7 +40,9 @@ export const readLines = (mode) => findByNumbers([...new Set(linesOf(mode).map((
  */
 export function beginSave(input, found) {
   const { mode, consent = {} } = input;
-  const [lines, reason, goOn] = [linesOf(mode), draft().reasons[mode] ?? "", againWith(input)];
+  const lines = linesOf(mode);
+  const reason = draft().reasons[mode] ?? "";
+  const goOn = againWith(input);
   const hasDoubts = doubtsOf(mode).some(({ isParked }) => !isParked);
   const rows = rowsOf(lines, found);
   const question = aboutItems(lines, rows, found.revision, goOn) ?? aboutSize(rows, consent, goOn) ?? {

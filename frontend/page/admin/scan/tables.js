@@ -95,7 +95,8 @@ export function itemList(page, place, field) {
       if (!at) return { rows: [], next: null };
       const found = await findItems({ q, topic, product, after }, signal);
       const rows = found.rows.map((item) => {
-        const [key, latest] = [keyOf({ mode, at, item: item.item_number }), seenAs(item, at, found.revision ?? 0)];
+        const key = keyOf({ mode, at, item: item.item_number });
+        const latest = seenAs(item, at, found.revision ?? 0);
         const first = mode === "count" && shown.get(key)?.isTracked ? shown.get(key) : undefined;
         return { key, item, mode, at, seen: draft().seen[key] ?? first ?? latest };
       });
