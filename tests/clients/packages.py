@@ -28,8 +28,17 @@ class Packages(unittest.TestCase):
         document.write_text(json.dumps(api))
         run(sys.executable, CLIENTS / "codegen.py", "--check", document)
         api["components"]["schemas"]["Order"]["properties"]["gift"] = {"type": "boolean"}
+        wrapping = {"name": "wrapping", "in": "query", "schema": {"type": "string"}}
+        api["paths"]["/v1/orders"]["get"]["parameters"].append(wrapping)
         document.write_text(json.dumps(api))
-        with self.assertRaisesRegex(AssertionError, r"(?s)\+    gift: bool \| None.*\+  gift\?: boolean"):
+        differences = [
+            r"\+    gift: bool \| None",
+            r'_selectors\.py.*"wrapping"\}',
+            r'selectors\.js.*"wrapping"\]',
+            r"\+  gift\?: boolean",
+            r"admin/types\.js.*\+ \* @property \{boolean\} \[gift\]",
+        ]
+        with self.assertRaisesRegex(AssertionError, "(?s)" + ".*".join(differences)):
             run(sys.executable, CLIENTS / "codegen.py", "--check", document)
 
     def test_pip_installs_from_the_clone_and_from_a_wheel(self) -> None:

@@ -34,7 +34,6 @@ use anyhow::{Context, ensure};
 use archive::{Recipients, Store};
 use catalog_model::Revision;
 use catalog_net::client::CatalogClient;
-use cluster_config::LogFormat;
 use tokio::{
     sync::SetOnce,
     time::{Instant, sleep},
@@ -53,13 +52,7 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 const REPLICAS_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Archiver {
-    pub fn new(
-        store: Store,
-        recipients: Recipients,
-        keep_days: u32,
-        catalog: CatalogClient,
-        _format: LogFormat,
-    ) -> Self {
+    pub fn new(store: Store, recipients: Recipients, keep_days: u32, catalog: CatalogClient) -> Self {
         Self {
             store,
             recipients,

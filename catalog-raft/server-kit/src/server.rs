@@ -22,7 +22,7 @@ pub(crate) use self::log::lost_log_messages;
 pub use self::{
     check::check,
     check_config::check_config,
-    log::{LOG_FILE_BYTES, LOG_MESSAGE_BYTES, LogGuard, last_words, queued_stderr, start_log},
+    log::{LOG_FILE_BYTES, LOG_MESSAGE_BYTES, LogGuard, last_words, start_log, start_stderr_log},
     outside::{SnapshotSignal, bind, terminated, up_for},
     systemd::{notify_listening, permanent, settings_digest, status_text},
 };

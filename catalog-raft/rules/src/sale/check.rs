@@ -11,7 +11,7 @@ use crate::{
 };
 
 /// The maximum length of an order's reference, in characters.
-const MAX_REFERENCE: usize = 255;
+const MAX_REFERENCE: usize = catalog_model::v2::MAX_REASON;
 
 /// Refuses the purchase if the list price of an item or kit exceeds the `max_unit_cost` of one of its lines.
 pub(super) fn price_guards(request: &Request<'_>) -> Result<(), Outcome> {

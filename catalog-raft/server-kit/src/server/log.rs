@@ -97,11 +97,14 @@ pub fn last_words(text: String) {
     if LOST.get().is_some() { finish(Some(text)) } else { note(text) }
 }
 
-/// Returns standard error behind a lossy queue, for a daemon that formats its own log. Each write must be a whole line.
-pub fn queued_stderr() -> (Box<dyn Write>, LogGuard) {
-    let (queue, writer) = queued("log-stderr", io::stderr());
+/// Logs only to standard error, for a daemon that keeps no files. The format and `RUST_LOG` work as in [`start_log`].
+pub fn start_stderr_log(node: &str, format: LogFormat) -> anyhow::Result<LogGuard> {
+    let entry = Entry { format, server: node.to_owned(), has_priority: systemd::is_journal() };
+    let (stderr, writer) = queued("log-stderr", io::stderr());
+    let layer = fmt::layer().event_format(entry).with_ansi(false).with_writer(stderr);
+    tracing_subscriber::registry().with(log_filter()?).with(layer).try_init()?;
     WRITERS.lock().unwrap_or_else(PoisonError::into_inner).stderr = Some(writer);
-    (Box::new(queue), LogGuard(()))
+    Ok(LogGuard(()))
 }
 
 /// The number of log messages that were dropped because a queue was full.

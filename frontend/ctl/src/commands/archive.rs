@@ -11,7 +11,10 @@ use archiver::Archiver;
 use cluster_config::{Archive, Layout};
 use installer::bucket;
 use serde_json::json;
-use server_kit::{security::transport, server::notify_listening};
+use server_kit::{
+    security::transport,
+    server::{notify_listening, start_stderr_log},
+};
 
 use self::survey::Subject;
 use crate::{
@@ -53,7 +56,8 @@ pub async fn archive(
     if let ArchiveAction::Run { check_config: true, .. } = action {
         return transport::of_tool(&layout).map(drop).map_err(wrong);
     }
-    let archiver = Archiver::new(store, recipients, *keep_days, catalog("archiver").map_err(wrong)?, layout.log_format);
+    let _log = start_stderr_log("archiver", layout.log_format).map_err(wrong)?;
+    let archiver = Archiver::new(store, recipients, *keep_days, catalog("archiver").map_err(wrong)?);
     let ArchiveAction::Base { create } = action else {
         let signal = interrupted();
         notify_listening(&layout, "archiver");
