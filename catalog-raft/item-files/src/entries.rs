@@ -114,7 +114,7 @@ impl Sheet {
         let variants = self.variants(composites.as_ref(), &mut notes, &mut bad_rows)?;
         mapping.check_doubts(header, &self.lines)?;
         let warning = match prices::check_currency(&self, &variants, pricing) {
-            Err(other) if matches!(pricing, Pricing::Store(Some(_))) => return Err(other.into()),
+            Err(other) if matches!(pricing, Pricing::Store(Some(_))) => return Err(other),
             // An error about the store's missing currency is reported last, so that it does not hide the questions
             // about the file.
             checked => checked,

@@ -54,6 +54,9 @@ pub struct Faults {
     pub remedies: Vec<Remedy>,
     /// Other questions about the file, which are independent of the answer to this question.
     pub further: Vec<Faults>,
+    /// Set if the error is resolved by setting the store's currency: the file's currency code, or an empty text if the
+    /// file does not name one.
+    pub needed_currency: Option<&'static str>,
 }
 
 impl From<Unreadable> for Faults {

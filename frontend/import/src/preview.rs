@@ -138,6 +138,7 @@ fn question(faults: Faults) -> PreviewQuestion {
         errors: faults.first.into_iter().map(|(line, detail)| PreviewError { line, detail }).collect(),
         error_count: faults.count,
         choices: faults.remedies.iter().map(choice).collect(),
+        needed_currency: faults.needed_currency.map(Into::into),
     }
 }
 

@@ -42,8 +42,8 @@ function choiceButton({ condition, parameter, value, examples, suggested }, opti
 
 /** @type {(questions: Preview["questions"], options: import("./import-options.js").ImportOptions) => HTMLElement} */
 export function questionsCard(questions, options) {
-  const blocks = questions.map(({ errors, error_count, choices }, index) => {
-    const wanted = errors.map(({ detail }) => /catalogctl currency (\w+)/.exec(detail)?.[1]).find(Boolean);
+  const blocks = questions.map(({ errors, error_count, choices, needed_currency }, index) => {
+    const wanted = needed_currency !== undefined;
     const isAboutRows = !wanted && (choices.length === 0 || choices.some(({ parameter }) => ABOUT_ROWS.includes(parameter)));
     const texts = choices[0]?.parameter === "count"
       ? ["some of these items have units that are sold and not shipped. Does the file’s count include them?"]
@@ -53,7 +53,7 @@ export function questionsCard(questions, options) {
     const buttons = choices.map((choice) => choiceButton(choice, options));
     return h("div", { class: "question", role: "group", "aria-label": `Question ${index + 1}` },
       list(choices.length || wanted ? "warn" : "bad", texts),
-      h("div", { class: "actions choices" }, buttons, wanted && button("Set the currency", () => editSettings(options.onChange, wanted), "primary")));
+      h("div", { class: "actions choices" }, buttons, wanted && button("Set the currency", () => editSettings(options.onChange, needed_currency || undefined), "primary")));
   });
   return card(questions[0].choices.length ? "Say how to read this file" : "This file cannot be imported yet", null, ...blocks,
     h("p", { class: "muted" }, "Nothing was changed. You can also change the columns and options below, or correct the file and choose it again."));
@@ -88,10 +88,10 @@ const rowTable = (label, rows) => table(label, [
 ], rows, (_, index) => index);
 
 /** @type {(preview: Preview, isDelivery: boolean, onConfirm: () => void) => HTMLElement} */
-export function previewCard({ added, updated, kept, summary, warnings, notes, image_origins, rows, requests, skipped_rows }, isDelivery, onConfirm) {
+export function previewCard({ format, added, updated, kept, summary, warnings, notes, image_origins, rows, requests, skipped_rows }, isDelivery, onConfirm) {
   const needsEdit = !may("edit") && requests.some(({ path }) => path !== "/v1/stock:batch");
   const more = rows.slice(FIRST_ROWS);
-  const others = notes.filter((note) => !note.startsWith("read as "));
+  const others = notes.filter((note) => !format || !note.endsWith(format));
   return card("Preview", null,
     stats(["New", count(added)], ["Changed", count(updated)], ["Unchanged", count(kept)]),
     h("ul", { class: "messages", "aria-label": "What was read" }, summary.map((text) => h("li", {}, text[0].toUpperCase() + text.slice(1)))),

@@ -8,7 +8,7 @@ use super::{
     numbers::{PRICES, cells, separator},
 };
 use crate::{
-    Sheet, Unreadable, ZeroPrice,
+    Faults, Sheet, Unreadable, ZeroPrice,
     amount_words::{are_final, divisions},
     bad_rows::{Cause, RowError},
     field::Field,
@@ -31,15 +31,18 @@ pub(super) fn check_currency(
     sheet: &Sheet,
     variants: &[Variant<'_>],
     pricing: Pricing,
-) -> Result<Option<String>, Unreadable> {
+) -> Result<Option<String>, Faults> {
+    let code = |sign| Currency::from_code(sign).map(Currency::code);
+    let needs =
+        |code: Option<_>, line, why| Faults { needed_currency: code.or(Some("")), ..Unreadable { line, why }.into() };
     let Pricing::Store(currency) = pricing else { return Ok(None) };
     let mut named = cells(sheet, variants, &[Field::Currency]).map(|(line, cell)| (line, cell.text()));
     let Some((first, _)) = cells(sheet, variants, &PRICES).next() else {
         if !sheet.mapping.has(Field::Cost) {
             return Ok(None);
         }
-        return named.try_fold(None, |_, (line, code)| {
-            values::check_cost_currency(code, currency).map_err(|why| Unreadable { line, why })
+        return named.try_fold(None, |_, (line, sign)| {
+            values::check_cost_currency(sign, currency).map_err(|why| needs(code(sign), line, why))
         });
     };
     let names = PRICES.iter().filter_map(|field| Some(&sheet.mapping.names[*sheet.mapping.fields.get(field)?]));
@@ -51,19 +54,20 @@ pub(super) fn check_currency(
     let in_prices =
         in_prices.filter(|(_, sign)| Currency::from_code(sign).is_some() || sign.parse().is_ok_and(money::is_symbol));
     let mut signs = names.map(|sign| (sheet.header.0, sign)).chain(named).chain(in_prices);
-    let code = |sign| Currency::from_code(sign).map(Currency::code);
     let Some(currency) = currency else {
-        let code = signs.find_map(|(_, sign)| code(sign)).unwrap_or("CODE, such as USD or EUR");
+        let found = signs.find_map(|(_, sign)| code(sign));
+        let code = found.unwrap_or("CODE, such as USD or EUR");
         let why = format!("the file has prices, and the store has no currency yet: run catalogctl currency {code}");
-        return Err(Unreadable { line: first, why });
+        return Err(needs(found, first, why));
     };
     let Some((line, sign)) = signs.find(|(_, sign)| !currency.has_sign(sign)) else { return Ok(None) };
-    let code = code(sign).unwrap_or("CODE");
+    let found = code(sign);
+    let code = found.unwrap_or("CODE");
     let sign = shown(sign);
     let why = format!(
         "the file has prices in {sign}, and the store sells in {currency}: convert them, or run catalogctl currency {code}"
     );
-    Err(Unreadable { line, why })
+    Err(needs(found, line, why))
 }
 
 impl Reader<'_> {
