@@ -167,7 +167,7 @@ fn route(front: Arc<Front>, mut request: Request) -> Answering {
 fn finish(front: &Front, mut reply: Reply) -> Reply {
     reply.headers_mut().entry(CACHE_CONTROL).or_insert(NO_STORE);
     if let Some(ProblemCode(code)) = reply.extensions().get() {
-        front.refusals.count(code);
+        front.gate.refusals().count(code);
     }
     reply
 }

@@ -24,7 +24,11 @@ use std::{
 use anyhow::Context;
 use bytes::Bytes;
 use futures::{Stream, StreamExt};
-use http_api::{json::to_vec, response::Refused};
+use http_api::{
+    json::to_vec,
+    refusals::{CONTENT_TOO_LARGE, INVALID, UNAVAILABLE},
+    response::Refused,
+};
 use import_plan::{Choices, StoreFacts};
 use rustix::process::{Resource, Rlimit, setrlimit};
 use serde::{Deserialize, Serialize};
@@ -84,7 +88,7 @@ pub(crate) async fn read(
                     "the process that parses an uploaded item file failed ({status}): try catalogctl import"
                 );
                 let detail = "the file cannot be read: save it again as CSV, or try catalogctl import";
-                Err(Refused::new(422, "invalid", detail))
+                Err(Refused::new(&INVALID, detail))
             }
         }
     };
@@ -126,12 +130,12 @@ async fn collect(output: ChildStdout) -> Result<Vec<u8>, Refused> {
 
 fn too_large(what: &str) -> Refused {
     let detail = format!("reading this file {what}, and nothing was done: split it, or use catalogctl import");
-    Refused::new(413, "content-too-large", detail)
+    Refused::new(&CONTENT_TOO_LARGE, detail)
 }
 
 fn unavailable(error: io::Error) -> Refused {
     let detail = format!("the process that parses item files cannot run: {error}; try again, or use catalogctl import");
-    Refused::new(503, "unavailable", detail)
+    Refused::new(&UNAVAILABLE, detail)
 }
 
 /// The entry point of the child process that parses an item file.
@@ -165,16 +169,12 @@ fn serve(mut input: impl BufRead) -> anyhow::Result<()> {
     let mut file = Vec::new();
     file.try_reserve_exact(job.file_bytes.try_into()?).map_err(io::Error::from)?;
     input.by_ref().take(job.file_bytes).read_to_end(&mut file)?;
+    // The table reader copies the file into a buffer that doubles, and would blame a failed allocation on the file.
+    std::hint::black_box(&mut Vec::<u8>::new()).try_reserve_exact(2 * file.len()).map_err(io::Error::from)?;
     let mut failure = None;
     let pages = std::iter::from_fn(|| next_line(&mut input).map_err(|error| failure = Some(error)).ok()?);
     let preview = import_plan::preview(&file[..], &choices, &job.store, pages);
     failure.map_or(Ok(()), Err)?;
-    // The table reader copies the file, and reports a failed allocation as an error in the file. Turn that back into an
-    // out-of-memory error.
-    let lack = io::Error::from(io::ErrorKind::OutOfMemory);
-    if preview.errors.first().is_some_and(|error| error.detail == format!("the file cannot be read: {lack}")) {
-        return Err(lack.into());
-    }
     Ok(io::stdout().write_all(&to_vec(&preview))?)
 }
 

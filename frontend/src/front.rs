@@ -30,7 +30,6 @@ use crate::{
     cache::{fill::Upstream, follow, state::State},
     isolation::Isolation,
     observer::{self, Counted, Look, Observer, Totals, answers},
-    refusals::Refusals,
     reply::CacheStatus,
     writes::Writes,
 };
@@ -83,8 +82,6 @@ pub struct Front {
     /// The checks, such as authentication, that every request passes before it is handled.
     pub gate: Gate,
     pub connections: Gauge,
-    /// Counts refused requests by error code, for metrics.
-    pub refusals: Arc<Refusals>,
     /// In a dev store: how many responses to writes a test has asked to drop, and how many were dropped.
     pub losses: Arc<std::sync::Mutex<Losses>>,
     /// Cancelled when the process stops, or when a new `Front` replaces this one.
@@ -142,7 +139,7 @@ impl Front {
             file_reading: Arc::default(),
             gate: Gate::new(&layout, security, None),
             connections: Gauge::default(),
-            refusals: Arc::default(),
+
             losses: Arc::default(),
             stopping: CancellationToken::new(),
             symptoms: Arc::new(Symptoms::follow(catalog.clone())),
@@ -198,7 +195,7 @@ impl Front {
             file_reading: self.file_reading.clone(),
             gate: self.gate.clone(),
             connections: self.connections.clone(),
-            refusals: self.refusals.clone(),
+
             losses: self.losses.clone(),
             stopping: CancellationToken::new(),
             started: Instant::now(),

@@ -12,7 +12,6 @@ pub mod isolation;
 mod metrics;
 mod observer;
 mod page;
-mod refusals;
 mod reply;
 pub mod server;
 mod writes;

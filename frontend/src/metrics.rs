@@ -72,8 +72,7 @@ fn writes(front: &Front, page: &mut Exposition<'_>) {
 }
 
 fn requests(front: &Front, page: &mut Exposition<'_>) {
-    let refusals = front.refusals.all().chain(front.gate.refusals());
-    page.counters("frontend_refusals_total", "Requests that were refused.", "reason", refusals);
+    page.counters("frontend_refusals_total", "Requests that were refused.", "reason", front.gate.refusals().all());
     page.gauge("frontend_connections", "Open client connections.", front.connections.get() as u64);
     let watchers = MAX_WATCHERS - front.watchers.available_permits();
     page.gauge("frontend_watchers", "Clients connected to /v1/watch.", watchers as u64);

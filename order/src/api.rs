@@ -23,6 +23,7 @@ use http_api::{
     backend::{Backend, request::Call},
     compat,
     problem::nothing_done,
+    refusals::UNAVAILABLE,
     response::{Handled, IDEMPOTENCY_KEY, Refused, Surface},
     routes::{self, Server},
 };
@@ -121,7 +122,7 @@ async fn every_request(State(shop): State<Arc<Shop>>, request: Request, next: Ne
     let refuse = shop.is_draining() && !matches!(path, "/livez" | "/readyz" | "/metrics");
     let mut response = if refuse {
         let nothing_done = nothing_done(request.headers().contains_key(IDEMPOTENCY_KEY));
-        Refused::new(503, "unavailable", format!("shutting down; {nothing_done}")).into_reply(Surface::of(path))
+        Refused::from(UNAVAILABLE.not_attempted("shutting down", nothing_done)).into_reply(Surface::of(path))
     } else {
         next.run(request).await
     };

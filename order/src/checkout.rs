@@ -23,11 +23,14 @@ use order_link::{
     NotPlaced,
     v2::{Placed, parts_by_lines},
 };
-use server_kit::http::trace;
+use server_kit::{http::trace, metrics::ByCode};
 use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::{results::Results, sales_log::SalesLog};
+use crate::{
+    results::{SUCCESSES, name_of},
+    sales_log::SalesLog,
+};
 
 /// The limit on orders in flight, measured in full batches.
 const IN_FLIGHT: usize = 2;
@@ -51,7 +54,7 @@ pub(crate) struct Checkout {
     /// Queues the orders of each request as one entry, which counts towards the limits with its number of orders.
     batcher: Batcher<Vec<Command>, Timed, Infallible>,
     seen: Arc<Seen>,
-    results: Arc<Results>,
+    results: Arc<ByCode>,
     sold: Arc<SalesLog>,
     /// The tasks that poll the leader and log sales. They are aborted when the last handle is dropped.
     _tasks: Arc<[AbortOnDropHandle<()>; 2]>,
@@ -107,7 +110,7 @@ impl Checkout {
             batcher,
             seen,
             sold,
-            results: Arc::default(),
+            results: Arc::new(ByCode::new(&SUCCESSES)),
             _tasks: Arc::new(tasks.map(AbortOnDropHandle::new)),
         }
     }
@@ -154,13 +157,13 @@ impl Checkout {
             };
             vec![Err(not_placed); count]
         });
-        results.iter().for_each(|result| self.results.count(result));
+        results.iter().for_each(|result| self.results.count(name_of(result)));
         trace::end_write(&timing, &results);
         (results, timing)
     }
 
     /// Returns the counters of the orders' results, for metrics.
-    pub(crate) fn results(&self) -> &Results {
+    pub(crate) fn results(&self) -> &ByCode {
         &self.results
     }
 

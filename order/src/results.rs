@@ -1,72 +1,18 @@
-//! Counts commands about orders and holds by what became of them.
+//! Names the result of each command about an order or a hold, for the metric `order_results_total`.
 
 use catalog_model::outcomes::facts;
-use http_api::refusals::not_settled;
-use order_link::{NotPlaced, REFUSALS, v2::Placed};
-use server_kit::metrics::Counter;
+use http_api::refusals::{Refusal, not_settled};
+use order_link::{NotPlaced, v2::Placed};
 
-/// What took effect, and the refusals that only this server counts. All others count as the last.
-const OWN: [&str; 25] = [
-    "placed",
-    "held",
-    "waiting",
-    "released",
-    "returned",
-    "refunded",
-    "voided",
-    "not-on-sale",
-    "not-open",
-    "already-waiting",
-    "still-waiting",
-    "not-served",
-    "too-many-places",
-    "discount-too-large",
-    "too-many-rows",
-    "no-such-line",
-    "price-unclear",
-    "refund-too-large",
-    "item-is-kit",
-    "too-large",
-    "key-reused",
-    "expired",
-    "upgrade-required",
-    "request-blocked",
-    "invalid",
-];
-const COUNT: usize = REFUSALS.len() + OWN.len();
+/// The names of the successes that an order server can get. Each refusal is counted under its error code.
+pub(crate) const SUCCESSES: [&str; 7] = ["placed", "held", "waiting", "released", "returned", "refunded", "voided"];
 
-/// All results that are counted.
-fn names() -> impl Iterator<Item = &'static str> {
-    REFUSALS.into_iter().chain(OWN)
-}
-
-/// What became of a command. Of a refusal, its code.
-fn name_of(result: &Result<Placed, NotPlaced>) -> &'static str {
+pub(crate) fn name_of(result: &Result<Placed, NotPlaced>) -> &'static str {
     match result {
-        Ok(placed) => facts(&placed.answer.outcome).code,
+        Ok(Placed { answer, .. }) => {
+            facts(&answer.outcome).success.unwrap_or_else(|| Refusal::of(&answer.outcome).code)
+        }
         Err(why) => not_settled(why).code,
-    }
-}
-
-#[derive(Debug)]
-pub(crate) struct Results([Counter; COUNT]);
-
-impl Default for Results {
-    fn default() -> Self {
-        Self(std::array::from_fn(|_| Counter::default()))
-    }
-}
-
-impl Results {
-    pub(crate) fn count(&self, result: &Result<Placed, NotPlaced>) {
-        let name = name_of(result);
-        let which = names().position(|one| one == name);
-        self.0[which.unwrap_or(COUNT - 1)].inc();
-    }
-
-    /// How many there were with each result.
-    pub(crate) fn all(&self) -> impl Iterator<Item = (&'static str, u64)> {
-        names().zip(self.0.iter().map(Counter::get))
     }
 }
 
@@ -115,8 +61,8 @@ mod tests {
         let answer = |outcome| Placed { leader: 1, answer: Answer { version: Version { revision: 1, n: 0 }, outcome } };
         let decided = outcomes.into_iter().map(|(outcome, name)| (Ok(answer(outcome)), name));
         for (result, name) in decided.chain(failures.into_iter().map(|(why, name)| (Err(why), name))) {
-            let results = Results::default();
-            results.count(&result);
+            let results = server_kit::metrics::ByCode::new(&SUCCESSES);
+            results.count(name_of(&result));
             let counted: Vec<_> = results.all().filter(|(_, count)| *count > 0).collect();
             assert_eq!(counted, [(name, 1)]);
         }

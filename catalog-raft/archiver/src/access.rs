@@ -6,6 +6,7 @@ use std::{fs, os::unix::fs::MetadataExt, path::Path, pin::pin, time::Duration};
 
 use anyhow::Context;
 use archive::{History, wire::Standing};
+use catalog_net::backoff::Backoff;
 use cluster_config::ArchiveUrl;
 use tokio::{
     sync::Notify,
@@ -59,7 +60,7 @@ async fn repeat(
     publish: impl Fn(Standing, Instant),
 ) {
     let mut due = Instant::now();
-    let mut retry_pause = MIN_PAUSE;
+    let mut backoff = Backoff::new(MIN_PAUSE, MAX_RETRY_PAUSE);
     loop {
         let is_requested = timeout(MIN_PAUSE, requested.notified()).await.is_ok();
         if !is_requested && (Instant::now() < due || !is_scheduled()) {
@@ -83,8 +84,8 @@ async fn repeat(
         let has_failed = standing.problem.is_some();
         publish(standing, began);
         // A requested check resets the backoff, because the operator who requested it may be fixing the problem.
-        retry_pause = if has_failed && !is_requested { (retry_pause * 2).min(MAX_RETRY_PAUSE) } else { MIN_PAUSE };
-        due = Instant::now() + if has_failed { retry_pause } else { INTERVAL };
+        backoff.record(has_failed && !is_requested);
+        due = Instant::now() + if has_failed { backoff.pause() } else { INTERVAL };
         sleep(MIN_PAUSE).await;
     }
 }

@@ -11,7 +11,11 @@ use anyhow::{Context, anyhow, bail, ensure};
 use archive::{BaseName, Checksum, Hasher, HistoryId, Note, Recipients, Upload};
 use bytes::Bytes;
 use catalog_model::Revision;
-use catalog_net::client::{BackupPart, BackupStream, ReplicaAddress};
+use catalog_net::{
+    backoff::Backoff,
+    client::{BackupPart, BackupStream, ReplicaAddress},
+};
+use http_api::older_peers::is_busy_with_backup;
 use server_kit::text::grouped;
 use tokio::{
     sync::{mpsc, oneshot},
@@ -22,9 +26,6 @@ use super::{link::Link, shared::Session};
 
 /// How long a replica may take to write its snapshot.
 const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(30 * 60);
-/// The text by which replicas of all versions report that another backup is in progress. The protocol has no error code
-/// for this case.
-pub const BUSY: &str = "is making another backup";
 /// How long `archive base` waits for another backup to end.
 const BUSY_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 /// The number of received backup chunks that may be queued for the compression thread.
@@ -41,11 +42,11 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(30);
 /// Uploads a base (a full backup) whenever the checker task requests one. Never returns.
 pub(crate) async fn run(session: &Session<'_>) {
     let warnings = &session.archiver.warnings;
-    let mut pause = FIRST_PAUSE;
+    let mut backoff = Backoff::new(FIRST_PAUSE, MAX_PAUSE);
     loop {
         session.needs_base.notified().await;
         if !session.progress.get().wants_base {
-            pause = FIRST_PAUSE;
+            backoff.record(false);
             continue;
         }
         // Without a majority, an attempt would fail before any snapshot is written, so waiting must not increase the
@@ -72,8 +73,7 @@ pub(crate) async fn run(session: &Session<'_>) {
                 session.needs_base.notify_one();
             }
         }
-        sleep(pause).await;
-        pause = (pause * 2).min(MAX_PAUSE);
+        sleep(backoff.advance()).await;
     }
 }
 
@@ -83,7 +83,7 @@ pub(crate) async fn upload_when_free(session: &Session<'_>) -> anyhow::Result<Re
     let began = Instant::now();
     loop {
         match upload(session).await {
-            Err(error) if error.root_cause().to_string().contains(BUSY) && began.elapsed() < BUSY_TIMEOUT => {
+            Err(error) if is_busy_with_backup(&error.root_cause().to_string()) && began.elapsed() < BUSY_TIMEOUT => {
                 session.archiver.warnings.warn("base", "waiting for another backup to end");
                 sleep(FIRST_PAUSE).await;
             }

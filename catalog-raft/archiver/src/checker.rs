@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use archive::{History, Note, base_is_due};
 use catalog_model::Revision;
+use catalog_net::backoff::Backoff;
 use tokio::time::{Instant, timeout};
 
 use super::{
@@ -33,7 +34,7 @@ const FORKED_MS: u64 = 24 * 60 * 60 * 1000;
 /// history.
 pub(crate) async fn run(session: &Session<'_>) {
     let warnings = &session.archiver.warnings;
-    let mut pause = FIRST_PAUSE;
+    let mut backoff = Backoff::new(FIRST_PAUSE, MAX_PAUSE);
     let mut checker = Checker { session, contents: Contents::default(), is_first: true, pause: FOLDER_PAUSE };
     loop {
         let is_first = checker.is_first;
@@ -49,13 +50,12 @@ pub(crate) async fn run(session: &Session<'_>) {
         let problem = session.findings.borrow().problem.clone();
         let wait = if let Some(problem) = problem {
             warnings.warn("check", problem);
-            pause = (pause * 2).min(checker.pause * 2);
-            pause / 2
+            backoff.advance().min(checker.pause)
         } else {
             if warnings.clear("check") {
                 tracing::info!("the archive is in order again");
             }
-            pause = FIRST_PAUSE;
+            backoff.record(false);
             if is_first { Duration::ZERO } else { checker.pause }
         };
         let _ = timeout(wait, session.needs_check.notified()).await;

@@ -7,7 +7,7 @@ use archive::{
     Segment,
     wire::{Position, Request, Response},
 };
-use catalog_net::client::ReplicaAddress;
+use catalog_net::{backoff::Backoff, client::ReplicaAddress};
 use tokio::{
     sync::SetOnce,
     time::{Instant, MissedTickBehavior, interval, sleep},
@@ -26,14 +26,14 @@ const INTERVAL: Duration = Duration::from_secs(1);
 const GAP_TIMEOUT: Duration = Duration::from_secs(10);
 /// The first and the longest pause after a failed upload. The pause doubles, because each attempt is a request that may
 /// be billed.
-const UPLOAD_PAUSES: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(15));
+const UPLOAD_PAUSES: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(15));
 const SUBJECT: &str = "log";
 
 /// Copies the log until the replicas switch to another history. When `stop` is set, copies one last segment and
 /// returns.
 pub(crate) async fn run(session: &Session<'_>, stop: &SetOnce<()>) {
     let Archiver { replicas, warnings, .. } = session.archiver;
-    let mut copier = Copier { session, link: Link::default(), stuck_since: None, upload_pause: None };
+    let mut copier = Copier { session, link: Link::default(), stuck_since: None, failed_uploads: 0 };
     let mut ticks = interval(INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     while replicas.history().is_none_or(|history| history == session.group) {
@@ -49,7 +49,11 @@ pub(crate) async fn run(session: &Session<'_>, stop: &SetOnce<()>) {
                 warnings.warn(SUBJECT, format_args!("the log is not being archived: {error:#}"));
                 // Retry soon unless uploads are failing: if a replica has failed, another replica may already be
                 // available.
-                ticks.reset_after(copier.upload_pause.unwrap_or(POLL));
+                ticks.reset_after(if copier.failed_uploads > 0 {
+                    UPLOAD_PAUSES.after(copier.failed_uploads)
+                } else {
+                    POLL
+                });
             }
         }
         if is_last {
@@ -72,8 +76,8 @@ struct Copier<'a> {
     link: Link,
     /// Since when every responding replica has lacked the next entry to copy, although newer entries exist.
     stuck_since: Option<Instant>,
-    /// The current backoff. It is `Some` only while uploads fail.
-    upload_pause: Option<Duration>,
+    /// The number of consecutive uploads that have failed.
+    failed_uploads: u32,
 }
 
 impl Copier<'_> {
@@ -92,8 +96,7 @@ impl Copier<'_> {
         };
         let (name, object) = segment.pack(&archiver.recipients)?;
         let uploaded = archiver.store.create(&name.key(), object.into()).await;
-        let pause = self.upload_pause.map_or(UPLOAD_PAUSES.0, |pause| (pause * 2).min(UPLOAD_PAUSES.1));
-        self.upload_pause = uploaded.is_err().then_some(pause);
+        self.failed_uploads = if uploaded.is_err() { self.failed_uploads + 1 } else { 0 };
         uploaded?;
         archiver.has_uploaded.notify_waiters();
         self.session.tail.borrow_mut().add_segment(name);

@@ -33,14 +33,14 @@ use std::{cell::Cell, io, time::Duration};
 use anyhow::{Context, ensure};
 use archive::{Recipients, Store};
 use catalog_model::Revision;
-use catalog_net::client::CatalogClient;
+use catalog_net::{backoff::Backoff, client::CatalogClient};
 use tokio::{
     sync::SetOnce,
     time::{Instant, sleep},
 };
 
-pub use self::{base::BUSY, replicas::own_clock_ms, shared::Archiver};
 use self::{replicas::Replicas, shared::Session, turns::Turns};
+pub use self::{replicas::own_clock_ms, shared::Archiver};
 
 /// The first pause before retrying to start archiving. The pause doubles while opening the archive fails, because each
 /// attempt costs requests.
@@ -95,16 +95,14 @@ impl Archiver {
     }
 
     async fn archive(&self, stop: &SetOnce<()>) {
-        let mut pause = RETRY_PAUSE;
+        let mut backoff = Backoff::new(RETRY_PAUSE, MAX_RETRY_PAUSE);
         while !stop.initialized() {
-            pause = match self.follow(stop).await {
-                Ok(()) => RETRY_PAUSE,
-                Err(error) => {
-                    self.warnings.warn("start", format_args!("{error:#}; retrying"));
-                    (pause * 2).min(MAX_RETRY_PAUSE)
-                }
-            };
-            let _ = tokio::time::timeout(pause, stop.wait()).await;
+            let followed = self.follow(stop).await;
+            backoff.record(followed.is_err());
+            if let Err(error) = followed {
+                self.warnings.warn("start", format_args!("{error:#}; retrying"));
+            }
+            let _ = tokio::time::timeout(backoff.pause(), stop.wait()).await;
         }
     }
 

@@ -8,6 +8,7 @@
 use std::time::Duration;
 
 use archive::wire::Ticket;
+use catalog_net::backoff::Backoff;
 use tokio::{
     sync::SetOnce,
     time::{Instant, sleep, timeout},
@@ -25,12 +26,16 @@ const MAX_STALL_TIMEOUT: Duration = Duration::from_secs(16 * 60);
 pub(crate) struct Turns<'a> {
     archiver: &'a Archiver,
     id: u128,
-    stall_timeout: Duration,
+    stall_timeout: Backoff,
 }
 
 impl<'a> Turns<'a> {
     pub fn new(archiver: &'a Archiver) -> Self {
-        Self { archiver, id: uuid::Uuid::new_v4().as_u128(), stall_timeout: STALL_TIMEOUT }
+        Self {
+            archiver,
+            id: uuid::Uuid::new_v4().as_u128(),
+            stall_timeout: Backoff::new(STALL_TIMEOUT, MAX_STALL_TIMEOUT),
+        }
     }
 
     /// Archives whenever it is this archiver's turn, until `stop` is set.
@@ -86,15 +91,15 @@ impl<'a> Turns<'a> {
         loop {
             if timeout(POLL, self.archiver.has_uploaded.notified()).await.is_ok() {
                 since = Instant::now();
-                self.stall_timeout = STALL_TIMEOUT;
+                self.stall_timeout.record(false);
             }
             let Some(others) = self.others() else {
                 since = Instant::now();
                 continue;
             };
-            if since.elapsed() >= self.stall_timeout && !others.is_empty() {
+            if since.elapsed() >= self.stall_timeout.pause() && !others.is_empty() {
                 self.archiver.warnings.warn("turn", "this archiver could upload nothing; letting another archiver try");
-                self.stall_timeout = (self.stall_timeout * 2).min(MAX_STALL_TIMEOUT);
+                self.stall_timeout.record(true);
                 self.draw(&others);
             }
             if !self.is_first(&others) {

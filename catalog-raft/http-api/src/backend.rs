@@ -18,7 +18,12 @@ use tokio::time::Instant;
 use self::request::Call;
 pub use crate::decided::{Decided, NotPlaced, Placed};
 use crate::{
-    access::Server, items::ItemName, key::Key, problem::Problem, refusals::upgrade_required, response::Handled,
+    access::Server,
+    items::ItemName,
+    key::Key,
+    problem::Problem,
+    refusals::{INDEX_NOT_READY, upgrade_required},
+    response::Handled,
 };
 
 /// A server's access to the catalog replicas. Handlers use `dyn Backend`, so they are compiled once for all servers.
@@ -157,7 +162,7 @@ impl Read {
             Data::UpgradeRequired => Err(upgrade_required()),
             Data::IndexNotReady { percent } => {
                 let detail = format!("older orders are being indexed, {percent} % so far: try again later");
-                Err(Problem::new(503, "index-not-ready", detail).with("percent", percent))
+                Err(INDEX_NOT_READY.because(detail).with("percent", percent))
             }
             _ => Ok(self),
         }

@@ -15,6 +15,7 @@ use crate::{
     locations::{parse_code, sourcing},
     path,
     problem::{Problem, bad_request},
+    refusals::INVALID_ORDER,
 };
 
 /// Checks the code of a channel.
@@ -45,7 +46,7 @@ pub(crate) fn parse_path(path: &str) -> Result<(Arc<str>, Arc<str>), Problem> {
 /// 413 or 400 if the body is malformed, 422 if a value is out of range.
 pub fn parse_report(channel: Arc<str>, number: Arc<str>, body: &[u8]) -> Result<ChannelReport, Problem> {
     let document = body::parse("a channel's order", MAX_BATCH_BODY, body)?;
-    report(channel, number, document).map_err(|detail| Problem::new(422, "invalid-order", detail))
+    report(channel, number, document).map_err(|detail| INVALID_ORDER.because(detail))
 }
 
 fn report(channel: Arc<str>, number: Arc<str>, document: json::OrderReport) -> Result<ChannelReport, String> {

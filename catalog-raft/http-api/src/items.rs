@@ -21,8 +21,7 @@ use catalog_model::{
 pub use conditions::Conditions;
 pub use count::{parse_count, parse_counts};
 pub use import::parse_import;
-pub(crate) use import::{keys_taken, row_fault, row_refused, rows_taken};
-pub(crate) use name::no_such_sku;
+pub(crate) use import::{keys_taken, of_row};
 pub use name::{ItemName, no_such_item};
 pub use parse::{check_encoding, parse_change, parse_content_type, parse_if_match, parse_new_item, tags_match};
 pub use query::{ItemPage, MAX_SKUS, parse_list, parse_page};
@@ -32,7 +31,7 @@ pub use crate::{
     body::MAX_IMPORT_BODY,
     page::{DEFAULT_PAGE, MAX_PAGE, parse_number},
 };
-use crate::{json, problem::Problem};
+use crate::{json, problem::Problem, refusals::INVALID_ITEM};
 
 /// The body of an item: a [`json::Item`].
 pub fn item_json(item: &ItemDetails) -> Bytes {
@@ -72,5 +71,5 @@ fn to_bytes(document: &impl serde::Serialize) -> Bytes {
 
 /// The 422 error for an item field whose value is out of range.
 fn invalid(detail: String) -> Problem {
-    Problem::new(422, "invalid-item", detail)
+    INVALID_ITEM.because(detail)
 }

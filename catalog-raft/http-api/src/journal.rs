@@ -10,6 +10,7 @@ use crate::{
     locations::parse_code,
     page::{is_newest_first, parse_after, parse_limit, parse_number},
     problem::{Problem, bad_request},
+    refusals::CURSOR_GONE,
     response::Refused,
     time::{Period, to_millis},
 };
@@ -63,5 +64,5 @@ fn cursor_gone(resume_after: Cursor) -> Problem {
         format!("discard the entries that you read after {resume_after}, and resume there")
     };
     let detail = format!("this cursor names no entry, as after a restore from a backup; {advice}");
-    Problem::new(410, "cursor-gone", detail).with("resume_after", resume_after.to_string())
+    CURSOR_GONE.because(detail).with("resume_after", resume_after.to_string())
 }

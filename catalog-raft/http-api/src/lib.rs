@@ -5,7 +5,6 @@
 
 mod access;
 pub mod backend;
-mod basket_problems;
 pub mod body;
 pub mod channels;
 pub mod compat;
@@ -20,12 +19,12 @@ pub mod locations;
 mod notes;
 pub mod number;
 pub mod object;
+pub mod older_peers;
 pub mod openapi;
 mod order_warnings;
 pub mod page;
 pub mod path;
 pub mod problem;
-pub mod problem_types;
 pub mod redact;
 pub mod refusals;
 pub mod response;

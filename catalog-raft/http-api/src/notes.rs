@@ -66,34 +66,34 @@ pub(crate) fn as_replayed(mut problem: Problem) -> Problem {
 /// The warnings for a write that changed stock, one for each assumption that the replica noted.
 pub(crate) fn warnings(decided: &Decided) -> Vec<json::StockWarning> {
     let Some(notes) = notes_of(decided) else { return Vec::new() };
-    let warning = json::StockWarning::new;
-    let arrived = notes.presumed_arrived.iter().map(|Line { item_number, quantity }| {
+
+    let arrived = notes.presumed_arrived.iter().map(|units @ Line { item_number, quantity }| {
         let detail = format!(
             "item {item_number}: {quantity} count as promised units that have arrived, which were on sale already; \
              if the promised units are still to come, add them as promised again, and send arrived next time"
         );
-        warning("delivery-unclear", detail)
+        warning_about(units, "delivery-unclear", detail)
     });
-    let shipped = notes.presumed_shipped.iter().map(|Line { item_number, quantity }| {
+    let shipped = notes.presumed_shipped.iter().map(|units @ Line { item_number, quantity }| {
         let detail = format!(
             "item {item_number}: {quantity} count as shipped units that have come back, so the unshipped units must \
              still be shipped; if you meant the unshipped units, count the shelf, and send unshipped next time"
         );
-        warning(RETURN_UNCLEAR, detail)
+        warning_about(units, RETURN_UNCLEAR, detail)
     });
-    let withdrawn = notes.withdrawn_committed.iter().map(|Line { item_number, quantity }| {
+    let withdrawn = notes.withdrawn_committed.iter().map(|units @ Line { item_number, quantity }| {
         let detail = format!(
             "the withdrawn item {item_number} had the same SKU, and has {quantity} sold and not shipped: if the stock includes \
              those, remove them with add_quantity, or they are sold twice"
         );
-        warning("withdrawn-committed", detail)
+        warning_about(units, "withdrawn-committed", detail)
     });
-    let priced = notes.presumed_price.iter().map(|Line { item_number, quantity }| {
+    let priced = notes.presumed_price.iter().map(|units @ Line { item_number, quantity }| {
         let detail = format!(
             "item {item_number} was sold at different prices or partly refunded, and the store chose the lines of \
              the {quantity} that came back: check returned_total, and send line next time"
         );
-        warning("price-unclear", detail)
+        warning_about(units, "price-unclear", detail)
     });
     let missing = notes.presumed_missing.iter().map(loss_unclear);
     let unfollowed = notes.unfollowed.iter().map(count_needed);
@@ -146,16 +146,17 @@ pub(crate) fn counted_since(Allocation { item_number, location, quantity }: &All
         "item {item_number} was counted at {location} after this shipment: if the count included its {quantity}, they are on sale \
          twice, so count it again"
     );
-    json::StockWarning::new("counted-since", detail)
+    let warning = warning_about(&Line { item_number: *item_number, quantity: *quantity }, "counted-since", detail);
+    json::StockWarning { location: Some(location.to_string()), ..warning }
 }
 
 pub(crate) fn count_warnings(decided: &Decided) -> Vec<json::StockWarning> {
-    let warning = |Line { item_number, quantity }: &Line| {
+    let warning = |units @ Line { item_number, quantity }: &Line| {
         let detail = format!(
             "item {item_number} has {quantity} sold and not shipped: if the count includes those, they are on sale \
              again, so repeat it as on_shelf"
         );
-        json::StockWarning::new("count-unclear", detail)
+        warning_about(units, "count-unclear", detail)
     };
     notes_of(decided).into_iter().flat_map(|notes| &notes.committed).map(warning).chain(warnings(decided)).collect()
 }

@@ -107,8 +107,8 @@ fn complete(route: &Route) -> Operation {
         body.content.values_mut().for_each(remove_null);
     }
     let responses = &mut operation.responses.responses;
-    for (status, description) in common_problems(route) {
-        responses.entry(status.to_owned()).or_insert_with(|| Response::new(description).into());
+    for (status, description) in problems::descriptions(route) {
+        responses.entry(status.to_string()).or_insert_with(|| Response::new(description).into());
     }
     for (status, response) in responses {
         let RefOr::T(response) = response else { continue };
@@ -133,24 +133,6 @@ fn remove_null(content: &mut RefOr<Content>) {
     {
         content.schema = choices.items.iter().find(|choice| matches!(choice, RefOr::Ref(_))).cloned();
     }
-}
-
-fn common_problems(route: &Route) -> impl Iterator<Item = (&'static str, &'static str)> {
-    let is_guarded = route.access != Access::Public;
-    let uses_store = !has_tag(route, "server");
-    let reads_body = route.is_write() && route.method != openapi::HttpMethod::Delete;
-    let problems = [
-        (uses_store, "400", problems::BAD_REQUEST),
-        (is_guarded, "401", problems::TOKEN_NEEDED),
-        (is_guarded, "403", problems::FORBIDDEN),
-        (reads_body, "408", problems::REQUEST_TIMEOUT),
-        (reads_body, "413", problems::CONTENT_TOO_LARGE),
-        (route.operation.request_body.is_some(), "415", problems::UNSUPPORTED_MEDIA_TYPE),
-        (route.is_write(), "422", problems::UNPROCESSABLE),
-        (is_guarded, "429", problems::OVERLOADED),
-        (uses_store, "503", problems::UNAVAILABLE),
-    ];
-    problems.into_iter().filter_map(|(applies, status, description)| applies.then_some((status, description)))
 }
 
 fn describe_access(access: Access) -> Option<&'static str> {

@@ -1,4 +1,4 @@
-//! Words the warnings that are stored with an order and in the journal.
+//! The messages of the warnings that are stored with an order and in the journal.
 
 use catalog_model::v2::{JournalLine, OrderWarning, WarningKind};
 
@@ -8,7 +8,7 @@ use crate::{
 };
 
 impl Order {
-    /// Adds the warnings of one response to the stored ones.
+    /// Adds the warnings of one response to those that are stored with the order.
     pub(crate) fn with_warnings(mut self, warnings: Vec<StockWarning>) -> Self {
         self.warnings.extend(warnings);
         self
@@ -29,7 +29,8 @@ impl From<&OrderWarning> for StockWarning {
     }
 }
 
-/// Only the code and the detail, because the line and its entry show the rest.
+/// The warning of a journal line, if it has one. It has only a code and a message, because the journal's line and entry
+/// show the item, the units and the time.
 pub(crate) fn of_journal_line(line: &JournalLine) -> Option<StockWarning> {
     let mut warning = OrderWarning::new(line.warning?, line.item_number, line.quantity, 0);
     warning.line = line.line.clone();

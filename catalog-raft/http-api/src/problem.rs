@@ -1,11 +1,10 @@
 //! Errors of the `/v1` interface, in the format of RFC 9457.
 
 use bytes::Bytes;
-use catalog_model::{
-    outcomes::{Facts, facts},
-    v2::Outcome,
-};
+use serde::Serialize;
 use serde_json::{Map, Value, json};
+
+use crate::refusals::{BAD_REQUEST, CONTENT_TOO_LARGE, INVALID};
 
 /// The content type of a [`Problem`]'s body.
 pub const CONTENT_TYPE: &str = "application/problem+json";
@@ -22,8 +21,8 @@ pub struct Problem {
     pub members: Map<String, Value>,
 }
 
-/// What a 429 or 503 says about a write. If the client chose the key, it may have sent the write before, and this
-/// refusal says nothing about earlier attempts.
+/// The end of the message of a 429 or 503 for a write. A client that chose its own idempotency key may have sent the
+/// write before, so the message then speaks only of this attempt.
 pub fn nothing_done(has_own_key: bool) -> &'static str {
     if has_own_key {
         "this attempt did nothing, but an earlier one may have: ask again under the same key"
@@ -33,15 +32,9 @@ pub fn nothing_done(has_own_key: bool) -> &'static str {
 }
 
 impl Problem {
-    /// A problem without additional fields.
+    /// A problem without additional fields. Servers call [`crate::refusals::Refusal::because`] instead.
     pub fn new(status: u16, code: &'static str, detail: impl Into<String>) -> Self {
         Self { status, code, detail: detail.into(), members: Map::new() }
-    }
-
-    /// The problem for a refusal, with the status and the code that the table of outcomes gives it.
-    pub(crate) fn of(refusal: &Outcome, detail: impl Into<String>) -> Self {
-        let Facts { code, refusal: status, .. } = facts(refusal);
-        Self::new(status.unwrap_or(500), code, detail)
     }
 
     #[must_use]
@@ -50,7 +43,15 @@ impl Problem {
         self
     }
 
-    /// The problem of a whole batch whose order at `index` has this one.
+    /// Adds a field unless its value is null.
+    pub(crate) fn with_some(self, name: &str, value: &impl Serialize) -> Self {
+        match json!(value) {
+            Value::Null => self,
+            value => self.with(name, value),
+        }
+    }
+
+    /// Turns the problem of the order at position `index` of a batch into the problem of the whole batch.
     #[must_use]
     pub fn of_order(self, index: usize) -> Self {
         let detail = format!("order {index}: {}; nothing of the request was done", self.detail);
@@ -61,7 +62,7 @@ impl Problem {
         self.value().to_string().into()
     }
 
-    /// `type`, `title`, `status`, `detail` and the additional fields.
+    /// The JSON document, with `type`, `title`, `status`, `detail` and the additional fields.
     pub fn value(&self) -> Value {
         let mut body = json!({
             "type": format!("/problems/{}", self.code),
@@ -75,7 +76,7 @@ impl Problem {
         body
     }
 
-    /// The code in words: `Out of stock`.
+    /// The code as a heading: `Out of stock` for `out-of-stock`.
     pub(crate) fn title(&self) -> String {
         let mut title = self.code.replace('-', " ");
         if let Some(first) = title.get_mut(..1) {
@@ -85,19 +86,19 @@ impl Problem {
     }
 }
 
-/// A 400 with what is wrong, in one sentence.
+/// The 400 for a malformed request. `detail` says in one sentence what is wrong.
 pub fn bad_request(detail: impl Into<String>) -> Problem {
-    Problem::new(400, "bad-request", detail)
+    BAD_REQUEST.because(detail)
 }
 
 /// A 422 for a value out of range, where no more specific code applies.
 pub(crate) fn invalid(detail: impl Into<String>) -> Problem {
-    Problem::new(422, "invalid", detail)
+    INVALID.because(detail)
 }
 
 /// The problem for a body longer than `most` bytes.
 pub fn too_large(most: usize) -> Problem {
-    Problem::new(413, "content-too-large", format!("the body is longer than {most} bytes"))
+    CONTENT_TOO_LARGE.because(format!("the body is longer than {most} bytes"))
 }
 
 #[cfg(test)]

@@ -15,6 +15,7 @@ use crate::{
     compat::{BadRequest, error_body},
     items::tags_match,
     problem::{self, Problem},
+    refusals::{self, BAD_REQUEST, METHOD_NOT_ALLOWED, NOT_FOUND, OVERLOADED, UNAVAILABLE},
 };
 
 /// The `Retry-After` of a 429 or 503.
@@ -108,24 +109,24 @@ pub struct Refused {
 }
 
 impl Refused {
-    pub fn new(status: u16, code: &'static str, detail: impl Into<String>) -> Self {
-        Problem::new(status, code, detail).into()
+    pub fn new(refusal: &refusals::Refusal, detail: impl Into<String>) -> Self {
+        refusal.because(detail).into()
     }
 
     /// The 404 error for a path that matches no route.
     pub fn not_found() -> Self {
-        Self::new(404, "not-found", "there is nothing at this path")
+        Self::new(&NOT_FOUND, "there is nothing at this path")
     }
 
     /// The 405 error for a method that the path does not support.
     pub fn wrong_method(method: &Method, allowed: &[&str]) -> Self {
         let detail = format!("{method} is not allowed on this path");
-        Self::new(405, "method-not-allowed", detail).with(ALLOW, allowed.join(", "))
+        Self::new(&METHOD_NOT_ALLOWED, detail).with(ALLOW, allowed.join(", "))
     }
 
     /// The 503 error for a replica's response whose kind of data does not match the read request.
     pub fn unexpected_data() -> Self {
-        Self::new(503, "unavailable", "a replica answered with data of another kind: try again later")
+        Self::new(&UNAVAILABLE, "a replica answered with data of another kind: try again later")
     }
 
     /// Why the request is refused.
@@ -183,18 +184,18 @@ impl From<Problem> for Refused {
 
 impl From<BadRequest> for Refused {
     fn from(bad: BadRequest) -> Self {
-        Self::new(bad.status, "bad-request", bad.message)
+        Problem { status: bad.status, ..BAD_REQUEST.because(bad.message) }.into()
     }
 }
 
 impl From<Refusal> for Refused {
     fn from(refusal: Refusal) -> Self {
         match refusal {
-            Refusal::Overloaded => Self::new(429, "overloaded", "too many reads are in progress: try again later"),
-            Refusal::Invalid(why) => Self::new(400, "bad-request", why),
-            Refusal::Unavailable(why) => Self::new(503, "unavailable", format!("{why}: try again later")),
+            Refusal::Overloaded => Self::new(&OVERLOADED, "too many reads are in progress: try again later"),
+            Refusal::Invalid(why) => Self::new(&BAD_REQUEST, why),
+            Refusal::Unavailable(why) => Self::new(&UNAVAILABLE, format!("{why}: try again later")),
             Refusal::NotLeader { .. } | Refusal::Unknown => {
-                Self::new(503, "unavailable", "the catalog did not answer in time: try again later")
+                Self::new(&UNAVAILABLE, "the catalog did not answer in time: try again later")
             }
         }
     }

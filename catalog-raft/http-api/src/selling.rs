@@ -23,12 +23,12 @@ pub(crate) use self::{
     lines::unpriced_lines,
     parse::{check_missing, parse_optional, parse_return_and_choice},
 };
-use crate::{line_ids, problem::Problem};
+use crate::{line_ids, problem::Problem, refusals::INVALID_ORDER};
 
 fn line_id(id: &str) -> Result<Arc<str>, Problem> {
     line_ids::parse(id).map_err(invalid)
 }
 
 fn invalid(detail: impl Into<String>) -> Problem {
-    Problem::new(422, "invalid-order", detail)
+    INVALID_ORDER.because(detail)
 }

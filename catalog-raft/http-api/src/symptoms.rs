@@ -1,37 +1,116 @@
-//! The first words of a replica's sentences that tools act on. Released replicas send them too, so they must not change.
+//! What a replica reports about its own health and that of the others, with codes for programs.
 
 mod diagnosis;
 
-pub use diagnosis::{Diagnosis, IS_SICK, diagnose};
+use std::fmt;
 
-/// Begins the reason of `/readyz` while the disk is stalled.
-pub const STALLED_DISK: &str = "the disk has not finished a sync";
-/// Begins the warning of `/v1/status` about a clock that is far off.
-pub const WRONG_CLOCK: &str = "its clock is";
-/// The reasons of `/readyz` that a replica gives only before it has served for the first time.
-pub const NO_MEMBER_YET: &str = "not yet a member of a group";
-/// See [`NO_MEMBER_YET`].
-pub const NOT_CHECKED_YET: &str = "no other replica has checked this one since it started";
-/// Begins the reason with which a halted replica refuses `/readyz` and connections. A handshake's refusal is only text.
-pub const HALTED_AT: &str = "halted at";
+pub use diagnosis::{Diagnosis, diagnose};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 
+use crate::older_peers::{self, IS_SICK};
+
+/// The codes of the findings that mean that a replica's machine or network is sick.
+pub const SYMPTOMS: [&str; 5] = ["large_packets_lost", "no_commits", "slow_responses", "slow_disk", "unreliable"];
+/// The code of the finding that a replica's clock differs from those of the other replicas.
+pub const WRONG_CLOCK: &str = "wrong_clock";
+
+/// The state of a replica that has not served since it started.
+pub const STARTING: &str = "starting";
+/// The state of a replica whose disk does not finish a sync.
+pub const STALLED: &str = "stalled";
+/// The state of a replica whose machine or network is too sick to serve.
+pub const SICK: &str = "sick";
 /// The role and the state of a replica that cannot apply a log entry.
 pub const HALTED: &str = "halted";
-/// What `status` calls a server that runs but does not serve, unless [`unready_state`] knows more.
+/// The state of a server that runs but does not serve, for any other reason.
 pub const UNREADY: &str = "unready";
-
-/// What `status` calls a server whose `/readyz` gives this reason.
-pub fn unready_state(why: &str) -> Option<&'static str> {
-    // The rest of this reason has a panic's message, which may contain any words.
-    if why.starts_with(HALTED_AT) {
-        return Some(HALTED);
-    }
-    let states =
-        [(STALLED_DISK, "stalled"), (IS_SICK, "sick"), (NO_MEMBER_YET, "starting"), (NOT_CHECKED_YET, "starting")];
-    states.into_iter().find(|(words, _)| why.contains(words)).map(|(_, state)| state)
-}
 
 /// Whether a server in this state runs but does not serve.
 pub fn is_unready(state: &str) -> bool {
-    matches!(state, "starting" | "stalled" | "sick" | HALTED | UNREADY)
+    matches!(state, STARTING | STALLED | SICK | HALTED | UNREADY)
+}
+
+/// Something that needs an operator's attention. `docs/api/status.md` lists the codes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Finding {
+    pub code: String,
+    /// What the finding is about: a replica's name, a webhook's id, or `archive`.
+    pub subject: String,
+    /// What is wrong and what to do, for people.
+    pub detail: String,
+}
+
+impl Finding {
+    pub fn new(code: &str, subject: impl ToString, detail: impl ToString) -> Self {
+        Self { code: code.to_owned(), subject: subject.to_string(), detail: detail.to_string() }
+    }
+
+    /// The findings in a status of `replica`, which has only `warnings` if it is of an earlier release.
+    pub fn of_status(replica: &str, findings: &[Self], warnings: &[String]) -> Vec<Self> {
+        if findings.is_empty() { older_peers::findings(replica, warnings) } else { findings.to_vec() }
+    }
+
+    /// Whether the finding says that the machine or network of its subject is sick.
+    pub fn is_symptom(&self) -> bool {
+        SYMPTOMS.contains(&self.code.as_str())
+    }
+}
+
+/// Writes the sentence that `warnings` has for the finding.
+impl fmt::Display for Finding {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.is_symptom() {
+            write!(f, "{} {IS_SICK} ", self.subject)?;
+        }
+        f.write_str(&self.detail)
+    }
+}
+
+/// Why a server does not serve.
+#[derive(Debug, Clone, Default, PartialEq, Eq, thiserror::Error)]
+#[error("{why}")]
+pub struct Unready {
+    /// `None` unless the server is starting, stalled, sick or halted.
+    pub state: Option<&'static str>,
+    pub why: String,
+    /// The replica's own symptoms, all of which `why` mentions.
+    pub findings: Vec<Finding>,
+}
+
+impl Unready {
+    pub fn new(state: &'static str, why: impl ToString) -> Self {
+        Self { state: Some(state), why: why.to_string(), findings: Vec::new() }
+    }
+
+    /// The body of a replica's 503 for `/readyz`.
+    pub fn body(&self) -> Value {
+        json!({"error": self.why, "state": self.state.unwrap_or(UNREADY), "findings": self.findings})
+    }
+
+    /// Reads the body of any server's error response. A body that is not JSON becomes the reason.
+    pub fn parse(body: &[u8]) -> Self {
+        let document: Value = serde_json::from_slice(body).unwrap_or_default();
+        let text = String::from_utf8_lossy(body);
+        let why = ["error", "detail", "why"].iter().find_map(|field| document[field].as_str()).unwrap_or(text.trim());
+        let why = if why.is_empty() { "not ready" } else { why }.to_owned();
+        let Some(state) = document["state"].as_str() else {
+            let findings = older_peers::findings("", &Vec::from_iter(why.split("; ").map(Into::into)));
+            return Self { state: older_peers::unready_state(&why), why, findings };
+        };
+        let state = [STARTING, STALLED, SICK, HALTED].into_iter().find(|known| *known == state);
+        Self { state, why, findings: Deserialize::deserialize(&document["findings"]).unwrap_or_default() }
+    }
+}
+
+impl From<&str> for Unready {
+    fn from(why: &str) -> Self {
+        why.to_owned().into()
+    }
+}
+
+impl From<String> for Unready {
+    fn from(why: String) -> Self {
+        Self { why, ..Self::default() }
+    }
 }

@@ -4,8 +4,8 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use axum::http::{HeaderName, HeaderValue};
 use catalog_model::v2::{
-    Cursor, EVENT_TYPES, ITEM_CHANGED, MAX_WEBHOOK_BATCH, MAX_WEBHOOK_URL, MAX_WEBHOOKS, Outcome, Position,
-    SecretHeaders, WebhookChange, WebhookFault, WebhookRefusal, kinds_of_types,
+    Cursor, EVENT_TYPES, ITEM_CHANGED, MAX_WEBHOOK_BATCH, MAX_WEBHOOK_URL, Position, SecretHeaders, WebhookChange,
+    kinds_of_types,
 };
 
 use crate::{
@@ -98,17 +98,4 @@ pub(crate) fn parse_position(text: &str, start: Position) -> Result<Option<Posit
         (_, Position::Items(_)) => (text.parse().ok().map(Some).map(Position::Items), "/v1/items:changes"),
     };
     position.map(Some).ok_or_else(|| invalid(format!("after must be now, start, or a cursor of {source}")))
-}
-
-#[deny(clippy::wildcard_enum_match_arm)]
-pub(crate) fn problem_of(fault: WebhookFault) -> Problem {
-    let detail = match fault {
-        WebhookFault::NoSuchWebhook => "there is no subscription with this id".to_owned(),
-        WebhookFault::TooMany => format!("there are {MAX_WEBHOOKS} subscriptions, and nothing was done: remove one"),
-        WebhookFault::OtherSource => {
-            format!("a subscription cannot change between {ITEM_CHANGED} and the journal's types: add another")
-        }
-        _ => "the store refused this change: check the subscription's settings".to_owned(),
-    };
-    Problem::of(&Outcome::WebhookRefused(WebhookRefusal::new(fault)), detail)
 }

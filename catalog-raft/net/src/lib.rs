@@ -5,6 +5,7 @@
 
 #![warn(missing_docs)]
 
+pub mod backoff;
 pub mod batch;
 pub mod client;
 pub mod deliveries;
@@ -29,4 +30,4 @@ pub use sockets::OBSTACLES;
 pub use sockets::{TcpListener, TcpStream, connect, detect_dead_peer, resolve_ahead};
 pub use stream::{OwnedReadHalf, OwnedWriteHalf, Stream, send};
 pub use tick::next_tick;
-pub use transport::{Port, Transport, is_certificate_error, is_refusal_by_peer};
+pub use transport::{Port, Transport, is_certificate_error, is_own_certificate_refused, is_refusal_by_peer, tls_error};

@@ -1,6 +1,6 @@
 //! Opens and accepts connections: plain, with TLS, or both while a cluster migrates to TLS.
 
-use std::{future::pending, io, sync::Arc, time::Duration};
+use std::{error::Error, future::pending, io, sync::Arc, time::Duration};
 
 use cluster_tls::{ALPN, Credentials, Peer, role_name};
 use rustls::{pki_types::ServerName, server::Acceptor};
@@ -116,6 +116,22 @@ pub fn is_certificate_error(error: &io::Error) -> bool {
 /// Whether a connection failed because the peer rejected this side with a TLS alert.
 pub fn is_refusal_by_peer(error: &io::Error) -> bool {
     matches!(error.get_ref().and_then(|cause| cause.downcast_ref()), Some(rustls::Error::AlertReceived(_)))
+}
+
+/// Finds the error of the TLS library among the causes of `error`.
+pub fn tls_error<'a>(error: &'a (dyn Error + 'static)) -> Option<&'a rustls::Error> {
+    // An `io::Error` skips the error that it wraps when it is asked for its source.
+    let wrapped = error.downcast_ref::<io::Error>().and_then(io::Error::get_ref).map(|inner| inner as &dyn Error);
+    error.downcast_ref().or_else(|| tls_error(wrapped.or(error.source())?))
+}
+
+/// Whether the server refused this client's certificate. In TLS 1.3, a client receives that alert only after it has
+/// sent its first request. Servers send it only during the handshake, so the request was never read.
+pub fn is_own_certificate_refused(error: &(dyn Error + 'static)) -> bool {
+    use rustls::AlertDescription::*;
+    let Some(rustls::Error::AlertReceived(alert)) = tls_error(error) else { return false };
+    matches!(alert, BadCertificate | CertificateExpired | CertificateRequired | CertificateRevoked | CertificateUnknown)
+        || matches!(alert, DecryptError | UnknownCA | UnsupportedCertificate)
 }
 
 /// The error for a certificate that is valid, but does not belong to the expected peer.

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use catalog_model::{
     ItemNumber, Line,
-    outcomes::{Reveals, facts},
+    outcomes::{Facts, Reveals, facts},
     v2::{Action, NewHold, Notes, Outcome, Purchase, ShortLine, SkuLine},
 };
 
@@ -25,16 +25,14 @@ pub(crate) fn note_further_faults(context: &Context<'_>, action: &Action, outcom
         Outcome::NoSuchSku { .. } => notes.unknown_skus = several(unknown_skus(context, action)),
         _ => {}
     }
-    let facts = facts(outcome);
-    if let (Some(_), Reveals::Item(item_number)) = (facts.refusal, facts.reveals) {
+    if let Facts { success: None, reveals: Reveals::Item(item_number) } = facts(outcome) {
         notes.kit = kit_with(context, action, item_number);
     }
 }
 
 /// The SKU of the item that a refusal is about.
 pub(crate) fn sku_of_refusal(context: &Context<'_>, outcome: &Outcome) -> Option<Arc<str>> {
-    let facts = facts(outcome);
-    let (Some(_), Reveals::Item(item_number)) = (facts.refusal, facts.reveals) else { return None };
+    let Facts { success: None, reveals: Reveals::Item(item_number) } = facts(outcome) else { return None };
     context.view.profiles.get(item_number)?.sku.clone()
 }
 

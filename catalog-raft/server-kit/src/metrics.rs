@@ -3,6 +3,7 @@
 //! Each server keeps its counters in its own structs, with no global registry, because a simulation runs several
 //! servers in one process. Names, help texts and labels are supplied only when the page is written.
 
+mod by_code;
 pub(crate) mod process;
 pub(crate) mod requests;
 
@@ -19,6 +20,7 @@ use prometheus_client::{
     registry::Registry,
 };
 
+pub use by_code::ByCode;
 pub use catalog_net::histogram::Histogram;
 pub use prometheus_client::metrics::counter::Counter;
 

@@ -9,6 +9,7 @@ use anyhow::Context;
 use catalog_net::{Transport, is_certificate_error};
 use cluster_config::Layout;
 use futures::future::join_all;
+use http_api::symptoms::{Finding, Unready};
 use hyper::StatusCode;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use tokio::time::timeout;
@@ -44,6 +45,9 @@ pub struct Status {
     /// Problems that an operator should fix.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<String>,
+    /// The warnings with codes. Read them with [`Finding::of_status`], because earlier releases send none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub findings: Vec<Finding>,
     /// The ids and fingerprints of the requests that the replica refuses: the layout's `blocked_requests`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub blocked_requests: Vec<String>,
@@ -72,28 +76,28 @@ async fn ask(layout: &Layout, node: &str, path: &str, time_limit: Duration) -> a
     timeout(transport.connect_timeout(time_limit), exchange(&transport, node, address, path)).await.ok().transpose()
 }
 
-pub async fn ready(layout: &Layout, node: &str) -> Result<(), String> {
+pub async fn ready(layout: &Layout, node: &str) -> Result<(), Unready> {
     succeeds(layout, node, "/readyz").await
 }
 
 /// Checks that the replica `node` can serve searches, which after a start takes longer than for other requests.
-pub async fn search_ready(layout: &Layout, node: &str) -> Result<(), String> {
+pub async fn search_ready(layout: &Layout, node: &str) -> Result<(), Unready> {
     succeeds(layout, node, "/v1/items?topic=any&limit=1").await
 }
 
-async fn succeeds(layout: &Layout, node: &str, path: &str) -> Result<(), String> {
+async fn succeeds(layout: &Layout, node: &str, path: &str) -> Result<(), Unready> {
     match ask(layout, node, path, READY_TIMEOUT).await {
         Ok(Some(answer)) if answer.status.is_success() => Ok(()),
         // With `[roles]` but without TLS this program cannot authenticate, so a 401 counts as ready.
         Ok(Some(answer)) if answer.status == StatusCode::UNAUTHORIZED => Ok(()),
-        Ok(Some(answer)) => Err(why(&answer.text)),
+        Ok(Some(answer)) => Err(Unready::parse(answer.text.as_bytes())),
         Ok(None) => Err("no answer yet".into()),
         Err(error)
             if error.is::<hyper::Error>() || error.downcast_ref().is_some_and(|error| !is_certificate_error(error)) =>
         {
             Err("not listening yet".into())
         }
-        Err(error) => Err(format!("{error:#}")),
+        Err(error) => Err(format!("{error:#}").into()),
     }
 }
 
@@ -126,16 +130,6 @@ pub async fn statuses(layout: &Layout, may_answer: impl Fn(&str) -> bool) -> BTr
 
 async fn exchange(transport: &Transport, node: &str, address: &str, path: &str) -> anyhow::Result<Answer> {
     http_client::get(transport.connect(node, address).await?.0, address, path, None).await
-}
-
-/// Extracts the reason from an error response: the JSON field `error`, `detail` or `why`, or else the whole body.
-fn why(body: &str) -> String {
-    let document: serde_json::Value = serde_json::from_str(body).unwrap_or_default();
-    let reason = ["error", "detail", "why"].iter().find_map(|field| document.get(field)?.as_str());
-    match reason.unwrap_or(body.trim()) {
-        "" => "not ready".into(),
-        why => why.into(),
-    }
 }
 
 /// The current leader: of the replicas that claim to lead, the one with the highest term.

@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use http_api::symptoms::STALLED_DISK;
+use http_api::older_peers::STALLED_DISK;
 use tokio::time::Instant;
 
 /// The disk counts as stalled while a sync has been running for longer than this. Healthy virtual disks can pause for a

@@ -13,6 +13,7 @@ use std::{
 
 use archive::wire::Findings;
 use catalog_model::Revision;
+use http_api::symptoms::Finding;
 use openraft::async_runtime::watch::WatchReceiver;
 use server_kit::archive_status::ArchiveStatus;
 use tokio::time::{Instant, sleep};
@@ -129,7 +130,7 @@ impl ArchiveProgress {
     }
 
     /// Warnings about the archive and the archivers, for the operator.
-    pub fn warnings(&self) -> impl Iterator<Item = String> {
+    pub fn warnings(&self) -> impl Iterator<Item = Finding> {
         let findings = self.findings();
         let seconds = self.lag().as_secs();
         let lag = (seconds >= WARNING_LAG.as_secs()).then(|| {
@@ -137,7 +138,9 @@ impl ArchiveProgress {
         });
         let drill =
             findings.has_drill_failed.then(|| "the last drill has failed: run catalogctl archive verify".into());
-        [lag, findings.warning, drill].into_iter().flatten().chain(self.archivers.problems())
+        let own = [("archive_lagging", lag), ("archive_problem", findings.warning), ("drill_failed", drill)];
+        let archivers = self.archivers.problems().into_iter().map(|problem| ("archiver_failing", Some(problem)));
+        own.into_iter().chain(archivers).filter_map(|(code, detail)| Some(Finding::new(code, "archive", detail?)))
     }
 
     /// Samples the archive's lag, and purges log entries that are archived and more than `kept` entries older than the

@@ -12,6 +12,7 @@ use catalog_net::{
     OwnedReadHalf, OwnedWriteHalf,
     frame::{FrameReader, MAX_CHUNK, write_frame},
 };
+use http_api::older_peers::BUSY;
 use server_kit::bulk::CommitRate;
 use tokio::{
     io::AsyncWrite,
@@ -65,9 +66,7 @@ impl Backups {
     ) -> io::Result<()> {
         expect_backup(first)?;
         let Ok(_one) = self.one.try_lock() else {
-            // catalogctl matches the wording of this message to decide on a retry.
-            let why =
-                format!("{} is making another backup: try again later, or ask another replica", self.reads.name());
+            let why = format!("{} {BUSY}: try again later, or ask another replica", self.reads.name());
             return say(&mut writer, &BackupStep::Refused(why)).await;
         };
         let (revision, file) = {

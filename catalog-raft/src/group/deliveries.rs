@@ -8,6 +8,7 @@ use catalog_model::{
 };
 use catalog_net::next_tick;
 use cluster_config::webhooks::Guard;
+use http_api::symptoms::Finding;
 use tokio::{sync::watch, time::Instant};
 use webhooks::{Counters, Http, Store, Subscription};
 
@@ -52,20 +53,21 @@ pub async fn run(raft: Raft, reads: Reads, proposals: Proposals, guard: Guard) {
 }
 
 /// A warning for each webhook that is failing, or was paused by something other than an operator.
-pub fn warnings(state: &State) -> Vec<String> {
+pub fn warnings(state: &State) -> Vec<Finding> {
     let warning = |webhook: Webhook| {
         let id = webhook.id;
         let resume = format!("no event is lost; continue with catalogctl webhook resume {id}");
-        match webhook.paused_by {
+        let (code, state) = match webhook.paused_by {
             Some(PausedBy::Receiver) => {
-                Some(format!("webhook {id} is paused, because its receiver answered 410: {resume}"))
+                ("webhook_paused", format!("paused, because its receiver answered 410: {resume}"))
             }
-            Some(PausedBy::Restore) => Some(format!("webhook {id} is paused since the restore: {resume}")),
+            Some(PausedBy::Restore) => ("webhook_paused", format!("paused since the restore: {resume}")),
             _ if webhook.state(now_ms()) == "failing" => {
-                Some(format!("webhook {id} is failing, and is retried: {}", webhook.health.last_failure?.error?))
+                ("webhook_failing", format!("failing, and is retried: {}", webhook.health.last_failure?.error?))
             }
-            _ => None,
-        }
+            _ => return None,
+        };
+        Some(Finding::new(code, id, format!("webhook {id} is {state}")))
     };
     state.webhooks().into_iter().flat_map(|(_, all)| all).filter_map(warning).collect()
 }

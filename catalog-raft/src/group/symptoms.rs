@@ -8,7 +8,6 @@ mod history;
 
 use std::{
     collections::BTreeMap,
-    fmt,
     io::ErrorKind,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
@@ -16,7 +15,7 @@ use std::{
 
 use catalog_model::NodeId;
 use catalog_net::next_tick;
-use http_api::symptoms::IS_SICK;
+use http_api::symptoms;
 use openraft::async_runtime::watch::WatchReceiver;
 
 use self::history::{CHECK, History, Probe};
@@ -63,12 +62,13 @@ pub struct Symptoms {
 
 impl Symptom {
     pub fn label(self) -> &'static str {
+        let [large_packets_lost, no_commits, slow_responses, slow_disk, unreliable] = symptoms::SYMPTOMS;
         match self {
-            Self::LargePacketsLost => "large_packets_lost",
-            Self::NoCommits(_) => "no_commits",
-            Self::SlowResponses(_) => "slow_responses",
-            Self::SlowDisk(_) => "slow_disk",
-            Self::Unreliable(_) => "unreliable",
+            Self::LargePacketsLost => large_packets_lost,
+            Self::NoCommits(_) => no_commits,
+            Self::SlowResponses(_) => slow_responses,
+            Self::SlowDisk(_) => slow_disk,
+            Self::Unreliable(_) => unreliable,
         }
     }
 
@@ -83,24 +83,25 @@ impl Symptom {
     }
 }
 
-impl fmt::Display for Finding {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {IS_SICK} ", self.replica)?;
-        match self.symptom {
+impl Finding {
+    /// The finding as `/v1/status` and `/readyz` report it. Releases up to 1.4.0 compare the words of its detail.
+    pub fn reported(&self) -> symptoms::Finding {
+        let detail = match self.symptom {
             Symptom::LargePacketsLost => {
-                write!(f, "small packets get through, but large ones do not: check the MTU of its network")
+                "small packets get through, but large ones do not: check the MTU of its network".to_owned()
             }
             Symptom::NoCommits(time) => {
-                write!(f, "it leads, but has been unable to commit for {} s: check its network", time.as_secs())
+                format!("it leads, but has been unable to commit for {} s: check its network", time.as_secs())
             }
             Symptom::SlowResponses(time) => {
-                write!(f, "a round trip takes {} ms: check its network and its processor load", time.as_millis())
+                format!("a round trip takes {} ms: check its network and its processor load", time.as_millis())
             }
-            Symptom::SlowDisk(time) => write!(f, "a sync takes {} ms: check its disk", time.as_millis()),
+            Symptom::SlowDisk(time) => format!("a sync takes {} ms: check its disk", time.as_millis()),
             Symptom::Unreliable(percent) => {
-                write!(f, "probes are late or lost {percent} % of the time: check for packet loss and processor load")
+                format!("probes are late or lost {percent} % of the time: check for packet loss and processor load")
             }
-        }
+        };
+        symptoms::Finding::new(self.symptom.label(), &self.replica, detail)
     }
 }
 
@@ -132,7 +133,7 @@ impl Symptoms {
                 let age = before.get(&key).map_or(Duration::ZERO, |age| *age + CHECK);
                 ages.insert(key, age);
                 if age == finding.symptom.reported_after() {
-                    tracing::warn!("{finding}");
+                    tracing::warn!("{}", finding.reported());
                 }
                 if age >= finding.symptom.reported_after() {
                     lasting.push(finding);

@@ -15,6 +15,7 @@ use http_api::{
     dev_store::{self, Advance, Clock, MAX_AHEAD_SECONDS},
     key::Key,
     problem::Problem,
+    refusals::{INVALID, KEY_REUSED, OUTCOME_UNKNOWN},
     time::rfc3339,
 };
 use tokio::sync::Semaphore;
@@ -46,7 +47,7 @@ impl TestClock {
         let target_ms = self.target(key.id, advance.seconds)?;
         self.move_to(target_ms).await.map_err(|error| {
             let detail = format!("the clock has stopped on its way: {error}; retry with Idempotency-Key {}", key.text);
-            Problem::new(503, "outcome-unknown", detail)
+            OUTCOME_UNKNOWN.because(detail)
         })?;
         Ok(Clock {
             time: rfc3339(self.proposals.time_ms().await),
@@ -59,12 +60,12 @@ impl TestClock {
         let mut targets = self.lock();
         if let Some(&(_, first_seconds, target_ms)) = targets.iter().find(|(known, ..)| *known == id) {
             let detail = format!("this key has advanced the clock by {first_seconds} seconds: use a new key");
-            return if first_seconds == seconds { Ok(target_ms) } else { Err(Problem::new(422, "key-reused", detail)) };
+            return if first_seconds == seconds { Ok(target_ms) } else { Err(KEY_REUSED.because(detail)) };
         }
         let target_ms = dev_store::ahead_ms() + seconds * 1_000;
         if target_ms > MAX_AHEAD_SECONDS * 1_000 {
             let detail = "the clock can be at most 100 years ahead: start a new dev store";
-            return Err(Problem::new(422, "invalid", detail));
+            return Err(INVALID.because(detail));
         }
         targets.push_front((id, seconds, target_ms));
         targets.truncate(MAX_REMEMBERED);

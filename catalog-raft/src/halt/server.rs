@@ -26,10 +26,10 @@ use catalog_net::{
 use cluster_config::{CatalogNode, Layout};
 use futures::future::join_all;
 use http_api::{
-    compat::error_body,
-    problem::Problem,
-    response::{RETRY_SECONDS, Refused, Surface, json},
-    symptoms::{HALTED, HALTED_AT},
+    older_peers::HALTED_AT,
+    refusals::UNAVAILABLE,
+    response::{RETRY_SECONDS, Refused, Surface},
+    symptoms::{HALTED, Unready},
 };
 use hyper_util::service::TowerToHyperService;
 use serde_json::{Value, json};
@@ -193,13 +193,12 @@ async fn no_store(mut response: Response) -> Response {
 }
 
 async fn ready(State(halted): State<Arc<Halted>>) -> Response {
-    let response = json(StatusCode::SERVICE_UNAVAILABLE, error_body(&halted.reason()));
+    let response = (StatusCode::SERVICE_UNAVAILABLE, Json(Unready::new(HALTED, halted.reason()).body()));
     ([(header::RETRY_AFTER, RETRY_SECONDS)], response).into_response()
 }
 
 async fn unavailable(uri: axum::http::Uri) -> Response {
-    let problem =
-        Problem::new(503, "unavailable", "this replica has halted, and this attempt did nothing: see /readyz");
+    let problem = UNAVAILABLE.because("this replica has halted, and this attempt did nothing: see /readyz");
     Refused::from(problem).into_reply(Surface::of(uri.path()))
 }
 
@@ -208,6 +207,7 @@ async fn status(State(halted): State<Arc<Halted>>) -> Json<Value> {
     status["level"] = halted.level.into();
     status["last_backup"] = Value::Null;
     status["warnings"] = json!([]);
+    status["findings"] = json!([]);
     status["failed_entry"] = json!(halted.entry);
     status["next_step"] = halted.next_step().code().into();
     Json(status)

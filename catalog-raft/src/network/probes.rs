@@ -6,6 +6,7 @@
 use std::{io, sync::Arc, time::Duration};
 
 use catalog_net::{
+    backoff::Backoff,
     frame::{Purpose, is_stalled_handshake, write_frame},
     next_tick,
 };
@@ -49,17 +50,17 @@ pub(super) async fn run(own: Arc<Identity>, mut roles: Roles, failed: Arc<Notify
 
 async fn keep_probing(to: Destination, failed: Arc<Notify>) {
     let mut channel = Channel::new(to.clone());
-    let mut pause = FIRST_PAUSE;
+    let mut backoff = Backoff::new(FIRST_PAUSE, INTERVAL);
     channel.connect_timeout = CONNECT_TIMEOUT;
     loop {
         let Err(error) = probe(&to, &mut channel).await;
-        pause = if to.own.links.get(to.target).failure.is_none() { FIRST_PAUSE } else { INTERVAL.min(pause * 2) };
+        backoff.record(to.own.links.get(to.target).failure.is_some());
         to.own.links.failed(to.target, error.kind());
         if is_stalled_handshake(&error) {
             to.own.links.stalled(to.target);
         }
         failed.notify_one();
-        sleep(pause).await;
+        sleep(backoff.pause()).await;
     }
 }
 

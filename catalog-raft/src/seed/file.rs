@@ -46,10 +46,8 @@ fn parse(mut source: impl Read + Seek, name: &str, currency: Option<Currency>) -
     let mut faults = Faults::default();
     let Some(mut rows) = Rows::new(&mut source).ok().filter(|rows| !rows.has_profiles()) else {
         source.rewind()?;
-        return super::sheet::read(source, name, currency).map_err(|faults| {
-            let has_flags = faults.first.iter().any(|(_, why)| why.contains(" --") && why != super::sheet::NO_CURRENCY);
-            anyhow!("{}{}", wrong(&faults), if has_flags { " (only catalogctl import takes such options)" } else { "" })
-        });
+        return super::sheet::read(source, name, currency)
+            .map_err(|faults| anyhow!("{} (only catalogctl import takes options for reading a file)", wrong(&faults)));
     };
     while let Some(found) = rows.read() {
         match found {

@@ -6,7 +6,7 @@ use std::{collections::HashSet, io::Read};
 use catalog_model::{Existing, MAX_NUMBER, v2::NewItem};
 use item_files::{Currency, Faults, Options, Plan, Pricing, Sheet, Unreadable, WARNING, sets_parts};
 
-pub const NO_CURRENCY: &str = "the file has prices: name their currency in the layout, as in currency = \"USD\"; for \
+const NO_CURRENCY: &str = "the file has prices: name their currency in the layout, as in currency = \"USD\"; for \
                                cluster-config dev, name it with --currency";
 
 /// Reads the items of a file, sorted by number, with the kits last. Every replica assigns the same numbers to the same

@@ -29,11 +29,11 @@ use catalog_net::TcpListener;
 use cluster_config::hint::TOOL;
 use http_api::{
     backend::Backend,
-    compat::error_body,
     dev_store,
-    response::{IDEMPOTENCY_KEY, RETRY_SECONDS, json},
+    older_peers::{NO_MEMBER_YET, NOT_CHECKED_YET},
+    response::{IDEMPOTENCY_KEY, RETRY_SECONDS},
     routes::{self, Server},
-    symptoms::{IS_SICK, NO_MEMBER_YET, NOT_CHECKED_YET},
+    symptoms::{Finding, SICK, STALLED, STARTING, Unready, WRONG_CLOCK},
 };
 use hyper_util::service::TowerToHyperService;
 use serde::Serialize;
@@ -115,6 +115,8 @@ struct FullStatus {
     archive: Option<ArchiveStatus>,
     /// Problems that an operator should fix, even though the replica may be ready.
     warnings: Vec<String>,
+    /// The same warnings with codes, for programs.
+    findings: Vec<Finding>,
     /// Why snapshots cannot be written.
     #[serde(skip_serializing_if = "Option::is_none")]
     snapshot_error: Option<String>,
@@ -135,22 +137,24 @@ fn status(api: &Api) -> axum::Json<FullStatus> {
         backup.map(|backup| LastBackup { revision: backup.revision, age_seconds: backup.age().as_secs() });
     let level = api.reads.state().level() as u8;
     let archive = api.metrics.archive.as_deref();
-    let warnings = [
-        api.integrity.clocks().warning(),
-        api.reads.state().snapshot_failures().last(),
-        api.reads.state().current_snapshot().warning(),
+    let own = [
+        (WRONG_CLOCK, api.integrity.clocks().warning()),
+        ("snapshot_failed", api.reads.state().snapshot_failures().last()),
+        ("snapshot_damaged", api.reads.state().current_snapshot().warning()),
     ];
-    let mut warnings = Vec::from_iter(warnings.into_iter().flatten());
-    warnings.extend(api.findings());
-    warnings.extend(archive.iter().flat_map(|archive| archive.warnings()));
+    let own = own.into_iter().filter_map(|(code, detail)| Some(Finding::new(code, api.reads.name(), detail?)));
+    let mut findings = Vec::from_iter(own.chain(api.findings()));
+
+    findings.extend(archive.iter().flat_map(|archive| archive.warnings()));
     let archive = archive.map(|archive| archive.status());
     let snapshot_error = api.snapshots.trouble();
     let status = api.reads.status();
     if status.leader == Some(status.id) {
-        warnings.extend(deliveries::warnings(api.reads.state()));
+        findings.extend(deliveries::warnings(api.reads.state()));
     }
+    let warnings = findings.iter().map(ToString::to_string).collect();
     let blocked_requests = api.blocked_requests.clone();
-    axum::Json(FullStatus { status, level, last_backup, archive, warnings, snapshot_error, blocked_requests })
+    axum::Json(FullStatus { status, level, last_backup, archive, warnings, findings, snapshot_error, blocked_requests })
 }
 
 fn metrics(api: &Api) -> Response {
@@ -161,38 +165,45 @@ async fn ready(api: &Api) -> Response {
     let findings = api.findings();
     match api.unready().await {
         None if findings.is_empty() => axum::Json(serde_json::json!({"status": "ready"})).into_response(),
-        None => axum::Json(serde_json::json!({"status": "ready", "warnings": findings})).into_response(),
-        Some(why) => {
-            let own = format!("{} {IS_SICK}", api.reads.name());
-            let causes = findings.into_iter().filter(|finding| finding.starts_with(&own) && !why.starts_with(&own));
-            let why = causes.fold(why.clone(), |why, cause| format!("{why}; {cause}"));
-            let response = json(StatusCode::SERVICE_UNAVAILABLE, error_body(&why));
+        None => {
+            let warnings = Vec::from_iter(findings.iter().map(ToString::to_string));
+            axum::Json(serde_json::json!({"status": "ready", "warnings": warnings, "findings": findings}))
+                .into_response()
+        }
+        Some(mut unready) => {
+            for own in findings.into_iter().filter(|finding| finding.subject == api.reads.name()) {
+                if unready.findings.iter().all(|named| named.code != own.code) {
+                    unready.why += &format!("; {own}");
+                    unready.findings.push(own);
+                }
+            }
+            let response = (StatusCode::SERVICE_UNAVAILABLE, axum::Json(unready.body()));
             ([(header::RETRY_AFTER, RETRY_SECONDS)], response).into_response()
         }
     }
 }
 
 impl Api {
-    fn findings(&self) -> Vec<String> {
-        self.metrics.symptoms.findings().iter().map(ToString::to_string).collect()
+    fn findings(&self) -> Vec<Finding> {
+        self.metrics.symptoms.findings().iter().map(|finding| finding.reported()).collect()
     }
 
     /// Why this replica is not ready. A ready replica can serve linearizable reads, alone or through the leader.
-    async fn unready(&self) -> Option<String> {
+    async fn unready(&self) -> Option<Unready> {
         if self.draining.load(Ordering::Relaxed) {
-            return Some("shutting down".to_owned());
+            return Some("shutting down".into());
         }
         if let Some(why) = self.reads.fault().get() {
-            return Some(why.clone());
+            return Some(why.as_str().into());
         }
         if let Some(stall) = self.reads.state().db().syncs().stall() {
-            return Some(stall.to_string());
+            return Some(Unready::new(STALLED, stall));
         }
         if let Some(finding) = self.metrics.symptoms.disabling() {
-            return Some(finding.to_string());
+            return Some(Unready { findings: vec![finding.reported()], ..Unready::new(SICK, finding.reported()) });
         }
         if self.reads.state().view().is_err() {
-            return Some("a snapshot is being installed".to_owned());
+            return Some("a snapshot is being installed".into());
         }
         // Check the membership first: a replica with an empty disk could get a read index too, but the group may still
         // refuse it.
@@ -200,9 +211,9 @@ impl Api {
         if !status.voters.contains(&self.reads.id()) {
             let joins = !status.voters.is_empty();
             return Some(if joins {
-                format!("a learner, without a vote: see {TOOL} add")
+                format!("a learner, without a vote: see {TOOL} add").into()
             } else {
-                NO_MEMBER_YET.to_owned()
+                Unready::new(STARTING, NO_MEMBER_YET)
             });
         }
         let deadline =
@@ -211,14 +222,14 @@ impl Api {
             Ok(revision) => revision,
             Err(refusal) => {
                 let why = || format!("{refusal}: a majority of the replicas must be up, and the first items loaded");
-                return Some(self.reads.load_error().unwrap_or_else(why));
+                return Some(self.reads.load_error().unwrap_or_else(why).into());
             }
         };
         if self.reads.wait_for(revision, deadline).await.is_err() {
-            return Some(format!("catching up: at revision {} of {revision}", self.reads.state().applied()));
+            return Some(format!("catching up: at revision {} of {revision}", self.reads.state().applied()).into());
         }
         if !self.integrity.is_accepted() {
-            return Some(NOT_CHECKED_YET.to_owned());
+            return Some(Unready::new(STARTING, NOT_CHECKED_YET));
         }
         None
     }

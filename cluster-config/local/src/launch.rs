@@ -32,6 +32,7 @@ use cluster_config::{
     hint::{NODE, TOOL},
     layout::{self, Layout},
 };
+use http_api::older_peers::lacks_option;
 
 pub const BINARIES: [&str; 3] = ["catalog-raft", "order", "frontend"];
 /// The node name of the archiver, `catalogctl archive run`. It is started and stopped like a server, but has no port
@@ -172,7 +173,7 @@ impl Cluster {
                 format!("cannot run {}; name the folder of the programs with --from", program.display())
             })?;
         let why = String::from_utf8_lossy(&output.stderr);
-        if output.status.code() == Some(2) && why.contains(OPTION) {
+        if output.status.code() == Some(2) && lacks_option(&why, OPTION) {
             return Ok(false);
         }
         ensure!(output.status.success(), "{node} would not start ({}): {}", output.status, why.trim());

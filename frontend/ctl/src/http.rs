@@ -12,6 +12,7 @@ use std::{
     time::Duration,
 };
 
+use catalog_net::backoff::Backoff;
 use reqwest::Client;
 use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep};
@@ -28,8 +29,8 @@ use crate::{advice, failure::Failure, find::Cluster, output::note};
 
 /// Time limit for opening a connection.
 const CONNECT: Duration = Duration::from_secs(2);
-/// The first and the longest pause after all front ends have been tried, in milliseconds.
-const PAUSES_MS: (u64, u64) = (50, 1_000);
+/// The pause before the next round of attempts, after all front ends have been tried.
+const PAUSES: Backoff = Backoff::new(Duration::from_millis(50), Duration::from_secs(1));
 /// A request is retried only if at least this much time is left for the response. With less, the retry would only turn
 /// "nothing was done" into "the outcome is unknown".
 const TO_ANSWER: Duration = Duration::from_millis(200);
@@ -101,7 +102,7 @@ impl Store {
         let mut indexed = None;
         let mut doubt = None;
         let mut attempts = 0;
-        let mut pause = PAUSES_MS.0;
+        let mut backoff = PAUSES;
         loop {
             let left = deadline.saturating_duration_since(Instant::now());
             let attempt = self.attempt(request, left.min(self.cluster.timeout), &mut doubt).await;
@@ -127,7 +128,10 @@ impl Store {
                 // Give up once every front end has been tried. Waiting does not fix a refused certificate, but another
                 // front end may have different certificate files.
                 Attempt::CertificateRefused(why) if doubt.is_none() && attempts + 1 >= self.cluster.fronts.len() => {
-                    return Err(request.without_outcome(doubt, &why));
+                    return Err(match request.without_outcome(doubt, &why) {
+                        RequestError::Unavailable(why) => RequestError::CertificateRefused(why),
+                        unknown => unknown,
+                    });
                 }
                 Attempt::CertificateRefused(why) => (why, Duration::ZERO),
                 Attempt::Indexing(percent, wait) => {
@@ -152,8 +156,7 @@ impl Store {
             if attempts % self.cluster.fronts.len() == 0 {
                 // All front ends have failed. The pause is random, so that clients that failed together do not retry
                 // together.
-                wait = wait.max(Duration::from_millis(rand::random_range(pause / 2..=pause)));
-                pause = (pause * 2).min(PAUSES_MS.1);
+                wait = wait.max(backoff.advance().mul_f64(rand::random_range(0.5..=1.0)));
             } else {
                 wait = Duration::ZERO;
             }
@@ -188,9 +191,7 @@ impl Store {
     pub fn failed(&self, error: RequestError, hint: Option<&str>) -> Failure {
         match error {
             RequestError::Refused { problem, .. } => Failure::refused(advice::of(&problem)),
-            RequestError::Unavailable(why) if why.ends_with(attempt::CERTIFICATE_ADVICE) => {
-                Failure::unavailable(format_args!("{why}; nothing was done"))
-            }
+            RequestError::CertificateRefused(why) => Failure::unavailable(format_args!("{why}; nothing was done")),
             RequestError::Unavailable(why) => Failure::unavailable(format_args!(
                 "{why}; nothing was done in {:.0} s: check {} with catalogctl status, or wait longer with --timeout",
                 self.timeout.as_secs_f64(),

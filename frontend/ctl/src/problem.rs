@@ -1,5 +1,6 @@
 //! Error responses, as a client parses them.
 
+use http_api::older_peers::is_unknown_input;
 use serde_json::Value;
 use server_kit::text::shown;
 
@@ -7,7 +8,7 @@ use server_kit::text::shown;
 #[derive(Debug, Clone, PartialEq)]
 pub struct Problem {
     pub status: u16,
-    /// The last part of its `type`: `out-of-stock`.
+    /// The error code, which is the last part of the problem's `type`, such as `out-of-stock`.
     pub code: String,
     /// What is wrong, in one sentence.
     pub detail: String,
@@ -18,9 +19,8 @@ impl Problem {
     /// Whether the request needs newer servers or a higher level. Older front ends reject routes, parameters and
     /// fields that they do not know, and have no problem type for that.
     pub fn needs_upgrade(&self) -> bool {
-        const UNKNOWN: [&str; 3] = ["there is no argument", "unknown field", "needs no body"];
         matches!(&*self.code, "upgrade-required" | "not-found" | "method-not-allowed")
-            || matches!(self.status, 400 | 422) && UNKNOWN.iter().any(|words| self.detail.contains(words))
+            || matches!(self.status, 400 | 422) && is_unknown_input(&self.detail)
     }
 
     /// Whether an older front end refused the request without asking the store. That says nothing about an earlier

@@ -4,7 +4,7 @@ use http_api::json::StockWarning;
 use serde::Deserialize;
 use server_kit::text::shown;
 
-use crate::{advice::with_options, http::Answer, output::warn};
+use crate::{http::Answer, output::warn};
 
 /// The codes of warnings that are not printed here. `set-stock` and `cancel` print their own versions, because servers
 /// of earlier releases do not send these warnings.
@@ -27,6 +27,21 @@ pub fn print(answer: &Answer) {
 pub fn sentence(StockWarning { code, detail, time, .. }: &StockWarning) -> String {
     match time {
         Some(time) => format!("{} ({code}, {time})", shown(detail)),
-        None => with_options(detail),
+        None => {
+            command_line(code).map_or_else(|| detail.clone(), |advice| format!("{detail} (in catalogctl: {advice})"))
+        }
     }
+}
+
+/// The options or the command that correspond to the request fields which a warning's message names.
+fn command_line(code: &str) -> Option<&'static str> {
+    Some(match code {
+        "delivery-unclear" => "give --arrived",
+        "return-unclear" => "give --shipped or --unshipped",
+        "loss-unclear" => "give --missing yes or no",
+        "price-unclear" => "check the returned total, and give line:ID",
+        "withdrawn-committed" => "remove them with catalogctl add-stock",
+        "shipped-ahead" => "see catalogctl orders --waiting",
+        _ => return None,
+    })
 }

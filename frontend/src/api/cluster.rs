@@ -8,7 +8,7 @@ use bytes::Bytes;
 use catalog_model::{Revision, protocol::Status};
 
 use futures::stream;
-use http_api::{backend::request::Call, symptoms::HALTED_AT};
+use http_api::{backend::request::Call, older_peers::is_halted, refusals::OVERLOADED};
 use hyper::{
     StatusCode,
     header::{CACHE_CONTROL, HeaderValue, VARY},
@@ -142,7 +142,7 @@ pub(super) fn answer(front: &Arc<Front>, request: &Call) -> Result<Reply, Refuse
 fn live(front: &Arc<Front>) -> Result<Reply, Refused> {
     let permit = front.lookers.clone().try_acquire_owned().map_err(|_| {
         let detail = format!("{MAX_LOOKERS} clients are watching the cluster already: try again later");
-        Refused::new(429, "overloaded", detail)
+        Refused::new(&OVERLOADED, detail)
     })?;
     let mut rounds = front.observer.watch();
     rounds.mark_changed();
@@ -222,7 +222,7 @@ fn catalogs(front: &Front) -> Vec<CatalogView<'_>> {
             term: status.as_ref().map(|status| status.term),
             applied: status.as_ref().map(|status| status.applied),
             role: status.map(|status| status.role),
-            halted: why.as_ref().is_some_and(|why| why.starts_with(HALTED_AT)).then_some(true),
+            halted: why.as_deref().is_some_and(is_halted).then_some(true),
             why,
             symptom: front.symptoms.of(&replica.name),
             silent_ms: if active { None } else { catalog.status_age(replica.id).map(|age| age.as_millis() as u64) },

@@ -12,6 +12,7 @@ use http_api::{
     compat::path_writes,
     dev_store::{self, CLOCK, Clock, LOSE_RESPONSE, Losses},
     json::to_vec,
+    refusals::OUTCOME_UNKNOWN,
     response::{Handled, NO_STORE, PROBLEM, REVISION, Refused, Surface},
 };
 use hyper::{
@@ -54,7 +55,7 @@ async fn advance(front: &Front, mut call: Call) -> Handled {
     let key = call.key()?;
     let body = call.body().await?;
     let answer = ask_replica(front, &key.text, body).await.map_err(|error| {
-        Refused::new(503, "outcome-unknown", format!("the replica has not responded: {error}; start a new dev store"))
+        Refused::new(&OUTCOME_UNKNOWN, format!("the replica has not responded: {error}; start a new dev store"))
     })?;
     let clock = serde_json::from_str::<Clock>(&answer.text);
     let mut reply = reply::json(answer.status, answer.text);

@@ -8,8 +8,8 @@ use futures::{StreamExt, TryStreamExt, stream};
 use http_api::{
     backend::{Backend, ReadOptions, request::Call},
     locations::{of_shop, parse_code},
+    refusals::{BAD_REQUEST, no_such_location},
     response::{Handled, Refused},
-    warehouse::no_such_location,
 };
 use hyper::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use import_plan::{parse_decimal, stored};
@@ -24,15 +24,15 @@ use crate::{
 pub async fn download(front: Arc<Front>, call: &Call) -> Handled {
     // An export is always linearizable, so the parameter `read` is only validated.
     if call.query("read").is_some_and(|read| read != "linearizable") {
-        return Err(Refused::new(400, "bad-request", "read can only be linearizable"));
+        return Err(Refused::new(&BAD_REQUEST, "read can only be linearizable"));
     }
     let reader = match call.query("for") {
         None | Some("programs") => For::Programs,
         Some("spreadsheets") => For::Spreadsheets,
-        Some(_) => return Err(Refused::new(400, "bad-request", "for must be programs or spreadsheets")),
+        Some(_) => return Err(Refused::new(&BAD_REQUEST, "for must be programs or spreadsheets")),
     };
     let prices = call.query("prices").map(parse_decimal).transpose();
-    let prices = prices.map_err(|why| Refused::new(400, "bad-request", format!("prices: {why}")))?;
+    let prices = prices.map_err(|why| Refused::new(&BAD_REQUEST, format!("prices: {why}")))?;
     let (shop, origin) = read_shop(&front).await?;
     let currency = shop.currency.as_deref().and_then(Currency::from_code);
     let sheet = call.query("location").map(|code| count_sheet(&shop, code)).transpose()?;
@@ -84,7 +84,7 @@ async fn has_any(front: &Front, min_revision: u64, filter: fn(&mut ItemQuery)) -
 }
 
 fn count_sheet(shop: &Shop, code: &str) -> Result<CountSheet, Refused> {
-    let code = parse_code(code).map_err(|why| Refused::new(400, "bad-request", why))?;
+    let code = parse_code(code).map_err(|why| Refused::new(&BAD_REQUEST, why))?;
     let exists = of_shop(shop).iter().any(|location| location.code == code);
     if exists { Ok(CountSheet(code.to_string())) } else { Err(no_such_location(&code).into()) }
 }

@@ -7,6 +7,7 @@ use http_api::{
     journal::{parse_query, read_page},
     json::to_vec,
     page::MAX_PAGE,
+    refusals::{BAD_REQUEST, OVERLOADED},
     response::{Handled, Refused},
 };
 use hyper::StatusCode;
@@ -26,8 +27,8 @@ const QUEUE_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub async fn preview(front: &Arc<Front>, mut call: Call) -> Handled {
     let query = call.query_pairs().to_vec();
-    let choices = Choices::parse(&query).map_err(|why| Refused::new(400, "bad-request", why))?;
-    let busy = |why| Refused::new(429, "overloaded", format!("{why}, and nothing was done: try again"));
+    let choices = Choices::parse(&query).map_err(|why| Refused::new(&BAD_REQUEST, why))?;
+    let busy = |why| Refused::new(&OVERLOADED, format!("{why}, and nothing was done: try again"));
     let room = timeout(QUEUE_TIMEOUT, front.file_uploads.acquire()).await;
     let _room = room.map_err(|_| busy("too many files are being sent"))?.expect("the semaphore is never closed");
     call.set_deadline(Instant::now() + UPLOAD_TIMEOUT);

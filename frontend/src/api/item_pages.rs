@@ -11,7 +11,7 @@ use futures::{Stream, stream};
 use http_api::{
     backend::{Backend, Origin, ReadOptions},
     json::Item,
-    refusals::upgrade_required,
+    refusals::{UNAVAILABLE, upgrade_required},
     response::Refused,
 };
 
@@ -50,7 +50,7 @@ pub fn pages(
             let options = ReadOptions { linearizable: false, min_revision };
             let read = front.read(ReadScope::Items(query.clone()), options, front.deadline()).await?;
             if front.is_replaced() {
-                return Err(Refused::new(503, "unavailable", "the store was restored meanwhile: try again"));
+                return Err(Refused::new(&UNAVAILABLE, "the store was restored meanwhile: try again"));
             }
             let Data::Items { items, more } = read.data else { return Err(Refused::unexpected_data()) };
             if items.iter().any(|item| item.stock.is_none()) {

@@ -17,6 +17,7 @@ use http_api::{
     json::{self, JournalBookmark},
     page::MAX_PAGE,
     problem::bad_request,
+    refusals::OVERLOADED,
 };
 use tokio::{
     sync::OwnedSemaphorePermit,
@@ -119,7 +120,7 @@ impl Follower {
     async fn read(&mut self) -> Result<Option<Bytes>, Refused> {
         if self.permit.is_none() {
             self.permit = Some(self.front.journal_streams.clone().try_acquire_owned().map_err(|_| {
-                Refused::new(429, "overloaded", format!("{MAX_JOURNAL_STREAMS} clients follow the journal already"))
+                Refused::new(&OVERLOADED, format!("{MAX_JOURNAL_STREAMS} clients follow the journal already"))
             })?);
         }
         let deadline = self.front.deadline();

@@ -15,6 +15,7 @@ use futures::{Stream, stream};
 use http_api::{
     backend::request::{Call, revision},
     items,
+    refusals::{COMPACTED, OVERLOADED, UNAVAILABLE},
 };
 use hyper::header::HeaderName;
 use tokio::{
@@ -52,7 +53,7 @@ pub(super) async fn stream(front: &Arc<Front>, request: Call) -> Result<Reply, R
         return Ok(reply::events(event_source::stream(front.clone(), after)));
     }
     let permit = front.watchers.clone().try_acquire_owned().map_err(|_| {
-        Refused::new(429, "overloaded", format!("{MAX_WATCHERS} clients are watching already: try again later"))
+        Refused::new(&OVERLOADED, format!("{MAX_WATCHERS} clients are watching already: try again later"))
     })?;
     if let Some(after) = after {
         // Wait briefly for `after`, because the client may have that revision from a front end that is slightly ahead.
@@ -76,10 +77,10 @@ impl From<NotBegun> for Refused {
         match why {
             NotBegun::Compacted { oldest } => {
                 let detail = "this revision is no longer kept: reload, then watch from a newer one";
-                let problem = http_api::problem::Problem::new(410, "compacted", detail);
+                let problem = COMPACTED.because(detail);
                 problem.with("oldest", oldest).into()
             }
-            NotBegun::TimedOut => Self::new(503, "unavailable", "no replica sent changes in time: try again later"),
+            NotBegun::TimedOut => Self::new(&UNAVAILABLE, "no replica sent changes in time: try again later"),
         }
     }
 }

@@ -87,6 +87,14 @@ impl Described {
         let operation = &self.document.0["paths"][path][method.as_str().to_lowercase()];
         let response = operation["responses"].get(status.to_string());
         let response = self.document.resolved(response.unwrap_or_else(|| panic!("{at} is not described: {body}")));
+        if let Some(code) = serde_json::from_str::<Value>(body)
+            .ok()
+            .filter(|_| status >= 400)
+            .and_then(|problem| Some(problem["type"].as_str()?.replace("/problems/", "")))
+        {
+            let description = response["description"].as_str().unwrap();
+            assert!(description.contains(&format!("`{code}`")), "{at}: add the operation to the declaration of {code}");
+        }
         let none = Map::new();
         let described = response["headers"].as_object().unwrap_or(&none);
         for (name, header) in described {

@@ -15,7 +15,10 @@ use catalog_model::{
     v2::{Answer, Command, FIRST_LEVEL, Outcome},
     wire::NEWEST_LEVEL,
 };
-use catalog_net::timing::{Stage, Timing};
+use catalog_net::{
+    backoff::Backoff,
+    timing::{Stage, Timing},
+};
 use futures::{StreamExt, future::join_all, stream::FuturesUnordered};
 use tokio::time::{Instant, sleep_until};
 
@@ -109,7 +112,7 @@ struct Delivery {
     failed: Vec<bool>,
     /// The server to which the batch was first sent, and when.
     first_try: Option<(usize, Instant)>,
-    pause: Duration,
+    backoff: Backoff,
     /// When to start the next attempt. `None` if no further attempt is planned.
     next_try: Option<Instant>,
     /// The most recent error, which is reported for orders that end up not placed.
@@ -133,7 +136,7 @@ impl Delivery {
             under_way: vec![false; count],
             failed: vec![false; count],
             first_try: None,
-            pause: FIRST_PAUSE,
+            backoff: Backoff::new(FIRST_PAUSE, LONGEST_PAUSE),
             next_try: Some(now),
             attempts: Attempts::new(now),
             why: "there is no order server".to_owned(),
@@ -260,8 +263,8 @@ impl Delivery {
             }
             Err(failure) => {
                 self.why = failure.to_string();
-                self.servers.mark(server, Err(&self.why));
-                if matches!(failure, Failure::NoEffect(_)) {
+                self.servers.mark(server, Err(&failure));
+                if matches!(failure, Failure::NoEffect(_) | Failure::Certificate(_)) {
                     sent.iter().for_each(|&i| self.items[i].tries.end_without_effect());
                 }
             }
@@ -301,8 +304,7 @@ impl Delivery {
         let all_failed = self.failed.iter().zip(&self.under_way).all(|(failed, under_way)| *failed || *under_way);
         let at = if all_failed {
             self.failed.fill(false);
-            let longer = (self.pause * 2).min(LONGEST_PAUSE);
-            now + std::mem::replace(&mut self.pause, longer)
+            now + self.backoff.advance()
         } else {
             now
         };

@@ -12,7 +12,7 @@ use std::{
 
 use bytes::{Bytes, BytesMut};
 use catalog_model::wire::NEWEST_LEVEL;
-use catalog_net::{Transport, batch::MAX_IN_FLIGHT};
+use catalog_net::{Transport, batch::MAX_IN_FLIGHT, is_certificate_error, is_own_certificate_refused};
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::{
     Method, Request, Response, StatusCode,
@@ -35,6 +35,9 @@ pub(crate) enum Failure {
     /// The server did nothing, and will do nothing.
     #[error("{0}")]
     NoEffect(String),
+    /// The server did nothing, because one side has rejected the other's certificate.
+    #[error("{0}")]
+    Certificate(String),
     /// The server may have received the request, so the request may have taken effect.
     #[error("{0}")]
     Lost(String),
@@ -60,10 +63,10 @@ impl Http {
     }
 
     /// Sends a GET request, and returns the response's status. Fails after `time_limit`.
-    pub(crate) async fn get(&self, server: &Server, path: &str, time_limit: Duration) -> Result<StatusCode, String> {
+    pub(crate) async fn get(&self, server: &Server, path: &str, time_limit: Duration) -> Result<StatusCode, Failure> {
         let exchange = self.exchange(Method::GET, server, path, Bytes::new());
         let response = self.within(server, self.transport.connect_timeout(time_limit), exchange).await;
-        response.map(|(status, _)| status).map_err(|failure| failure.to_string())
+        response.map(|(status, _)| status)
     }
 
     /// Sends a POST request, and returns the response's status, with the body if the status is 200. Fails after
@@ -142,7 +145,9 @@ impl Http {
             Ok(response) => Ok((made, response)),
             Err(mut error) => match error.take_message() {
                 Some(_unsent) => Err(no_effect(error.into_error())),
-                None if is_certificate_refusal(error.error()) => Err(no_effect("it refuses this server's certificate")),
+                None if is_own_certificate_refused(error.error()) => {
+                    Err(Failure::Certificate("it refuses this server's certificate".to_owned()))
+                }
                 None => Err(lost(error.into_error())),
             },
         }
@@ -164,22 +169,15 @@ impl Http {
 
 async fn connect(transport: &Transport, Server { name, address }: &Server) -> Result<Connection, Failure> {
     let connecting = timeout(transport.connect_timeout(CONNECT_TIMEOUT), transport.connect(name, address)).await;
+    let failure =
+        |error| if is_certificate_error(&error) { Failure::Certificate(error.to_string()) } else { no_effect(error) };
     let (stream, _) =
-        connecting.map_err(|_| no_effect(format!("{address}: no connection in time")))?.map_err(no_effect)?;
+        connecting.map_err(|_| no_effect(format!("{address}: no connection in time")))?.map_err(failure)?;
     catalog_net::detect_dead_peer(stream.socket()).map_err(no_effect)?;
     let (connection, driver) = http1::handshake(TokioIo::new(stream)).await.map_err(no_effect)?;
     // The spawned task ends when the connection closes.
     tokio::spawn(driver);
     Ok(connection)
-}
-
-/// Whether `error` is a TLS alert that refuses the client's certificate. In TLS 1.3, a client receives the alert only
-/// after it has sent its first request. Servers send these alerts only during the handshake, so the request was never
-/// read.
-fn is_certificate_refusal(error: &hyper::Error) -> bool {
-    let cause = std::error::Error::source(error).and_then(|cause| cause.downcast_ref::<std::io::Error>());
-    let alert = cause.filter(|cause| catalog_net::is_refusal_by_peer(cause)).map(ToString::to_string);
-    alert.is_some_and(|alert| ["Certificate", "UnknownCA", "DecryptError"].iter().any(|name| alert.contains(name)))
 }
 
 fn no_effect(why: impl Display) -> Failure {

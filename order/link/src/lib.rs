@@ -75,7 +75,7 @@ pub fn parts_by_lines<T>(items: Vec<T>, command: impl Fn(&T) -> &Command) -> Vec
     v2::split(items, MAX_BATCH_LINES, |item| Action::from(command(item).action.clone()).answered_lines())
 }
 
-/// The refusal codes that every server counts in its metrics.
+/// The most common error codes of orders and holds. The list is frozen: `docs/api/errors.md` has all codes.
 pub const REFUSALS: [&str; 14] = [
     "overloaded",
     "unavailable",

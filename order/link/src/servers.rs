@@ -142,11 +142,13 @@ impl Servers {
     }
 
     /// Records whether a request to a server succeeded, and logs when the server goes up or down.
-    pub(crate) fn mark(&self, index: usize, seen: Result<(), &str>) {
+    pub(crate) fn mark(&self, index: usize, seen: Result<(), &Failure>) {
         let Entry { server: Server { name, address }, live, has_logged_certificate, .. } = &self.entries[index];
         let before = live.lock().unwrap_or_else(PoisonError::into_inner).replace(seen.is_ok());
         // Log a certificate error even if the server is already marked as down, because only an operator can fix it.
-        let is_news = |why: &str| why.contains("certificate") && !has_logged_certificate.swap(true, Ordering::Relaxed);
+        let is_news = |why: &Failure| {
+            matches!(why, Failure::Certificate(_)) && !has_logged_certificate.swap(true, Ordering::Relaxed)
+        };
         match seen {
             Ok(()) if before != Some(true) => {
                 has_logged_certificate.store(false, Ordering::Relaxed);
@@ -161,18 +163,19 @@ impl Servers {
     pub(crate) async fn watch(&self, index: usize) {
         loop {
             let began = Instant::now();
-            let seen = self.check(index).await.inspect(|()| self.round_trips(index).record(began));
-            self.mark(index, seen.as_ref().map(|_| ()).map_err(|trouble| trouble.why.as_str()));
-            *self.entries[index].trouble.lock().unwrap_or_else(PoisonError::into_inner) = seen.err();
+            let status = self.http.get(&self.entries[index].server, "/readyz", HEALTH_TIMEOUT).await;
+            let answers = status.is_ok();
+            let seen = status.and_then(|status| match status {
+                StatusCode::OK => Ok(()),
+                _ => Err(Failure::NoEffect(format!("not ready ({status})"))),
+            });
+            if seen.is_ok() {
+                self.round_trips(index).record(began);
+            }
+            self.mark(index, seen.as_ref().copied());
+            let trouble = seen.err().map(|why| Trouble { answers, why: why.to_string() });
+            *self.entries[index].trouble.lock().unwrap_or_else(PoisonError::into_inner) = trouble;
             next_tick(HEALTH_EVERY).await;
-        }
-    }
-
-    async fn check(&self, index: usize) -> Result<(), Trouble> {
-        match self.http.get(&self.entries[index].server, "/readyz", HEALTH_TIMEOUT).await {
-            Ok(StatusCode::OK) => Ok(()),
-            Ok(status) => Err(Trouble { answers: true, why: format!("not ready ({status})") }),
-            Err(why) => Err(Trouble { answers: false, why }),
         }
     }
 

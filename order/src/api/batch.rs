@@ -15,6 +15,7 @@ use catalog_model::{
 };
 use http_api::{
     backend::{Author, request::Call},
+    refusals::{BAD_REQUEST, NOT_PERMITTED},
     response::{Handled, Refused},
 };
 use order_link::{
@@ -48,11 +49,11 @@ pub(super) async fn place(
         // because they have checked their own clients' rights.
         if batch.commands.iter().any(|command| command.action.goes_ahead()) {
             let detail = "an order ahead of a waiting list needs the right edit: send it to /v1/orders?ahead=true";
-            return Err(Refused::new(403, "not-permitted", detail));
+            return Err(Refused::new(&NOT_PERMITTED, detail));
         }
         if batch.commands.iter().any(|command| command.action.sets_prices()) {
             let detail = "a price, a discount or a refund needs the right price: send it to its route under /v1/orders";
-            return Err(Refused::new(403, "not-permitted", detail));
+            return Err(Refused::new(&NOT_PERMITTED, detail));
         }
         batch.commands.iter_mut().for_each(|command| command.by.clone_from(name));
     }
@@ -89,5 +90,5 @@ fn is_order(Command { action, .. }: &Command) -> bool {
 }
 
 fn bad(detail: String) -> Refused {
-    Refused::new(400, "bad-request", detail)
+    Refused::new(&BAD_REQUEST, detail)
 }

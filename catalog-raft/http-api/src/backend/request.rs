@@ -27,6 +27,7 @@ use crate::{
     key::{Key, parse_id},
     page::digits,
     problem::{Problem, bad_request, too_large},
+    refusals::{self, NOT_PERMITTED, REQUEST_TIMEOUT, TOKEN_NEEDED},
     response::{EVENT_STREAM, IDEMPOTENCY_KEY, MIN_REVISION, Refused},
 };
 
@@ -133,12 +134,12 @@ impl Call {
             // Released programs expect this refusal to name `edit`.
             _ => ("a line with unit_cost needs a token that may edit, or the right price", "edit"),
         };
-        let refuse = |status, code| {
-            Refused::from(Problem::new(status, code, format!("{why}, and nothing was done")).with("right", right))
+        let refuse = |refusal: &refusals::Refusal| {
+            Refused::from(refusal.because(format!("{why}, and nothing was done")).with("right", right))
         };
         Err(match self.author.0 {
-            Some(_) => refuse(403, "not-permitted"),
-            None => refuse(401, "token-needed").with(WWW_AUTHENTICATE, "Bearer"),
+            Some(_) => refuse(&NOT_PERMITTED),
+            None => refuse(&TOKEN_NEEDED).with(WWW_AUTHENTICATE, "Bearer"),
         })
     }
 
@@ -305,7 +306,7 @@ impl Call {
                 Err(too_large(most).into())
             }
             Ok(Err(_)) => Err(bad_request("the body is incomplete").into()),
-            Err(_) => Err(Refused::new(408, "request-timeout", "the body did not arrive in time")),
+            Err(_) => Err(Refused::new(&REQUEST_TIMEOUT, "the body did not arrive in time")),
         }
     }
 

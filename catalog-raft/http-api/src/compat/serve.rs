@@ -9,8 +9,7 @@ use catalog_model::v2::{Outcome, legacy::OrderForm};
 use super::{Operation, command_action, error_body, methods_of, parse_get, parse_post, write_body};
 use crate::{
     backend::request::Call,
-    basket_problems,
-    refusals::{BLOCKED, not_placed},
+    refusals::{BLOCKED, not_placed, refusal},
     response::{self, IDEMPOTENCY_KEY, Refused},
 };
 
@@ -34,7 +33,7 @@ pub async fn write(call: &Call, operation: &Operation) -> Result<Response, Refus
     let placed = decided.map_err(|why| Refused::from(not_placed(&why, &key)).with(IDEMPOTENCY_KEY, &key.text))?;
     let (status, body) = match placed.answer.outcome.plain() {
         // `write_body` takes the legacy `Outcome` type, which has no variant for a refusal about a kit.
-        Outcome::BasketRefused(refusal) => (422, error_body(&basket_problems::problem_of(refusal).detail)),
+        outcome @ Outcome::BasketRefused(_) => (422, error_body(&refusal(outcome).detail)),
         Outcome::Blocked(_) => (422, error_body(BLOCKED)),
         _ => write_body(operation, &placed.answer.outcome.into_legacy(OrderForm::Plain)),
     };

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use catalog_model::{
     ItemNumber, MAX_IMPORT, MAX_NAMED_ROWS, TakenRow,
-    v2::{Action, MAX_ATTRIBUTE_BYTES, MAX_NAMED_TEXTS, NewItem, Outcome, ProfilePatch, RowFault},
+    v2::{Action, NewItem, Outcome, ProfilePatch},
 };
 use serde_json::json;
 
@@ -18,6 +18,7 @@ use crate::{
     json::{ImportBatch, ImportRow, Integer, ProblemRow},
     locations::first_stock,
     problem::{Problem, bad_request, too_large},
+    refusals::{INVALID, refusal},
 };
 
 /// The topic of a new item whose row has none.
@@ -74,7 +75,7 @@ pub(super) fn check_rows<R, T>(
     let count = rows.len();
     if !(1..=max).contains(&count) {
         let detail = format!("a request has 1 to {max} items, not {count}; nothing was done");
-        return Err(Problem::new(422, "invalid", detail));
+        return Err(INVALID.because(detail));
     }
     let mut items = Vec::with_capacity(count);
     let mut places: HashMap<ItemNumber, usize> = HashMap::with_capacity(count);
@@ -102,41 +103,15 @@ pub(super) fn check_rows<R, T>(
                 "row {index}: {why}; {} of {count} {rows} {verb} wrong, and nothing was done: correct {them}",
                 bad.len()
             );
-            Err(naming(Problem::new(422, "invalid", detail), bad.len() as u64, &bad[..bad.len().min(MAX_NAMED_ROWS)]))
+            Err(naming(INVALID.because(detail), bad.len() as u64, &bad[..bad.len().min(MAX_NAMED_ROWS)]))
         }
     }
 }
 
-/// The error for import rows whose item numbers are already in use.
-pub(crate) fn rows_taken(count: u64, rows: &[TakenRow]) -> Problem {
-    let named = |row: &TakenRow| ProblemRow {
-        index: row.index as usize,
-        item_number: row.item_number.into(),
-        why: if row.withdrawn { "withdrawn" } else { "taken" }.to_owned(),
-    };
-    let detail = match rows.first() {
-        Some(TakenRow { index, withdrawn, item_number }) => {
-            let (is, then) = match withdrawn {
-                true => ("belonged to a withdrawn item, and is never reused", "give it another number"),
-                false => ("belongs to another item", "give it another number, or set existing to keep or update"),
-            };
-            let others =
-                if count > 1 { format!(" ({} more rows have this problem)", count - 1) } else { String::new() };
-            format!("row {index}: the number {item_number} {is}{others}; nothing was done: {then}")
-        }
-        None => "the numbers belong to other items; nothing was done: choose other item numbers".to_owned(),
-    };
-    naming(
-        Problem::of(&Outcome::RowsTaken { count, rows: Vec::new() }, detail),
-        count,
-        &rows.iter().map(named).collect::<Vec<_>>(),
-    )
-}
-
-/// The error for import rows whose keys are already in use. If the first such row is identified by a SKU or a source
-/// id, the message names that key, because the advice of [`rows_taken`] to choose another number would not help.
+/// The problem for rows of a batch that name existing items. If the first such row has a SKU or a source id as its key,
+/// the message names that key, because another item number would not help.
 pub(crate) fn keys_taken(count: u64, taken: &[TakenRow], rows: &[NewItem]) -> Problem {
-    let problem = rows_taken(count, taken);
+    let problem = refusal(&Outcome::RowsTaken { count, rows: taken.to_vec() });
     let Some(first) = taken.first() else { return problem };
     let row = rows.get(first.index as usize).filter(|row| row.item_number.is_none());
     let (name, key) = match row.and_then(|row| row.profile.as_deref()) {
@@ -153,37 +128,7 @@ pub(crate) fn keys_taken(count: u64, taken: &[TakenRow], rows: &[NewItem]) -> Pr
     if name == "sku" { problem.with("sku", &**key) } else { problem }
 }
 
-/// The error for a batch whose row `index` conflicts with the catalogue or with another row.
-pub(crate) fn row_refused(index: u32, fault: RowFault) -> Problem {
-    of_row(index as usize, row_fault(fault))
-}
-
-/// The error for a [`RowFault`], without a row index. Also used for requests about a single item.
-#[deny(clippy::wildcard_enum_match_arm)]
-pub(crate) fn row_fault(fault: RowFault) -> Problem {
-    let problem = |detail: String| Problem::of(&Outcome::RowRefused { index: 0, fault }, detail);
-    let taken = |name, owner: ItemNumber| {
-        let detail = format!("item {owner} has this {name}: choose another, or remove it from that item first");
-        problem(detail).with("item_number", owner)
-    };
-    match fault {
-        RowFault::SkuTaken(owner) => taken("sku", owner),
-        RowFault::SourceIdTaken(owner) => taken("source_id", owner),
-        RowFault::Repeats(row) => {
-            problem(format!("row {row} has the same item, sku or source_id: list each item only once"))
-        }
-        RowFault::UnknownKey => {
-            problem("no item has this key, and a new item needs a title: correct the key, or add a title".to_owned())
-        }
-        RowFault::AttributesTooLong => problem(format!(
-            "with its current attributes, the item would have more than {MAX_NAMED_TEXTS} attributes or \
-             {MAX_ATTRIBUTE_BYTES} bytes of them: remove some with null"
-        )),
-        _ => problem("the item conflicts with the catalogue: check its sku, source_id and attributes".to_owned()),
-    }
-}
-
-pub(super) fn of_row(index: usize, problem: Problem) -> Problem {
+pub(crate) fn of_row(index: usize, problem: Problem) -> Problem {
     Problem { detail: format!("row {index}: {}; nothing was done", problem.detail), ..problem }.with("index", index)
 }
 

@@ -4,10 +4,16 @@ use std::sync::Arc;
 
 use catalog_model::{
     ItemNumber,
-    v2::{Action, ItemPatch, ItemQuery, Notes, Opening, Outcome, SaleFilter, Withdrawal},
+    v2::{Action, ItemPatch, ItemQuery, Opening, Outcome, SaleFilter, Withdrawal},
 };
 
-use crate::{body::check_identifier, notes::with_notes, page::parse_number, path, problem::Problem};
+use crate::{
+    body::check_identifier,
+    page::parse_number,
+    path,
+    problem::Problem,
+    refusals::{NO_SUCH_ITEM, refusal},
+};
 
 /// How a request names one item.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -23,7 +29,7 @@ impl ItemName {
             Some(sku) => check_identifier("sku", sku).ok().map(|()| Self::Sku(sku.into())),
             None => parse_number(&text).ok().map(Self::Number),
         });
-        name.ok_or_else(|| Problem::new(404, "no-such-item", format!("there is no item {segment:?}")))
+        name.ok_or_else(|| NO_SUCH_ITEM.because(format!("there is no item {segment:?}")))
     }
 
     /// The item number to put into a command. Returns 0 if the item is named by its SKU.
@@ -60,18 +66,12 @@ impl ItemName {
     pub fn unknown(&self) -> Problem {
         match self {
             Self::Number(number) => no_such_item(*number),
-            Self::Sku(sku) => with_notes(no_such_sku(sku), &Outcome::NoSuchSku { sku: sku.clone() }, &Notes::default()),
+            Self::Sku(sku) => refusal(&Outcome::NoSuchSku { sku: sku.clone() }).with("skus", [&**sku]),
         }
     }
 }
 
-/// The 404 error for an unknown item number.
+/// The 404 for an unknown item number.
 pub fn no_such_item(item_number: u64) -> Problem {
-    Problem::of(&Outcome::NoSuchItem { item_number }, format!("there is no item {item_number}"))
-        .with("item_number", item_number)
-}
-
-pub(crate) fn no_such_sku(sku: &Arc<str>) -> Problem {
-    Problem::of(&Outcome::NoSuchSku { sku: sku.clone() }, format!("there is no item with the SKU {sku:?}"))
-        .with("sku", &**sku)
+    refusal(&Outcome::NoSuchItem { item_number })
 }

@@ -11,6 +11,7 @@ use crate::{
     json::{self, Integer},
     locations::{first_stock, optional_code},
     problem::{Problem, bad_request},
+    refusals::UNSUPPORTED_MEDIA_TYPE,
 };
 
 /// Checks the content type of a request body.
@@ -22,7 +23,7 @@ pub fn parse_content_type(content_type: Option<&str>) -> Result<(), Problem> {
     if essence.trim().eq_ignore_ascii_case("application/json") {
         return Ok(());
     }
-    Err(Problem::new(415, "unsupported-media-type", "the content type must be application/json"))
+    Err(UNSUPPORTED_MEDIA_TYPE.because("the content type must be application/json"))
 }
 
 /// Parses a [`json::NewItem`].

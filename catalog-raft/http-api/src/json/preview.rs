@@ -95,6 +95,11 @@ pub struct PreviewQuestion {
     pub error_count: u64,
     /// The possible answers. If there are none, you must correct the file or the shop's settings.
     pub choices: Vec<PreviewChoice>,
+    /// Present if setting the shop's currency resolves the problem: the code of the file's currency, or an empty string
+    /// if the file does not name one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub needed_currency: Option<String>,
 }
 
 /// One way to read a file.

@@ -7,26 +7,26 @@ use utoipa::{
 };
 
 use super::schema;
-use crate::problem_types::PROBLEM_TYPES;
+use crate::refusals::Refusal;
 
 /// An error (RFC 9457). Which further fields it has depends on its `type`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Problem {
-    /// `/problems/<code>`: stable, for programs.
+    /// The error code as `/problems/<code>`. It is stable, so programs should check this field.
     #[schema(schema_with = problem_type)]
     pub r#type: String,
-    /// The code in words.
+    /// The error code as a heading, such as `Out of stock`.
     pub title: String,
     /// The HTTP status.
     #[schema(minimum = 400, maximum = 599)]
     pub status: u16,
     /// One sentence for people: what is wrong and, where it helps, what to do.
     pub detail: String,
-    /// The item concerned.
+    /// The number of the item that the error is about.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: Option<u64>,
-    /// Its SKU, or the SKU that no item has.
+    /// The SKU of the item that the error is about, or the SKU that no item has.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Identifier)]
     pub sku: Option<String>,
@@ -34,7 +34,7 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub skus: Option<Vec<String>>,
-    /// With `out-of-stock`: every line that is short.
+    /// With `out-of-stock`: every line that asks for more units than are left.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub lines: Option<Vec<ShortLine>>,
@@ -50,15 +50,15 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub left: Option<u64>,
-    /// The current price.
+    /// With `price-changed`: the item's current price.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub cost: Option<u64>,
-    /// The price that the client accepted.
+    /// With `price-changed`: the highest price that the request accepted.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub max_unit_cost: Option<u64>,
-    /// The limit for each customer.
+    /// With `limit-reached`: the most units of the item that one customer may have.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub limit: Option<u64>,
@@ -66,15 +66,15 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub has: Option<u64>,
-    /// With `below-held`, the units that were counted. With `stock-changed`, those that the store has.
+    /// With `below-held`, the units that were counted. With `stock-changed`, the units that the store has.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub on_hand: Option<u64>,
-    /// Units in holds. With `out-of-stock` they may come back; it is 0 until the upgrade to level 6 is finished.
+    /// Units in holds. With `out-of-stock`, such units may become free again. The field is 0 until the upgrade to level 6 is finished.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub held: Option<u64>,
-    /// Places in the item's waiting list.
+    /// How many customers are in the item's waiting list.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub waiting: Option<u64>,
@@ -90,7 +90,7 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub released: Option<bool>,
-    /// True if the hold's time is over. It cannot be extended, but can still be bought.
+    /// True if the hold has expired. An expired hold cannot be extended, but can still be bought.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub ended: Option<bool>,
@@ -102,7 +102,7 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub etag: Option<String>,
-    /// The oldest revision that is kept.
+    /// With `compacted`: the oldest revision from which a client can still watch.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Revision)]
     pub oldest: Option<u64>,
@@ -110,27 +110,27 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Cursor)]
     pub resume_after: Option<String>,
-    /// How much of an index is built.
+    /// With `index-not-ready`: the percentage of the order index that is built.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(maximum = 100, nullable = false)]
     pub percent: Option<u8>,
-    /// A position in a batch, or the id of an order.
+    /// The position of the refused order in a batch, or the id of the order that a hold has become.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(schema_with = order)]
     pub order: Option<serde_json::Value>,
-    /// The key with which to retry.
+    /// With `outcome-unknown`: the idempotency key with which to retry.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub idempotency_key: Option<String>,
-    /// How many rows of a batch are wrong.
+    /// How many rows of a batch were refused.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1, nullable = false)]
     pub count: Option<u64>,
-    /// The first of them.
+    /// The refused rows of a batch, at most the first 100.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 100, nullable = false)]
     pub items: Option<Vec<ProblemRow>>,
-    /// The location concerned.
+    /// The code of the location that the error is about.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::LocationCode)]
     pub location: Option<String>,
@@ -143,15 +143,16 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub shipped: Option<u64>,
-    /// As `on_hand`, with the committed units.
+    /// The units on the shelf, including sold ones that are not shipped: as counted with `below-committed`, and as the
+    /// store has them with `stock-changed`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub on_shelf: Option<u64>,
-    /// With `below-committed`: the oldest 20 orders that have the units.
+    /// With `below-committed`: the ids of the oldest 20 orders that wait for the committed units.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub orders: Option<Vec<String>>,
-    /// Units that have not arrived.
+    /// Units that a supplier has promised and that have not arrived.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub promised: Option<u64>,
@@ -163,7 +164,7 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub version: Option<u64>,
-    /// The `id` of the line concerned.
+    /// The `id` of the order line that the error is about.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Identifier)]
     pub line: Option<String>,
@@ -175,28 +176,37 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = super::ErasurePreview)]
     pub preview: Option<super::ErasurePreview>,
+    /// With `below-zero`: true if the request takes back promised units that are already sold.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub promise_sold: Option<bool>,
+    /// With a 429 or 503 for a write: why the server did nothing, without the advice that `detail` adds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub cause: Option<String>,
 }
 
 /// A refused row of a batch.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ProblemRow {
-    /// Its position, from 0.
+    /// The row's position in the batch, from 0.
     #[schema(value_type = u32)]
     pub index: usize,
-    /// As it was sent. For a row without one, that of the item with its key, or 0.
+    /// The item number that the row had. For a row without a number: the number of the item that has the row's SKU or
+    /// source id, or else 0.
     #[schema(value_type = f64)]
     pub item_number: serde_json::Number,
-    /// `taken`, `withdrawn`, or a sentence.
+    /// Why the row was refused: `taken` or `withdrawn` for an item number that is in use, or else a sentence.
     pub why: String,
 }
 
-/// A line that asks for more units than can be had.
+/// An order line that asks for more units than are left.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ShortLine {
-    /// The item.
+    /// The number of the item that is short.
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: u64,
-    /// Its SKU, if it has one.
+    /// The item's SKU, if it has one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Identifier)]
     pub sku: Option<String>,
@@ -218,19 +228,21 @@ impl From<&catalog_model::v2::ShortLine> for ShortLine {
 /// What a type of problem means.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ProblemType {
-    /// `/problems/<code>`.
+    /// The error code as `/problems/<code>`.
     pub r#type: String,
-    /// The code in words.
+    /// The error code as a heading, such as `Out of stock`.
     pub title: String,
-    /// The HTTP status that it comes with.
+    /// The HTTP status of responses with this code.
     pub status: u16,
     /// What is wrong, and what to do.
     pub description: String,
 }
 
 fn problem_type() -> ObjectBuilder {
-    let types = PROBLEM_TYPES.iter().map(|(code, ..)| format!("/problems/{code}"));
-    schema::string().enum_values(Some(types)).description(Some("Stable, for programs. A GET of it describes it."))
+    let types = Refusal::all().map(|refusal| format!("/problems/{}", refusal.code));
+    schema::string()
+        .enum_values(Some(types))
+        .description(Some("The stable error code. A GET of this path describes it."))
 }
 
 fn right() -> ObjectBuilder {

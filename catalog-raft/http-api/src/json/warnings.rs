@@ -1,37 +1,37 @@
-//! The document of a warning.
+//! The JSON form of a warning about stock.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::schema;
 
-/// Something that may have put units on sale which are not there, or have hidden some that are.
+/// A warning that a request may have put absent units on sale, or have kept existing units off sale.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct StockWarning {
-    /// `count-unclear`, `cancellation-unclear`, `delivery-unclear` or `price-unclear`, which `strict_stock` refuses.
+    /// The stable code of the warning. It is `count-unclear`, `cancellation-unclear`, `delivery-unclear` or `price-unclear`, which `strict_stock` refuses.
     /// Or `return-unclear`, `loss-unclear`, `counted-since`, `count-needed`, `withdrawn-committed` or `shipped-ahead`.
     /// For a channel's order also `units-kept`, `over-shipped`, `shipped-lowered`, `location-changed`, `parcel-unclear`,
     /// `became-kit` or `parts-changed`.
     pub code: String,
-    /// What was presumed, and how to correct it.
+    /// What the store has assumed, and how to correct the stock if the assumption is wrong.
     pub detail: String,
-    /// The item, in `shipped-ahead`, `loss-unclear`, `count-needed` and warnings with a `time`.
+    /// The number of the item that the warning is about. `cancellation-unclear` is about the whole order, and has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: Option<u64>,
-    /// With `time`, and in `loss-unclear` and `count-needed`: how many units it is about.
+    /// How many units of the item the warning is about.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub quantity: Option<u64>,
-    /// When it arose. Only a warning that is stored with its order has this.
+    /// When the warning arose. Only a warning that is stored with its order has a time.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime, nullable = false)]
     pub time: Option<String>,
-    /// The `id` of the reported line that it is about, or else its position, from "1".
+    /// The `id` of the reported order line that the warning is about, or else the line's position, from "1".
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Identifier)]
     pub line: Option<String>,
-    /// The location whose shelf it is about.
+    /// The code of the location whose stock the warning is about.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::LocationCode)]
     pub location: Option<String>,

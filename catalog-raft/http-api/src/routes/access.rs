@@ -13,10 +13,7 @@ pub(super) fn routes() -> Vec<Route> {
 /// Shows the name and the rights of the request's token
 #[utoipa::path(
     get, path = "/v1/access", operation_id = "getAccess", tag = "server",
-    responses(
-        (status = 200, description = "The sender's name and rights.", body = Permissions),
-        (status = 401, description = "`token-needed`: the token is unknown or has expired."),
-    ),
+    responses((status = 200, description = "The sender's name and rights.", body = Permissions)),
 )]
 async fn get(checked: Option<Extension<Permissions>>) -> Response {
     // If the store uses tokens, the authentication layer adds `Permissions` to the request.

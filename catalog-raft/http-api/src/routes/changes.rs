@@ -8,9 +8,9 @@ use crate::{
     backend::{Origin, Read, ReadOptions, request::Call},
     items::parse_attributes,
     json::ChangePage,
-    openapi::{parameters::*, problems::*},
+    openapi::parameters::*,
     page::{parse_after, parse_limit},
-    problem::Problem,
+    refusals::CURSOR_GONE,
     response::{Handled, Refused},
 };
 
@@ -25,11 +25,7 @@ pub(super) fn routes() -> Vec<Route> {
 #[utoipa::path(
     get, path = "/v1/items:changes", operation_id = "listChangedItems", tag = "items",
     params(AfterChange, Limit, WithAttributes, Consistency, MinRevision),
-    responses(
-        (status = 200, description = "The page.", body = ChangePage),
-        (status = 409, description = UPGRADE_REQUIRED),
-        (status = 410, description = "`cursor-gone`: the store was restored. Discard your copy of the items, and read again without `after`."),
-    ),
+    responses((status = 200, description = "The page.", body = ChangePage)),
 )]
 async fn changes(call: Call) -> Handled {
     let after = parse_after(call.query("after"), |text| text.parse().ok())?;
@@ -54,5 +50,5 @@ pub(super) async fn read_changes(
     let Read { data: Data::Changes(page), origin } = read.ready()? else { return Err(Refused::unexpected_data()) };
     let detail = "this cursor is from another store, or from before a restore: drop your copy of the items, and start \
                   from the beginning";
-    Ok((page.ok_or_else(|| Problem::new(410, "cursor-gone", detail))?, origin))
+    Ok((page.ok_or_else(|| CURSOR_GONE.because(detail))?, origin))
 }

@@ -9,7 +9,7 @@ use crate::{
     body::MAX_BATCH_BODY,
     channels::{parse_path, parse_report},
     json::{Order, OrderReport},
-    openapi::{parameters::*, problems::*},
+    openapi::parameters::*,
     refusals::no_such_order,
     response::{Handled, Refused},
     selling::refusal,
@@ -36,12 +36,7 @@ pub(super) fn routes() -> Vec<Route> {
         }],
         "discount": 100,
     })),
-    responses(
-        (status = 200, description = "The order as it is now.", body = Order),
-        (status = 404, description = NO_SUCH_LOCATION),
-        (status = 409, description = format!("`version-conflict`: the store has this `version` with other content, or the order in \
-            another currency. {UPGRADE_REQUIRED}")),
-    ),
+    responses((status = 200, description = "The order as it is now.", body = Order)),
 )]
 async fn report(mut call: Call) -> Handled {
     let (channel, number) = parse_path(call.path())?;
@@ -57,7 +52,7 @@ async fn report(mut call: Call) -> Handled {
 #[utoipa::path(
     get, path = "/v1/channels/{channel}/orders/{number}", operation_id = "getChannelOrder", tag = "orders",
     params(ChannelCode, OrderNumber, Consistency, MinRevision),
-    responses((status = 200, description = "The order.", body = Order), (status = 404, description = "`no-such-order`.")),
+    responses((status = 200, description = "The order.", body = Order)),
 )]
 async fn get(call: Call) -> Handled {
     let (channel, number) = parse_path(call.path())?;

@@ -11,9 +11,9 @@ use crate::{
     backend::{ReadOptions, request::Call},
     body::{MAX_BODY, check_no_body, parse},
     json::{self, Erased},
-    openapi::{parameters, problems::*},
+    openapi::parameters,
     problem::Problem,
-    refusals::{absent_order, refusal},
+    refusals::{INVALID, absent_order, refusal},
     response::{Handled, Refused},
 };
 
@@ -32,11 +32,7 @@ pub(super) fn routes() -> Vec<Route> {
 #[utoipa::path(
     post, path = "/v1/customers:erase", operation_id = "eraseCustomer", tag = "orders",
     request_body(content = json::Erasure, example = json!({"customer": "c-1042"})),
-    responses(
-        (status = 200, description = "What this request erased.", body = Erased),
-        (status = 409, description = UPGRADE_REQUIRED),
-        (status = 503, description = INDEX_NOT_READY),
-    ),
+    responses((status = 200, description = "What this request erased.", body = Erased)),
 )]
 async fn erase(mut call: Call) -> Handled {
     let customer = parse_customer(&call.json_body(MAX_BODY).await?)?;
@@ -57,8 +53,6 @@ async fn erase(mut call: Call) -> Handled {
     params(parameters::OrderId),
     responses(
         (status = 200, description = "What was erased. Both numbers are 0 if there was nothing.", body = Erased),
-        (status = 404, description = NO_SUCH_ORDER),
-        (status = 409, description = UPGRADE_REQUIRED),
     ),
 )]
 async fn erase_order(mut call: Call) -> Handled {
@@ -85,7 +79,7 @@ async fn submit(call: &Call, ids: Vec<OrderId>, more: bool) -> Handled {
 fn parse_customer(body: &[u8]) -> Result<String, Problem> {
     let json::Erasure { customer } = parse("an erasure", MAX_BODY, body)?;
     if !(1..=MAX_BUYER_TEXT).contains(&customer.chars().count()) {
-        return Err(Problem::new(422, "invalid", format!("customer must be 1 to {MAX_BUYER_TEXT} characters long")));
+        return Err(INVALID.because(format!("customer must be 1 to {MAX_BUYER_TEXT} characters long")));
     }
     Ok(customer)
 }

@@ -6,7 +6,7 @@ use super::{Access, FRONTEND, Route, local::delegate};
 use crate::{
     backend::{LocalEndpoint, request::Call},
     json::{ImportPreview, ItemFile},
-    openapi::{parameters::*, problems::*},
+    openapi::parameters::*,
     response::Handled,
 };
 
@@ -28,7 +28,6 @@ pub(super) fn routes() -> Vec<Route> {
     request_body(content = ItemFile, content_type = "application/octet-stream"),
     responses(
         (status = 200, description = "The preview. A file with `errors` has no `requests`.", body = ImportPreview),
-        (status = 409, description = UPGRADE_REQUIRED),
         (status = 413, description = "`content-too-large`: the file has more than 32 MiB, or needs too much memory or time."),
     ),
 )]
@@ -46,8 +45,6 @@ async fn preview(call: Call) -> Handled {
     responses(
         (status = 200, description = "The file.", body = String, content_type = "text/csv; charset=utf-8",
             headers(("Content-Disposition" = String, description = "Makes a browser save the file."))),
-        (status = 404, description = NO_SUCH_LOCATION),
-        (status = 409, description = UPGRADE_REQUIRED),
     ),
 )]
 async fn export(call: Call) -> Handled {

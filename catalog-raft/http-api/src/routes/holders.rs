@@ -11,7 +11,7 @@ use crate::{
     backend::{Read, request::Call},
     body::{MAX_BODY, check_identifier, parse},
     json::{HoldRelease, HoldSummary, Holder, HoldsReleased},
-    openapi::{parameters::*, problems::*},
+    openapi::parameters::*,
     page::parse_after,
     problem::invalid,
     refusals::refusal,
@@ -27,10 +27,7 @@ pub(super) fn routes() -> Vec<Route> {
 #[utoipa::path(
     get, path = "/v1/holds:summary", operation_id = "countHolds", tag = "holds",
     params(Consistency, MinRevision),
-    responses(
-        (status = 200, description = "The counts.", body = HoldSummary),
-        (status = 409, description = UPGRADE_REQUIRED),
-    ),
+    responses((status = 200, description = "The counts.", body = HoldSummary)),
 )]
 async fn summary(call: Call) -> Handled {
     let Read { data: Data::Holders(holders), origin } = call.read(ReadScope::Holders).await? else {
@@ -54,10 +51,7 @@ async fn summary(call: Call) -> Handled {
     post, path = "/v1/holds:release", operation_id = "releaseHolds", tag = "holds",
     params(IdempotencyKey),
     request_body(content = HoldRelease, example = json!({"by": "partner", "after": null})),
-    responses(
-        (status = 200, description = "What this request released.", body = HoldsReleased),
-        (status = 409, description = UPGRADE_REQUIRED),
-    ),
+    responses((status = 200, description = "What this request released.", body = HoldsReleased)),
 )]
 async fn release(mut call: Call) -> Handled {
     let HoldRelease { by, after } = parse("a release of holds", MAX_BODY, &call.json_body(MAX_BODY).await?)?;

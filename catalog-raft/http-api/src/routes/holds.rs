@@ -13,7 +13,7 @@ use crate::{
     backend::{Read, request::Call},
     body::{MAX_BODY, check_identifier, parse},
     json::{Hold, HoldChange, HoldPage, HoldPurchase, HoldState, NewHold, Order},
-    openapi::{parameters::*, problems::*},
+    openapi::parameters::*,
     page::{parse_customer, parse_hold_query, parse_number, parse_reference},
     problem::{Problem, bad_request},
     refusals::absent_hold,
@@ -38,7 +38,7 @@ pub(super) fn routes() -> Vec<Route> {
 #[utoipa::path(
     get, path = "/v1/holds", operation_id = "listHolds", tag = "holds",
     params(Limit, AfterHold, Consistency, MinRevision, HoldCustomer, HoldItem, HoldStates, HeldBy, WithReference),
-    responses((status = 200, description = "The page.", body = HoldPage), (status = 409, description = UPGRADE_REQUIRED)),
+    responses((status = 200, description = "The page.", body = HoldPage)),
 )]
 async fn list(call: Call) -> Handled {
     let scope = ReadScope::Holds(query_of(&call)?);
@@ -81,7 +81,7 @@ fn visible(call: &Call, hold: Hold) -> Hold {
 #[utoipa::path(
     get, path = "/v1/holds/{id}", operation_id = "getHold", tag = "holds",
     params(HoldId, Consistency, MinRevision),
-    responses((status = 200, description = "The hold.", body = Hold), (status = 404, description = NO_SUCH_HOLD)),
+    responses((status = 200, description = "The hold.", body = Hold)),
 )]
 async fn get(call: Call) -> Handled {
     let id = call.id()?;
@@ -115,10 +115,6 @@ async fn get(call: Call) -> Handled {
         (status = 200, description = "For a retry with `wait`: the waiting-list entry has ended without units.", body = Hold),
         (status = 201, description = "The hold.", body = Hold),
         (status = 202, description = "With `wait`: the new waiting-list entry.", body = Hold),
-        (status = 404, description = "`no-such-item`. For a retry, `no-such-hold` if the hold is gone."),
-        (status = 409, description = format!("{NOT_SOLD} `already-waiting`: the customer is already in this waiting list. \
-            `item-is-kit`: a kit has no waiting list.")),
-        (status = 429, description = format!("`too-many-holds`, `too-many-places`: the store is at its limit. {OVERLOADED}")),
     ),
 )]
 async fn create(mut call: Call) -> Handled {
@@ -144,11 +140,7 @@ async fn create(mut call: Call) -> Handled {
     patch, path = "/v1/holds/{id}", operation_id = "extendHold", tag = "holds",
     params(HoldId, IdempotencyKey),
     request_body(content = HoldChange, example = json!({"seconds": 600})),
-    responses(
-        (status = 200, description = "The hold as it is now.", body = Hold),
-        (status = 404, description = NO_SUCH_HOLD),
-        (status = 409, description = format!("{ALREADY_BOUGHT} {NOT_HELD}")),
-    ),
+    responses((status = 200, description = "The hold as it is now.", body = Hold)),
 )]
 async fn extend(mut call: Call) -> Handled {
     let id = call.id()?;
@@ -162,11 +154,7 @@ async fn extend(mut call: Call) -> Handled {
 #[utoipa::path(
     delete, path = "/v1/holds/{id}", operation_id = "releaseHold", tag = "holds",
     params(HoldId),
-    responses(
-        (status = 204, description = "The hold was released."),
-        (status = 404, description = NO_SUCH_HOLD),
-        (status = 409, description = ALREADY_BOUGHT),
-    ),
+    responses((status = 204, description = "The hold was released.")),
 )]
 async fn release(call: Call) -> Handled {
     let hold = call.id()?;
@@ -187,11 +175,7 @@ async fn release(call: Call) -> Handled {
     post, path = "/v1/holds/{id}/order", operation_id = "buyHold", tag = "holds",
     params(HoldId, Ahead),
     request_body(content = Option<HoldPurchase>, example = json!({"shipped": false})),
-    responses(
-        (status = 201, description = "The order. A retry shows its current `state`.", body = Order),
-        (status = 404, description = format!("{NO_SUCH_HOLD} {NO_SUCH_ITEM}")),
-        (status = 409, description = format!("{NOT_SOLD} {NOT_HELD}")),
-    ),
+    responses((status = 201, description = "The order. A retry shows its current `state`.", body = Order)),
 )]
 async fn buy(mut call: Call) -> Handled {
     let mut purchase = v2::HoldPurchase::new(call.id()?);

@@ -16,11 +16,10 @@ use super::{
 };
 use crate::{
     backend::{Read, request::Call},
-    basket_problems,
     body::{MAX_BODY, MAX_IMPORT_BODY},
     items::{self, ItemName, keys_taken},
     json::{ImportBatch, Imported, Item, ItemChange, ItemPage, ItemSummary, NewItem, StockWarning},
-    openapi::{parameters::*, problems::*},
+    openapi::parameters::*,
     problem::Problem,
     refusals::{import_refusal, item_refusal, refusal, upgrade_required},
     response::{self, Handled, Refused},
@@ -48,11 +47,7 @@ pub(super) fn routes() -> Vec<Route> {
         Topic, Search, Limit, AfterItem, Consistency, MinRevision, WithStock, Sku, Barcode, Product, Numbers, OnSale,
         MaxQuantity, StockAt, WithAttributes, Matching, SortItems, InStock, Owing, Promising,
     ),
-    responses(
-        (status = 200, description = "The page.", body = ItemPage),
-        (status = 404, description = NO_SUCH_LOCATION),
-        (status = 409, description = UPGRADE_REQUIRED),
-    ),
+    responses((status = 200, description = "The page.", body = ItemPage)),
 )]
 async fn list(call: Call) -> Handled {
     let with_stock = call.flag("stock")?;
@@ -93,11 +88,7 @@ fn parse_query(call: &Call) -> Result<ItemQuery, Problem> {
 #[utoipa::path(
     get, path = "/v1/items:summary", operation_id = "countItems", tag = "items",
     params(Topic, Search, Matching, Product, OnSale, MaxQuantity, InStock, Owing, Promising, StockAt, Consistency, MinRevision),
-    responses(
-        (status = 200, description = "The counts.", body = ItemSummary),
-        (status = 404, description = NO_SUCH_LOCATION),
-        (status = 409, description = UPGRADE_REQUIRED),
-    ),
+    responses((status = 200, description = "The counts.", body = ItemSummary)),
 )]
 async fn summary(call: Call) -> Handled {
     let mut query = parse_query(&call)?;
@@ -117,8 +108,6 @@ async fn summary(call: Call) -> Handled {
     responses(
         (status = 200, description = "The item.", body = Item, headers(("ETag"))),
         (status = 304, description = "The client's cached copy is current.", headers(("ETag"))),
-        (status = 404, description = NO_SUCH_ITEM),
-        (status = 412, description = CHANGED_SINCE),
     ),
 )]
 async fn get(call: Call) -> Handled {
@@ -149,11 +138,7 @@ async fn get(call: Call) -> Handled {
         "source_id": "4711", "attributes": {"vendor": "Ada"}, "tracked": true, "requires_shipping": true, "on_sale": true,
         "opens_at": "2030-12-01T09:00:00Z", "locations": [{"location": "berlin", "quantity": 2}], "parts": null,
     })),
-    responses(
-        (status = 201, description = "The new item.", body = Item, headers(("ETag"))),
-        (status = 404, description = format!("{NO_SUCH_LOCATION} `no-such-item`: a part does not exist.")),
-        (status = 409, description = format!("{NUMBER_TAKEN} {ITEM_CONFLICT}")),
-    ),
+    responses((status = 201, description = "The new item.", body = Item, headers(("ETag")))),
 )]
 async fn add(mut call: Call) -> Handled {
     let action = items::parse_new_item(&call.json_body(MAX_BODY).await?)?;
@@ -174,13 +159,7 @@ async fn add(mut call: Call) -> Handled {
         "source_id": "4712", "attributes": {"vendor": "Ada"}, "tracked": true, "requires_shipping": true, "on_sale": true, "opens_at": null,
         "locations": [{"location": "berlin", "quantity": 2}], "parts": null, "if_unchanged": null,
     }]})),
-    responses(
-        (status = 200, description = "All rows were applied, at one revision.", body = Imported),
-        (status = 404, description = "`no-such-item`: the row at `index` has an unknown key and no title, or an \
-            unknown part."),
-        (status = 409, description = format!("`edit-conflict`: the item `item_number` lacks the values of its row's \
-            `if_unchanged`. {NUMBER_TAKEN} {ITEM_CONFLICT}")),
-    ),
+    responses((status = 200, description = "All rows were applied, at one revision.", body = Imported)),
 )]
 async fn import(mut call: Call) -> Handled {
     let action = items::parse_import(&call.json_body(MAX_IMPORT_BODY).await?)?;
@@ -190,7 +169,6 @@ async fn import(mut call: Call) -> Handled {
             Ok(ok(&Imported { added, updated, kept, revision: answer.version.revision, warnings }))
         }
         Outcome::RowsTaken { count, rows: ref taken } => Err(keys_taken(count, taken, &rows)),
-        Outcome::BasketRefused(ref refusal) => Err(basket_problems::of_import(refusal)),
         ref other => Err(import_refusal(other)),
     })
     .await
@@ -209,13 +187,7 @@ async fn import(mut call: Call) -> Handled {
         "opens_at": null, "reason": "Water damage", "if_unchanged": {"barcode": null}, "location": "main",
         "promised": false, "arrived": null, "accept_shortage": false, "parts": null,
     })),
-    responses(
-        (status = 200, description = "The item as it is now.", body = Item, headers(("ETag"))),
-        (status = 404, description = NO_SUCH_ITEM),
-        (status = 409, description = format!("`below-zero`: the change takes more from the stock than is `left`. \
-            `edit-conflict`: the item no longer has the values of `if_unchanged`. {NOT_PROMISED} {ITEM_CONFLICT}")),
-        (status = 412, description = CHANGED_SINCE),
-    ),
+    responses((status = 200, description = "The item as it is now.", body = Item, headers(("ETag")))),
 )]
 async fn change(mut call: Call) -> Handled {
     let name = call.item()?;
@@ -243,9 +215,6 @@ async fn change(mut call: Call) -> Handled {
             ("Broken-Kits" = String, description = "The numbers of the kits that the item is part of, separated \
                 by commas. They cannot be sold until they get other parts."),
         )),
-        (status = 404, description = NO_SUCH_ITEM),
-        (status = 409, description = UPGRADE_REQUIRED),
-        (status = 412, description = CHANGED_SINCE),
     ),
 )]
 async fn withdraw(call: Call) -> Handled {

@@ -61,8 +61,6 @@ pub(super) async fn delegate(endpoint: LocalEndpoint, call: Call) -> Handled {
             `change`: the changes of one revision. `bookmark`: nothing else has changed; once a second when idle. \
             `compacted`: the client's position is no longer kept, and the stream ends; its `id` is the oldest revision \
         that is kept. Lines that begin with a colon are comments."),
-        (status = 410, description = "`compacted`: this revision is older than the `oldest` that is kept, or the store \
-            has not reached it. Reload, then watch from the revision that was loaded."),
     ),
 )]
 async fn watch(call: Call) -> Handled {

@@ -16,7 +16,7 @@ use crate::{
     body::MAX_BATCH_BODY,
     json::{Cancellation, Cancelled, NewOrder, NewRefund, NewReturn, Order, OrderBatch, OrderBatchAnswer, OrderPage},
     notes::RETURN_UNCLEAR,
-    openapi::{parameters::*, problems::*},
+    openapi::parameters::*,
     page::parse_order_search,
     refusals::{absent_order, no_such_order},
     response::{self, Handled, IDEMPOTENCY_KEY, RETRY_SECONDS, Refused},
@@ -47,11 +47,7 @@ pub(super) fn routes() -> Vec<Route> {
         Limit, AfterOrder, SortOrder, Consistency, MinRevision, OrderCustomer, WithItem, InState, FromTime, ToTime, Zone,
         InFulfilment, AtLocation, WithReference, IdSuffix, ShipmentReference, OfChannel, Unmatched, ReadyToShip,
     ),
-    responses(
-        (status = 200, description = "The page.", body = OrderPage),
-        (status = 409, description = UPGRADE_REQUIRED),
-        (status = 503, description = INDEX_NOT_READY),
-    ),
+    responses((status = 200, description = "The page.", body = OrderPage)),
 )]
 async fn list(call: Call) -> Handled {
     let scope = ReadScope::Orders(parse_order_search(|name| call.query(name))?);
@@ -69,7 +65,7 @@ async fn list(call: Call) -> Handled {
 #[utoipa::path(
     get, path = "/v1/orders/{id}", operation_id = "getOrder", tag = "orders",
     params(OrderId, Consistency, MinRevision),
-    responses((status = 200, description = "The order.", body = Order), (status = 404, description = NO_SUCH_ORDER)),
+    responses((status = 200, description = "The order.", body = Order)),
 )]
 async fn get(call: Call) -> Handled {
     let id = call.id().map_err(|_| no_such_order())?;
@@ -91,11 +87,7 @@ async fn get(call: Call) -> Handled {
         "discount": 5, "customer": "ada", "note": "A gift",
         "locations": ["main"], "split": true, "shipped": false, "reference": "SO-1042", "channel": "web",
     })),
-    responses(
-        (status = 201, description = "The order. A retry shows its current `state`.", body = Order),
-        (status = 404, description = NO_SUCH_ITEM),
-        (status = 409, description = NOT_SOLD),
-    ),
+    responses((status = 201, description = "The order. A retry shows its current `state`.", body = Order)),
 )]
 async fn place(mut call: Call) -> Handled {
     let key = call.key()?;
@@ -164,16 +156,7 @@ async fn place_many(mut call: Call) -> Handled {
         "lines": [{"item_number": 1, "quantity": 1}], "restock": true, "reason": "Too small",
         "location": "main", "unshipped": false, "if_returned": 0, "missing": null,
     })),
-    responses(
-        (status = 200, description = "The order as it is now.", body = Order),
-        (status = 404, description = "`no-such-order`, `no-such-line`, `no-such-location`, or `no-such-item` \
-            for an unknown `sku`."),
-        (status = 409, description = "`not-bought`: only so many units of `item_number` are `left` of the order. \
-            `returns-changed`: the order's returned quantity differs from `if_returned`. \
-        `order-of-channel`: a sales channel reports this order, so send the return in a channel report. \
-            `price-unclear`: with `strict_stock`, name the `line` of an item that was sold at different prices. \
-            `upgrade-required`: `line`, `sku`, `reason` and `missing` need `catalogctl upgrade finish` first."),
-    ),
+    responses((status = 200, description = "The order as it is now.", body = Order)),
 )]
 async fn return_units(mut call: Call) -> Handled {
     let id = call.id()?;
@@ -196,12 +179,7 @@ async fn return_units(mut call: Call) -> Handled {
     post, path = "/v1/orders/{id}/refunds", operation_id = "refundOrder", tag = "orders",
     params(OrderId, IdempotencyKey),
     request_body(content = NewRefund, example = json!({"amount": 10, "line": "1", "reason": "Dented"})),
-    responses(
-        (status = 200, description = "The order as it is now.", body = Order),
-        (status = 404, description = "`no-such-order`, or `no-such-line`."),
-        (status = 409, description = format!("`refund-too-large`: only the amount `left` has not been paid back. \
-            `order-of-channel`: a channel reports this order. {UPGRADE_REQUIRED}")),
-    ),
+    responses((status = 200, description = "The order as it is now.", body = Order)),
 )]
 async fn refund(mut call: Call) -> Handled {
     let id = call.id()?;
@@ -219,13 +197,7 @@ async fn refund(mut call: Call) -> Handled {
     post, path = "/v1/orders/{id}/cancel", operation_id = "cancelOrder", tag = "orders",
     params(OrderId),
     request_body(content = Option<Cancellation>, example = json!({"unless_bought": false, "reason": "Ordered twice", "restock_shipped": true})),
-    responses(
-        (status = 200, description = "The order is cancelled.", body = Cancelled),
-        (status = 409, description = "`already-bought`: `unless_bought` is set, and the `order` was placed. \
-        `order-of-channel`: a sales channel reports this order, so cancel it in a channel report. \
-            `cancellation-unclear`: with `strict_stock`, say in `restock_shipped` whether the `shipped` units are back. `upgrade-required`: \
-            the options need `catalogctl upgrade finish` first."),
-    ),
+    responses((status = 200, description = "The order is cancelled.", body = Cancelled)),
 )]
 async fn cancel(mut call: Call) -> Handled {
     let id = call.id()?;

@@ -7,8 +7,7 @@ use crate::{
     backend::request::Call,
     json::ProblemType,
     openapi::parameters::ProblemCode,
-    problem::Problem,
-    problem_types::PROBLEM_TYPES,
+    refusals::Refusal,
     response::{Handled, Refused},
 };
 
@@ -16,18 +15,15 @@ pub(super) fn routes() -> Vec<Route> {
     vec![Route::new(Access::Public, FRONTEND, routes!(describe))]
 }
 
-/// Says what a type of problem means
+/// Describes an error code
 #[utoipa::path(
     get, path = "/problems/{code}", operation_id = "describeProblem", tag = "server",
     params(ProblemCode),
-    responses(
-        (status = 200, description = "The description.", body = ProblemType),
-        (status = 404, description = "`not-found`: this version has no such type."),
-    ),
+    responses((status = 200, description = "What the code means, and what to do next.", body = ProblemType)),
 )]
 async fn describe(call: Call) -> Handled {
-    let found = PROBLEM_TYPES.iter().find(|(code, ..)| call.path().strip_prefix("/problems/") == Some(code));
-    let &(code, status, description) = found.ok_or_else(Refused::not_found)?;
-    let title = Problem::new(status, code, "").title();
-    Ok(ok(&ProblemType { r#type: call.path().to_owned(), title, status, description: description.to_owned() }))
+    let refusal = call.path().strip_prefix("/problems/").and_then(Refusal::with_code).ok_or_else(Refused::not_found)?;
+    let title = refusal.because("").title();
+    let description = refusal.description();
+    Ok(ok(&ProblemType { r#type: call.path().to_owned(), title, status: refusal.status, description }))
 }

@@ -13,7 +13,7 @@ use crate::{
     dev_store,
     journal::{parse_query, read_page},
     json::{JournalPage, SalesReport},
-    openapi::{parameters::*, problems::*},
+    openapi::parameters::*,
     response::{self, Handled, Refused},
     sales::SalesRequest,
 };
@@ -45,10 +45,6 @@ pub(super) fn routes() -> Vec<Route> {
             ("Cache-Status" = String, description = "For a page: how the cache was used. Pages are never cached."),
             ("X-Accel-Buffering" = String, description = "`no`, for the stream."),
         )),
-        (status = 409, description = UPGRADE_REQUIRED),
-        (status = 410, description = "`cursor-gone`: the cursor names no entry, as after a restore. Discard what was \
-            read after `resume_after`, and resume there. `0-0-0` is the beginning."),
-        (status = 503, description = INDEX_NOT_READY),
     ),
 )]
 async fn journal(call: Call) -> Handled {
@@ -78,11 +74,7 @@ async fn journal(call: Call) -> Handled {
 #[utoipa::path(
     get, path = "/v1/sales", operation_id = "getSales", tag = "reports",
     params(FromTime, ToTime, Zone, GroupBy, Limit, Offset, Consistency, MinRevision, SalesCurrency, OfChannel, KitsAs),
-    responses(
-        (status = 200, description = "The report.", body = SalesReport),
-        (status = 409, description = UPGRADE_REQUIRED),
-        (status = 503, description = INDEX_NOT_READY),
-    ),
+    responses((status = 200, description = "The report.", body = SalesReport)),
 )]
 async fn sales(call: Call) -> Handled {
     let request = SalesRequest::parse(|name| call.query(name), dev_store::now())?;

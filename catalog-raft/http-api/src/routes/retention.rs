@@ -12,9 +12,10 @@ use super::{Access, FRONTEND, Route, submit::ok};
 use crate::{
     backend::{Origin, Read, ReadOptions, request::Call},
     json::{ErasurePreview, Retention},
-    openapi::{parameters::*, problems::*},
+    openapi::parameters::*,
     page::{digits, parse_after},
     problem::{Problem, bad_request},
+    refusals::ERASURE_UNCONFIRMED,
     response::{Handled, Refused},
     time::rfc3339,
 };
@@ -27,10 +28,7 @@ pub(super) fn routes() -> Vec<Route> {
 #[utoipa::path(
     get, path = "/v1/retention", operation_id = "getRetention", tag = "orders",
     params(Consistency, MinRevision),
-    responses(
-        (status = 200, description = "The setting, and its latest run.", body = Retention),
-        (status = 409, description = UPGRADE_REQUIRED),
-    ),
+    responses((status = 200, description = "The setting, and its latest run.", body = Retention)),
 )]
 async fn get(call: Call) -> Handled {
     let Read { data: Data::Retention(status), origin } = call.read(ReadScope::Retention).await? else {
@@ -46,10 +44,7 @@ async fn get(call: Call) -> Handled {
 #[utoipa::path(
     get, path = "/v1/retention/{days}/preview", operation_id = "previewErasure", tag = "orders",
     params(RetentionDays, AfterPreview, Consistency, MinRevision),
-    responses(
-        (status = 200, description = "The count so far.", body = ErasurePreview),
-        (status = 409, description = UPGRADE_REQUIRED),
-    ),
+    responses((status = 200, description = "The count so far.", body = ErasurePreview)),
 )]
 async fn preview(call: Call) -> Handled {
     let days = check_days(digits(call.resource())).map_err(bad_request)?;
@@ -75,7 +70,7 @@ pub(super) async fn unconfirmed(call: &Call, days: u32) -> Result<Problem, Refus
         preview.orders,
         preview.before,
     );
-    Ok(Problem::new(409, "erasure-unconfirmed", detail).with("preview", json!(preview)))
+    Ok(ERASURE_UNCONFIRMED.because(detail).with("preview", json!(preview)))
 }
 
 /// Counts the orders that would be erased, in as many reads as time allows. No new read starts after a quarter of the

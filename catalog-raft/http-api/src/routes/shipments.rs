@@ -13,14 +13,13 @@ use crate::{
     journal::read_page,
     json::{NewReallocation, NewShipment, Order, ShipmentCancellation, ShipmentChange, ShipmentList, StockWarning},
     notes,
-    openapi::{parameters::*, problems::*},
+    openapi::parameters::*,
     page::digits,
     problem::Problem,
-    refusals::{absent_order, refusal},
+    refusals::{absent_order, item_at, refusal},
     response::{Handled, Refused},
     shipments::{parse_cancellation, parse_change, parse_reallocation, parse_shipment},
     shipped_ahead,
-    warehouse::problem_of,
 };
 
 pub(super) fn routes() -> Vec<Route> {
@@ -46,7 +45,7 @@ fn order_with(answer: &Answer, warnings: Vec<StockWarning>) -> Draft {
 
 /// Creates a `ShipmentChange`, with no fields set, for the order and the shipment that the request's path names.
 fn named(call: &Call) -> Result<v2::ShipmentChange, Problem> {
-    let unknown = || problem_of(&WarehouseRefusal::new(WarehouseFault::NoSuchShipment));
+    let unknown = || refusal(&Outcome::WarehouseRefused(WarehouseRefusal::new(WarehouseFault::NoSuchShipment)));
     Ok(v2::ShipmentChange::new(call.id()?, call.path().split('/').nth(5).and_then(digits).ok_or_else(unknown)?))
 }
 
@@ -61,14 +60,7 @@ fn named(call: &Call) -> Result<v2::ShipmentChange, Problem> {
         "lines": [{"item_number": 1, "quantity": 1}], "location": "main", "reference": "1Z999", "from": "main",
         "if_shipped": 0,
     })),
-    responses(
-        (status = 200, description = "The order as it is now.", body = Order),
-        (status = 404, description = "`no-such-order`, `no-such-location`, or `no-such-item` for an unknown `sku`."),
-        (status = 409, description = format!("`not-bought`: only so many units of `item_number` are `left` to ship. \
-            `below-zero`: the `location` has too few free units. `not-on-shelf`: some units are promised or owed. \
-            `shipments-changed`: the order's shipped quantity differs from `if_shipped`. \
-            `shipments-off`: the shop has shipments turned off. {UPGRADE_REQUIRED}")),
-    ),
+    responses((status = 200, description = "The order as it is now.", body = Order)),
 )]
 async fn ship(mut call: Call) -> Handled {
     let id = call.id()?;
@@ -84,7 +76,7 @@ async fn ship(mut call: Call) -> Handled {
 #[utoipa::path(
     get, path = "/v1/orders/{id}/shipments", operation_id = "listShipments", tag = "warehouse",
     params(OrderId, Consistency, MinRevision),
-    responses((status = 200, description = "The shipments.", body = ShipmentList), (status = 404, description = NO_SUCH_ORDER)),
+    responses((status = 200, description = "The shipments.", body = ShipmentList)),
 )]
 async fn list(call: Call) -> Handled {
     let Read { data: Data::Order(found), origin } = call.read_by_id(ReadScope::Order(call.id()?)).await? else {
@@ -100,11 +92,7 @@ async fn list(call: Call) -> Handled {
     patch, path = "/v1/orders/{id}/shipments/{shipment}", operation_id = "changeShipment", tag = "warehouse",
     params(OrderId, ShipmentId, IdempotencyKey),
     request_body(content = ShipmentChange, example = json!({"reference": "1Z998", "reason": "Mistyped"})),
-    responses(
-        (status = 200, description = "The order as it is now.", body = Order),
-        (status = 404, description = "`no-such-order` or `no-such-shipment`."),
-        (status = 409, description = UPGRADE_REQUIRED),
-    ),
+    responses((status = 200, description = "The order as it is now.", body = Order)),
 )]
 async fn change(mut call: Call) -> Handled {
     let body = call.json_body(MAX_BODY).await?;
@@ -119,12 +107,7 @@ async fn change(mut call: Call) -> Handled {
     post, path = "/v1/orders/{id}/shipments/{shipment}/cancel", operation_id = "cancelShipment", tag = "warehouse",
     params(OrderId, ShipmentId, IdempotencyKey),
     request_body(content = Option<ShipmentCancellation>, example = json!({"reason": "Wrong order"})),
-    responses(
-        (status = 200, description = "The order as it is now.", body = Order),
-        (status = 404, description = "`no-such-order` or `no-such-shipment`."),
-        (status = 409, description = format!("`shipment-returned`: only so many units of `item_number` are `left` with the \
-            customer. `shipments-off`: the shop has shipments turned off. {UPGRADE_REQUIRED}")),
-    ),
+    responses((status = 200, description = "The order as it is now.", body = Order)),
 )]
 async fn cancel(mut call: Call) -> Handled {
     let body = call.body().await?;
@@ -171,23 +154,22 @@ async fn counted_since(call: &Call, record: &v2::ShipmentRecord, min_revision: u
         "to": "berlin", "from": "main", "lines": [{"item_number": 1, "quantity": 1}], "restock": false, "reason": "Missing",
         "missing": null,
     })),
-    responses(
-        (status = 200, description = "The order as it is now.", body = Order),
-        (status = 404, description = "`no-such-order`, `no-such-location`, or `no-such-item` for an unknown `sku`."),
-        (status = 409, description = format!("`not-bought`: only so many units of `item_number` are `left` to move. \
-            `below-zero`: the `location` has too few free units. `never-sells`. `shipments-off`. {UPGRADE_REQUIRED}")),
-    ),
+    responses((status = 200, description = "The order as it is now.", body = Order)),
 )]
 async fn reallocate(mut call: Call) -> Handled {
     let body = call.json_body(MAX_BODY).await?;
     let action = parse_reallocation(call.id()?, &body)?;
-    call.write_with_warnings(action, Some(&call.key()?), |answer, warnings| {
-        order_with(answer, warnings).map_err(|mut problem| {
-            if problem.code == "not-bought" {
-                problem.detail = problem.detail.replace("of the order to ship", "of the order to move there");
-            }
-            problem
-        })
+    call.write_with_warnings(action, Some(&call.key()?), |answer, warnings| match &answer.outcome {
+        Outcome::WarehouseRefused(refused @ WarehouseRefusal { fault: WarehouseFault::NotLeftToShip, units, .. })
+            if refused.item_number.is_some() && !refused.is_cancelled =>
+        {
+            let detail = format!(
+                "{}: {units} left of the order to move there, and nothing was done: send a smaller quantity",
+                item_at(refused)
+            );
+            Err(Problem { detail, ..refusal(&answer.outcome) })
+        }
+        _ => order_with(answer, warnings),
     })
     .await
 }

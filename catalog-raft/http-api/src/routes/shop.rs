@@ -14,9 +14,9 @@ use crate::{
     backend::{Read, request::Call},
     body::{MAX_BODY, check_identifier, parse},
     json::{Integer, Shop, ShopChange},
-    openapi::{parameters::*, problems::*},
+    openapi::parameters::*,
     problem::{Problem, bad_request, invalid},
-    refusals::refusal,
+    refusals::{TOO_LARGE, refusal},
     response::{Handled, Refused},
 };
 
@@ -48,11 +48,7 @@ async fn get(call: Call) -> Handled {
         "name": "Ada's Books", "currency": "EUR", "shipments": false, "strict_stock": false, "low_stock": 2,
         "erase_after_days": null, "confirm_erasure": false,
     })),
-    responses(
-        (status = 200, description = "The settings after the change.", body = Shop),
-        (status = 409, description = format!("`units-committed`: `committed` units are left to ship. \
-            `erasure-unconfirmed`: `preview` shows what `erase_after_days` would erase. {UPGRADE_REQUIRED}")),
-    ),
+    responses((status = 200, description = "The settings after the change.", body = Shop)),
 )]
 async fn change(mut call: Call) -> Handled {
     let change: ShopChange = parse("a change of the shop", MAX_BODY, &call.json_body(MAX_BODY).await?)?;
@@ -66,8 +62,8 @@ async fn change(mut call: Call) -> Handled {
     }
     call.write(Action::ChangeShop(patch), Some(&key), |answer| match &answer.outcome {
         Outcome::ShopChanged(shop) => Ok(ok(&document(&call, shop))),
-        outcome @ Outcome::TooLarge => {
-            Err(Problem::of(outcome, format!("the currency can be changed only {MAX_FORMER_CURRENCIES} times")))
+        Outcome::TooLarge => {
+            Err(TOO_LARGE.because(format!("the currency can be changed only {MAX_FORMER_CURRENCIES} times")))
         }
         outcome => Err(refusal(outcome)),
     })

@@ -14,7 +14,7 @@ use crate::{
     items::{ItemName, parse_count, parse_counts},
     json::{Counted, Stock, StockBatch, StockCount, StockWarning},
     notes::{count_warnings, notes_of},
-    openapi::{parameters::*, problems::*},
+    openapi::parameters::*,
     refusals::refusal,
     response::{Handled, Refused},
 };
@@ -37,7 +37,7 @@ pub(super) fn routes() -> Vec<Route> {
 #[utoipa::path(
     get, path = "/v1/items/{n}/stock", operation_id = "getStock", tag = "items",
     params(ItemNumber, Consistency, MinRevision),
-    responses((status = 200, description = "The stock.", body = Stock), (status = 404, description = NO_SUCH_ITEM)),
+    responses((status = 200, description = "The stock.", body = Stock)),
 )]
 async fn get(call: Call) -> Handled {
     let name = call.item()?;
@@ -144,11 +144,7 @@ async fn committed_orders(call: &Call, refusal: &WarehouseRefusal, min_revision:
         "on_hand": 98, "if_on_hand": 100, "if_on_shelf": 100, "end_holds": false, "reason": "Two were damaged", "location": "main",
         "without_committed": true, "accept_shortage": false,
     })),
-    responses(
-        (status = 200, description = "The stock after the count.", body = Stock),
-        (status = 404, description = NO_SUCH_ITEM),
-        (status = 409, description = NOT_COUNTED),
-    ),
+    responses((status = 200, description = "The stock after the count.", body = Stock)),
 )]
 async fn count(mut call: Call) -> Handled {
     let name = call.item()?;
@@ -172,11 +168,7 @@ async fn count(mut call: Call) -> Handled {
         "counts": [{"item_number": 1, "on_hand": 98, "if_on_hand": 100, "if_on_shelf": 100, "location": "main", "without_committed": true}, {"item_number": 3, "add_quantity": 12, "promised": false, "arrived": false}],
         "end_holds": false, "accept_shortage": false, "reason": "Stocktake",
     })),
-    responses(
-        (status = 200, description = "All rows were applied, at one revision.", body = Counted),
-        (status = 404, description = NO_SUCH_ITEM),
-        (status = 409, description = format!("{NOT_COUNTED} `below-zero`: a row takes more units than are `left`. {NOT_PROMISED}")),
-    ),
+    responses((status = 200, description = "All rows were applied, at one revision.", body = Counted)),
 )]
 async fn count_many(mut call: Call) -> Handled {
     let action = parse_counts(&call.json_body(MAX_BATCH_BODY).await?)?;

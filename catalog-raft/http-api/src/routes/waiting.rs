@@ -13,7 +13,7 @@ use crate::{
     body::check_no_body,
     items::{ItemName, no_such_item},
     json::WaitingList,
-    openapi::{parameters::*, problems::*},
+    openapi::parameters::*,
     refusals::refusal,
     response::{self, Handled, Refused},
     selling::waiting_list_json,
@@ -37,7 +37,6 @@ pub(super) fn routes() -> Vec<Route> {
     responses(
         (status = 200, description = "The list, which may be empty.", body = WaitingList, headers(("ETag"))),
         (status = 304, description = "The client's cached copy is current.", headers(("ETag"))),
-        (status = 404, description = NO_SUCH_ITEM),
     ),
 )]
 async fn get(call: Call) -> Handled {
@@ -74,11 +73,7 @@ fn with_etag(list: &v2::WaitingList) -> Response {
 #[utoipa::path(
     post, path = "/v1/items/{n}/open", operation_id = "openSale", tag = "holds",
     params(ItemNumber),
-    responses(
-        (status = 200, description = "The list after the opening.", body = WaitingList),
-        (status = 404, description = NO_SUCH_ITEM),
-        (status = 409, description = UPGRADE_REQUIRED),
-    ),
+    responses((status = 200, description = "The list after the opening.", body = WaitingList)),
 )]
 async fn open(mut call: Call) -> Handled {
     let name = call.item()?;

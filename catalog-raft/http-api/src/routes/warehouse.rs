@@ -13,9 +13,8 @@ use crate::{
     body::MAX_BODY,
     json::{Location, LocationChange, LocationList, NewTransfer, Transfer, UnitsOfItem},
     locations::{of_shop, parse_code},
-    openapi::{parameters::*, problems::*},
-    problem::Problem,
-    refusals::refusal,
+    openapi::parameters::*,
+    refusals::{NO_SUCH_LOCATION, refusal},
     response::{self, Handled, Refused},
     warehouse::{parse_location, parse_transfer},
 };
@@ -54,11 +53,7 @@ async fn list(call: Call) -> Handled {
     put, path = "/v1/locations/{code}", operation_id = "putLocation", tag = "warehouse",
     params(LocationCode, IdempotencyKey),
     request_body(content = LocationChange, example = json!({"name": "Berlin shop", "priority": 2, "sells": "when-named"})),
-    responses(
-        (status = 200, description = "The location as it is now.", body = Location),
-        (status = 409, description = format!("`location-in-use`: no other location sells `always`, or this location is still \
-            `updating`. `code-used`: a removed location had the code. `too-many-locations`. {UPGRADE_REQUIRED}")),
-    ),
+    responses((status = 200, description = "The location as it is now.", body = Location)),
 )]
 async fn put(mut call: Call) -> Handled {
     let body = call.json_body(MAX_BODY).await?;
@@ -75,15 +70,10 @@ async fn put(mut call: Call) -> Handled {
 #[utoipa::path(
     delete, path = "/v1/locations/{code}", operation_id = "removeLocation", tag = "warehouse",
     params(LocationCode, IdempotencyKey),
-    responses(
-        (status = 204, description = "The location was removed."),
-        (status = 404, description = NO_SUCH_LOCATION),
-        (status = 409, description = format!("`location-in-use`: the location has free, held or committed units, or \
-        is `main`. {UPGRADE_REQUIRED}")),
-    ),
+    responses((status = 204, description = "The location was removed.")),
 )]
 async fn remove(call: Call) -> Handled {
-    let code = parse_code(call.resource()).map_err(|why| Problem::new(404, "no-such-location", why))?;
+    let code = parse_code(call.resource()).map_err(|why| NO_SUCH_LOCATION.because(why))?;
     let mut change = v2::LocationChange::new(code);
     change.remove = true;
     call.write(Action::ChangeLocation(change), Some(&call.key()?), |answer| match &answer.outcome {
@@ -100,12 +90,7 @@ async fn remove(call: Call) -> Handled {
     request_body(content = NewTransfer, example = json!({
         "from": "main", "to": "berlin", "lines": [{"item_number": 1, "quantity": 5}], "reason": "Van 3",
     })),
-    responses(
-        (status = 200, description = "The units were moved.", body = Transfer),
-        (status = 404, description = NO_SUCH_ITEM),
-        (status = 409, description = format!("`below-zero`: only so many free units of `item_number` are `left`. \
-            `item-is-kit`: transfer its parts. {UPGRADE_REQUIRED}")),
-    ),
+    responses((status = 200, description = "The units were moved.", body = Transfer)),
 )]
 async fn transfer(mut call: Call) -> Handled {
     let transfer = parse_transfer(&call.json_body(MAX_BODY).await?)?;

@@ -25,12 +25,12 @@ use crate::{
     dev_store,
     journal::read_page,
     json::{NewWebhook, Webhook, WebhookAttempt, WebhookChange, WebhookList, WebhookSeek},
-    openapi::{parameters::*, problems::*},
+    openapi::parameters::*,
     problem::{Problem, bad_request},
-    refusals::refusal,
+    refusals::{ADDRESS_NOT_ALLOWED, UNAVAILABLE, refusal},
     response::{self, Handled, Refused},
     time::to_millis,
-    webhooks::{parse_position, problem_of, set, start_of},
+    webhooks::{parse_position, set, start_of},
 };
 
 const LATEST: ReadOptions = ReadOptions { linearizable: true, min_revision: 0 };
@@ -38,11 +38,6 @@ const LATEST: ReadOptions = ReadOptions { linearizable: true, min_revision: 0 };
 /// timeout, and may then time out itself.
 const TEST_TIMEOUT: Duration = Duration::from_secs(35);
 const TEST_POLL: Duration = Duration::from_millis(50);
-
-const NO_SUCH_WEBHOOK: &str = "`no-such-webhook`.";
-const CURSOR_GONE: &str = "`cursor-gone`: `after` is from another store, or from before a restore.";
-const NOT_ALLOWED: &str = "`address-not-allowed`: `detail` has the line that the layout needs. `invalid`: a value is out \
-    of range. `key-reused`, `expired`: as for other writes.";
 
 pub(super) fn routes() -> Vec<Route> {
     [
@@ -59,8 +54,12 @@ pub(super) fn routes() -> Vec<Route> {
     .into()
 }
 
+fn no_such_webhook() -> Problem {
+    refusal(&Outcome::WebhookRefused(v2::WebhookRefusal::new(WebhookFault::NoSuchWebhook)))
+}
+
 fn id_of(call: &Call) -> Result<CommandId, Problem> {
-    call.id().map_err(|_| problem_of(WebhookFault::NoSuchWebhook))
+    call.id().map_err(|_| no_such_webhook())
 }
 
 fn document(webhook: &v2::Webhook) -> Webhook {
@@ -74,7 +73,7 @@ async fn read_all(call: &Call, options: ReadOptions, deadline: Instant) -> Resul
 }
 
 fn find(webhooks: Vec<v2::Webhook>, id: CommandId) -> Result<v2::Webhook, Problem> {
-    webhooks.into_iter().find(|webhook| webhook.id == id).ok_or_else(|| problem_of(WebhookFault::NoSuchWebhook))
+    webhooks.into_iter().find(|webhook| webhook.id == id).ok_or_else(|| no_such_webhook())
 }
 
 /// The response to a change of a subscription: the subscription, including its secret if the command generated a new
@@ -88,7 +87,7 @@ fn changed(answer: &Answer) -> Draft {
 
 fn check_address(call: &Call, change: &v2::WebhookChange) -> Result<(), Refused> {
     let refusal = change.url.as_deref().and_then(|url| call.backend.webhook_refusal(url));
-    refusal.map_or(Ok(()), |why| Err(Refused::new(422, "address-not-allowed", why)))
+    refusal.map_or(Ok(()), |why| Err(Refused::new(&ADDRESS_NOT_ALLOWED, why)))
 }
 
 async fn submit(call: &Call, change: v2::WebhookChange) -> Handled {
@@ -118,7 +117,7 @@ async fn locate(call: &Call, change: &mut v2::WebhookChange, after: &str, start:
 #[utoipa::path(
     get, path = "/v1/webhooks", operation_id = "listWebhooks", tag = "webhooks",
     params(Consistency, MinRevision),
-    responses((status = 200, description = "All subscriptions.", body = WebhookList), (status = 409, description = UPGRADE_REQUIRED)),
+    responses((status = 200, description = "All subscriptions.", body = WebhookList)),
 )]
 async fn list(call: Call) -> Handled {
     let (webhooks, origin) = read_all(&call, call.read_options()?, call.deadline()).await?;
@@ -130,11 +129,7 @@ async fn list(call: Call) -> Handled {
 #[utoipa::path(
     get, path = "/v1/webhooks/{id}", operation_id = "getWebhook", tag = "webhooks",
     params(WebhookId, Consistency, MinRevision),
-    responses(
-        (status = 200, description = "The subscription.", body = Webhook),
-        (status = 404, description = NO_SUCH_WEBHOOK),
-        (status = 409, description = UPGRADE_REQUIRED),
-    ),
+    responses((status = 200, description = "The subscription.", body = Webhook)),
 )]
 async fn get(call: Call) -> Handled {
     let id = id_of(&call)?;
@@ -152,12 +147,7 @@ async fn get(call: Call) -> Handled {
     request_body(content = NewWebhook, example = json!({
         "url": "https://erp.example/hook", "types": ["order.*"], "after": "now", "batch": 1, "headers": {"X-Shop": "berlin"},
     })),
-    responses(
-        (status = 201, description = "The subscription, with its `secret`.", body = Webhook),
-        (status = 409, description = format!("`too-many-webhooks`. {UPGRADE_REQUIRED}")),
-        (status = 410, description = CURSOR_GONE),
-        (status = 422, description = NOT_ALLOWED),
-    ),
+    responses((status = 201, description = "The subscription, with its `secret`.", body = Webhook)),
 )]
 async fn add(mut call: Call) -> Handled {
     let NewWebhook { url, types, after, batch, headers } =
@@ -182,12 +172,7 @@ async fn add(mut call: Call) -> Handled {
         "url": "https://erp.example/hook", "types": ["order.placed", "order.cancelled"], "batch": 100, "paused": false,
         "headers": {"X-Shop": "berlin"},
     })),
-    responses(
-        (status = 200, description = "The subscription as it is now.", body = Webhook),
-        (status = 404, description = NO_SUCH_WEBHOOK),
-        (status = 409, description = UPGRADE_REQUIRED),
-        (status = 422, description = NOT_ALLOWED),
-    ),
+    responses((status = 200, description = "The subscription as it is now.", body = Webhook)),
 )]
 async fn change(mut call: Call) -> Handled {
     let mut change = v2::WebhookChange::new(Some(id_of(&call)?));
@@ -204,11 +189,7 @@ async fn change(mut call: Call) -> Handled {
 #[utoipa::path(
     delete, path = "/v1/webhooks/{id}", operation_id = "removeWebhook", tag = "webhooks",
     params(WebhookId, IdempotencyKey),
-    responses(
-        (status = 204, description = "The subscription was removed."),
-        (status = 404, description = NO_SUCH_WEBHOOK),
-        (status = 409, description = UPGRADE_REQUIRED),
-    ),
+    responses((status = 204, description = "The subscription was removed.")),
 )]
 async fn remove(call: Call) -> Handled {
     let mut change = v2::WebhookChange::new(Some(id_of(&call)?));
@@ -221,12 +202,7 @@ async fn remove(call: Call) -> Handled {
     post, path = "/v1/webhooks/{id}/seek", operation_id = "seekWebhook", tag = "webhooks",
     params(WebhookId, IdempotencyKey),
     request_body(content = WebhookSeek, example = json!({"after": "start"})),
-    responses(
-        (status = 200, description = "The subscription as it is now.", body = Webhook),
-        (status = 404, description = NO_SUCH_WEBHOOK),
-        (status = 409, description = UPGRADE_REQUIRED),
-        (status = 410, description = CURSOR_GONE),
-    ),
+    responses((status = 200, description = "The subscription as it is now.", body = Webhook)),
 )]
 async fn seek(mut call: Call) -> Handled {
     let id = id_of(&call)?;
@@ -242,11 +218,7 @@ async fn seek(mut call: Call) -> Handled {
 #[utoipa::path(
     post, path = "/v1/webhooks/{id}/rotate", operation_id = "rotateWebhookSecret", tag = "webhooks",
     params(WebhookId, IdempotencyKey),
-    responses(
-        (status = 200, description = "The subscription, with its new `secret`.", body = Webhook),
-        (status = 404, description = NO_SUCH_WEBHOOK),
-        (status = 409, description = UPGRADE_REQUIRED),
-    ),
+    responses((status = 200, description = "The subscription, with its new `secret`.", body = Webhook)),
 )]
 async fn rotate(mut call: Call) -> Handled {
     let mut change = v2::WebhookChange::new(Some(id_of(&call)?));
@@ -264,8 +236,6 @@ async fn rotate(mut call: Call) -> Handled {
     params(WebhookId, IdempotencyKey),
     responses(
         (status = 200, description = "The delivery attempt, with an `error` if it failed.", body = WebhookAttempt),
-        (status = 404, description = NO_SUCH_WEBHOOK),
-        (status = 409, description = UPGRADE_REQUIRED),
     ),
 )]
 async fn test(mut call: Call) -> Handled {
@@ -296,5 +266,5 @@ async fn test_result(call: &Call, id: CommandId, asked: Revision) -> Result<Webh
             return Ok(attempt.into());
         }
     }
-    Err(Refused::new(503, "unavailable", "the leader has not reported on the test event in time: try again"))
+    Err(Refused::new(&UNAVAILABLE, "the leader has not reported on the test event in time: try again"))
 }

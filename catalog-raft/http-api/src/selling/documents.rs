@@ -17,7 +17,7 @@ use crate::{
     key::Key,
     notes::{cancellation_warnings, with_notes},
     problem::Problem,
-    refusals::{already_bought, not_placed, refusal_of},
+    refusals::{TOO_LARGE, not_placed, refusal_of},
     time::rfc3339,
 };
 
@@ -34,7 +34,7 @@ pub fn return_of(outcome: &Outcome) -> Result<json::Order, Problem> {
     if *outcome == Outcome::TooLarge {
         let detail =
             format!("the stock of an item would exceed {MAX_NUMBER}, and nothing was taken back: lower its stock");
-        return Err(Problem::of(outcome, detail));
+        return Err(TOO_LARGE.because(detail));
     }
     order_of(outcome)
 }
@@ -54,13 +54,13 @@ pub fn hold_of(id: OrderId, outcome: &Outcome) -> Result<json::Hold, Problem> {
 
 /// The error for a refused command about the hold `id`. If the hold was already bought, the error names the order.
 pub fn hold_refusal(id: OrderId, outcome: &Outcome) -> Problem {
-    if *outcome == Outcome::AlreadyBought { already_bought().with("order", id.to_string()) } else { refusal(outcome) }
+    if *outcome == Outcome::AlreadyBought { refusal(outcome).with("order", id.to_string()) } else { refusal(outcome) }
 }
 
 /// The error for a refused command about an order or a hold.
 pub fn refusal(outcome: &Outcome) -> Problem {
     if *outcome == Outcome::TooLarge {
-        return Problem::of(outcome, format!("the order's total would exceed {MAX_NUMBER}: split the order"));
+        return TOO_LARGE.because(format!("the order's total would exceed {MAX_NUMBER}: split the order"));
     }
     let problem = if *outcome == Outcome::Invalid { None } else { refusal_of(outcome) };
     problem.unwrap_or_else(|| invalid("the order cannot be carried out as it stands, and nothing was done"))

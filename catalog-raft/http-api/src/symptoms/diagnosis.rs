@@ -1,77 +1,69 @@
-//! Turns what each replica says of itself and of the others into one line for each sick machine or link.
+//! Combines the symptoms that each replica reports, of itself and of the others, into one line for each sick machine or
+//! link.
 
 use std::fmt;
 
-/// Follows the name of a replica whose machine or network is sick, in `/readyz` and in warnings.
-pub const IS_SICK: &str = "is sick:";
+use super::{Finding, Unready};
+use crate::older_peers::IS_SICK;
 
 /// A sick machine or link.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Diagnosis {
-    /// The replica on that machine, or those at both ends of the link.
+    /// The replica on the sick machine, or the replicas at both ends of the sick link.
     pub replicas: Vec<String>,
-    symptom: String,
+    symptom: Finding,
 }
 
 impl Diagnosis {
-    /// Whether one of these reasons of `/readyz` says the same, perhaps with other figures.
-    pub fn is_among<'a>(&self, mut reasons: impl Iterator<Item = &'a str>) -> bool {
-        let line = without_figures(&self.symptom);
-        let [replica] = &self.replicas[..] else { return false };
-        reasons.any(|why| why.contains(&format!("{replica} {IS_SICK}")) && without_figures(why).contains(&line))
+    /// Whether a replica's reason for not being ready already reports this symptom of this machine.
+    pub fn is_among<'a>(&self, reasons: impl Iterator<Item = &'a Unready>) -> bool {
+        self.replicas.len() == 1 && reasons.flat_map(|reason| &reason.findings).any(|own| is_same(own, &self.symptom))
     }
 }
 
 impl fmt::Display for Diagnosis {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let link = if self.replicas.len() > 1 { " or the link between them" } else { "" };
-        write!(f, "{}{link} {IS_SICK} {}", self.replicas.join(", "), self.symptom)
+        write!(f, "{}{link} {IS_SICK} {}", self.replicas.join(", "), self.symptom.detail)
     }
 }
 
-struct Finding<'a> {
-    by: &'a str,
-    about: &'a str,
-    symptom: &'a str,
-}
-
-/// `warnings` has each replica that responds, with its warnings. A machine is sick if it says so itself, or if most others do.
-pub fn diagnose(warnings: &[(&str, &[String])]) -> Vec<Diagnosis> {
-    let findings = warnings.iter().flat_map(|&(by, texts)| {
-        let parts = texts.iter().filter_map(|text| text.split_once(IS_SICK));
-        parts.map(move |(about, symptom)| Finding { by, about: about.trim(), symptom: symptom.trim() })
-    });
-    let (own, of_others): (Vec<_>, Vec<_>) = findings.partition(|finding| finding.by == finding.about);
+/// `reports` has the name and the findings of each replica that responds. A machine is sick if its own replica says so,
+/// or if most other replicas do. Otherwise a symptom is blamed on the link between the witness and its subject.
+pub fn diagnose(reports: &[(&str, Vec<Finding>)]) -> Vec<Diagnosis> {
+    let findings = reports.iter().flat_map(|(witness, findings)| findings.iter().map(|finding| (*witness, finding)));
+    let symptoms = findings.filter(|(_, finding)| finding.is_symptom());
+    let (own, of_others): (Vec<_>, Vec<_>) = symptoms.partition(|(witness, finding)| *witness == finding.subject);
     let is_named_by_most = |replica: &str| {
-        let witnesses = of_others.iter().filter(|finding| finding.about == replica).count();
-        // A single witness may be the sick one itself.
-        witnesses > 1 && witnesses * 2 > warnings.iter().filter(|(name, _)| *name != replica).count()
+        let witnesses = of_others.iter().filter(|(_, finding)| finding.subject == replica).count();
+        // A single witness may itself be the sick replica.
+        witnesses > 1 && witnesses * 2 > reports.iter().filter(|(name, _)| *name != replica).count()
     };
-    // Its own slow disk does not explain what others find on the way to it.
+    // The symptoms must be the same, because a replica's slow disk does not explain a bad link to that replica.
     let admits = |replica: &str| {
-        let symptoms = || of_others.iter().filter(|it| it.about == replica).map(|it| without_figures(it.symptom));
-        own.iter().any(|it| it.by == replica && symptoms().any(|symptom| symptom == without_figures(it.symptom)))
+        let mut accusations = of_others.iter().filter(|(_, finding)| finding.subject == replica);
+        accusations.any(|(_, accusation)| own.iter().any(|(_, admitted)| is_same(admitted, accusation)))
     };
     let mut all = Vec::new();
-    for finding in of_others.iter().filter(|finding| !admits(finding.about)) {
-        let mut replicas = vec![finding.about.to_owned()];
-        if !is_named_by_most(finding.about) {
-            if is_named_by_most(finding.by) {
+    for &(witness, finding) in of_others.iter().filter(|(_, finding)| !admits(&finding.subject)) {
+        let mut replicas = vec![finding.subject.clone()];
+        if !is_named_by_most(&finding.subject) {
+            if is_named_by_most(witness) {
                 continue;
             }
-            replicas.push(finding.by.to_owned());
+            replicas.push(witness.to_owned());
             replicas.sort();
         }
         if all.iter().all(|known: &Diagnosis| known.replicas != replicas) {
-            all.push(Diagnosis { replicas, symptom: finding.symptom.to_owned() });
+            all.push(Diagnosis { replicas, symptom: finding.clone() });
         }
     }
-    all.extend(own.iter().map(|it| Diagnosis { replicas: vec![it.by.to_owned()], symptom: it.symptom.to_owned() }));
+    all.extend(own.iter().map(|&(name, finding)| Diagnosis { replicas: vec![name.into()], symptom: finding.clone() }));
     all
 }
 
-fn without_figures(text: &str) -> String {
-    text.replace(|letter: char| letter.is_ascii_digit(), "")
+fn is_same(one: &Finding, other: &Finding) -> bool {
+    one.code == other.code && one.subject == other.subject
 }
 
 #[cfg(test)]
@@ -81,12 +73,12 @@ mod tests {
     /// The lines if replicas a, b, … each name those in their string. A capital letter is a slow disk.
     fn lines(named: &[&str]) -> Vec<String> {
         let text = |at: usize, name: char| match name {
-            'A'..='Z' => format!("{} is sick: disk", name.to_ascii_lowercase()),
-            _ => format!("{name} is sick: {at} ms"),
+            'A'..='Z' => Finding::new("slow_disk", name.to_ascii_lowercase(), "disk"),
+            _ => Finding::new("slow_responses", name, format!("{at} ms")),
         };
         let texts = named.iter().enumerate().map(|(at, names)| Vec::from_iter(names.chars().map(|it| text(at, it))));
-        let texts = Vec::from_iter(texts);
-        let warnings = Vec::from_iter(["a", "b", "c", "d", "e"].into_iter().zip(texts.iter().map(Vec::as_slice)));
+
+        let warnings = Vec::from_iter(["a", "b", "c", "d", "e"].into_iter().zip(texts));
         diagnose(&warnings).iter().map(ToString::to_string).collect()
     }
 

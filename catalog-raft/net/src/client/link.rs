@@ -15,7 +15,9 @@ use tokio::{sync::watch, time::Instant};
 use super::{connection::Connection, group::Group, options::ReplicaAddress};
 use crate::{
     Transport,
+    backoff::Backoff,
     frame::{Connected, Hello, ReplicaProgram, connect_for_level},
+    is_certificate_error,
     round_trips::RoundTrips,
 };
 
@@ -51,8 +53,8 @@ pub(super) struct ReplicaLink {
     liveness: AtomicU8,
     /// Why the last exchange failed. Only valid while the replica is not live.
     why_down: Mutex<Arc<str>>,
-    /// Whether a certificate error has been logged since the replica was last reachable.
-    has_logged_certificate: AtomicBool,
+    /// Whether a certificate error or a refused handshake has been logged since the replica was last reachable.
+    has_logged_refusal: AtomicBool,
     /// The last status, and when it arrived.
     last_status: Mutex<Option<(Instant, Status)>>,
     client_address: OnceLock<String>,
@@ -96,7 +98,7 @@ impl ReplicaLink {
             state: watch::Sender::new(state),
             liveness: AtomicU8::new(NEVER_TRIED),
             why_down: Mutex::new("not checked yet".into()),
-            has_logged_certificate: AtomicBool::new(false),
+            has_logged_refusal: AtomicBool::new(false),
             last_status: Mutex::new(None),
             client_address: OnceLock::new(),
             has_lost_entries: AtomicBool::new(false),
@@ -167,7 +169,7 @@ impl ReplicaLink {
 
     pub(super) fn set_live(&self) {
         if self.liveness.swap(LIVE, Ordering::Relaxed) != LIVE {
-            self.has_logged_certificate.store(false, Ordering::Relaxed);
+            self.has_logged_refusal.store(false, Ordering::Relaxed);
             tracing::info!("{} is up", self.replica.name);
         }
     }
@@ -202,9 +204,7 @@ impl ReplicaLink {
     pub(super) fn set_down(&self, why: &str) {
         let why = why.split_once('\n').map_or(why, |(_, for_operators)| for_operators);
         *self.why_down.lock().unwrap_or_else(PoisonError::into_inner) = why.into();
-        // Log a certificate error even if the replica is already marked as down, because only an operator can fix it.
-        let is_news = why.contains("certificate") && !self.has_logged_certificate.swap(true, Ordering::Relaxed);
-        if self.liveness.swap(DOWN, Ordering::Relaxed) != DOWN || is_news {
+        if self.liveness.swap(DOWN, Ordering::Relaxed) != DOWN {
             tracing::info!("{} is down: {why}", self.replica.name);
         }
     }
@@ -274,7 +274,15 @@ impl ReplicaLink {
                     .send_modify(|state| *state = State::Up(Arc::new(Connection::start(connected, level, on_end))));
                 self.set_live();
             }
-            Err(error) => self.set_failed(&error.to_string()),
+            Err(error) => {
+                let was_down = self.liveness.load(Ordering::Relaxed) == DOWN;
+                self.set_failed(&error.to_string());
+                // Log a refusal even if the replica was already down, because only an operator can fix it.
+                let is_refusal = is_certificate_error(&error) || error.kind() == io::ErrorKind::PermissionDenied;
+                if is_refusal && !self.has_logged_refusal.swap(true, Ordering::Relaxed) && was_down {
+                    tracing::info!("{} is down: {}", self.replica.name, self.why_down().unwrap_or_default());
+                }
+            }
         }
     }
 
@@ -304,6 +312,6 @@ impl State {
 
 /// The backoff after `failures` consecutive failures. It grows exponentially, and has up to 50% of random jitter added.
 pub(crate) fn pause(failures: u32) -> Duration {
-    let pause = FIRST_PAUSE.saturating_mul(1 << failures.saturating_sub(1).min(10)).min(LONGEST_PAUSE);
+    let pause = Backoff::new(FIRST_PAUSE, LONGEST_PAUSE).after(failures);
     pause + pause.mul_f64(rand::random_range(0.0..0.5))
 }

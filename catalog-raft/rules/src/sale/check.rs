@@ -2,16 +2,13 @@
 
 use catalog_model::{
     Item, Line, MAX_NUMBER, OrderLine,
-    v2::{Outcome, Purchase, Sourcing, is_location_code as is_channel_code},
+    v2::{MAX_REASON, Outcome, Purchase, Sourcing, is_location_code},
 };
 
 use super::resolve::{Request, check_open};
 use crate::{
     baskets::amounts::checked_sum, context::Context, orders::supply::Supply, units::Units, warehouse::allocation::named,
 };
-
-/// The maximum length of an order's reference, in characters.
-const MAX_REFERENCE: usize = catalog_model::v2::MAX_REASON;
 
 /// Refuses the purchase if the list price of an item or kit exceeds the `max_unit_cost` of one of its lines.
 pub(super) fn price_guards(request: &Request<'_>) -> Result<(), Outcome> {
@@ -65,8 +62,9 @@ pub(super) fn terms(request: &Request<'_>, rows: &[OrderLine]) -> Result<(), Out
     // prices on such lines, because a retry could swap them unnoticed.
     let has_conflict = line_terms.is_empty()
         && request.price_conflicts().any(|(one, other)| !request.needs_basket || one.is_by_sku == other.is_by_sku);
-    if reference.as_ref().is_some_and(|text| !(1..=MAX_REFERENCE).contains(&text.chars().count()))
-        || !channel.as_deref().is_none_or(is_channel_code)
+    if reference.as_ref().is_some_and(|text| !(1..=MAX_REASON).contains(&text.chars().count()))
+        // A channel code has the same form as a location code.
+        || !channel.as_deref().is_none_or(is_location_code)
         || ![0, request.lines.len()].contains(&unit_costs.len())
         || has_conflict
     {

@@ -16,6 +16,7 @@ use http_api::{
     backend::{Author, Lacks},
     dev_store,
     problem::Problem,
+    refusals::{FOREIGN_PAGE, NOT_PERMITTED, RATE_EXCEEDED, TLS_NEEDED, TOKEN_NEEDED, UNAVAILABLE},
     response::IDEMPOTENCY_KEY,
     routes::{self, Access},
 };
@@ -30,25 +31,22 @@ use hyper::{
     },
     service::{Service, service_fn},
 };
-use prometheus_client::metrics::counter::Counter;
 use tokio::{task::JoinError, time::Instant};
 
 use super::{
-    origins::{Decision, FETCHED_AHEAD, FOREIGN_PAGE, Origins},
+    origins::{Decision, Origins},
     refusal,
     request_log::RequestLog,
-    rights::{ACCESS_PATH, Caller, Credential, NOT_PERMITTED, RATE_EXCEEDED, TOKEN_NEEDED, UNAVAILABLE},
+    rights::{ACCESS_PATH, Caller, Credential},
     trace,
 };
-use crate::security::{
-    Security,
-    audit::{self, Line},
+use crate::{
+    metrics::ByCode,
+    security::{
+        Security,
+        audit::{self, Line},
+    },
 };
-
-/// The error code for an unencrypted connection to a port that requires TLS.
-const TLS_NEEDED: &str = "tls-needed";
-/// The error codes of the refusals that the gate counts for the metrics.
-const CODES: [&str; 6] = [FETCHED_AHEAD, FOREIGN_PAGE, NOT_PERMITTED, RATE_EXCEEDED, TLS_NEEDED, TOKEN_NEEDED];
 
 /// The minimum interval between log lines about refused cross-site requests. A page may send many requests a second.
 const LOG_EVERY: Duration = Duration::from_secs(60);
@@ -68,7 +66,7 @@ struct State {
     security: Arc<Security>,
     servers_route: Option<&'static str>,
     is_dev_store: bool,
-    refusals: [Counter; CODES.len()],
+    refusals: ByCode,
     last_logged: Mutex<Option<Instant>>,
 }
 
@@ -83,7 +81,7 @@ impl Gate {
             security,
             servers_route,
             is_dev_store: layout.is_dev_store,
-            refusals: Default::default(),
+            refusals: ByCode::new(&[]),
             last_logged: Mutex::default(),
         }))
     }
@@ -97,9 +95,9 @@ impl Gate {
         &self.0.request_log
     }
 
-    /// The number of requests that the gate has refused, by error code.
-    pub fn refusals(&self) -> impl Iterator<Item = (&'static str, u64)> {
-        CODES.into_iter().zip(self.0.refusals.iter().map(Counter::get))
+    /// The counts of refused requests. The gate counts its own refusals, and a server adds those of its routes.
+    pub fn refusals(&self) -> &ByCode {
+        &self.0.refusals
     }
 
     /// Wraps `service` so that each request on the connection of `caller` passes the gate's checks first.
@@ -177,7 +175,7 @@ impl Gate {
         if path == "/readyz"
             && let Some(why) = self.security().why_not_ready()
         {
-            return Err(Problem::new(503, "unavailable", why));
+            return Err(UNAVAILABLE.because(why));
         }
         if (tokens.is_none() && !audit.is_on()) || (caller.is_plain && self.0.servers_route == Some(path)) {
             return Ok(None);
@@ -189,7 +187,7 @@ impl Gate {
         let access = routes::access_with_query(request.method(), request.uri());
         let credential = Credential::of(tokens.as_ref(), caller, request.headers());
         if let Some(Err(problem)) = tokens.as_ref().map(|tokens| credential.check(tokens, access, caller, request)) {
-            if ![RATE_EXCEEDED, UNAVAILABLE].contains(&problem.code) {
+            if ![RATE_EXCEEDED.code, UNAVAILABLE.code].contains(&problem.code) {
                 audit.refusal(&credential.actor(caller.from), &what(), Some(problem.status), &problem.detail);
             }
             return Err(problem);
@@ -236,11 +234,9 @@ impl Gate {
     fn check_connection(&self, caller: &Caller) -> Result<(), Problem> {
         let Security { transport, retired, .. } = self.security();
         if caller.is_plain && transport.is_tls_only() {
-            return Err(Problem::new(400, TLS_NEEDED, "this port takes encrypted connections only: use https://"));
+            return Err(TLS_NEEDED.because("this port takes encrypted connections only: use https://"));
         }
-        caller
-            .holder
-            .map_or(Ok(()), |holder| retired.check(holder).map_err(|why| Problem::new(403, NOT_PERMITTED, why)))
+        caller.holder.map_or(Ok(()), |holder| retired.check(holder).map_err(|why| NOT_PERMITTED.because(why)))
     }
 
     /// Runs the handler `answering` and writes its audit line. Uses a separate task, so that a client cannot avoid the
@@ -269,25 +265,23 @@ impl Gate {
     /// Counts a refusal and builds its response. Refusals of cross-site requests are logged, at most once per
     /// `LOG_EVERY`.
     fn refuse(&self, request: &Request<Incoming>, problem: &Problem) -> Box<Response<Full<Bytes>>> {
-        if let Some(at) = CODES.iter().position(|code| *code == problem.code) {
-            self.0.refusals[at].inc();
+        // A probe of a server that is not ready yet is no refused request.
+        if problem.code != UNAVAILABLE.code {
+            self.0.refusals.count(problem.code);
         }
         let mut answer = refusal::answer(request.uri().path(), problem, &problem.detail);
         // Like the 503 responses of the routes, echo the idempotency key with which to retry.
-        if problem.code == UNAVAILABLE
+        if problem.code == UNAVAILABLE.code
             && let Some(key) = request.headers().get(IDEMPOTENCY_KEY)
         {
             answer.headers_mut().insert(IDEMPOTENCY_KEY, key.clone());
         }
-        match problem.code {
-            TOKEN_NEEDED => drop(answer.headers_mut().insert(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"))),
-            RATE_EXCEEDED | UNAVAILABLE => {
-                drop(answer.headers_mut().insert(RETRY_AFTER, HeaderValue::from_static("1")))
-            }
-            FOREIGN_PAGE if self.may_log(Instant::now()) => {
-                tracing::warn!("{} {} was refused: {}", request.method(), request.uri().path(), problem.detail);
-            }
-            _ => {}
+        if problem.code == TOKEN_NEEDED.code {
+            answer.headers_mut().insert(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"));
+        } else if matches!(problem.status, 429 | 503) {
+            answer.headers_mut().insert(RETRY_AFTER, HeaderValue::from_static("1"));
+        } else if problem.code == FOREIGN_PAGE.code && self.may_log(Instant::now()) {
+            tracing::warn!("{} {} was refused: {}", request.method(), request.uri().path(), problem.detail);
         }
         Box::new(answer)
     }

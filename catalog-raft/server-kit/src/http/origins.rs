@@ -6,18 +6,17 @@
 
 use std::net::IpAddr;
 
-use http_api::{compat, problem::Problem};
+use http_api::{
+    compat,
+    problem::Problem,
+    refusals::{FETCHED_AHEAD, FOREIGN_PAGE},
+};
 use hyper::{
     HeaderMap, Method, Uri,
     header::{ACCEPT, ACCESS_CONTROL_REQUEST_METHOD, HOST, HeaderName, HeaderValue, ORIGIN, REFERER},
 };
 
 use cluster_config::Layout;
-
-/// The error code for a write that a web page of another site sent.
-pub(super) const FOREIGN_PAGE: &str = "foreign-page";
-/// The error code for a write that a browser sent as a prefetch.
-pub(super) const FETCHED_AHEAD: &str = "fetched-ahead";
 
 const SEC_FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 const SEC_PURPOSE: HeaderName = HeaderName::from_static("sec-purpose");
@@ -202,7 +201,7 @@ fn without<'a>(port: &str, host: &'a str) -> &'a str {
 fn fetched_ahead() -> Problem {
     let detail = "a browser's prefetch may not buy or change anything, whatever `allowed_origins` says: open the address \
                   itself";
-    Problem::new(403, FETCHED_AHEAD, detail)
+    FETCHED_AHEAD.because(detail)
 }
 
 fn foreign_page(origin: Option<&str>) -> Problem {
@@ -223,7 +222,7 @@ fn foreign_page(origin: Option<&str>) -> Problem {
                 .to_owned()
         }
     };
-    Problem::new(403, FOREIGN_PAGE, detail)
+    FOREIGN_PAGE.because(detail)
 }
 
 fn unknown_host(host: Option<&str>) -> Problem {
@@ -233,7 +232,7 @@ fn unknown_host(host: Option<&str>) -> Problem {
          behind a proxy, put its address, such as \"https://shop.example\", into `allowed_origins` in the layout, restart the \
          servers, and have the proxy forward `Host`"
     );
-    Problem::new(403, FOREIGN_PAGE, detail)
+    FOREIGN_PAGE.because(detail)
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
 use catalog_net::{Port, TcpStream};
-use http_api::problem::{Problem, nothing_done};
+use http_api::{problem::nothing_done, refusals::UNAVAILABLE};
 use http_body_util::Full;
 use hyper::{
     Request, Response,
@@ -64,8 +64,8 @@ impl OverLimit {
 }
 
 async fn answer(gate: &Gate, limit: usize, request: Request<Incoming>) -> Result<Response<Full<Bytes>>, Infallible> {
-    let detail = format!("all {limit} connections of this server are in use; {}", nothing_done(may_have_key(&request)));
-    let problem = Problem::new(503, "unavailable", detail);
+    let cause = format!("all {limit} connections of this server are in use");
+    let problem = UNAVAILABLE.not_attempted(&cause, nothing_done(may_have_key(&request)));
     let mut answer = refusal::answer(request.uri().path(), &problem, &problem.to_string());
     answer.headers_mut().insert(RETRY_AFTER, HeaderValue::from_static("1"));
     let route = http_api::routes::label(request.uri().path());

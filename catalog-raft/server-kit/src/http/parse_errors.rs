@@ -7,7 +7,10 @@ use std::{
     task::{Context, Poll, Waker, ready},
 };
 
-use http_api::problem::{self, Problem};
+use http_api::{
+    problem::{self},
+    refusals::{BAD_REQUEST, HEADERS_TOO_LARGE, URI_TOO_LONG},
+};
 use hyper::{
     body::Bytes,
     rt::{Read, ReadBuf, ReadBufCursor, Write},
@@ -62,14 +65,13 @@ fn explained(bytes: &[u8]) -> Option<Bytes> {
         return None;
     }
     let status = text.get(9..12)?;
-    let (code, detail) = match status {
-        "400" => (
-            "bad-request",
-            "the request is not HTTP/1.1: its first line or one of its headers cannot be read".to_owned(),
-        ),
-        "414" => ("uri-too-long", format!("the address is longer than {MAX_TARGET} bytes: send less in it")),
+    let (refusal, detail) = match status {
+        "400" => {
+            (BAD_REQUEST, "the request is not HTTP/1.1: its first line or one of its headers cannot be read".to_owned())
+        }
+        "414" => (URI_TOO_LONG, format!("the address is longer than {MAX_TARGET} bytes: send less in it")),
         "431" => (
-            "headers-too-large",
+            HEADERS_TOO_LARGE,
             format!(
                 "the request has more than {MAX_HEADERS} headers, or more than {} KiB of address and headers: send fewer",
                 MAX_HEAD >> 10
@@ -78,7 +80,7 @@ fn explained(bytes: &[u8]) -> Option<Bytes> {
         _ => return None,
     };
     // The path is unknown, so the body has the error fields of both the `/v1` API and the compatible routes.
-    let body = Problem::new(status.parse().ok()?, code, detail.as_str()).with("error", detail).body();
+    let body = refusal.because(detail.as_str()).with("error", detail).body();
     let head = text.trim_end().replace("content-length: 0", &format!("content-length: {}", body.len()));
     let more = format!("content-type: {}\r\ncache-control: no-store\r\nx-request-id: ", problem::CONTENT_TYPE);
     Some([head.as_bytes(), b"\r\n", more.as_bytes(), new_id().as_bytes(), b"\r\n\r\n", &body].concat().into())

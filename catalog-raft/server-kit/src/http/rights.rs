@@ -7,6 +7,7 @@ use cluster_tls::Principal;
 use http_api::{
     json::Permissions,
     problem::{Problem, nothing_done},
+    refusals::{NOT_PERMITTED, RATE_EXCEEDED, Refusal, TOKEN_NEEDED, UNAVAILABLE},
     routes::Access,
 };
 use hyper::{HeaderMap, Request, header::AUTHORIZATION};
@@ -17,12 +18,6 @@ use crate::security::{
     removed_tokens,
     tokens::{KnownToken, Tokens},
 };
-
-/// The error code for a request without a valid token.
-pub(super) const TOKEN_NEEDED: &str = "token-needed";
-pub(super) const NOT_PERMITTED: &str = "not-permitted";
-pub(super) const RATE_EXCEEDED: &str = "rate-exceeded";
-pub(super) const UNAVAILABLE: &str = "unavailable";
 
 /// The route that returns the caller's own rights.
 pub(super) const ACCESS_PATH: &str = "/v1/access";
@@ -106,8 +101,7 @@ impl Credential {
                 access == Access::Monitor || (access == Access::Public && request.uri().path() != ACCESS_PATH);
             // Check again: the server may have learned of the token's removal since the token was looked up.
             if !is_exempt && (!tokens.knows_removals() || known.is_removed()) {
-                let detail = format!("{}; {}", removed_tokens::UNKNOWN, nothing_done(may_have_key(request)));
-                return Err(Problem::new(503, UNAVAILABLE, detail));
+                return Err(UNAVAILABLE.not_attempted(removed_tokens::UNKNOWN, nothing_done(may_have_key(request))));
             }
         }
         let path = request.uri().path();
@@ -116,7 +110,7 @@ impl Credential {
         let right = match access {
             Access::Public if path == ACCESS_PATH && matches!(self, Self::UnknownToken) => {
                 let detail = "this token is not known here, or has expired; ask the shop's operator for another";
-                return Err(Problem::new(401, TOKEN_NEEDED, detail));
+                return Err(TOKEN_NEEDED.because(detail));
             }
             Access::Public => return Ok(()),
             Access::Monitor if caller.from.ip().to_canonical().is_loopback() && !is_proxied() => return Ok(()),
@@ -137,25 +131,23 @@ impl Credential {
             // Released clients expect the refusal of a stock change to name the right `edit`.
             Access::Stock | Access::Edit => Right::Edit,
         };
-        let refuse = |status, code, more: &str| {
+        let refuse = |refusal: &Refusal, more: &str| {
             let or_stock = if access == Access::Stock { ", or the right stock for work on the stock" } else { "" };
             let detail = format!("{:.40} needs a token that may {right}{or_stock}{more}", route(path));
-            Err(Problem::new(status, code, detail).with("right", right.to_string()))
+            Err(refusal.because(detail).with("right", right.to_string()))
         };
         let may = has(right);
         match self {
             Self::UnknownToken => refuse(
-                401,
-                TOKEN_NEEDED,
+                &TOKEN_NEEDED,
                 ": this one is not known here, or has expired; ask the shop's operator for another",
             ),
-            Self::None if !may => refuse(401, TOKEN_NEEDED, ": send one in the header `Authorization: Bearer TOKEN`"),
-            _ if !may => refuse(403, NOT_PERMITTED, ""),
+            Self::None if !may => refuse(&TOKEN_NEEDED, ": send one in the header `Authorization: Bearer TOKEN`"),
+            _ if !may => refuse(&NOT_PERMITTED, ""),
             Self::Token(known) if !known.admits(Instant::now()) => {
                 let rate = known.token.rate.map_or(0, u32::from);
-                let detail =
-                    format!("this token may send {rate} requests a second; {}", nothing_done(may_have_key(request)));
-                Err(Problem::new(429, RATE_EXCEEDED, detail))
+                let cause = format!("this token may send {rate} requests a second");
+                Err(RATE_EXCEEDED.not_attempted(&cause, nothing_done(may_have_key(request))))
             }
             _ => Ok(()),
         }

@@ -19,6 +19,7 @@ use http_api::{
         serve::{operation_of, write},
     },
     problem::bad_request,
+    refusals::NOT_FOUND,
     response::{Handled, MIN_REVISION, NO_CACHE, Refused, Surface, from_state, json},
 };
 use server_kit::bulk::BulkPool;
@@ -46,7 +47,7 @@ impl Api {
         match operation_of(call).await? {
             // Buys are served by order servers, and cache invalidations by front ends.
             Operation::Buy(_) | Operation::Invalidate(_) => {
-                Err(Refused::new(404, "not-found", "replicas do not serve this operation: ask a front end"))
+                Err(Refused::new(&NOT_FOUND, "replicas do not serve this operation: ask a front end"))
             }
             operation @ (Operation::SetCost(..) | Operation::ChangeStock(..)) => write(call, &operation).await,
             operation => self.read_items(at.map_err(bad_request)?, &operation).await,

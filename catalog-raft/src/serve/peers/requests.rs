@@ -64,7 +64,7 @@ impl Peers {
             if frame.kind == SYMPTOMS {
                 let findings = self.symptoms.findings();
                 let sentences: Vec<_> =
-                    findings.iter().map(|finding| (&finding.replica, finding.to_string())).collect();
+                    findings.iter().map(|finding| (&finding.replica, finding.reported().to_string())).collect();
                 // If the writer has ended, the loop's condition ends the loop.
                 let _ = answers.send((SYMPTOMS, encode(&sentences))).await;
                 continue;

@@ -69,7 +69,7 @@ pub async fn wait(compose: &Compose, cluster: &mut Cluster) -> anyhow::Result<()
             let why = probe::ready(&current.layout, &node).await.err()?;
             Some((node, why))
         });
-        let missing: Vec<(String, String)> = join_all(checks).await.into_iter().flatten().collect();
+        let missing: Vec<_> = join_all(checks).await.into_iter().flatten().collect();
         let Some((node, why)) = missing.first() else { return Ok(()) };
         if deadline.is_over() {
             let log = compose.log_end(node, LOG_LINES).unwrap_or_default();

@@ -3,6 +3,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use futures::future::join_all;
+use http_api::symptoms::Unready;
 use local_cluster::launch::Cluster;
 
 use super::serving::Progress;
@@ -14,11 +15,11 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 const POLL: Duration = Duration::from_millis(100);
 
 /// The replicas that are not ready, each with the reason.
-pub async fn unready(cluster: &Cluster) -> BTreeMap<String, String> {
+pub async fn unready(cluster: &Cluster) -> BTreeMap<String, Unready> {
     let checks = cluster.layout.catalogs.iter().map(|node| async {
         let ready = match cluster.may_answer(&node.name) {
             true => probe::ready(&cluster.layout, &node.name).await,
-            false => Err("down or paused".to_owned()),
+            false => Err("down or paused".into()),
         };
         Some((node.name.clone(), ready.err()?))
     });

@@ -7,6 +7,7 @@ use std::{
 
 use anyhow::{Context, bail, ensure};
 use cluster_config::hint::TOOL;
+use http_api::symptoms::HALTED;
 use local_cluster::launch::{ARCHIVER, Cluster};
 use server_kit::say;
 
@@ -75,7 +76,7 @@ pub async fn restart(cluster: &Cluster, name: &str, from: Option<&Path>) -> anyh
 /// replicas: with their old program, the others would fail on the same entry as soon as a majority is back.
 async fn stop_halted(cluster: &Cluster) -> anyhow::Result<()> {
     let unready = majority::unready(cluster).await;
-    let halted = Vec::from_iter(unready.keys().filter(|node| serving::is_halted(&unready[*node])).cloned());
+    let halted = Vec::from_iter(unready.keys().filter(|node| unready[*node].state == Some(HALTED)).cloned());
     let stops_all = !halted.is_empty() && unready.len() == cluster.layout.catalogs.len();
     let replicas = if stops_all { unready.into_keys().collect() } else { halted };
     down::stop_together(cluster, &replicas, &|line| say!("{line}"))
@@ -134,7 +135,7 @@ pub async fn wait_until_caught_up(cluster: &Cluster, node: &str) -> anyhow::Resu
                         Err(why) => why,
                     }
                 }
-                (Some(status), Some(target)) => format!("applied {} of {target}", status.applied),
+                (Some(status), Some(target)) => format!("applied {} of {target}", status.applied).into(),
                 (_, None) => "there is no leader to catch up with; a majority of the catalogs must be up".into(),
                 (None, _) => "it does not answer /v1/status".into(),
             },
@@ -142,7 +143,7 @@ pub async fn wait_until_caught_up(cluster: &Cluster, node: &str) -> anyhow::Resu
         let has_ended = cluster.is_local(node) && cluster.process(node).is_none();
         ensure!(!has_ended, "{node} has ended{}", log_end(&cluster.run_dir, node));
         ensure!(
-            !serving::is_halted(&why),
+            why.state != Some(HALTED),
             "{node} has halted, because it cannot apply a log entry: {TOOL} status has the next step"
         );
         if deadline.is_over() {

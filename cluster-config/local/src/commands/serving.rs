@@ -10,7 +10,7 @@ use std::{
 use anyhow::bail;
 use cluster_config::hint::{NODE, TOOL};
 use futures::future::join_all;
-use http_api::symptoms::{HALTED, unready_state};
+use http_api::symptoms::{HALTED, Unready};
 use local_cluster::launch::{Cluster, State};
 use server_kit::say;
 
@@ -67,7 +67,7 @@ pub async fn wait(cluster: &Cluster, nodes: &[String]) -> anyhow::Result<()> {
         if let Some(ended) = missing.keys().find(|node| cluster.is_local(node) && cluster.process(node).is_none()) {
             bail!("{ended} has ended{}", log_end(&cluster.run_dir, ended));
         }
-        if let Some(halted) = missing.keys().find(|node| is_halted(&missing[*node])) {
+        if let Some(halted) = missing.keys().find(|node| missing[*node].state == Some(HALTED)) {
             bail!("{halted} has halted, because it cannot apply a log entry: {TOOL} status has the next step");
         }
         if deadline.elapsed() >= progress_at + TIMEOUT {
@@ -85,23 +85,17 @@ pub async fn wait(cluster: &Cluster, nodes: &[String]) -> anyhow::Result<()> {
     }
 }
 
-/// Whether `why`, a node's reason for not being ready, says that it has halted at a log entry. Waiting will not help
-/// then.
-pub fn is_halted(why: &str) -> bool {
-    unready_state(why) == Some(HALTED)
-}
-
 /// The nodes that do not serve yet, each with the reason.
-pub async fn missing(cluster: &Cluster, nodes: &[String]) -> BTreeMap<String, String> {
+pub async fn missing(cluster: &Cluster, nodes: &[String]) -> BTreeMap<String, Unready> {
     let checks = nodes.iter().map(|node| async move {
         let why = match cluster.process(node).and_then(|process| process.state()) {
             None if cluster.is_local(node) => "not running".into(),
-            Some(State::Paused) => format!("paused; run {TOOL} resume {NODE}{node}"),
+            Some(State::Paused) => format!("paused; run {TOOL} resume {NODE}{node}").into(),
             _ => probe::ready(&cluster.layout, node).await.err()?,
         };
         Some((node.clone(), why))
     });
-    let mut missing: BTreeMap<String, String> = join_all(checks).await.into_iter().flatten().collect();
+    let mut missing: BTreeMap<String, Unready> = join_all(checks).await.into_iter().flatten().collect();
     let catalogs: Vec<_> = cluster.layout.catalogs.iter().map(|node| &node.name).collect();
     if missing.is_empty()
         && let Some(&first) = catalogs.iter().find(|name| nodes.contains(name))

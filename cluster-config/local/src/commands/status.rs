@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use catalog_model::protocol::DIFFERS;
 use cluster_config::hint::TOOL;
-use http_api::symptoms::{HALTED, IS_SICK, UNREADY, diagnose, is_unready, unready_state};
+use http_api::symptoms::{Finding, HALTED, UNREADY, Unready, diagnose, is_unready};
 use local_cluster::launch::{Cluster, State, supervised_in};
 use serde::Serialize;
 use server_kit::{
@@ -59,12 +59,13 @@ pub async fn status(cluster: &Cluster, json: bool) -> anyhow::Result<()> {
         if let Some(line) = blocked_line(statuses.values().map(|status| &status.blocked_requests[..])) {
             say!("{line}");
         }
-        for (node, status) in &statuses {
-            status.warnings.iter().filter(|it| !it.contains(IS_SICK)).for_each(|warning| say!("{node}: {warning}"));
+        let findings = |node, status: &Status| Finding::of_status(node, &status.findings, &status.warnings);
+        let reports = Vec::from_iter(statuses.iter().map(|(node, status)| (node.as_str(), findings(node, status))));
+        for (node, findings) in &reports {
+            findings.iter().filter(|finding| !finding.is_symptom()).for_each(|finding| say!("{node}: {finding}"));
         }
-        let warnings = Vec::from_iter(statuses.iter().map(|(node, status)| (node.as_str(), &status.warnings[..])));
-        for diagnosis in diagnose(&warnings) {
-            if !diagnosis.is_among(states.iter().filter_map(|node| node.why.as_deref())) {
+        for diagnosis in diagnose(&reports) {
+            if !diagnosis.is_among(missing.values()) {
                 say!("{diagnosis}");
             }
         }
@@ -94,24 +95,25 @@ fn state_of(
     cluster: &Cluster,
     node: String,
     statuses: &BTreeMap<String, Status>,
-    missing: &BTreeMap<String, String>,
+    missing: &BTreeMap<String, Unready>,
 ) -> NodeState {
     let catalog = statuses.get(&node).cloned();
     let is_supervised = supervised_in(&cluster.run_dir).iter().any(|(name, _)| *name == node);
-    let mut why = missing.get(&node).cloned();
+    let mut why = missing.get(&node).map(ToString::to_string);
     if let (Some(why), true) = (&mut why, is_supervised)
         && let Some(word) = supervisor::last_message(&cluster.run_dir, &node)
     {
         *why = format!("{why}; {word}");
     }
     let process = cluster.process(&node);
-    let state = match (process.and_then(|process| process.state()), why.as_deref().and_then(unready_state)) {
-        (Some(State::Paused), _) => "paused",
-        (_, Some(state)) => state,
-        (Some(State::Running), _) if why.is_some() => UNREADY,
-        (None, _) if cluster.is_local(&node) || why.is_some() => "down",
-        _ => "up",
-    };
+    let state =
+        match (process.and_then(|process| process.state()), missing.get(&node).and_then(|unready| unready.state)) {
+            (Some(State::Paused), _) => "paused",
+            (_, Some(state)) => state,
+            (Some(State::Running), _) if why.is_some() => UNREADY,
+            (None, _) if cluster.is_local(&node) || why.is_some() => "down",
+            _ => "up",
+        };
     let last = probe::leader(statuses).map(|(_, leads)| leads.last_log);
     let lag = last.zip(catalog.as_ref()).map(|(last, status)| last.saturating_sub(status.applied));
     let address = cluster.address(&node).map(str::to_owned);

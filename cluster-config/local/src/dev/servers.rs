@@ -8,6 +8,7 @@ use std::{
 };
 
 use anyhow::{Context, anyhow};
+use http_api::symptoms::Unready;
 use server_kit::{output::note, probe};
 use tokio::time::{Instant, sleep};
 
@@ -76,7 +77,7 @@ impl<'a> Servers<'a> {
 
     /// Polls `ask` until it succeeds or a server exits. There is no timeout, because loading millions of items takes
     /// minutes.
-    async fn wait_until<F: Future<Output = Result<(), String>>>(&mut self, ask: impl Fn() -> F) -> anyhow::Result<()> {
+    async fn wait_until<F: Future<Output = Result<(), Unready>>>(&mut self, ask: impl Fn() -> F) -> anyhow::Result<()> {
         let mut said = Instant::now();
         while let Err(why) = ask().await {
             self.check_running()?;

@@ -214,7 +214,7 @@ impl Run<'_> {
                 Stopped::Failed(RequestError::Refused { problem, .. }) => {
                     Failure::refused(self.so_far(&advice::of(&problem)))
                 }
-                Stopped::Failed(RequestError::Unavailable(why)) => Failure::unavailable(self.so_far(&why)),
+                Stopped::Failed(RequestError::Unavailable(why) | RequestError::CertificateRefused(why)) => Failure::unavailable(self.so_far(&why)),
                 Stopped::Failed(RequestError::Unknown(why)) => Failure::unknown(self.so_far(&why)),
             })?;
         }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use catalog_model::NodeId;
 use catalog_net::client::{CatalogClient, Error};
 use futures::future::join_all;
-use http_api::symptoms::WRONG_CLOCK;
+use http_api::symptoms::{Finding, WRONG_CLOCK};
 use serde::{Deserialize, Serialize};
 use server_kit::security::transport;
 use tokio::time::{Instant, sleep};
@@ -34,6 +34,8 @@ struct Reported {
     last_log: u64,
     #[serde(default)]
     warnings: Vec<String>,
+    #[serde(default)]
+    findings: Vec<Finding>,
     /// The error that keeps the replica from writing a snapshot, if any.
     snapshot_error: Option<String>,
 }
@@ -122,7 +124,8 @@ async fn with_right_clock(
     let mut right = Vec::new();
     let mut wrong = Vec::new();
     for (id, name, status) in statuses.into_iter().flatten() {
-        match status.warnings.iter().find(|warning| warning.starts_with(WRONG_CLOCK)) {
+        let findings = Finding::of_status(name, &status.findings, &status.warnings);
+        match findings.iter().find(|finding| finding.code == WRONG_CLOCK) {
             _ if matches!(status.role.as_str(), "leader" | "learner") => {}
             Some(warning) => wrong.push(format!("{name}: {warning}")),
             None => right.push((status.last_log, id)),

@@ -12,7 +12,7 @@ use std::{
 
 use cluster_config::{hint::TOOL, layout::is_loopback};
 use futures::future::join_all;
-use http_api::symptoms::{HALTED, IS_SICK, is_unready};
+use http_api::symptoms::{HALTED, diagnose, is_unready};
 use installer::bundle;
 use server_kit::{
     archive_status::ArchiveStatus,
@@ -30,7 +30,7 @@ use self::{
     evidence::Evidence,
     findings::Verdict,
     servers::{
-        LastBackup, QUICK, Replica, Server, answers, diagnoses, disagreement, is_electing, is_led, look, reported,
+        LastBackup, QUICK, Replica, Server, answers, disagreement, findings, is_electing, is_led, look, reported,
     },
 };
 use super::Tools;
@@ -118,22 +118,21 @@ async fn add_warnings(tools: &Tools, servers: &mut [Server]) -> Vec<String> {
     });
     let reports: Vec<_> = join_all(asked).await.into_iter().flatten().collect();
     let mut warnings = report::warnings(cluster.layout.as_ref(), &reports);
-    for Server { node, replica, .. } in &*servers {
-        if let Some(Replica::Reported(status)) = replica {
-            let warning = |text| report::Warning { nodes: vec![node.clone()], text: format!("{node}: {text}") };
-            warnings.extend(status.warnings.iter().map(warning));
-        }
+    let mut lines = Vec::from_iter(warnings.iter().map(|warning| warning.text.clone()));
+    let findings = findings(servers);
+    for (node, finding) in findings.iter().flat_map(|(node, all)| all.iter().map(move |finding| (*node, finding))) {
+        let text = format!("{node}: {finding}");
+        lines.extend((!finding.is_symptom()).then(|| text.clone()));
+        warnings.push(report::Warning { nodes: vec![node.to_owned()], text });
     }
-    let mut sick = diagnoses(servers);
-    sick.retain(|diagnosis| !diagnosis.is_among(servers.iter().filter_map(|server| server.why.as_deref())));
+    let mut sick = diagnose(&findings);
+    sick.retain(|diagnosis| !diagnosis.is_among(servers.iter().filter_map(|server| server.unready.as_ref())));
     for server in servers {
         let own = warnings.iter().filter(|warning| warning.nodes.contains(&server.node));
         server.warnings = own.map(|warning| warning.text.clone()).collect();
     }
-    warnings
+    lines
         .into_iter()
-        .map(|warning| warning.text)
-        .filter(|text| !text.contains(IS_SICK))
         .chain(sick.iter().map(ToString::to_string))
         .chain(cluster.layout.as_ref().and_then(inspect::own_warning))
         .collect()

@@ -6,7 +6,6 @@ use tokio::time::Instant;
 
 use super::{Tools, body, items};
 use crate::{
-    advice,
     cli::{ItemRef, SetStock},
     failure::Failure,
     http::{RequestError, StoreRequest},
@@ -190,7 +189,9 @@ async fn set_by_difference(tools: &mut Tools, item_number: u64, args: &SetStock)
         read.check_no_holds().map_err(Failure::refused)?;
         let last = read.item.quantity;
         if args.if_on_hand.is_some_and(|expected| expected != last) {
-            return Err(Failure::refused(advice::stock_changed(item_number, last)));
+            return Err(Failure::refused(format_args!(
+                "item {item_number} has {last} units on hand, which differs from --if-on-hand: count again"
+            )));
         }
         let first = *first.get_or_insert(last);
         let result = match read.change_to(quantity, key::fresh()) {

@@ -84,7 +84,9 @@ pub(super) async fn follow(tools: &Tools, mut place: Hold) -> Result<Hold, Failu
         sleep(POLL_INTERVAL).await;
         match tools.store.send(&request).await {
             Ok(answer) => place = answer.json()?,
-            Err(RequestError::Unavailable(why)) => note(format_args!("{why}; the place is kept, trying again")),
+            Err(RequestError::Unavailable(why) | RequestError::CertificateRefused(why)) => {
+                note(format_args!("{why}; the place is kept, trying again"))
+            }
             Err(error) => return Err(tools.store.failed(error, None)),
         }
     }

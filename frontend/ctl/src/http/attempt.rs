@@ -3,18 +3,20 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use http_api::problem::nothing_done;
+use catalog_net::{is_own_certificate_refused, tls_error};
+use http_api::older_peers;
 use reqwest::{
     Client,
     header::{HeaderMap, RETRY_AFTER},
+};
+use rustls::{
+    CertificateError::{Expired, ExpiredContext, NotValidYet, NotValidYetContext},
+    Error::{InvalidCertificate, NoCertificatesPresented},
 };
 use serde::de::DeserializeOwned;
 
 use super::request::StoreRequest;
 use crate::{failure::Failure, problem::Problem};
-
-/// The advice at the end of the error message for a refused client certificate.
-pub(super) const CERTIFICATE_ADVICE: &str = "see catalogctl cert show";
 
 #[derive(Debug, Clone)]
 pub struct Answer {
@@ -58,7 +60,7 @@ pub(super) enum Attempt {
 pub(super) async fn send(http: &Client, request: &StoreRequest, front: &str, timeout: Duration) -> Attempt {
     let answer = match request.to(front, http).timeout(timeout).send().await {
         Ok(answer) => answer,
-        Err(error) if is_certificate_alert(&cause(&error)) => {
+        Err(error) if is_own_certificate_refused(&error) => {
             return Attempt::CertificateRefused(certificate_refused(front, &error));
         }
         Err(error) if error.is_connect() => {
@@ -96,7 +98,9 @@ fn classify(front: &str, status: u16, headers: &HeaderMap, body: Bytes) -> Attem
             Attempt::Indexing(problem.fields["percent"].as_u64().unwrap_or(0), wait)
         }
         Some(problem) if matches!(status, 408 | 429 | 503) => {
-            Attempt::NotDone(format!("{front}: {}", reason(&problem.detail)), wait)
+            // The server's advice is left out, because this program knows more about earlier attempts.
+            let cause = problem.fields["cause"].as_str().unwrap_or_else(|| older_peers::cause(&problem.detail));
+            Attempt::NotDone(format!("{front}: {cause}"), wait)
         }
         None if status == 429 => Attempt::NotDone(format!("{front}: too many requests"), wait),
         // Any other 5xx may come from a proxy after the front end has made the write, so the outcome is unknown.
@@ -108,36 +112,23 @@ fn classify(front: &str, status: u16, headers: &HeaderMap, body: Bytes) -> Attem
     }
 }
 
-/// Strips the front end's "nothing was done" suffix from an error detail. Only catalogctl knows whether earlier
-/// attempts may have taken effect.
-fn reason(detail: &str) -> &str {
-    let without = |words| detail.strip_suffix(words)?.strip_suffix("; ");
-    [true, false].into_iter().find_map(|has_own_key| without(nothing_done(has_own_key))).unwrap_or(detail)
-}
-
-/// Whether `cause` is a TLS alert that refuses the client's certificate. In TLS 1.3, a client receives the alert only
-/// after it has sent its request. Servers send these alerts only during the handshake, so the request was never read.
-fn is_certificate_alert(cause: &str) -> bool {
-    let alert = cause.strip_prefix("received fatal alert: ");
-    alert.is_some_and(|alert| alert.contains("Certificate") || matches!(alert, "UnknownCA" | "DecryptError"))
-}
-
 fn certificate_refused(front: &str, error: &reqwest::Error) -> String {
-    format!("{front} refused this command's certificate ({}): {CERTIFICATE_ADVICE}", cause(error))
+    format!("{front} refused this command's certificate ({}): see catalogctl cert show", cause(error))
 }
 
 /// Returns an error message with advice if the connection failed because of the client's or the server's certificate.
 pub fn distrust(front: &str, error: &reqwest::Error) -> Option<String> {
-    let cause = cause(error);
-    if is_certificate_alert(&cause) {
+    if is_own_certificate_refused(error) {
         return Some(certificate_refused(front, error));
     }
-    let advice = if cause.contains("expired") || cause.contains("not valid yet") {
-        "renew its certificate, or correct this machine's clock"
-    } else {
-        "check the address, or name its authority with --ca"
+    let advice = match tls_error(error)? {
+        InvalidCertificate(Expired | ExpiredContext { .. } | NotValidYet | NotValidYetContext { .. }) => {
+            "renew its certificate, or correct this machine's clock"
+        }
+        InvalidCertificate(_) | NoCertificatesPresented => "check the address, or name its authority with --ca",
+        _ => return None,
     };
-    cause.contains("certificate").then(|| format!("{front} is not trusted ({cause}): {advice}"))
+    Some(format!("{front} is not trusted ({}): {advice}", cause(error)))
 }
 
 /// Returns the text of the innermost error, because the outer errors only say that a request failed.

@@ -15,6 +15,8 @@ pub enum RequestError {
     },
     /// The request had no effect. The text says why it failed.
     Unavailable(String),
+    /// The request had no effect, because every front end refused this program's certificate. Retrying cannot help.
+    CertificateRefused(String),
     /// An attempt may have taken effect. The text says what went wrong with that attempt.
     Unknown(String),
 }
@@ -24,7 +26,7 @@ impl RequestError {
     pub fn into_detail(self) -> String {
         match self {
             Self::Refused { problem, .. } => problem.detail,
-            Self::Unavailable(why) | Self::Unknown(why) => why,
+            Self::Unavailable(why) | Self::CertificateRefused(why) | Self::Unknown(why) => why,
         }
     }
 }

@@ -209,7 +209,9 @@ async fn send(
             return Err(unknown(advice::of(&problem)));
         }
         Err(RequestError::Refused { problem, .. }) => Ok(Err(problem)),
-        Err(error @ RequestError::Unavailable(_)) => Err(Stopped::Failed(error)),
+        Err(error @ (RequestError::Unavailable(_) | RequestError::CertificateRefused(_))) => {
+            Err(Stopped::Failed(error))
+        }
     };
     tracker.stock_progress().pending = None;
     tracker.save().map_err(Stopped::NotSaved)?;

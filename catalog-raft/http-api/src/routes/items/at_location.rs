@@ -7,10 +7,9 @@ use crate::{
     items,
     locations::parse_code,
     problem::bad_request,
-    refusals::upgrade_required,
+    refusals::{no_such_location, upgrade_required},
     response::{Handled, Refused},
     routes::warehouse::read_locations,
-    warehouse::no_such_location,
 };
 
 /// Checks that the location `code` exists, and restricts the stock filters of `query` to that location.

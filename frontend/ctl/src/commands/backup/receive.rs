@@ -7,9 +7,9 @@ use std::{
     time::{Duration, Instant},
 };
 
-use archiver::BUSY;
 use bytes::Bytes;
 use catalog_net::client::{BackupPart, BackupStream, CatalogClient, ReplicaAddress};
+use http_api::older_peers::is_busy_with_backup;
 use rustix::process::nice;
 use snapshot_file::{BackupWriter, Contents};
 use tempfile::NamedTempFile;
@@ -65,7 +65,7 @@ pub(super) async fn receive(
     let syncs = file.metadata().map_err(Broken::Disk)?.is_file();
     let (mut stream, bytes) = begin(catalog, replica, timeout).await.map_err(|error| {
         let why = format!("{name} made no backup: {error}");
-        if why.contains(BUSY) { Broken::Busy(why) } else { Broken::Refused(why) }
+        if is_busy_with_backup(&why) { Broken::Busy(why) } else { Broken::Refused(why) }
     })?;
     let (sender, parts) = mpsc::channel(WAITING);
     let destination = Destination { file, syncs, written: 0, synced: 0 };

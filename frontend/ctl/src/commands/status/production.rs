@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 
 use archive::{Recipients, wire::Standing};
 use cluster_config::{Layout, Right, layout::is_loopback};
+use http_api::symptoms::diagnose;
 use installer::bundle;
 use server_kit::{
     archive_status::ArchiveStatus,
@@ -20,7 +21,7 @@ use self::connections::{Failed, summarize};
 use super::{
     evidence::Evidence,
     findings::Verdict,
-    servers::{Replica, Server, answers, diagnoses, disagreement, reported},
+    servers::{Replica, Server, answers, disagreement, findings, reported},
 };
 
 /// The thresholds of the alerts `CatalogArchiveDrillOverdue` and `CatalogArchiveBehind`.
@@ -119,7 +120,7 @@ fn check_servers(verdict: &mut Verdict, layout: &Layout, servers: &[Server], evi
     }
     // Do not blame a firewall for connections that fail because a machine or link is diagnosed as faulty ("sick"). That
     // diagnosis is already reported as a warning.
-    for diagnosis in diagnoses(servers) {
+    for diagnosis in diagnose(&findings(servers)) {
         failed.retain(|it| !diagnosis.replicas.iter().all(|replica| it.hosts.contains(&host_of(replica))));
     }
     for what in summarize(failed) {

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use catalog_model::protocol::DIFFERS;
 use futures::future::join_all;
-use http_api::symptoms::{Diagnosis, HALTED, UNREADY, diagnose, unready_state};
+use http_api::symptoms::{Finding, HALTED, UNREADY, Unready};
 use reqwest::Client;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use server_kit::{
@@ -69,6 +69,8 @@ pub(super) struct Status {
     /// The replica's warnings. They are not serialised here, because they are merged into [`Server::warnings`].
     #[serde(default, skip_serializing)]
     pub warnings: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub findings: Vec<Finding>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -87,6 +89,9 @@ pub(super) struct Server {
     pub address: String,
     /// Why the server does not serve requests, if it gives a reason.
     pub why: Option<String>,
+    /// The response of `/readyz`, if it was an error.
+    #[serde(skip)]
+    pub unready: Option<Unready>,
     /// The number of the leader's log entries that this replica has not applied yet.
     pub lag: Option<u64>,
     /// Warnings about the server's certificates, tokens, roles, clock or snapshots.
@@ -178,29 +183,23 @@ async fn replica(http: &Client, scheme: &str, seen: ServerView) -> Server {
 async fn server(http: &Client, scheme: &str, seen: ServerView) -> Server {
     let ServerView { node, address, active, halted, why: reported_why, .. } = seen;
     let sent = http.get(format!("{scheme}://{address}/readyz")).timeout(QUICK).send().await;
-    let (state, why) = match sent {
+    let (state, unready) = match sent {
         Ok(answer) if answer.status().is_success() => ("up", None),
         Ok(answer) => {
-            let why = why(&answer.bytes().await.unwrap_or_default());
-            (unready_state(&why).unwrap_or(UNREADY), Some(why))
+            let unready = Unready::parse(&answer.bytes().await.unwrap_or_default());
+            (unready.state.unwrap_or(UNREADY), Some(unready))
         }
         Err(_) if active => ("up", None),
-        Err(_) if halted => (HALTED, reported_why),
+        Err(_) if halted => (HALTED, reported_why.map(Unready::from)),
         Err(_) => ("down", None),
     };
-    Server { node, state, address, why, lag: None, warnings: Vec::new(), replica: None }
+    let why = unready.as_ref().map(ToString::to_string);
+    Server { node, state, address, why, unready, lag: None, warnings: Vec::new(), replica: None }
 }
 
 async fn get<T: DeserializeOwned>(http: &Client, front: &str, path: &str) -> Option<T> {
     let answer = http.get(format!("{front}{path}")).timeout(QUICK).send().await.ok()?;
     answer.error_for_status().ok()?.json().await.ok()
-}
-
-/// Extracts the reason from the JSON body of a failed readiness check.
-fn why(body: &[u8]) -> String {
-    let document: serde_json::Value = serde_json::from_slice(body).unwrap_or_default();
-    let reason = ["error", "detail"].iter().find_map(|field| document.get(field)?.as_str());
-    reason.unwrap_or("not ready").to_owned()
 }
 
 pub(super) fn reported(servers: &[Server]) -> impl Iterator<Item = &Status> {
@@ -210,13 +209,15 @@ pub(super) fn reported(servers: &[Server]) -> impl Iterator<Item = &Status> {
     })
 }
 
-/// Derives from the replicas' warnings which machines and network links are faulty ("sick").
-pub(super) fn diagnoses(servers: &[Server]) -> Vec<Diagnosis> {
-    let warnings = servers.iter().filter_map(|server| match &server.replica {
-        Some(Replica::Reported(status)) => Some((server.node.as_str(), &status.warnings[..])),
+/// The name and the findings of each replica that has responded.
+pub(super) fn findings(servers: &[Server]) -> Vec<(&str, Vec<Finding>)> {
+    let reports = servers.iter().filter_map(|Server { node, replica, .. }| match replica {
+        Some(Replica::Reported(status)) => {
+            Some((&**node, Finding::of_status(node, &status.findings, &status.warnings)))
+        }
         _ => None,
     });
-    diagnose(&Vec::from_iter(warnings))
+    reports.collect()
 }
 
 /// Returns the leader's status. If several replicas claim to lead, the replica with the highest term is chosen.

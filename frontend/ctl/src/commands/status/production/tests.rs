@@ -31,7 +31,7 @@ impl Store {
         let replica = Some(Replica::Reported(Box::new(Status { archive, ..Status::default() })));
         let servers = layout.http_addresses().map(|(node, address)| {
             let (node, address, replica) = (node.into(), address.into(), replica.clone());
-            Server { node, address, replica, state: "up", why: None, lag: None, warnings: Vec::new() }
+            Server { node, address, replica, state: "up", why: None, unready: None, lag: None, warnings: Vec::new() }
         });
         let report = |node: &str| Report {
             version: Some(version::RELEASE.into()),

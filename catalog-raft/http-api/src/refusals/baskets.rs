@@ -1,0 +1,101 @@
+//! Refusals that concern baskets, refunds and kits.
+
+use catalog_model::v2::{BasketFault, MAX_KITS_OF_PART, MAX_ROWS};
+
+use super::{
+    declaration::refusals,
+    subjects::{item, line},
+};
+
+refusals! {
+    DISCOUNT_TOO_LARGE = 422 "discount-too-large" {
+        operations: "placeOrder buyHold",
+        meaning: "The `discount` is more than the amount `left` that the lines cost.",
+        remedy: "Send at most that.",
+        catalogctl: "the lines cost only {left} in minor units, and nothing was done: give at most that as --discount, \
+            and a new --key if you gave one",
+        (Basket(BasketFault::DiscountTooLarge, refusal)) => [left = refusal.left]
+            "the discount is more than the {left} that the lines cost, and nothing was done: send at most that";
+    }
+
+    TOO_MANY_ROWS = 422 "too-many-rows" {
+        operations: "placeOrder holdUnits buyHold reportOrder",
+        meaning: "The order would have more than 300 [rows](baskets.md#two-views-of-an-order).",
+        remedy: "Split it into several orders.",
+        (Basket(BasketFault::TooManyRows, _)) => []
+            "the order would have more than {MAX_ROWS} rows, one for each part and price, and nothing was done: split \
+            it into several orders";
+    }
+
+    NO_SUCH_LINE = 404 "no-such-line" {
+        operations: "returnUnits refundOrder",
+        meaning: "The order has no `line` with this id, or has no basket.",
+        remedy: "Use an id from its `basket`, or leave `line` out.",
+        catalogctl: "{detail}; see catalogctl orders ORDER",
+        (Basket(BasketFault::NoSuchLine, refusal)) => []
+            "the order has no {}, and nothing was done: use an id from its basket, or name no line", line(refusal);
+        (Basket(BasketFault::NoBasket, _)) => []
+            "the order has no basket, so its lines have no ids, and nothing was done: leave line out, and name the \
+            item in a return";
+    }
+
+    PRICE_UNCLEAR = 409 "price-unclear" {
+        operations: "returnUnits",
+        meaning: "With `strict_stock`: a return names only `item_number`, which was sold at different prices or partly \
+            refunded.",
+        remedy: "Name the [`line`](returns.md#return-by-line).",
+        catalogctl: "item {item_number} was sold at different prices, and nothing was done: find its line with \
+            catalogctl orders ORDER, and give line:ID in place of the item, or line:ID part={item_number} for a part \
+            of a kit, with a new --key if you gave one",
+        (Basket(BasketFault::ReturnUnclear, refusal)) => []
+            "{} was sold at different prices or partly refunded, and nothing was done: name the line of the order's \
+            basket that comes back", item(refusal);
+    }
+
+    REFUND_TOO_LARGE = 409 "refund-too-large" {
+        operations: "refundOrder",
+        meaning: "Only the amount `left` of the order, or of its `line`, has not been paid back.",
+        remedy: "Refund at most that.",
+        catalogctl: "{detail}, in minor units, with a new --key if you gave one",
+        (Basket(BasketFault::RefundTooLarge, refusal)) => [left = refusal.left]
+            "only {left} of {} has not been paid back yet, and nothing was done: refund at most that", line(refusal);
+    }
+
+    ITEM_IS_KIT = 409 "item-is-kit" {
+        operations: "addItem importItems changeItem countStock countStocks holdUnits transferUnits",
+        meaning: "You tried to count, deliver, transfer or wait for a kit, or to switch its tracking.",
+        remedy: "Do that with its parts.",
+        catalogctl: "item {item_number} is a kit, which has no stock of its own, and nothing was done: run this for \
+            its parts, which catalogctl show {item_number} lists",
+        (Basket(BasketFault::KitHasNoStock, refusal)) => []
+            "{} is a kit, which has no stock of its own, and nothing was done: send this request for its parts \
+            instead", item(refusal);
+    }
+
+    CANNOT_BE_KIT = 409 "cannot-be-kit" {
+        operations: "addItem importItems changeItem",
+        meaning: "The item has free, held, unshipped, owed or promised units, or a waiting list, or is a part of \
+            `kit`.",
+        remedy: "Clear those first, or add the kit as a new item.",
+        catalogctl: "{detail}; see catalogctl show {kit}",
+        catalogctl: "{detail}; see catalogctl show {item_number}",
+        (Basket(BasketFault::ItemHasStock, refusal)) => []
+            "{} cannot become a kit while it has stock, holds, a waiting list, or unshipped or owed units, and nothing \
+            was done: clear those first, or add the kit as a new item", item(refusal);
+        (Basket(BasketFault::ItemIsPart, refusal)) => []
+            "{} cannot become a kit, because it is a part of {}, and nothing was done: remove it from that kit first",
+            item(refusal), refusal.kit.map_or("a kit".to_owned(), |number| format!("kit {number}"));
+    }
+
+    CANNOT_BE_PART = 409 "cannot-be-part" {
+        operations: "addItem importItems changeItem",
+        meaning: "The part `item_number` is a kit itself, or is in 100 kits already.",
+        remedy: "List its own parts instead, or remove it from another kit.",
+        catalogctl: "{detail}; see catalogctl show {item_number}",
+        (Basket(BasketFault::PartIsKit, refusal)) => []
+            "{} cannot be a part, because it is a kit, and nothing was done: list its parts instead", item(refusal);
+        (Basket(BasketFault::TooManyKits, refusal)) => []
+            "{} is a part of {MAX_KITS_OF_PART} kits already, and nothing was done: remove it from one of them \
+            first", item(refusal);
+    }
+}
