@@ -12,6 +12,7 @@ mod checkout_histories;
 mod examples;
 mod import;
 mod journal;
+mod limits;
 mod links;
 mod marketplace;
 mod matching;
