@@ -258,6 +258,7 @@ check: tools ## checks formatting, lints, imports, documentation and licences; c
 	@.ci/check/floors
 	@.ci/check/lint
 	@.ci/check/chart
+	@python3 .ci/check/comments.py
 	@python3 .ci/check/cycles.py
 	@python3 .ci/check/target_names.py
 	@python3 .ci/check/features.py
@@ -273,6 +274,7 @@ release-check: ## runs all that must pass before a release, for hours; run it ag
 
 fix: tools ## formats the code, and applies Clippy's suggestions
 	@cargo fmt --all
+	@python3 .ci/check/comments.py --fix
 	@$(CARGO) clippy --workspace --all-targets --fix --allow-dirty --allow-staged
 
 # The servers run in containers, so these targets build only cluster-config on the host.
