@@ -1,5 +1,5 @@
-//! This replica as a member of its group: it proposes commands, answers reads, changes the members, hands the leadership over, and
-//! checks its disk and state against the other replicas.
+//! This replica as a member of its group: it proposes commands, answers reads, changes the members, hands the
+//! leadership over, and checks its disk and state against the other replicas.
 
 mod agreed_time;
 pub mod archive_progress;

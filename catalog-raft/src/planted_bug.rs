@@ -1,4 +1,5 @@
-//! A bug that tests plant in the rules. Only builds with debug assertions have this module, so no released program does.
+//! A bug that tests plant in the rules. Only builds with debug assertions have this module, so no released program
+//! does.
 //!
 //! | `CATALOG_TEST_PLANTED_BUG` | the rules panic |
 //! |---|---|

@@ -78,7 +78,8 @@ pub struct Layout {
     pub archive: Option<Archive>,
     /// Ids of the replicas that lead whenever they are healthy. TOML `preferred_leaders`, default none.
     pub preferred_leaders: Vec<u64>,
-    /// The ids and fingerprints of requests that the leader refuses, in lower case. TOML `blocked_requests`, default none.
+    /// The ids and fingerprints of requests that the leader refuses, in lower case. TOML `blocked_requests`, default
+    /// none.
     pub blocked_requests: Vec<String>,
     /// Ids of removed replicas, which are never used again. TOML `retired`, default none.
     pub retired: Vec<u64>,

@@ -1,5 +1,5 @@
-//! One shop that uses every feature, through the loss of its archiver, a wrong import, an erasure and a recovery to before these.
-//! `tests/pairs.md` has the pairs.
+//! One shop that uses every feature, through the loss of its archiver, a wrong import, an erasure and a recovery to
+//! before these. `tests/pairs.md` has the pairs.
 
 mod conditions;
 mod deliveries;

@@ -1,4 +1,5 @@
-//! Recovery to a revision or a time: the state is the one that the replicas had, without the customers who were erased since.
+//! Recovery to a revision or a time: the state is the one that the replicas had, without the customers who were erased
+//! since.
 
 use std::{fs::File, io::Read, path::Path};
 

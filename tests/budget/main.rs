@@ -1,5 +1,5 @@
-//! What an item, and an order with a key and a customer, may cost. `make cost BASELINE=…` shows where an order's cost is. Raise a
-//! budget only for what every shop needs.
+//! What an item, and an order with a key and a customer, may cost. `make cost BASELINE=…` shows where an order's cost
+//! is. Raise a budget only for what every shop needs.
 
 mod entries;
 mod items;

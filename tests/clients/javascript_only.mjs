@@ -72,7 +72,10 @@ equal(await errorOf(store.channels.get("etsy", 2 ** 53)), "TypeError");
 
 // The policy of hedges, on the test's clock.
 const waiting = { index: 0, began: 0, halfway: 10 };
-/** @type {(hedging: Hedging, times: number[], facts?: object) => string} How many of 100 waiting calls may hedge at each time. */
+/**
+ * @type {(hedging: Hedging, times: number[], facts?: object) => string} How many of 100 waiting calls may hedge at each
+ * time.
+ */
 const granted = (hedging, times, facts) => times.map((at) => Array(100).fill(waiting).filter((one) => hedging.grants(one, at, facts)).length).join();
 equal(granted(new Hedging(0.25), [0.2, 0.25, 0.5, 1, 1.5, 10]), "0,5,1,0,1,100");
 equal(granted(new Hedging(0.25), [0.2, 0.25], { hasLeft: true }), "0,100");

@@ -1,7 +1,8 @@
 //! The libraries of `frontend/clients` against real servers: a dev store where one replica is enough, and else a
 //! cluster. The tests are in Python, beside this file.
 //!
-//! The scenarios are written once. They reach each library through a driver, and the store through proxies that fail on demand.
+//! The scenarios are written once. They reach each library through a driver, and the store through proxies that fail on
+//! demand.
 
 mod python;
 

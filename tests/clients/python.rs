@@ -17,8 +17,8 @@ pub fn has(program: &str, package: &str) -> bool {
     has
 }
 
-/// A `PYTHONPATH` with the library, the Oscar app, and the packages of these lists in `.ci/setup`, which are installed on first
-/// use. Reports a skip if they cannot be.
+/// A `PYTHONPATH` with the library, the Oscar app, and the packages of these lists in `.ci/setup`, which are installed
+/// on first use. Reports a skip if they cannot be.
 pub fn python_path(lists: &[&str]) -> Option<String> {
     if !has("python3", "python3") {
         return None;

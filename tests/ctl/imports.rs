@@ -136,8 +136,8 @@ async fn an_import_that_is_killed_repeatedly_imports_each_row_once() {
     write(&path);
     let file = path.to_str().expect("UTF-8");
     let customers = Customers::come(&cluster);
-    // One request at a time, so that the import takes a while. On a busy machine it may still end before it is killed; the
-    // final state must be right then too. `frontend/ctl/tests` makes sure that kills hit a running import.
+    // One request at a time, so that the import takes a while. On a busy machine it may still end before it is killed;
+    // the final state must be right then too. `frontend/ctl/tests` makes sure that kills hit a running import.
     let arguments = ["import", file, "-o", "json", "--in-flight", "1"];
     let mut last = None;
     for part in [1, 3_000, 6_000] {

@@ -97,7 +97,8 @@ impl Dev {
     }
 }
 
-/// After SIGTERM, the launcher waits for its servers. After the SIGKILL of `kill_on_drop` alone, they would outlive the test.
+/// After SIGTERM, the launcher waits for its servers. After the SIGKILL of `kill_on_drop` alone, they would outlive the
+/// test.
 impl Drop for Dev {
     fn drop(&mut self) {
         if self.child.id().is_none() {

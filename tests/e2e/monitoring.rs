@@ -137,7 +137,8 @@ async fn all_queries_find_series_and_losing_two_replicas_fires_the_alert() {
     prometheus.finds(r#"ALERTS{alertname="CatalogBackupTooOld"}"#).await;
     cluster.backup(&cluster.data("first.backup"), "catalog-2").await;
     archive.start(&cluster).expect("an archiver");
-    // Nothing is even pending now, except the first drill, and about the disk and speed of the machine that runs the test.
+    // Nothing is even pending now, except the first drill, and about the disk and speed of the machine that runs the
+    // test.
     prometheus.finds(r#"absent(ALERTS{alertname!~"CatalogDisk.*|CatalogSlow.*|.*DrillOverdue"})"#).await;
     prometheus.finds(r#"ALERTS{alertname="CatalogArchiveDrillOverdue", alertstate="pending"}"#).await;
 

@@ -25,7 +25,8 @@ fn edit_layout(cluster: &TestCluster, change: impl FnOnce(String) -> String) {
     edit::save(path, &change(fs::read_to_string(path).unwrap())).unwrap();
 }
 
-/// Puts the layout back when it is dropped, also after a failure: a cluster ends only the servers that its layout names.
+/// Puts the layout back when it is dropped, also after a failure: a cluster ends only the servers that its layout
+/// names.
 struct SavedLayout<'a>(&'a TestCluster, String);
 
 impl Drop for SavedLayout<'_> {

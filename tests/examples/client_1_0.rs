@@ -1,5 +1,5 @@
-//! A program written against catalog-client and order-client 1.0.0. `.ci/build/released` compiles it with that release's crates,
-//! and `make test` with today's. Both must print the same, so do not change it.
+//! A program written against catalog-client and order-client 1.0.0. `.ci/build/released` compiles it with that
+//! release's crates, and `make test` with today's. Both must print the same, so do not change it.
 //!
 //! `client_1_0 CLUSTER ORDER_ADDRESS PEER_ADDRESS...` needs a new store with 100 units of item 1.
 

@@ -1,5 +1,5 @@
-//! Full disks: writes are refused with a clear error, reads continue, and all returns to normal once there is space. A replica
-//! exits only if a write fails, and is started again. Each replica has a small disk that the test fills.
+//! Full disks: writes are refused with a clear error, reads continue, and all returns to normal once there is space. A
+//! replica exits only if a write fails, and is started again. Each replica has a small disk that the test fills.
 
 use std::time::{Duration, Instant};
 

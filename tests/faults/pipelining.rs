@@ -1,4 +1,5 @@
-//! What must hold while several batches and entries are in flight between distant machines. `simulate --zones` has the times.
+//! What must hold while several batches and entries are in flight between distant machines. `simulate --zones` has the
+//! times.
 
 use std::{cell::Cell, time::Duration};
 
@@ -33,7 +34,8 @@ async fn wait_for_entries_in_flight(cluster: &TestCluster, replica: &str, count:
     .await;
 }
 
-/// Sells at all front ends while `event` happens. Each order must be placed once, and later entries must not have earlier times.
+/// Sells at all front ends while `event` happens. Each order must be placed once, and later entries must not have
+/// earlier times.
 async fn sell_during(cluster: &TestCluster, event: impl Future<Output = ()>) {
     cluster.net().set_round_trip(ROUND_TRIP);
     let (shop, is_over) = (Shop::new(cluster), Cell::new(false));
@@ -90,7 +92,8 @@ async fn the_leadership_returns_to_the_preferred_replica_with_entries_in_flight(
     sell_during(&cluster, returns).await;
 }
 
-/// The followers store the leader's entries, but it hears nothing from them. Each order has its own bit of the quantity.
+/// The followers store the leader's entries, but it hears nothing from them. Each order has its own bit of the
+/// quantity.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn orders_in_flight_are_unknown_and_refused_ones_are_never_placed() {
     let cluster = TestCluster::start("pipelined-refusals", zones().steady().set("deadline_ms", 1_500)).await;

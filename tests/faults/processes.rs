@@ -123,8 +123,8 @@ async fn a_stopped_leader_hands_over() {
     trial.judge().await;
 }
 
-/// The deadline is shorter than an election timeout and the queues are short, so many writes are refused and many outcomes
-/// unknown. A refused write must never take effect, and an unknown one must settle under its key.
+/// The deadline is shorter than an election timeout and the queues are short, so many writes are refused and many
+/// outcomes unknown. A refused write must never take effect, and an unknown one must settle under its key.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn refusals_are_final_and_unknown_outcomes_settle() {
     let options = Options::new().set("deadline_ms", 150).set("queue", 24);

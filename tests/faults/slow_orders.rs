@@ -1,7 +1,7 @@
 //! The front end's one line about a slow or failed order names the fault.
 //!
-//! A fault makes its stage last a certain time at least. A busy machine can make any other stage longer still, so a test
-//! orders under a lasting fault until a line blames that.
+//! A fault makes its stage last a certain time at least. A busy machine can make any other stage longer still, so a
+//! test orders under a lasting fault until a line blames that.
 
 use std::time::Duration;
 

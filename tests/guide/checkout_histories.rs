@@ -1,6 +1,8 @@
-//! Random histories for the shops of `docs/guides/checkout.md`: in the end each payment has its goods or its refund, or is reported.
+//! Random histories for the shops of `docs/guides/checkout.md`: in the end each payment has its goods or its refund, or
+//! is reported.
 //!
-//! The seed fixes what each customer does and which requests fail, but not how customers interleave. `CHECKOUT_SEED` sets it.
+//! The seed fixes what each customer does and which requests fail, but not how customers interleave. `CHECKOUT_SEED`
+//! sets it.
 
 use std::{collections::BTreeMap, sync::Mutex};
 
@@ -175,7 +177,8 @@ impl History {
     }
 }
 
-/// Ends the payment if it is open or pending, does the guide's daily run for it, and compares store, provider and world.
+/// Ends the payment if it is open or pending, does the guide's daily run for it, and compares store, provider and
+/// world.
 async fn settle_and_check(shop: &ShopServer, history: &History, debit_clears: bool) -> String {
     let Checkout { order, payment } = &history.checkout;
     shop.provider.advance(payment, Expired);

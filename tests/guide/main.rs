@@ -1,9 +1,10 @@
-//! Runs the manual as a reader would. Each `$ command` of a page runs in a shell, in order, on a new cluster, and must print
-//! what the page shows.
+//! Runs the manual as a reader would. Each `$ command` of a page runs in a shell, in order, on a new cluster, and must
+//! print what the page shows.
 //!
 //! The guides to upgrades, backups and lost disks are followed on one machine, with orders before and after.
 //!
-//! The two shops of `docs/guides/checkout.md` run too, with a payment provider that fails, loses responses, and calls several times.
+//! The two shops of `docs/guides/checkout.md` run too, with a payment provider that fails, loses responses, and calls
+//! several times.
 //!
 //! Without curl, `python3` or Node.js their tests are skipped with a message. The links of all pages are tested anyway.
 

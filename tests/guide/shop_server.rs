@@ -185,7 +185,8 @@ impl ShopServer {
         let (is_restored, output) = self.cluster.restore(&self.backup_file()).await;
         assert!(is_restored, "{output}");
         self.cluster.start_all().await.expect("the restored store serves");
-        // Until the front end has noticed the new group, its commands count as under way before the restore, and are expired.
+        // Until the front end has noticed the new group, its commands count as under way before the restore, and are
+        // expired.
         let restored = self.cluster.try_status("catalog-1").await.expect("it serves").applied;
         eventually("the front end follows the restored group", || async {
             let revision =

@@ -1,4 +1,5 @@
-//! Fast failover with real sockets: a firewall that refuses one follower unseats nobody, and a dead leader is noticed by a majority.
+//! Fast failover with real sockets: a firewall that refuses one follower unseats nobody, and a dead leader is noticed
+//! by a majority.
 
 use std::{path::Path, time::Duration};
 

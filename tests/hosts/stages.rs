@@ -1,4 +1,5 @@
-//! `.ci/stages.sh`, which is behind `.ci/run` and `make release-check`, with three small stages in a repository of its own.
+//! `.ci/stages.sh`, which is behind `.ci/run` and `make release-check`, with three small stages in a repository of its
+//! own.
 
 use std::{fs, path::Path, process::Command};
 

@@ -1,5 +1,5 @@
-//! Tells the patches beside this file which planted bug is on. `.ci/build/mutants` adds this module to `catalog-model` in
-//! the copy of the sources that it patches.
+//! Tells the patches beside this file which planted bug is on. `.ci/build/mutants` adds this module to `catalog-model`
+//! in the copy of the sources that it patches.
 
 use std::{env, sync::OnceLock};
 

@@ -318,7 +318,8 @@ impl Browser {
         self.own("Emulation.setTimezoneOverride", json!({"timezoneId": zone})).await;
     }
 
-    /// Waits until the page is drawn. With `TESTS_PICTURES=yes`, saves a picture of the screen or the whole page in `run/page`.
+    /// Waits until the page is drawn. With `TESTS_PICTURES=yes`, saves a picture of the screen or the whole page in
+    /// `run/page`.
     pub async fn picture(&self, name: &str, whole: bool) {
         if !std::env::var("TESTS_PICTURES").is_ok_and(|value| value == "yes") {
             self.value("new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn)))").await;

@@ -1,7 +1,7 @@
 //! The web page in headless Chromium, on clusters of real processes.
 //!
-//! Without Chromium and its driver these tests are skipped with a message; `.ci/setup/browser` installs them. `make page` also
-//! saves pictures in `run/page`.
+//! Without Chromium and its driver these tests are skipped with a message; `.ci/setup/browser` installs them. `make
+//! page` also saves pictures in `run/page`.
 
 mod admin;
 mod browser;

@@ -1,4 +1,5 @@
-//! Wrong certificates are refused by both sides of every kind of connection, and right ones permit only what their role needs.
+//! Wrong certificates are refused by both sides of every kind of connection, and right ones permit only what their role
+//! needs.
 
 use std::{
     fs, io,
@@ -26,7 +27,8 @@ use crate::stranger::{edit_layout, logs};
 
 const HOUR: Duration = Duration::from_secs(3600);
 
-/// Certificates that are not good enough for `holder`, each with words of the reason. They trust the cluster's authority.
+/// Certificates that are not good enough for `holder`, each with words of the reason. They trust the cluster's
+/// authority.
 fn invalid(cluster: &TestCluster, holder: &str) -> [(Transport, &'static str); 3] {
     let (layout, now) = (&cluster.cluster.layout, SystemTime::now());
     let (own, role) = (Authority::open(layout).unwrap().newest().unwrap(), role_name(holder, &layout.cluster));

@@ -1,4 +1,5 @@
-//! Every operation of the OpenAPI document, with each of its parameters and fields, against each right, at each kind of server.
+//! Every operation of the OpenAPI document, with each of its parameters and fields, against each right, at each kind of
+//! server.
 //!
 //! The requests come from the document, so new ones are tried by themselves. The expected rights are copied from
 //! `docs/security.md`, and not from the document, which is derived from the code under test.
@@ -80,7 +81,8 @@ fn permits(token: &str, needed: &str) -> bool {
     needed.is_empty() || needed.split(' ').any(|all| all.split(',').all(|right| token.split(',').any(|it| it == right)))
 }
 
-/// Each value of each parameter. A switch is also sent encoded and twice, because the gate and the route each parse the query.
+/// Each value of each parameter. A switch is also sent encoded and twice, because the gate and the route each parse the
+/// query.
 fn queries(operation: &Value) -> Vec<String> {
     // Order servers ignore a parameter that a route lacks, so every operation gets this one.
     let mut queries = vec![String::new(), "ahead=true".to_owned()];
@@ -100,7 +102,8 @@ fn queries(operation: &Value) -> Vec<String> {
     queries
 }
 
-/// First a body that needs no further right, and then bodies with the other fields. The document's examples have all fields.
+/// First a body that needs no further right, and then bodies with the other fields. The document's examples have all
+/// fields.
 fn bodies(operation: &Value) -> Vec<Value> {
     let example = &operation["requestBody"]["content"]["application/json"]["example"];
     if operation["operationId"] == "changeItem" {

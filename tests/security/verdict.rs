@@ -1,4 +1,5 @@
-//! `status --production` reports what each running server sees. `make test-systemd` tests the whole verdict on three machines.
+//! `status --production` reports what each running server sees. `make test-systemd` tests the whole verdict on three
+//! machines.
 
 use local_cluster::launch::ARCHIVER;
 use tests::{

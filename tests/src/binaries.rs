@@ -1,4 +1,5 @@
-//! Finds the programs under test. `cargo test` does not build those of other packages, so without `make` the first test does.
+//! Finds the programs under test. `cargo test` does not build those of other packages, so without `make` the first test
+//! does.
 
 use std::{
     env,
@@ -15,7 +16,8 @@ use local_cluster::launch::BINARIES;
 /// The client programs of earlier releases, which tests expect beside the servers.
 const EXAMPLES: [&str; 2] = ["client_program", "client_1_0"];
 
-/// The folder of the programs: `CATALOG_STORE_BIN`, which `make` sets, or else cargo's, after it has been brought up to date.
+/// The folder of the programs: `CATALOG_STORE_BIN`, which `make` sets, or else cargo's, after it has been brought up to
+/// date.
 pub fn binaries() -> anyhow::Result<PathBuf> {
     static BUILT: LazyLock<anyhow::Result<PathBuf>> = LazyLock::new(build_programs);
     let Some(folder) = env::var_os("CATALOG_STORE_BIN").map(PathBuf::from) else {

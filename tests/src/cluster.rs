@@ -1,7 +1,7 @@
 //! A cluster of real processes with its own folder and ports.
 //!
-//! No process outlives the test, even if the test program is killed. `.config/nextest.toml` says how many tests run at once; under
-//! `cargo test`, [`CLUSTERS_AT_ONCE`] limits them.
+//! No process outlives the test, even if the test program is killed. `.config/nextest.toml` says how many tests run at
+//! once; under `cargo test`, [`CLUSTERS_AT_ONCE`] limits them.
 
 use std::{
     collections::BTreeMap,

@@ -1,5 +1,5 @@
-//! Injects disk faults into servers: loss of power, slow, hung and failing syncs, flipped bits. Also wrong clocks, slow DNS
-//! and a blocked log.
+//! Injects disk faults into servers: loss of power, slow, hung and failing syncs, flipped bits. Also wrong clocks, slow
+//! DNS and a blocked log.
 //!
 //! The servers are the shipped programs. A shared object (`disk/preload.c`, compiled here) stands between them and
 //! libc.

@@ -176,7 +176,8 @@ pub struct History {
     /// Servers that did not serve in time after the faults, each as a sentence.
     pub unserved: Vec<String>,
     pub visits: Vec<Visit>,
-    /// The machines that belong to no healthy and connected majority, numbered from 1. It is set once, after the faults.
+    /// The machines that belong to no healthy and connected majority, numbered from 1. It is set once, after the
+    /// faults.
     pub excused: Vec<u64>,
     pub imports: Vec<ImportedBatch>,
     pub catch_ups: Vec<CatchUp>,

@@ -1,5 +1,5 @@
-//! Several hosts on one machine: network namespaces with their own addresses on a common bridge or behind delayed links. The
-//! bridge has its own namespace, so nothing is visible outside.
+//! Several hosts on one machine: network namespaces with their own addresses on a common bridge or behind delayed
+//! links. The bridge has its own namespace, so nothing is visible outside.
 
 mod delay;
 mod guard;

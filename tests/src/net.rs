@@ -110,8 +110,8 @@ impl Net {
         self.rules.send_modify(|rules| _ = rules.links.insert((from.to_owned(), to.to_owned()), link));
     }
 
-    /// Puts machines so far apart, whatever else happens to their links. Servers with one number share a machine. The proxy before an
-    /// order server cannot tell front ends apart, so it delays them all.
+    /// Puts machines so far apart, whatever else happens to their links. Servers with one number share a machine. The
+    /// proxy before an order server cannot tell front ends apart, so it delays them all.
     pub fn set_round_trip(&self, round_trip: Duration) {
         self.rules.send_modify(|rules| rules.distance = round_trip / 2);
     }

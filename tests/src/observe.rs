@@ -131,8 +131,8 @@ pub async fn observe(cluster: &TestCluster, before: &BTreeMap<Item, (i64, u64)>)
     Ok(whole(before, ledgers, replicas))
 }
 
-/// They are read one after the other, and the leader can write an entry of its own in between. Revisions that still differ at the
-/// deadline are left to `replicas_agree`.
+/// They are read one after the other, and the leader can write an entry of its own in between. Revisions that still
+/// differ at the deadline are left to `replicas_agree`.
 async fn replicas_at_one_revision(cluster: &TestCluster, client: &Client) -> anyhow::Result<Vec<Replica>> {
     let deadline = Instant::now() + TIMEOUT;
     loop {

@@ -124,7 +124,8 @@ impl Options {
         Self { hosts, ..self }.catalogs(count).orders(count).frontends(count)
     }
 
-    /// With TLS and tokens, as `make up SECURE=yes` has them. `TESTS_SECURE=yes` in the environment does it for all clusters.
+    /// With TLS and tokens, as `make up SECURE=yes` has them. `TESTS_SECURE=yes` in the environment does it for all
+    /// clusters.
     #[must_use]
     pub fn secure(mut self) -> Self {
         self.secure = true;

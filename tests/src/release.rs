@@ -1,5 +1,5 @@
-//! Mixes releases in one cluster. Programs built for tests can pretend to be of an earlier release, which does not know the
-//! newest level.
+//! Mixes releases in one cluster. Programs built for tests can pretend to be of an earlier release, which does not know
+//! the newest level.
 
 use std::path::PathBuf;
 

@@ -1,6 +1,7 @@
 //! Whole numbers in JSON, in any notation: `10`, `10.0` and `1e1` are equal (RFC 8259 section 6).
 //!
-//! They are read from their digits. A float would round `9007199254740993.0` and `1.00000000000000001` to whole numbers.
+//! They are read from their digits. A float would round `9007199254740993.0` and `1.00000000000000001` to whole
+//! numbers.
 
 use catalog_model::MAX_NUMBER;
 use serde::{Deserialize, Deserializer, Serialize, de::Error};

@@ -1,7 +1,7 @@
 //! Connections to the catalog: sockets and TLS, frames, batching, and the client that follows the leader.
 //!
-//! This crate is internal. Programs use catalog-client, which re-exports the released part of it. The feature `simulation` replaces
-//! the sockets with a simulated network: see `tests/simulation`.
+//! This crate is internal. Programs use catalog-client, which re-exports the released part of it. The feature
+//! `simulation` replaces the sockets with a simulated network: see `tests/simulation`.
 
 #![warn(missing_docs)]
 

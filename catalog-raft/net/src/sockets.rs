@@ -29,7 +29,8 @@ pub async fn connect(address: &str) -> io::Result<TcpStream> {
     Err(failed)
 }
 
-/// Looks up the host of `host:port`, so that a later [`connect`] does not wait for the name service. A failure is logged.
+/// Looks up the host of `host:port`, so that a later [`connect`] does not wait for the name service. A failure is
+/// logged.
 pub async fn resolve_ahead(address: &str) {
     let _ = resolve(address).await;
 }

@@ -108,8 +108,8 @@ mod tests {
 
     use super::*;
 
-    /// Connects from a port that no other socket has. Without the bind, the kernel may give the same local port to connections of
-    /// other tests, as long as their destinations differ.
+    /// Connects from a port that no other socket has. Without the bind, the kernel may give the same local port to
+    /// connections of other tests, as long as their destinations differ.
     async fn connect_from_own_port(to: SocketAddr) -> std::io::Result<TcpStream> {
         let socket = if to.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
         socket.bind(SocketAddr::new(to.ip(), 0))?;

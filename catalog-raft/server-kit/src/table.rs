@@ -20,7 +20,8 @@ pub fn table<const N: usize>(headings: [&str; N], rows: &[[String; N]]) -> Strin
     Columns::new(headings.map(|heading| (heading, Align::Left))).part(rows)
 }
 
-/// A table that is printed in parts, for lists too long to hold in memory. A column is as wide as its widest cell so far.
+/// A table that is printed in parts, for lists too long to hold in memory. A column is as wide as its widest cell so
+/// far.
 #[derive(Debug)]
 pub struct Columns<'a, const N: usize> {
     headings: Option<[&'a str; N]>,

@@ -1,5 +1,5 @@
-//! A replica on a full disk or with a used-up quota. Each test runs itself again as a process whose writes fail as the system's
-//! would.
+//! A replica on a full disk or with a used-up quota. Each test runs itself again as a process whose writes fail as the
+//! system's would.
 
 use std::{
     fs::{self, File},
@@ -20,11 +20,12 @@ use super::{
 
 /// Set in the process whose writes fail. Contains its folder.
 const CHILD: &str = "CATALOG_TEST_FULL";
-/// While a file of this name is in the folder, writes fail. Its length is the number of the error, plus [`FILE`] for each file
-/// that can still be written.
+/// While a file of this name is in the folder, writes fail. Its length is the number of the error, plus [`FILE`] for
+/// each file that can still be written.
 const FULL: &str = "full";
 const FILE: u64 = 256;
-/// While this file is there, so little space has returned that only the old WAL file and all tables but one cannot be written.
+/// While this file is there, so little space has returned that only the old WAL file and all tables but one cannot be
+/// written.
 const TWICE: &str = "twice";
 /// Printed by the process at its end.
 const WENT_ON: &str = "went on";

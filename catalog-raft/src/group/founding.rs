@@ -1,5 +1,5 @@
-//! The first start of a replica. The group is founded once, when all configured replicas are up and empty. A replica that has lost
-//! its disk refuses to start as a new one under its old id.
+//! The first start of a replica. The group is founded once, when all configured replicas are up and empty. A replica
+//! that has lost its disk refuses to start as a new one under its old id.
 
 use std::{collections::BTreeMap, io, sync::Arc, time::Duration};
 

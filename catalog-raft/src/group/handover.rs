@@ -1,5 +1,5 @@
-//! Hands the leadership to another replica: before this one stops or leaves the group, while its disk is full or stalled,
-//! and on request.
+//! Hands the leadership to another replica: before this one stops or leaves the group, while its disk is full or
+//! stalled, and on request.
 
 use std::{collections::BTreeSet, pin::pin, time::Duration};
 

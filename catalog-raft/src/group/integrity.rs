@@ -1,6 +1,6 @@
-//! Checks this replica's disk and state against the other replicas. All replicas exchange a `ReplicaReport` once a second and
-//! remember it on disk. The group refuses a replica that runs on an older copy of its folder or on another replica's folder,
-//! and a replica whose state differs from the majority's stops serving.
+//! Checks this replica's disk and state against the other replicas. All replicas exchange a `ReplicaReport` once a
+//! second and remember it on disk. The group refuses a replica that runs on an older copy of its folder or on another
+//! replica's folder, and a replica whose state differs from the majority's stops serving.
 
 mod connection;
 mod reports;

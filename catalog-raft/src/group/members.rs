@@ -1,4 +1,5 @@
-//! The members of the group, and how they change: the leader makes one change at a time, and none that would cost the quorum.
+//! The members of the group, and how they change: the leader makes one change at a time, and none that would cost the
+//! quorum.
 
 use std::{
     collections::BTreeSet,

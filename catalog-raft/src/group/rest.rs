@@ -1,5 +1,5 @@
-//! Frees the buffers that a burst of writes has filled, once the store is quiet. After an import they would otherwise keep a third
-//! of a replica's memory until as much is written again.
+//! Frees the buffers that a burst of writes has filled, once the store is quiet. After an import they would otherwise
+//! keep a third of a replica's memory until as much is written again.
 
 use std::time::Duration;
 

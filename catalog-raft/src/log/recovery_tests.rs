@@ -158,7 +158,8 @@ async fn a_state_beyond_a_gap_is_refused() {
     }
 }
 
-/// Flushes create and remove WAL files all the time, and each names the one before. None may be reported missing by mistake.
+/// Flushes create and remove WAL files all the time, and each names the one before. None may be reported missing by
+/// mistake.
 #[tokio::test]
 async fn a_kill_between_flushes_loses_nothing() {
     const CHILD: &str = "CATALOG_TEST_KILLED";

@@ -73,7 +73,8 @@ async fn committed_after(request: AppendRequest) -> Option<u64> {
     committed
 }
 
-/// Replica 1 wrote entries in term 1, had them replaced in term 2, and leads again in term 3. Its task of term 1 is still sending.
+/// Replica 1 wrote entries in term 1, had them replaced in term 2, and leads again in term 3. Its task of term 1 is
+/// still sending.
 #[tokio::test]
 async fn a_later_terms_commit_index_commits_no_entry_of_an_earlier_leader() {
     let entries = [id(1, 0), id(1, 1), id(1, 2)];

@@ -133,8 +133,8 @@ mod tests {
 
     const SECONDS: usize = 20;
 
-    /// Sends what one link carries in [`SECONDS`] to so many followers, through a queue without a bound. Returns the time taken, and
-    /// the longest wait in the queue.
+    /// Sends what one link carries in [`SECONDS`] to so many followers, through a queue without a bound. Returns the
+    /// time taken, and the longest wait in the queue.
     fn transfer(rate: usize, followers: usize, round_trip_at: impl Fn(Duration) -> Duration) -> (Duration, Duration) {
         let start = Instant::now();
         let mut senders = Vec::from_iter((0..followers).map(|_| (Window::new(start), rate * SECONDS / followers)));

@@ -151,8 +151,8 @@ mod tests {
         db.raw().live_files().unwrap().into_iter().map(|file| file.name).collect()
     }
 
-    /// With a snapshot of RocksDB's own, 41 files of six million orders were rewritten on each replica, and the rate of buys fell from
-    /// 22,000 to 7,000 a second for four seconds.
+    /// With a snapshot of RocksDB's own, 41 files of six million orders were rewritten on each replica, and the rate of
+    /// buys fell from 22,000 to 7,000 a second for four seconds.
     #[test]
     fn a_snapshot_shows_one_moment_and_makes_rocksdb_rewrite_nothing() {
         let dir = tempfile::tempdir().unwrap();

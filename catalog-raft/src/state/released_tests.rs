@@ -107,8 +107,8 @@ async fn the_folders_of_releases_reconcile_at_the_newest_level() {
     }
 }
 
-/// 8588b63 was the last version to remember clients' keys for the window only. Each entry `n` here has the change 100 `n` of the
-/// stock of item 2, by 5, under a client's key. The state is at entry 10, the log at 12, the snapshot at 7.
+/// 8588b63 was the last version to remember clients' keys for the window only. Each entry `n` here has the change 100
+/// `n` of the stock of item 2, by 5, under a client's key. The state is at entry 10, the log at 12, the snapshot at 7.
 #[tokio::test]
 async fn data_of_8588b63_opens_and_later_keys_are_remembered_for_a_day() {
     let dir = tempfile::tempdir().unwrap();

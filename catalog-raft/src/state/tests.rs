@@ -254,8 +254,8 @@ async fn a_snapshot_with_wrong_hashes_replaces_nothing() {
     assert_eq!(open(far.path()).state().summary(), before);
 }
 
-/// A newer snapshot may have been received during the installation. It has then replaced the file that the record on disk
-/// names.
+/// A newer snapshot may have been received during the installation. It has then replaced the file that the record on
+/// disk names.
 #[tokio::test]
 async fn an_interrupted_installation_is_repeated_from_its_file_or_a_newer_one() {
     let near = tempfile::tempdir().unwrap();

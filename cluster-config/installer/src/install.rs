@@ -32,7 +32,8 @@ const ABSENT_AFTER: Duration = Duration::from_secs(5);
 pub struct Install {
     /// This machine's bundle, from cluster-config init.
     bundle: PathBuf,
-    /// Starts a new, empty store, once all machines have run this command. Without this option, empty disks never start a store.
+    /// Starts a new, empty store, once all machines have run this command. Without this option, empty disks never start
+    /// a store.
     #[arg(long, conflicts_with = "restore")]
     new_store: bool,
     #[command(flatten)]

@@ -1,4 +1,5 @@
-//! The commands grouped by task, with their examples. A new command needs an example here, or `--help` does not list it.
+//! The commands grouped by task, with their examples. A new command needs an example here, or `--help` does not list
+//! it.
 
 use server_kit::help::Group;
 

@@ -7,7 +7,8 @@ use serde_json::Value;
 
 use crate::{cli::Units, output::local_time, problem::Problem};
 
-/// Returns what is wrong and the next step: the first of the refusal's templates that fits, or else the server's message.
+/// Returns what is wrong and the next step: the first of the refusal's templates that fits, or else the server's
+/// message.
 pub fn of(problem: &Problem) -> String {
     if problem.is_from_old_server() {
         return format!(

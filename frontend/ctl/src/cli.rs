@@ -305,7 +305,8 @@ pub enum Command {
         /// any text that looks like a formula. catalogctl import still reads the file correctly
         #[arg(long)]
         for_spreadsheet: bool,
-        /// Write decimal prices instead of minor units. point writes 12.50; comma writes 12,50, with semicolons between the cells
+        /// Write decimal prices instead of minor units. point writes 12.50; comma writes 12,50, with semicolons between
+        /// the cells
         #[arg(long, value_name = "point|comma", value_parser = import_plan::parse_decimal, conflicts_with = "location")]
         prices: Option<money::Decimal>,
         /// Write a stocktake sheet for the location with this code, instead of the item list. Enter your counts in the

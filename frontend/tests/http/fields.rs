@@ -1,5 +1,6 @@
-//! Follows each field of the model into JSON, the audit log, an export and an import. The types list their own fields, so a new one
-//! fails here until it is used or exempted. `idempotency/body.rs` of the rules does the same for fingerprints.
+//! Follows each field of the model into JSON, the audit log, an export and an import. The types list their own fields,
+//! so a new one fails here until it is used or exempted. `idempotency/body.rs` of the rules does the same for
+//! fingerprints.
 
 mod requests;
 
@@ -139,8 +140,9 @@ fn an_export_has_every_field_of_an_item() {
         columns.write_row(&mut row, For::Spreadsheets, &item);
         row
     };
-    // Another store has other versions and orders, and the locations' columns include what is set aside. The rest gives `sellable`.
-    // `parts` repeats those of the profile, and each part has its title in its own row. `unsold` repeats the item's number.
+    // Another store has other versions and orders, and the locations' columns include what is set aside. The rest gives
+    // `sellable`. `parts` repeats those of the profile, and each part has its title in its own row. `unsold` repeats
+    // the item's number.
     assert_uses_all_fields(
         export,
         &[

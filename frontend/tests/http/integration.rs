@@ -1,4 +1,5 @@
-//! What a shop's backend needs: SKUs in place of numbers, refusals that name everything, its own prices and order numbers.
+//! What a shop's backend needs: SKUs in place of numbers, refusals that name everything, its own prices and order
+//! numbers.
 
 use catalog_model::v2::{Action, ItemPatch, ProfilePatch};
 use http_api::refusals::Refusal;

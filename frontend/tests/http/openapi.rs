@@ -146,8 +146,9 @@ async fn the_described_bodies_are_accepted() {
             let mut named: BTreeSet<&str> = refused.body.split('`').skip(1).step_by(2).collect();
             assert!(named.remove("foreign"), "{refused:?}");
             assert_eq!(named, properties.keys().map(String::as_str).collect(), "{path} {at}: {refused:?}");
-            // A line has either a number or a SKU, and a count one of two figures. A row's promise goes with `add_quantity`.
-            // `total` stands in for `unit_cost`, `line` for an item, and `parts` for the `quantity` of a new item.
+            // A line has either a number or a SKU, and a count one of two figures. A row's promise goes with
+            // `add_quantity`. `total` stands in for `unit_cost`, `line` for an item, and `parts` for the `quantity` of
+            // a new item.
             let is_line = properties.contains_key("sku") && !properties.contains_key("title");
             let is_either = |name: &str| {
                 ["on_hand", "on_shelf", "add_quantity", "total"].contains(&name)

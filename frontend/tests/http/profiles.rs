@@ -1,4 +1,5 @@
-//! Identifiers, attributes and switches of items, and the shop's settings. Each response must match the OpenAPI document.
+//! Identifiers, attributes and switches of items, and the shop's settings. Each response must match the OpenAPI
+//! document.
 
 use catalog_model::v2::Data;
 use catalog_rules::Level;

@@ -24,7 +24,8 @@ fn day_of(record: &Value) -> String {
     rfc3339(time + if is_summer { 2 * HOUR } else { HOUR })[..10].to_owned()
 }
 
-/// Orders at and just before each hour at which a day may begin. Some are returned a day later, so the clock also goes back.
+/// Orders at and just before each hour at which a day may begin. Some are returned a day later, so the clock also goes
+/// back.
 async fn trade(frontend: &TestFrontend) {
     for change in CHANGES.map(millis) {
         let hours = [0, 1, 2, 24, 25, 26, 48, 49, 50].map(|hour| change - 27 * HOUR + hour * HOUR);

@@ -1,4 +1,5 @@
-//! Scenarios as lists of requests and their responses, on the real rules. Each response must match the OpenAPI document.
+//! Scenarios as lists of requests and their responses, on the real rules. Each response must match the OpenAPI
+//! document.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -9,7 +10,8 @@ use crate::{
     shop::NONE,
 };
 
-/// Plays `script` in a shop with shipments, whose item 1 is A, with no units, and whose item 3 is B, with 5. Both cost 50.
+/// Plays `script` in a shop with shipments, whose item 1 is A, with no units, and whose item 3 is B, with 5. Both cost
+/// 50.
 pub async fn play(script: &str) -> Described {
     let shop = Described::open("").await;
     let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_millis();
@@ -27,8 +29,9 @@ pub async fn play(script: &str) -> Described {
 }
 
 impl Described {
-    /// Each line is `METHOD /path [key] [body] => status [part of the response]`, or a comment after `#`. The path `$ORDER` is
-    /// that of the last order that a response was. `WAIT 5 seconds` moves the clock. Returns the last response.
+    /// Each line is `METHOD /path [key] [body] => status [part of the response]`, or a comment after `#`. The path
+    /// `$ORDER` is that of the last order that a response was. `WAIT 5 seconds` moves the clock. Returns the last
+    /// response.
     pub async fn play(&self, script: &str) -> Value {
         let (mut response, mut order) = (NONE, String::new());
         for line in script.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')) {

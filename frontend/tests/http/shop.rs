@@ -1,4 +1,5 @@
-//! Stock counts, order states and what became of holds, on the real rules. Each response must match the OpenAPI document.
+//! Stock counts, order states and what became of holds, on the real rules. Each response must match the OpenAPI
+//! document.
 
 use catalog_rules::Level;
 use serde_json::{Value, json};

@@ -70,7 +70,8 @@ fn content(reply: &Reply) -> (u16, Value) {
     (reply.status, body)
 }
 
-/// One front end takes each write while its stream is cut, one learns of it only from its stream, and one caches no stock.
+/// One front end takes each write while its stream is cut, one learns of it only from its stream, and one caches no
+/// stock.
 #[tokio::test]
 async fn cached_stock_equals_uncached_stock_after_each_kind_of_change() {
     let (writer, follower, uncached) = tokio::join!(play(KIT), play(KIT), play(KIT));

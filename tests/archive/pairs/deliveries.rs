@@ -1,4 +1,5 @@
-//! Deliveries from files, channels' orders, and owed and promised units, beside a waiting list, an erasure and a recovery.
+//! Deliveries from files, channels' orders, and owed and promised units, beside a waiting list, an erasure and a
+//! recovery.
 
 use cluster_config::Right;
 use reqwest::Method;

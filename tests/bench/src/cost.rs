@@ -87,7 +87,8 @@ impl Costs {
         Ok(())
     }
 
-    /// Under valgrind, timers fire many times as often for each order. So they are slowed, and their work is subtracted.
+    /// Under valgrind, timers fire many times as often for each order. So they are slowed, and their work is
+    /// subtracted.
     async fn count_in_programs(&mut self, programs: &Path, out: &Path) -> anyhow::Result<()> {
         let wrappers = callgrind::wrap(programs)?;
         let options = Options::new().steady().raft("heartbeat_ms", 1_000).set("deadline_ms", 30_000);

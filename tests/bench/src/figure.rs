@@ -178,7 +178,8 @@ impl Figure {
         Spread::of(self.samples.iter().map(|sample| sample.value))
     }
 
-    /// The factor by which the build differed from itself, in either direction. Three quarters of the rounds are within it.
+    /// The factor by which the build differed from itself, in either direction. Three quarters of the rounds are within
+    /// it.
     pub fn noise(&self) -> Option<f64> {
         let ratios = self.samples.iter().filter_map(|sample| Some(sample.value / sample.control?));
         let mut factors: Vec<f64> = ratios.map(|ratio| ratio.max(ratio.recip())).collect();

@@ -61,7 +61,8 @@ async fn imported(items: u64, row: fn(u64) -> String) -> anyhow::Result<Store> {
     Ok(store)
 }
 
-/// The most bytes that any replica has had, and the most that any has now. As in the other rows, shared pages count in part.
+/// The most bytes that any replica has had, and the most that any has now. As in the other rows, shared pages count in
+/// part.
 fn peak_and_now(store: &Store) -> anyhow::Result<[f64; 2]> {
     let mut most = [0.0_f64; 2];
     for node in store.cluster.cluster.nodes().iter().filter(|node| node.starts_with("catalog-")) {

@@ -35,7 +35,8 @@ pub fn run(name: &str, program: impl Future<Output = anyhow::Result<()>>) -> Exi
     }
 }
 
-/// Returns the share of the processors in use, and warns if it is too high. The load average would still count the build.
+/// Returns the share of the processors in use, and warns if it is too high. The load average would still count the
+/// build.
 pub async fn warn_if_busy() -> anyhow::Result<f64> {
     let before = Ticks::now()?;
     tokio::time::sleep(std::time::Duration::from_secs(3)).await;

@@ -102,7 +102,8 @@ async fn trial(file: &Path, seed: u64) -> anyhow::Result<Trial> {
     Ok(Trial { took: took?, elections: term(&store).await? - term_before, orders })
 }
 
-/// Limits what this thread's host sends to all others together. Packets that would wait for more than 50 ms are dropped.
+/// Limits what this thread's host sends to all others together. Packets that would wait for more than 50 ms are
+/// dropped.
 async fn narrow_uplink() -> anyhow::Result<()> {
     let arguments =
         format!("qdisc add dev {} root tbf rate {MBIT_PER_SECOND}mbit burst 16kb latency 50ms", lab::DEVICE);

@@ -1,5 +1,5 @@
-//! Writes a run into the benchmarks page. Each block between `<!-- NAME -->` and `<!-- end -->` is replaced as a whole, so the
-//! page never mixes runs.
+//! Writes a run into the benchmarks page. Each block between `<!-- NAME -->` and `<!-- end -->` is replaced as a whole,
+//! so the page never mixes runs.
 
 use anyhow::Context;
 

@@ -1,4 +1,5 @@
-//! What the ratios of some rounds show. It assumes only that rounds are independent: the interval of the median is the sign test's.
+//! What the ratios of some rounds show. It assumes only that rounds are independent: the interval of the median is the
+//! sign test's.
 
 use std::fmt;
 

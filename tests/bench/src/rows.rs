@@ -68,7 +68,8 @@ pub struct Load {
     pub work: Workload,
     /// The connection counts to measure. Each connection has one request in flight.
     pub connections: &'static [u32],
-    /// The comparisons, each with its target ratio, or 0 for none. That is a minimum for rates, and otherwise a maximum.
+    /// The comparisons, each with its target ratio, or 0 for none. That is a minimum for rates, and otherwise a
+    /// maximum.
     pub beside: &'static [(Kind, Workload, f64)],
 }
 

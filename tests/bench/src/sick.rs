@@ -1,4 +1,5 @@
-//! How long the first order of a new client of the Python library takes, from the moment that one of three machines falls sick.
+//! How long the first order of a new client of the Python library takes, from the moment that one of three machines
+//! falls sick.
 
 use std::{
     path::Path,

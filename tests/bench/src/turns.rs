@@ -1,4 +1,5 @@
-//! Keeps the machine's varying speed out of comparisons: by short turns, by a control, and by repeating what was disturbed.
+//! Keeps the machine's varying speed out of comparisons: by short turns, by a control, and by repeating what was
+//! disturbed.
 
 use server_kit::say;
 
@@ -8,8 +9,8 @@ use crate::{figure::Sample, machine::Ticks, settings::Settings};
 const MAX_STOLEN: f64 = 0.05;
 const ATTEMPTS: u32 = 3;
 
-/// Calls `measure` with 0, 1 and 0 again in each turn, and returns the samples of both sides. One of the two measurements of side
-/// 0 is the control of the other. The first turn warms up.
+/// Calls `measure` with 0, 1 and 0 again in each turn, and returns the samples of both sides. One of the two
+/// measurements of side 0 is the control of the other. The first turn warms up.
 pub async fn alternate(
     settings: &Settings,
     mut measure: impl AsyncFnMut(usize) -> anyhow::Result<Sample>,

@@ -41,8 +41,8 @@ pub async fn back_to_back(writers: &mut [impl Writer], seconds: u32) -> anyhow::
     Ok(Sample::of(&stats.take(), began.elapsed()))
 }
 
-/// Writes arrive independently of each other and of the responses. The value is the p99 in milliseconds, counted from the planned
-/// arrival, so it includes any wait for a free writer.
+/// Writes arrive independently of each other and of the responses. The value is the p99 in milliseconds, counted from
+/// the planned arrival, so it includes any wait for a free writer.
 pub async fn at_random(free: Vec<impl Writer>, per_second: u32, seconds: u32) -> anyhow::Result<Sample> {
     on_schedule(free, schedule(per_second, (per_second * seconds).max(MIN_ARRIVALS), 1)).await
 }
@@ -71,7 +71,8 @@ pub async fn on_schedule(
     Ok(Sample { value: ms(0.99), p50_ms: Some(ms(0.5)), max_ms: Some(ms(1.0)), ..Sample::default() })
 }
 
-/// Sends the times of a Poisson process as they come, the same ones for each `seed`. tokio's timers are too coarse for that.
+/// Sends the times of a Poisson process as they come, the same ones for each `seed`. tokio's timers are too coarse for
+/// that.
 pub fn schedule(per_second: u32, count: u32, seed: u64) -> mpsc::UnboundedReceiver<Instant> {
     let (sender, arrivals) = mpsc::unbounded_channel();
     thread::spawn(move || {

@@ -1,4 +1,5 @@
-//! Three hosts behind delayed links, each with one server of each kind and a member of etcd. Clients use their own host.
+//! Three hosts behind delayed links, each with one server of each kind and a member of etcd. Clients use their own
+//! host.
 
 mod load;
 
@@ -23,8 +24,8 @@ use crate::{
     turns::undisturbed,
 };
 
-/// Round trips in milliseconds, each with its targets beside etcd, or 0 for none: the p50 and the p99 of orders, the p50 of
-/// linearizable reads, and the rate of orders.
+/// Round trips in milliseconds, each with its targets beside etcd, or 0 for none: the p50 and the p99 of orders, the
+/// p50 of linearizable reads, and the rate of orders.
 const DISTANCES: [(u64, [f64; 4]); 3] = [(2, [1.05, 1.0, 0.0, 1.2]), (20, [1.05, 1.0, 0.5, 1.0]), (80, [0.0; 4])];
 /// Enough for a new item in every read that is meant to miss the cache.
 const ITEMS_PER_SECOND: u64 = 1_000;

@@ -159,7 +159,8 @@ impl Scene {
         .await;
     }
 
-    /// Checks that the store sells, and has each acknowledged order once and no other. Returns the victim's final status.
+    /// Checks that the store sells, and has each acknowledged order once and no other. Returns the victim's final
+    /// status.
     pub async fn finish(&mut self) -> u16 {
         self.wait_for_sales().await;
         self.is_over.store(true, Relaxed);

@@ -101,7 +101,8 @@ async fn a_program_of_1_0_0_and_the_compatible_routes_work_in_a_warehouse() {
     assert_it_sells_in_a_warehouse(&binaries().expect("make test builds it")).await;
 }
 
-/// Runs the program against a replica of a later version, and against one of today's order servers that uses that replica.
+/// Runs the program against a replica of a later version, and against one of today's order servers that uses that
+/// replica.
 async fn run_against_later_replica(programs: &Path, encodes: Encodes) -> Result<String, String> {
     let cluster = TestCluster::start("later-replica", Options::single()).await;
     let real = &cluster.cluster.layout.catalogs[0].peer;

@@ -1,5 +1,5 @@
-//! Stands between clients and a real replica, and acts as a replica of a later version would: every "out of stock" becomes an outcome
-//! that 1.0.0 does not know, and every order in the journal gets such a kind.
+//! Stands between clients and a real replica, and acts as a replica of a later version would: every "out of stock"
+//! becomes an outcome that 1.0.0 does not know, and every order in the journal gets such a kind.
 
 use std::io;
 

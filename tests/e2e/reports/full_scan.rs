@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 use tests::{eventually, shop::Shop};
 
-/// Places more orders than a query scans, so that answers come from the indexes. Then takes some back, and the store's oldest order.
+/// Places more orders than a query scans, so that answers come from the indexes. Then takes some back, and the store's
+/// oldest order.
 pub async fn sell_beyond_the_tail(shop: &Shop<'_>) {
     let item = json!({"title": "t".repeat(1000), "topic": "long", "cost": 7, "quantity": 2000});
     let item = shop.post("/v1/items", item).await.expect(201).json();

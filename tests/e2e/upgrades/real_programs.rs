@@ -339,7 +339,8 @@ async fn make_leader(cluster: &TestCluster, id: u64) {
     .await;
 }
 
-/// Waits until the stopped replica needs a snapshot, whoever leads. A log is purged some time after its snapshot is complete.
+/// Waits until the stopped replica needs a snapshot, whoever leads. A log is purged some time after its snapshot is
+/// complete.
 async fn outrun_stopped_replica(cluster: &TestCluster) {
     wait_for_progress(cluster).await;
     let missed = cluster.status(&cluster.leader().await).await.applied;

@@ -55,8 +55,9 @@ async fn a_hand_over_with_a_slow_follower_loses_nothing() {
     test.judge().await;
 }
 
-/// Clients cannot reach the leader, but its peers can, so there is no election. Reads go through a peer. Orders wait for the
-/// link until their deadline, then are refused or have an unknown outcome. All works again when the link is back.
+/// Clients cannot reach the leader, but its peers can, so there is no election. Reads go through a peer. Orders wait
+/// for the link until their deadline, then are refused or have an unknown outcome. All works again when the link is
+/// back.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_cut_from_clients_but_not_from_peers_breaks_no_promise() {
     let options = Options::new().steady().frontends(2).set("deadline_ms", 1500);

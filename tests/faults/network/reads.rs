@@ -48,7 +48,8 @@ async fn a_leader_and_one_follower_of_five_confirm_no_read() {
     assert_eq!(response.status, 503, "a linearizable read lacks an acknowledged order: {}", response.text());
 }
 
-/// The only follower votes and answers heartbeats, but cannot get the long entry that comes before the new leader's first.
+/// The only follower votes and answers heartbeats, but cannot get the long entry that comes before the new leader's
+/// first.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_new_leader_gives_no_read_index_that_is_not_committed() {
     let cluster = TestCluster::start("uncommitted-index", Options::new().proxied().steady()).await;

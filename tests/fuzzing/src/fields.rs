@@ -78,7 +78,8 @@ pub fn field_paths<T: DeserializeOwned>() -> BTreeSet<Vec<&'static str>> {
     (0..SAMPLES).flat_map(|seed| sample::<T>(seed, &[]).1).collect()
 }
 
-/// Asserts that each field of a `T`, at any depth, can change the result of `convert`. See [`assert_exempt`] for `exempt`.
+/// Asserts that each field of a `T`, at any depth, can change the result of `convert`. See [`assert_exempt`] for
+/// `exempt`.
 #[track_caller]
 pub fn assert_uses_all_fields<T: DeserializeOwned, R: PartialEq>(convert: impl Fn(&T) -> R, exempt: &[&str]) {
     let mut unused = field_paths::<T>();
@@ -91,7 +92,8 @@ pub fn assert_uses_all_fields<T: DeserializeOwned, R: PartialEq>(convert: impl F
     assert_exempt(&Vec::from_iter(unused.iter().map(|path| path.join("."))), exempt);
 }
 
-/// Asserts that each of the `unused` paths contains one of `exempt`, such as `Buy.lines`, and that no exemption is outdated.
+/// Asserts that each of the `unused` paths contains one of `exempt`, such as `Buy.lines`, and that no exemption is
+/// outdated.
 #[track_caller]
 pub fn assert_exempt(unused: &[String], exempt: &[&str]) {
     let covers = |part: &str, path: &str| format!(".{path}.").contains(&format!(".{part}."));

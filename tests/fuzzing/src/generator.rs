@@ -1,5 +1,5 @@
-//! Generates a value of any type. The type's own `Deserialize` asks for its parts, as it does with a decoder, so new variants and
-//! fields are covered automatically.
+//! Generates a value of any type. The type's own `Deserialize` asks for its parts, as it does with a decoder, so new
+//! variants and fields are covered automatically.
 
 use catalog_model::record::Fields;
 use serde::{
@@ -115,7 +115,8 @@ impl<'de> Deserializer<'de> for &mut Maker<'_> {
 
     fn deserialize_newtype_struct<V: Visitor<'de>>(self, name: &'static str, visitor: V) -> Result<V::Value, Error> {
         match name {
-            // Encoded, the optional fields of a record are opaque bytes, which chance hardly ever gets right, so it gets none.
+            // Encoded, the optional fields of a record are opaque bytes, which chance hardly ever gets right, so it
+            // gets none.
             "FieldCount" => visitor.visit_newtype_struct(U8Deserializer::new(0)),
             "RowFieldCount" => Err(Error::custom("the row ends here")),
             _ => visitor.visit_newtype_struct(self),

@@ -1,5 +1,5 @@
-//! Generates valid values of any type from random bytes. When the bytes run out, all further parts are zero, so that failing
-//! inputs shrink to few and short values.
+//! Generates valid values of any type from random bytes. When the bytes run out, all further parts are zero, so that
+//! failing inputs shrink to few and short values.
 
 use std::fmt;
 

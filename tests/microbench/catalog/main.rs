@@ -1,5 +1,5 @@
-//! What one replica spends on an entry, part by part: `make microbench`. Without network and Raft, and without a disk unless the
-//! name of a benchmark says so.
+//! What one replica spends on an entry, part by part: `make microbench`. Without network and Raft, and without a disk
+//! unless the name of a benchmark says so.
 
 mod apply;
 mod codec;

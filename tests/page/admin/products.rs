@@ -100,8 +100,8 @@ async fn an_empty_store_gets_a_product_with_a_hebrew_title_and_a_dead_picture() 
     admin.has_no_errors().await;
 }
 
-/// Opens a list, and returns the status and address of each request for items until its rows appear. `refuse` is a JavaScript
-/// function that may give a request the status and the type of a problem.
+/// Opens a list, and returns the status and address of each request for items until its rows appear. `refuse` is a
+/// JavaScript function that may give a request the status and the type of a problem.
 async fn requests_of(admin: &Admin, address: &str, refuse: &str) -> Vec<String> {
     admin.visit("settings", "Low stock").await;
     let script = format!(

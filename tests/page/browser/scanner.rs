@@ -27,7 +27,8 @@ impl Browser {
         sleep(PERSON_GAP).await;
     }
 
-    /// Each event carries its own time, as those of a device do, so a busy machine does not make a scanner look like a person.
+    /// Each event carries its own time, as those of a device do, so a busy machine does not make a scanner look like a
+    /// person.
     async fn keys(&self, text: &str, gap: Duration) {
         let mut time = now();
         for letter in text.chars() {

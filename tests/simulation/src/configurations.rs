@@ -1,4 +1,5 @@
-//! Directed cases beyond three replicas with small entries: five replicas, a cut link, megabytes over narrow links, slow disks.
+//! Directed cases beyond three replicas with small entries: five replicas, a cut link, megabytes over narrow links,
+//! slow disks.
 //!
 //! Consecutive seeds take the cases in turn. Every other round has TLS.
 

@@ -1,5 +1,6 @@
-//! How soon servers respond while others are gone or overloaded. Time is simulated, so the bounds do not depend on the machine.
-//! `e2e/overload.rs`, `e2e/reads.rs` and `hosts/gone.rs` check what real processes respond in the same situations.
+//! How soon servers respond while others are gone or overloaded. Time is simulated, so the bounds do not depend on the
+//! machine. `e2e/overload.rs`, `e2e/reads.rs` and `hosts/gone.rs` check what real processes respond in the same
+//! situations.
 
 use std::{cell::RefCell, fs, path::Path, process::ExitCode, rc::Rc, sync::atomic::Ordering::Relaxed, time::Duration};
 

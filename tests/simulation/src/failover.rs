@@ -1,7 +1,8 @@
-//! Fast failover: a leader that refuses a majority is replaced before any timeout, and one that refuses a minority stays.
+//! Fast failover: a leader that refuses a majority is replaced before any timeout, and one that refuses a minority
+//! stays.
 //!
-//! Each replica stands behind a relay that plays its firewall. To refuse a follower, the relay closes that follower's connections,
-//! and the network then rejects new ones. Time is simulated, so the bounds do not depend on the machine.
+//! Each replica stands behind a relay that plays its firewall. To refuse a follower, the relay closes that follower's
+//! connections, and the network then rejects new ones. Time is simulated, so the bounds do not depend on the machine.
 
 use std::{
     cell::{Cell, RefCell},
@@ -57,7 +58,8 @@ struct Faults {
     report: RefCell<Report>,
 }
 
-/// Runs the scenario once with `seed`, and leaves its report in `folder`. Odd seeds have three replicas, even ones five.
+/// Runs the scenario once with `seed`, and leaves its report in `folder`. Odd seeds have three replicas, even ones
+/// five.
 pub fn run(folder: &Path, seed: u64) -> anyhow::Result<ExitCode> {
     one::trace(folder)?;
     let layer = Layer::of_this_process()?;
@@ -119,8 +121,8 @@ async fn scenario(layout: &Layout, faults: &Faults) -> anyhow::Result<()> {
     let mut followers: Vec<_> = layout.catalogs.iter().map(|node| node.id).filter(|id| *id != leader).collect();
     let minority = layout.catalogs.len() / 2;
 
-    // Nothing is written meanwhile, so a refused follower has a log with which it could win. The minority changes, so evidence
-    // that outlived its cause would add up to a majority.
+    // Nothing is written meanwhile, so a refused follower has a log with which it could win. The minority changes, so
+    // evidence that outlived its cause would add up to a majority.
     for (times, longest_ms) in [(1, 1500), (6, 60), (1, 1500), (6, 60)] {
         followers.rotate_left(minority);
         for _ in 0..times {

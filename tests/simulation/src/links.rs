@@ -1,4 +1,5 @@
-//! The faults of the simulated network. turmoil holds all messages of a faulty link, and this delivers each when it is due.
+//! The faults of the simulated network. turmoil holds all messages of a faulty link, and this delivers each when it is
+//! due.
 
 mod flow;
 
@@ -25,7 +26,8 @@ type UplinkId = (Option<u64>, u64);
 #[derive(Debug, Default)]
 pub struct Links {
     faulty: BTreeMap<Hosts, Link>,
-    /// The pause of each starved host. A simulated host cannot be paused, so its messages wait for its next turn instead.
+    /// The pause of each starved host. A simulated host cannot be paused, so its messages wait for its next turn
+    /// instead.
     starved: BTreeMap<IpAddr, Duration>,
     machines: BTreeMap<IpAddr, u64>,
     flows: BTreeMap<Ports, Flow>,
@@ -121,7 +123,8 @@ impl Links {
     fn send(&mut self, now: Duration) {
         let mut waiting = BTreeMap::<UplinkId, Vec<&mut Flow>>::new();
         for ((from, to), flow) in self.flows.iter_mut().filter(|(_, flow)| flow.seen_at == now) {
-            // A reset discards unsent data. turmoil cannot drop single packets, so they go to the closed socket at no cost.
+            // A reset discards unsent data. turmoil cannot drop single packets, so they go to the closed socket at no
+            // cost.
             match flow.link.rate.filter(|_| !self.resets.contains_key(&(*to, *from))) {
                 Some(rate) => waiting.entry((self.machines.get(&from.ip()).copied(), rate)).or_default().push(flow),
                 None => flow.send_all(now),

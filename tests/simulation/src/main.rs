@@ -62,10 +62,12 @@ struct Args {
     /// Only episodes with a sick machine, whose fault lasts 30 seconds. By default one seed in seven is one.
     #[arg(long, conflicts_with_all = ["old_answers", "failover", "steady", "deadlines"])]
     sick: bool,
-    /// Runs another test instead of random faults: the round trips of requests between three zones, and the preferred leader.
+    /// Runs another test instead of random faults: the round trips of requests between three zones, and the preferred
+    /// leader.
     #[arg(long, conflicts_with_all = ["old_answers", "failover", "steady", "deadlines", "sick"])]
     zones: bool,
-    /// Runs another test instead of random faults: five replicas, a cut link, narrow links or slow disks. The seed selects the case.
+    /// Runs another test instead of random faults: five replicas, a cut link, narrow links or slow disks. The seed
+    /// selects the case.
     #[arg(long, conflicts_with_all = ["old_answers", "failover", "steady", "deadlines", "sick", "zones"])]
     configurations: bool,
     /// Runs one seed in this process, with this folder.

@@ -134,8 +134,8 @@ fn play(world: &mut World<'_>, layer: &Layer, plan: &Plan, shared: &Mutex<Shared
     loop {
         let now = world.sim().elapsed();
         NOW_MS.store(u64::try_from(now.as_millis()).unwrap_or(u64::MAX), Relaxed);
-        // The wall clock follows the simulated time, and stands still within a step. Otherwise a slow step would move it ahead and
-        // then back, and the store's time, which only adds up the moves ahead, would end holds early.
+        // The wall clock follows the simulated time, and stands still within a step. Otherwise a slow step would move
+        // it ahead and then back, and the store's time, which only adds up the moves ahead, would end holds early.
         let ahead =
             i64::try_from(now.as_millis()).unwrap_or(0) - i64::try_from(wall.elapsed().as_millis()).unwrap_or(0);
         layer.hold_clock(u64::try_from((epoch + now).as_millis()).unwrap_or(0), ahead);
@@ -181,8 +181,8 @@ fn play(world: &mut World<'_>, layer: &Layer, plan: &Plan, shared: &Mutex<Shared
     report.elections = shared.lock().expect("nobody panics with it").elections;
 }
 
-/// A layout with `catalogs` replicas, and `edges` order servers and front ends, each on its own host. `snapshots` makes snapshots
-/// frequent.
+/// A layout with `catalogs` replicas, and `edges` order servers and front ends, each on its own host. `snapshots` makes
+/// snapshots frequent.
 pub fn layout(catalogs: u64, edges: u64, snapshots: bool, folder: &Path) -> anyhow::Result<Layout> {
     use std::fmt::Write;
     let items = folder.join("items.csv");
@@ -202,7 +202,8 @@ pub fn layout(catalogs: u64, edges: u64, snapshots: bool, folder: &Path) -> anyh
     Layout::parse(&text, &folder.join("layout.toml")).context("the layout of the simulation")
 }
 
-/// Has the servers use TLS with each other. HTTP clients stay plain, because their many handshakes would take most of a seed's time.
+/// Has the servers use TLS with each other. HTTP clients stay plain, because their many handshakes would take most of a
+/// seed's time.
 pub fn with_tls(mut layout: Layout, folder: &Path) -> anyhow::Result<Layout> {
     layout.tls = Some(cluster_config::Tls { folder: folder.join("tls"), also_plain: true });
     tests::secure::certify_in_one_folder(&layout)?;

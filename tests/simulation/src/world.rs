@@ -176,7 +176,8 @@ impl<'a> World<'a> {
             }
             self.sim.crash(node.as_str());
             if !powerless.contains(node) && self.servers.catalogs.contains(node) {
-                // The host of a killed process refuses connections, which starts a fast failover. A crashed host is silent.
+                // The host of a killed process refuses connections, which starts a fast failover. A crashed host is
+                // silent.
                 self.starts_empty.set(true);
                 self.sim.bounce(node.as_str());
                 self.starts_empty.set(false);

@@ -1,4 +1,5 @@
-//! Three machines with exact distances. Each has the replica, the order server and the front end of one number, and its own clients.
+//! Three machines with exact distances. Each has the replica, the order server and the front end of one number, and its
+//! own clients.
 //!
 //! Of four consecutive seeds, three count round trips at different distances, and one tests the preferred leader.
 
@@ -112,7 +113,8 @@ impl Zones {
         leadership(&catalogs(&self.layout, |_| true)).await
     }
 
-    /// Sends a request to the front end of a machine. Returns how long it took to succeed, and the body of the response.
+    /// Sends a request to the front end of a machine. Returns how long it took to succeed, and the body of the
+    /// response.
     async fn request(&self, machine: NodeId, line: &str, body: &str) -> anyhow::Result<(Duration, Vec<u8>)> {
         let at = machine as usize - 1;
         let (address, idle) = (&self.layout.frontends[at].address, self.idle.borrow_mut()[at].pop());

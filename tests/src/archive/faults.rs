@@ -1,7 +1,7 @@
 //! The archive under faults that are drawn from a seed.
 //!
-//! The property: whenever the status has been green for a full check, a recovery gives every order that was acknowledged before,
-//! and no erased name returns without a warning.
+//! The property: whenever the status has been green for a full check, a recovery gives every order that was
+//! acknowledged before, and no erased name returns without a warning.
 
 use std::{collections::BTreeSet, fs, path::PathBuf, process::Stdio, time::Duration};
 
@@ -85,7 +85,8 @@ impl Plan {
         Self { seed, rounds, has_bucket, has_one_replica: seed.is_multiple_of(3), is_large: false }
     }
 
-    /// Returns how many recoveries were checked; 0 if it needs MinIO, which is missing. A failure keeps the cluster's folder.
+    /// Returns how many recoveries were checked; 0 if it needs MinIO, which is missing. A failure keeps the cluster's
+    /// folder.
     pub async fn run(&self) -> anyhow::Result<usize> {
         let Some(mut archive) = (if self.has_bucket { minio::archive() } else { Some(TestArchive::new()) }) else {
             return Ok(0);

@@ -1,4 +1,5 @@
-//! A proxy before MinIO that fails, cuts, delays and rewrites responses, as real S3 servers and the networks before them do.
+//! A proxy before MinIO that fails, cuts, delays and rewrites responses, as real S3 servers and the networks before
+//! them do.
 
 use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},

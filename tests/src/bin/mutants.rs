@@ -19,7 +19,8 @@ use server_kit::say;
 
 /// Has a patch for each variant, named as it is.
 const PATCHES: &str = "tests/mutants";
-/// Before the name of a test of `tests/faults`, at the top of a patch: what chance would need long for, it finds at once.
+/// Before the name of a test of `tests/faults`, at the top of a patch: what chance would need long for, it finds at
+/// once.
 const HUNTED_BY: &str = "Hunted by ";
 /// Before the arguments of `simulate`, for a bug that only exact time shows.
 const SIMULATED_WITH: &str = "Simulated with ";

@@ -1,5 +1,5 @@
-//! The promises about holds, stock counts, prices, returns, cancellations and limits. Each check says how much it has looked at,
-//! since one that found nothing to look at proves nothing.
+//! The promises about holds, stock counts, prices, returns, cancellations and limits. Each check says how much it has
+//! looked at, since one that found nothing to look at proves nothing.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
 //! SKUs stay unique, an order by SKU counts once and for the item that had the SKU, and untracked stock stays as it is.
 //!
-//! The writes are replayed on a model by revision, and every outcome and read must fit it. Clients do not learn the order within
-//! a revision, so all orders are tried: each of the few clients has one write there at most.
+//! The writes are replayed on a model by revision, and every outcome and read must fit it. Clients do not learn the
+//! order within a revision, so all orders are tried: each of the few clients has one write there at most.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,5 +1,5 @@
-//! The promises of a fair sale. The order of commands within one log entry is unknown, so a check objects only to what no such
-//! order explains.
+//! The promises of a fair sale. The order of commands within one log entry is unknown, so a check objects only to what
+//! no such order explains.
 
 use catalog_model::v2::{EntryKind, JournalEntry};
 use uuid::Uuid;

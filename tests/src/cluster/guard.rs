@@ -8,8 +8,8 @@ use std::{
 
 use anyhow::Context;
 
-/// A process that kills the cluster's servers if the test program dies without dropping the cluster. It notices this by the
-/// end of its standard input. It compares start times, because process ids are reused.
+/// A process that kills the cluster's servers if the test program dies without dropping the cluster. It notices this by
+/// the end of its standard input. It compares start times, because process ids are reused.
 pub(super) fn start(run_dir: &Path) -> anyhow::Result<Child> {
     let script = r#"cat >/dev/null
 for file in "$0"/*.pid; do

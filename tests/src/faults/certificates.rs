@@ -8,8 +8,8 @@ use crate::cluster::TestCluster;
 
 const PAUSE: Duration = Duration::from_secs(2);
 
-/// Renews the certificates and exchanges the authority in turn, until `is_over`. Returns how often each succeeded. A fault may
-/// keep an exchange from going on; the next one finishes it.
+/// Renews the certificates and exchanges the authority in turn, until `is_over`. Returns how often each succeeded. A
+/// fault may keep an exchange from going on; the next one finishes it.
 pub async fn keep_exchanging(cluster: &TestCluster, is_over: impl Fn() -> bool) -> [(&'static str, u64); 2] {
     let mut counts = [("renew", 0), ("new-authority", 0)];
     while !is_over() {

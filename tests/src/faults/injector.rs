@@ -210,8 +210,9 @@ impl<'a> FaultInjector<'a> {
 
     /// Whether the group must refuse a replica that starts with its copied folder now.
     ///
-    /// The others must be reachable, or orders would really be lost. And the replica must have run since the copy was made:
-    /// if another fault kept it down, the copy is not older. A replica is ready only once another has seen its start.
+    /// The others must be reachable, or orders would really be lost. And the replica must have run since the copy was
+    /// made: if another fault kept it down, the copy is not older. A replica is ready only once another has seen its
+    /// start.
     async fn can_notice_older_folder(&self, planned: &Planned) -> bool {
         // The end of the episode may shorten the fault, but the refusal takes time.
         let has_time = planned.end - planned.start >= planned.fault.kind.shortest();

@@ -229,9 +229,9 @@ impl Kind {
         }
     }
 
-    /// How long after its start the fault takes effect: time for a sync to fail and the server to end; time to fall so far
-    /// behind that a snapshot is needed; time for a copied folder to become outdated; time for a handover to begin; time
-    /// for an import.
+    /// How long after its start the fault takes effect: time for a sync to fail and the server to end; time to fall so
+    /// far behind that a snapshot is needed; time for a copied folder to become outdated; time for a handover to begin;
+    /// time for an import.
     pub const fn takes_effect_after(self) -> Duration {
         match self {
             Self::SyncFails | Self::LostSuccessor | Self::Sick(Sickness::Delay) => Duration::from_millis(300),

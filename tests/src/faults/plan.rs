@@ -86,7 +86,8 @@ pub struct Plan {
     pub mixed: bool,
     /// How many customers are erased at most. Each erasure purges the logs, so half of the episodes have none.
     pub erasures: u32,
-    /// Runtime threads of each server; 0 for the default. Some races need several, which small machines do not use by default.
+    /// Runtime threads of each server; 0 for the default. Some races need several, which small machines do not use by
+    /// default.
     pub threads: u64,
     /// Between the machines, for the whole episode.
     pub round_trip: Duration,

@@ -18,7 +18,8 @@ use crate::{
     net::{ANYBODY, Cut, Link, MEGABIT, Pair, machine_of, sending_time},
 };
 
-/// Of random seeds, one in so many is such an episode. It shares no factor with the number of cases, so all of them come up.
+/// Of random seeds, one in so many is such an episode. It shares no factor with the number of cases, so all of them
+/// come up.
 pub const ONE_SEED_IN: u64 = 7;
 const LASTS: Duration = Duration::from_secs(30);
 /// A replica that is behind has missed what its link carries in so many seconds.
@@ -145,7 +146,8 @@ impl Sickness {
     }
 }
 
-/// The machine `bridge` reaches both sites. The far site never hears of the new leader, and needs the bridge's vote to replace it.
+/// The machine `bridge` reaches both sites. The far site never hears of the new leader, and needs the bridge's vote to
+/// replace it.
 fn sites_apart(bridge: u64, servers: &Servers) -> Effect {
     let others = Vec::from_iter((1..=servers.catalogs.len() as u64).filter(|machine| *machine != bridge));
     let (near, far) = others.split_at(2);
@@ -180,8 +182,8 @@ fn around(replica: &str, servers: &Servers) -> Vec<Pair> {
 }
 
 impl Plan {
-    /// The episode of `seed`. Any 32 consecutive seeds have each case at a shop's low load and at a high one. Of each 96, the first 64
-    /// hit the leader. The cluster is drawn as for any other episode.
+    /// The episode of `seed`. Any 32 consecutive seeds have each case at a shop's low load and at a high one. Of each
+    /// 96, the first 64 hit the leader. The cluster is drawn as for any other episode.
     pub fn draw_sick(seed: u64) -> Self {
         use Sickness::{AllDisksSlow, AllDistant, AllNarrow, Behind, CutLinks, CutOff, SitesApart, SlowDisk};
         let case = (seed % 16) as usize;

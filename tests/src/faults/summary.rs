@@ -32,7 +32,8 @@ impl Summary {
         faults
     }
 
-    /// How much each check of holds, returns and the like has looked at. A broken promise may have kept it from looking.
+    /// How much each check of holds, returns and the like has looked at. A broken promise may have kept it from
+    /// looking.
     pub fn selling_checked(&self) -> BTreeMap<&'static str, u64> {
         let mut checked = BTreeMap::new();
         for (name, count) in self.episodes.iter().flat_map(|episode| &episode.report.selling_checked) {

@@ -1,4 +1,5 @@
-//! What the customers and the seller of a limited sale saw. It is dated by revisions, so clocks and slow machines do not matter.
+//! What the customers and the seller of a limited sale saw. It is dated by revisions, so clocks and slow machines do
+//! not matter.
 
 use std::time::Duration;
 

@@ -1,4 +1,5 @@
-//! What the clerks of the warehouse did. Each has items of its own and waits for every decision, so it knows their exact history.
+//! What the clerks of the warehouse did. Each has items of its own and waits for every decision, so it knows their
+//! exact history.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
 //! Links with a fixed delay between network namespaces, for kernels without netem.
 //!
-//! Each namespace has a TUN device, and threads carry the IP packets between them. So handshakes and acknowledgements are delayed
-//! too, for any program.
+//! Each namespace has a TUN device, and threads carry the IP packets between them. So handshakes and acknowledgements
+//! are delayed too, for any program.
 
 use std::{
     collections::BTreeMap,
@@ -65,7 +65,8 @@ pub(super) fn open_device() -> anyhow::Result<File> {
     let mut request = [0_u8; 40];
     request[..DEVICE.len()].copy_from_slice(DEVICE.as_bytes());
     request[16..18].copy_from_slice(&IFF_TUN_AND_NO_PI.to_ne_bytes());
-    // SAFETY: TUNSETIFF reads and writes a `struct ifreq`, which has at most 40 bytes: a name of 16, and then the flags.
+    // SAFETY: TUNSETIFF reads and writes a `struct ifreq`, which has at most 40 bytes: a name of 16, and then the
+    // flags.
     unsafe { ioctl(&device, Updater::<TUNSETIFF, _>::new(&mut request)) }.context("cannot create a TUN device")?;
     Ok(device)
 }

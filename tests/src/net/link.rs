@@ -29,10 +29,11 @@ pub struct Link {
     pub latency: Duration,
     /// Greatest additional random delay of each piece. The order is kept.
     pub jitter: Duration,
-    /// Share of lost pieces, from 0 to 1. TCP hides a loss by sending again after 200 ms, then after twice that, and so on.
-    /// So a loss is a delay here too.
+    /// Share of lost pieces, from 0 to 1. TCP hides a loss by sending again after 200 ms, then after twice that, and so
+    /// on. So a loss is a delay here too.
     pub loss: f64,
-    /// Most bytes per second. All connections that leave one machine at the same rate share it, as they would share its uplink.
+    /// Most bytes per second. All connections that leave one machine at the same rate share it, as they would share its
+    /// uplink.
     pub rate: Option<u64>,
     /// A piece of more bytes does not arrive, and holds up the rest of its connection, as with a wrong MTU.
     pub largest: Option<usize>,

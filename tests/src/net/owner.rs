@@ -1,7 +1,8 @@
 //! Asks the kernel which server has opened a connection.
 //!
-//! That takes milliseconds, so it runs beside the runtime, and one scan serves all connections that were accepted before it.
-//! Otherwise, on a busy machine, servers give up and connect again faster than the proxies can scan, and never recover.
+//! That takes milliseconds, so it runs beside the runtime, and one scan serves all connections that were accepted
+//! before it. Otherwise, on a busy machine, servers give up and connect again faster than the proxies can scan, and
+//! never recover.
 
 use std::{
     collections::HashMap,

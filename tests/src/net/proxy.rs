@@ -81,7 +81,8 @@ async fn carry(
         tokio::select! {
             biased;
             () = opened => {}
-            // A real network forgets such attempts. Otherwise all those of a long cut would flood the servers at its end.
+            // A real network forgets such attempts. Otherwise all those of a long cut would flood the servers at its
+            // end.
             result = abandoned(&mut client, &mut first) => return result,
         }
         let server = TcpStream::connect(&target.real).await?;

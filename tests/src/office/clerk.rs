@@ -119,7 +119,8 @@ impl Clerk {
         Some((format!("/v1/orders/{}", order["id"].as_str()?), order.clone()))
     }
 
-    /// Notes the response about an order. `change` gives the units of an item that the request sold, shipped and cancelled.
+    /// Notes the response about an order. `change` gives the units of an item that the request sold, shipped and
+    /// cancelled.
     fn note(&mut self, order: Value, change: impl Fn(Item) -> [i64; 3]) -> anyhow::Result<()> {
         let id = serde_json::from_value(order["id"].clone())?;
         for item in self.items {

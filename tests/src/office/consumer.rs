@@ -1,5 +1,5 @@
-//! A consumer of the journal. It reads pages and streams from any front end, and keeps crashing: it drops its connection and what
-//! it has not processed, and remembers only its cursor.
+//! A consumer of the journal. It reads pages and streams from any front end, and keeps crashing: it drops its
+//! connection and what it has not processed, and remembers only its cursor.
 
 use std::time::Duration;
 

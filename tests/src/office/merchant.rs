@@ -1,5 +1,5 @@
-//! A merchant who also sells on a marketplace, takes preorders, and loses units. Like the storekeeper, the merchant knows where all
-//! units of the item are without reading the store's counters.
+//! A merchant who also sells on a marketplace, takes preorders, and loses units. Like the storekeeper, the merchant
+//! knows where all units of the item are without reading the store's counters.
 
 use std::collections::VecDeque;
 

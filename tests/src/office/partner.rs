@@ -1,4 +1,5 @@
-//! Another system of the shop. It receives webhooks and fails at random, and it keeps a copy of the items from the feed.
+//! Another system of the shop. It receives webhooks and fails at random, and it keeps a copy of the items from the
+//! feed.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -186,7 +187,8 @@ impl Partner {
         Ok(page["more"] == true)
     }
 
-    /// Lets everything arrive, and removes the subscriptions, so that the leader writes nothing more. `None` if there were none.
+    /// Lets everything arrive, and removes the subscriptions, so that the leader writes nothing more. `None` if there
+    /// were none.
     pub(super) async fn finish(&self, caller: &mut Caller) -> anyhow::Result<Option<Integration>> {
         self.set_failures(0.0);
         let subscriptions = self.state().subscriptions.clone();
@@ -196,7 +198,8 @@ impl Partner {
         for path in &subscriptions {
             caller.write(Method::PATCH, path, &json!({"paused": false})).await?.success()?;
         }
-        // The last holds may still end, so the copies may differ for a moment. What differs at the deadline is for the checks.
+        // The last holds may still end, so the copies may differ for a moment. What differs at the deadline is for the
+        // checks.
         let deadline = Instant::now() + TIMEOUT;
         loop {
             while self.read_feed(caller, "limit=1000&read=linearizable").await? {}

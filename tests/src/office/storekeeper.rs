@@ -1,5 +1,5 @@
-//! A storekeeper who makes mistakes and corrects them. Each request names its units and their location, so it knows where all units
-//! of its item are without reading the store's counters.
+//! A storekeeper who makes mistakes and corrects them. Each request names its units and their location, so it knows
+//! where all units of its item are without reading the store's counters.
 
 use std::collections::BTreeMap;
 

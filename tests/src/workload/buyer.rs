@@ -16,7 +16,8 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// How long a connection may take to open.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
-/// A connection that was unused for longer is replaced: servers close idle ones, and on a busy machine an episode lasts that long.
+/// A connection that was unused for longer is replaced: servers close idle ones, and on a busy machine an episode lasts
+/// that long.
 const MAX_IDLE: Duration = Duration::from_secs(20);
 /// Stands in the body of a 503 if the write may still have taken effect.
 const UNKNOWN: &[u8] = b"outcome-unknown";

@@ -1,5 +1,6 @@
-//! Customers who hold units while they pay: they extend, buy, replace, release and forget their holds, return and cancel
-//! orders, and cancel what they do not know the outcome of. Prices and stocks change meanwhile, and one item is counted.
+//! Customers who hold units while they pay: they extend, buy, replace, release and forget their holds, return and
+//! cancel orders, and cancel what they do not know the outcome of. Prices and stocks change meanwhile, and one item is
+//! counted.
 
 use std::{
     collections::BTreeMap,

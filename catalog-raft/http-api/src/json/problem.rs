@@ -70,7 +70,8 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub on_hand: Option<u64>,
-    /// Units in holds. With `out-of-stock`, such units may become free again. The field is 0 until the upgrade to level 6 is finished.
+    /// Units in holds. With `out-of-stock`, such units may become free again. The field is 0 until the upgrade to level
+    /// 6 is finished.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub held: Option<u64>,

@@ -176,7 +176,8 @@ async fn import(mut call: Call) -> Handled {
 
 /// Changes an item: all given fields or none
 ///
-/// The right `stock` is enough only for `add_quantity`, with `location`, `reason`, `promised`, `arrived` and `accept_shortage`.
+/// The right `stock` is enough only for `add_quantity`, with `location`, `reason`, `promised`, `arrived` and
+/// `accept_shortage`.
 #[utoipa::path(
     patch, path = "/v1/items/{n}", operation_id = "changeItem", tag = "items",
     params(ItemNumber, IfMatch, IfNoneMatch, IdempotencyKey),

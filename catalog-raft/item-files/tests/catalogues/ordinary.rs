@@ -1,4 +1,5 @@
-//! Ordinary tables with a trap: a column that only looks like the price or the stock, an odd row, variants without a handle.
+//! Ordinary tables with a trap: a column that only looks like the price or the stock, an odd row, variants without a
+//! handle.
 
 use item_files::{BlankStock, ChangedItems, Currency, ExportColumns, Faults, For, Options};
 

@@ -1,4 +1,5 @@
-//! The exports of Wix, Squarespace, BigCommerce, Lightspeed, Etsy, eBay and translated WooCommerce, and details of other systems.
+//! The exports of Wix, Squarespace, BigCommerce, Lightspeed, Etsy, eBay and translated WooCommerce, and details of
+//! other systems.
 
 use crate::{Shop, gives, says};
 

@@ -1,7 +1,8 @@
 //! Baskets: what a customer asked for and paid, and what was paid back.
 //!
-//! An order has two views. Its [`Basket`] has a *line* for each line of the request. [`Order::lines`](crate::Order::lines)
-//! has its *rows*: the units that leave the stock, each at a whole price. Both add up to the same total.
+//! An order has two views. Its [`Basket`] has a *line* for each line of the request.
+//! [`Order::lines`](crate::Order::lines) has its *rows*: the units that leave the stock, each at a whole price. Both
+//! add up to the same total.
 
 use std::sync::Arc;
 

@@ -17,8 +17,8 @@ record! {
     #[derive(Hash)]
     #[non_exhaustive]
     pub struct SalesQuery: Request {
-        /// The start of each period and the end of the last: ascending multiples of [`SALES_STEP_MS`] since the Unix epoch, for 1 to
-        /// [`CHUNK`](crate::protocol::CHUNK) periods.
+        /// The start of each period and the end of the last: ascending multiples of [`SALES_STEP_MS`] since the Unix
+        /// epoch, for 1 to [`CHUNK`](crate::protocol::CHUNK) periods.
         bounds_ms: Vec<u64>,
     }
     optional {

@@ -306,7 +306,8 @@ async fn clients_that_do_not_return_delay_a_batch_only_briefly() {
 
 const PIPELINED: Limits = Limits { queued: 100, batch: 64, in_flight: 2, gather: true, few: 0 };
 
-/// A batcher whose server is `distance` away, and then busy with each batch for `cost`. Each item learns the size of its batch.
+/// A batcher whose server is `distance` away, and then busy with each batch for `cost`. Each item learns the size of
+/// its batch.
 fn served(distance: Duration, cost: Duration) -> Batcher<(), usize, ()> {
     let processor = Arc::new(Semaphore::new(1));
     Batcher::pipelined(Limits { queued: 8_192, batch: 1_024, ..PIPELINED }, move |items: Vec<()>, _| {
@@ -346,8 +347,8 @@ async fn batches_grow_where_the_processor_is_the_limit() {
     assert!(mean >= 48, "of 64 clients, {mean} travel together");
 }
 
-/// The server responds to the first call after `first`, if given, and to no other. Returns the sizes of the batches in flight, and
-/// how many of 400 items were refused.
+/// The server responds to the first call after `first`, if given, and to no other. Returns the sizes of the batches in
+/// flight, and how many of 400 items were refused.
 async fn behind_a_stall(first: Option<Duration>, weight: usize) -> (Vec<usize>, usize) {
     let (calls, mut seen) = mpsc::unbounded_channel();
     let batcher = Batcher::pipelined(PIPELINED, move |items: Vec<Option<Duration>>, _| {

@@ -240,8 +240,8 @@ proptest! {
         }
     }
 
-    /// Reads a list page by page while the catalogue changes. Items that match all the time come exactly once, in order, and no
-    /// item comes twice.
+    /// Reads a list page by page while the catalogue changes. Items that match all the time come exactly once, in
+    /// order, and no item comes twice.
     #[test]
     fn a_cursor_survives_changes(before in steps(), between in vec(steps(), 0..6), query in queries(), limit in 1..5_usize) {
         let query = &query[0];

@@ -122,7 +122,8 @@ fn is_fact(action: &Action) -> bool {
     }
 }
 
-/// Only a fact makes the store owe a unit, and it grants none that a debt claims. `before` is what it owed before the entry.
+/// Only a fact makes the store owe a unit, and it grants none that a debt claims. `before` is what it owed before the
+/// entry.
 pub(super) fn check_entry(replica: &Replica, commands: &[Command], answers: &[Answer], before: &Units) {
     let owes_more = stock(replica, |stock| stock.owed).iter().any(|(at, units)| Some(units) > before.get(at));
     assert!(!owes_more || commands.iter().any(|command| is_fact(&command.action)), "{commands:?}");

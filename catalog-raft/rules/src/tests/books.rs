@@ -1,5 +1,6 @@
 //! A seeded shop keeps its own books and counts its own units. After any baskets, holds, returns, refunds and edits of
-//! kits, the store's net sales agree with them to the cent, and its stock to the unit, also after restarts and restores.
+//! kits, the store's net sales agree with them to the cent, and its stock to the unit, also after restarts and
+//! restores.
 
 mod receipt;
 

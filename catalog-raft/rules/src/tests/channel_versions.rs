@@ -1,4 +1,5 @@
-//! Whatever the order and the repeats of a channel's versions, stock, lists and sales end as if only the newest had arrived.
+//! Whatever the order and the repeats of a channel's versions, stock, lists and sales end as if only the newest had
+//! arrived.
 
 use std::collections::BTreeMap;
 

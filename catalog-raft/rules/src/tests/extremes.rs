@@ -1,7 +1,9 @@
-//! No command or query trips an overflow check. Releases have these checks, and a command that tripped one would stop every replica.
+//! No command or query trips an overflow check. Releases have these checks, and a command that tripped one would stop
+//! every replica.
 //!
-//! Commands and queries are generated from their types, so they include every field. Names mostly refer to what exists, numbers lie
-//! at the limits, and some commands are repeated until a sum of the largest quantities would exceed 64 bits.
+//! Commands and queries are generated from their types, so they include every field. Names mostly refer to what exists,
+//! numbers lie at the limits, and some commands are repeated until a sum of the largest quantities would exceed 64
+//! bits.
 
 use std::collections::BTreeSet;
 

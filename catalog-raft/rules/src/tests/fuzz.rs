@@ -57,7 +57,8 @@ fn fuzz_keys() {
     fuzz_values("keys of orders", made(), |version| version_key(*version).to_vec(), |key| read_version_key(key).ok());
 }
 
-/// A snapshot of random rows, each of them readable, is either refused or gives a catalogue with the hash that it claims.
+/// A snapshot of random rows, each of them readable, is either refused or gives a catalogue with the hash that it
+/// claims.
 #[test]
 fn fuzz_restored_states() {
     let rows = (

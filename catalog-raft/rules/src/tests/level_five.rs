@@ -1,4 +1,5 @@
-//! At level 5 this program must decide and store exactly as release `8f07379` does, because both share a group during an upgrade.
+//! At level 5 this program must decide and store exactly as release `8f07379` does, because both share a group during
+//! an upgrade.
 
 use catalog_model::{Action, Command, CommandId, Existing, KeyOrigin, Line, NewItem, encoding::encode};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};

@@ -1,4 +1,5 @@
-//! A model of the catalogue, as simple as possible: it copies all items, keeps all history, and updates nothing in place.
+//! A model of the catalogue, as simple as possible: it copies all items, keeps all history, and updates nothing in
+//! place.
 
 use std::collections::BTreeMap;
 

@@ -92,7 +92,8 @@ fn a_restore_pauses_the_sales_that_may_have_gone_on() {
     let mut shop = Shop::new(&[1; 7]);
     let opens = |item, at_ms| edit_profile(item, |profile| profile.opens_at_ms = Some(Some(at_ms)));
     let place = |item| join("a", (item, 1), catalog_model::v2::Wait::new(600, None));
-    // 1 has early places, 2 a list, 3 a hold from its list, and 4 is due. The others have no sale, or one that nobody has joined.
+    // 1 has early places, 2 a list, 3 a hold from its list, and 4 is due. The others have no sale, or one that nobody
+    // has joined.
     for action in [opens(1, LATER_MS), place(1), hold(&[(2, 1), (5, 1)]), place(2), opens(3, LATER_MS), place(3)] {
         shop.ok(action);
     }

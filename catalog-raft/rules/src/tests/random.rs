@@ -204,8 +204,8 @@ proptest! {
         let mut replica = Replica::new(Limits { revisions: 8, records: 12, ..Limits::default() });
         let mut effects = BTreeMap::new();
         let mut made = BTreeMap::new();
-        // An id made by a front end is only remembered within the window. If a client uses it as its own key after that, the
-        // command is a new one, so such ids are left out.
+        // An id made by a front end is only remembered within the window. If a client uses it as its own key after
+        // that, the command is a new one, so such ids are left out.
         let from = |origin| {
             let commands = log.iter().flatten().filter(move |command| command.origin == origin);
             commands.map(|command| command.id).collect::<BTreeSet<_>>()

@@ -38,7 +38,8 @@ pub(super) fn assert_reconciles(store: &Store) {
     assert_eq!(books.not_checked.everything.is_some(), store.meta.journal.since == 0, "{books:?}");
 }
 
-/// The differences after a bug has written other values into a table. It did so on all replicas, so the hashes fit the rows.
+/// The differences after a bug has written other values into a table. It did so on all replicas, so the hashes fit the
+/// rows.
 fn planted<T: Serialize + DeserializeOwned>(shop: &Shop, table: Table, bug: impl Fn(&mut T)) -> Reconciliation {
     let mut store = shop.replica.store.clone();
     assert_reconciles(&store);

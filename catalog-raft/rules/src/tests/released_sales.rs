@@ -1,4 +1,5 @@
-//! Sales of released levels keep their hashes. Many requests here have several faults, since which one is named is stored.
+//! Sales of released levels keep their hashes. Many requests here have several faults, since which one is named is
+//! stored.
 
 use catalog_model::{
     Buyer, CommandId, GuardedLine, KeyOrigin, Line, MAX_NUMBER,

@@ -1,5 +1,5 @@
-//! Whenever an entry changes the stock response of an item, it tells caches so. `Replica` and `extremes` check this for each
-//! entry that they apply, so it holds for the commands of all generators.
+//! Whenever an entry changes the stock response of an item, it tells caches so. `Replica` and `extremes` check this for
+//! each entry that they apply, so it holds for the commands of all generators.
 
 use catalog_model::{Change, Event, ItemNumber, encoding::decode, v2::ItemDetails};
 

@@ -1,5 +1,6 @@
-//! Random histories of all commands across the rises to levels 6 and 7, one step of background work at a time. They check the properties of
-//! waiting lists, the sums of the journal, and that a replica which restarts after each entry decides like one that never does.
+//! Random histories of all commands across the rises to levels 6 and 7, one step of background work at a time. They
+//! check the properties of waiting lists, the sums of the journal, and that a replica which restarts after each entry
+//! decides like one that never does.
 
 use std::collections::BTreeMap;
 

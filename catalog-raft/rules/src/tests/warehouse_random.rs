@@ -1,5 +1,6 @@
-//! Random histories of shipments and locations among all other commands. Stock, holds, orders and the journal must agree after each
-//! entry, and a replica that is rebuilt from its rows each time must decide like one that never restarts.
+//! Random histories of shipments and locations among all other commands. Stock, holds, orders and the journal must
+//! agree after each entry, and a replica that is rebuilt from its rows each time must decide like one that never
+//! restarts.
 
 use std::collections::BTreeMap;
 

@@ -76,7 +76,8 @@ fn a_window_that_is_full_writes_what_leaves_it() {
     assert_eq!(due, [(1, Some(1))]);
 }
 
-/// A restart notes sold items order by order, and `apply` notes them by number. Both must write the rows in the same order.
+/// A restart notes sold items order by order, and `apply` notes them by number. Both must write the rows in the same
+/// order.
 #[test]
 fn rows_that_are_due_come_in_one_order_after_a_restart_too() {
     let mut replica = Replica::stocked(&[5, 5]);

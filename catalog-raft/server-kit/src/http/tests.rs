@@ -65,8 +65,8 @@ thread_local! {
     static LOGGED: RefCell<Vec<u8>> = RefCell::default();
 }
 
-/// The subscriber is global because `tracing` caches for all threads whether a call site is enabled. A test without a subscriber
-/// that got there first would disable it for the others.
+/// The subscriber is global because `tracing` caches for all threads whether a call site is enabled. A test without a
+/// subscriber that got there first would disable it for the others.
 pub(super) fn capture_log() {
     static INSTALLED: Once = Once::new();
     INSTALLED.call_once(|| tracing_subscriber::fmt().with_ansi(false).with_writer(|| Log).init());

@@ -85,7 +85,8 @@ pub fn up_for() -> Duration {
     Duration::new(since.tv_sec.unsigned_abs(), since.tv_nsec as u32)
 }
 
-/// Completes when SIGTERM or SIGINT arrives. The call installs the handlers, so a signal before the first poll counts too.
+/// Completes when SIGTERM or SIGINT arrives. The call installs the handlers, so a signal before the first poll counts
+/// too.
 pub fn terminated() -> impl Future<Output = ()> {
     let handlers = (signal(SignalKind::terminate()), signal(SignalKind::interrupt()));
     async move {

@@ -1,8 +1,9 @@
 //! When a leader can give a read index without asking anybody: the follower that asks, and the leader, are a majority.
 //!
-//! Both look at their votes after the read has begun. If both are still in the leader's term, no later leader was elected before
-//! the read, because that takes a saved vote of one of them. A handover is such an election too. No clock is involved, so the
-//! request may be delayed or repeated, but it serves no read that began after the follower looked.
+//! Both look at their votes after the read has begun. If both are still in the leader's term, no later leader was
+//! elected before the read, because that takes a saved vote of one of them. A handover is such an election too. No
+//! clock is involved, so the request may be delayed or repeated, but it serves no read that began after the follower
+//! looked.
 
 use catalog_model::{NodeId, Revision};
 use catalog_net::route::Witness;

@@ -1,4 +1,5 @@
-//! Reads of orders, the journal, sales and changed items, which may have to wait for the indexer or for a cursor's revision.
+//! Reads of orders, the journal, sales and changed items, which may have to wait for the indexer or for a cursor's
+//! revision.
 
 use std::time::Duration;
 

@@ -73,8 +73,8 @@ fn fuzz_snapshots() {
         let at = at.index(frames.len());
         frames[at].1 = spoil(std::mem::take(&mut frames[at].1), &lies);
         let lied = verified(&file(&frames));
-        // Rows may be split differently, but none is added, lost or changed. The installation checks the items together with their
-        // orders.
+        // Rows may be split differently, but none is added, lost or changed. The installation checks the items together
+        // with their orders.
         assert!(lied.is_err() || read(&path) == header.state.hashes);
     });
 }

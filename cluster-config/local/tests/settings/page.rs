@@ -23,7 +23,8 @@ fn code(text: &str) -> Option<&str> {
     text.strip_prefix('`')?.strip_suffix('`')
 }
 
-/// The rows with five cells whose first is code. They belong to the TOML table that their heading names, if it names one.
+/// The rows with five cells whose first is code. They belong to the TOML table that their heading names, if it names
+/// one.
 pub fn rows() -> Vec<Row> {
     let (mut rows, mut table) = (Vec::new(), "");
     for line in SETTINGS.lines() {

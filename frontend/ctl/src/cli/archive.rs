@@ -30,7 +30,8 @@ pub enum ArchiveAction {
         #[arg(long, env = "CATALOG_STORE_TAKE_TURNS")]
         take_turns: bool,
     },
-    /// Show what can be recovered, any gaps, and how far the archive is behind. Fails if the newest state cannot be recovered
+    /// Show what can be recovered, any gaps, and how far the archive is behind. Fails if the newest state cannot be
+    /// recovered
     Status {
         /// The URL of the archive, such as s3://bucket/shop. With a URL, no layout or running cluster is needed
         /// [default: the layout's archive]

@@ -2,7 +2,8 @@
 //!
 //! # If the response was lost
 //!
-//! The batch is sent again with the same key. The store remembers the key for at least 24 hours, and repeats the first response. After that, it treats the batch as a new one:
+//! The batch is sent again with the same key. The store remembers the key for at least 24 hours, and repeats the first
+//! response. After that, it treats the batch as a new one:
 //!
 //! * With `--existing keep` or `update` the items end up the same, whether the batch was done before or not. Only the
 //!   counts of added and kept or updated items differ.

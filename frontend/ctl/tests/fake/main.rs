@@ -1,4 +1,5 @@
-//! Runs `catalogctl` against a fake store that behaves as the test says: it loses answers, forgets keys, or is unavailable.
+//! Runs `catalogctl` against a fake store that behaves as the test says: it loses answers, forgets keys, or is
+//! unavailable.
 
 mod absent_units;
 mod backup_file;

@@ -1,4 +1,5 @@
-//! Every ordinary file has a way in, a suggested command is right or does not run, and an edited export means what a person means.
+//! Every ordinary file has a way in, a suggested command is right or does not run, and an edited export means what a
+//! person means.
 
 use std::fs;
 

@@ -19,7 +19,8 @@ use crate::{Run, backup_file::BackupFile, ctl_alone, program};
 
 const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/e2e/released");
 const ITEMS: u64 = 10_000;
-/// The item that each order has. It is tracked only after the last one, so the check must keep something of every order.
+/// The item that each order has. It is tracked only after the last one, so the check must keep something of every
+/// order.
 const POSTAGE: u64 = ITEMS;
 const BATCH: u64 = 500;
 const MAX_PEAK_MB: u64 = 100;

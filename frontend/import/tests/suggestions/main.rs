@@ -1,5 +1,5 @@
-//! Tables with known sums, unfamiliar headers and decoy columns. An import gives those sums or asks, and so does one that takes
-//! every suggestion.
+//! Tables with known sums, unfamiliar headers and decoy columns. An import gives those sums or asks, and so does one
+//! that takes every suggestion.
 
 mod containers;
 mod examples;

@@ -17,7 +17,8 @@ const WAREHOUSE_SINCE: u64 = 7;
 /// The level that brought ranked searches.
 const RELEVANCE_SINCE: u64 = 8;
 
-/// Each new feature either works, or is refused without effect and works under the same key once the upgrade is finished.
+/// Each new feature either works, or is refused without effect and works under the same key once the upgrade is
+/// finished.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn new_features_wait_for_the_end_of_an_upgrade() {
     let Some((cluster, _, new, old_level)) =

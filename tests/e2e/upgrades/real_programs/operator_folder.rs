@@ -1,5 +1,5 @@
-//! The operator's folder and the bundles of a release are stored data. The release's own programs write them for each run, because
-//! the certificates in a saved copy would expire.
+//! The operator's folder and the bundles of a release are stored data. The release's own programs write them for each
+//! run, because the certificates in a saved copy would expire.
 
 use std::{
     fs,
@@ -57,7 +57,8 @@ async fn write_folder(old: &Path, folder: &Path) -> String {
     printed.split_whitespace().find(|word| word.len() == 64).unwrap().to_owned()
 }
 
-/// Puts the bundle's files where the servers read them, as `install` does under systemd. Returns the bundle's serial number.
+/// Puts the bundle's files where the servers read them, as `install` does under systemd. Returns the bundle's serial
+/// number.
 fn unpack(folder: &Path) -> u64 {
     let bundle = Bundle::read(&folder.join(BUNDLE)).unwrap();
     fs::create_dir_all(folder.join("machine/tls")).unwrap();

@@ -229,7 +229,8 @@ async fn largest_batch(stage: &Stage<'_>) -> anyhow::Result<String> {
     slowest(&history)
 }
 
-/// Replica 2 lacks few entries, but megabytes. Either it leads afterwards, or the handover is refused and changes nothing.
+/// Replica 2 lacks few entries, but megabytes. Either it leads afterwards, or the handover is refused and changes
+/// nothing.
 async fn handover_to_laggard(stage: &Stage<'_>) -> anyhow::Result<String> {
     stage.impose("machine 2 has a narrow link", stage.links(Link::narrow(NARROW), |one, _| one == 2));
     stage.import_at_once().await?;

@@ -116,8 +116,8 @@ impl<'a> Stage<'a> {
         self.count(Importer::new(self.buyer(1), MAX_ROWS).at_once().await)
     }
 
-    /// Customers come to `machines` in turn until `work` is done, without waiting for each other. Each request must succeed `within`
-    /// that time.
+    /// Customers come to `machines` in turn until `work` is done, without waiting for each other. Each request must
+    /// succeed `within` that time.
     pub async fn sell_during<T>(
         &self,
         machines: &[NodeId],

@@ -31,7 +31,8 @@ pub struct Uplink {
 }
 
 impl Flow {
-    /// Takes note of a packet that turmoil holds, and returns whether it arrives now. Call it in the order of the packets.
+    /// Takes note of a packet that turmoil holds, and returns whether it arrives now. Call it in the order of the
+    /// packets.
     pub fn arrives(&mut self, number: u64, bytes: usize, now: Duration) -> bool {
         if Some(number) > self.last_written {
             self.last_written = Some(number);

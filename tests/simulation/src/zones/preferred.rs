@@ -1,4 +1,5 @@
-//! The leadership goes to the preferred replica, leaves it while its machine is sick, and returns. Orders succeed all the while.
+//! The leadership goes to the preferred replica, leaves it while its machine is sick, and returns. Orders succeed all
+//! the while.
 
 use std::{cell::Cell, time::Duration};
 

@@ -34,7 +34,8 @@ impl Request {
     const ALL: [Self; 5] = [Self::Order, Self::Hold, Self::Change, Self::LinearizableRead, Self::CacheMiss];
 }
 
-/// Fails unless a write takes one round trip on the leader's machine and two elsewhere, a linearizable read one, and a cache miss none.
+/// Fails unless a write takes one round trip on the leader's machine and two elsewhere, a linearizable read one, and a
+/// cache miss none.
 pub async fn count(zones: &Zones, round_trip: Duration, seed: u64) -> anyhow::Result<()> {
     let mut load = Load { zones, rng: StdRng::seed_from_u64(seed), unread: Cell::new(10) };
     let leader = zones.leader().await?;
@@ -78,7 +79,8 @@ struct Load<'a> {
 }
 
 impl Load<'_> {
-    /// Sends requests at random times. Returns their mean seconds, by kind and by whether they went to the leader's machine.
+    /// Sends requests at random times. Returns their mean seconds, by kind and by whether they went to the leader's
+    /// machine.
     async fn run(
         &mut self,
         (rate, seconds): (u32, u32),

@@ -1,9 +1,9 @@
-//! From its first entry on, the journal has exactly the orders of the ledger. `no_lost_ack` and `holds` show that the ledger has
-//! the acknowledged orders of the other clients.
+//! From its first entry on, the journal has exactly the orders of the ledger. `no_lost_ack` and `holds` show that the
+//! ledger has the acknowledged orders of the other clients.
 //!
-//! A channel's order shows its newest version, whose lines may be split or repriced. So it is compared by item, with its
-//! corrections. The merchant never changes how many units were ordered. A correction of any other order only moves the
-//! share of a refund.
+//! A channel's order shows its newest version, whose lines may be split or repriced. So it is compared by item, with
+//! its corrections. The merchant never changes how many units were ordered. A correction of any other order only moves
+//! the share of a refund.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 

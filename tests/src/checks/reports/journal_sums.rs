@@ -1,4 +1,5 @@
-//! Each item begins with its one `opening` or `added` entry. If it is tracked, its changes add up to its available and held units.
+//! Each item begins with its one `opening` or `added` entry. If it is tracked, its changes add up to its available and
+//! held units.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,5 @@
-//! Sales by period and by item equal the sums of a full scan. A return counts at its own time, or at its order's if it is older
-//! than the journal. A channel's order counts at its first price, which only the journal has.
+//! Sales by period and by item equal the sums of a full scan. A return counts at its own time, or at its order's if it
+//! is older than the journal. A channel's order counts at its first price, which only the journal has.
 
 use std::{
     cmp::Reverse,

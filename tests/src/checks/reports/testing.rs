@@ -31,8 +31,8 @@ fn order(revision: u64, id: u128) -> OrderDetails {
     OrderDetails::new(order.into(), Buyer::default(), vec![Line { item_number: 1, quantity: 1 }])
 }
 
-/// The first order and its return are older than the journal, and it is erased. The second is returned in the next period.
-/// The third is a channel's, which has lowered its price from 12.
+/// The first order and its return are older than the journal, and it is erased. The second is returned in the next
+/// period. The third is a channel's, which has lowered its price from 12.
 pub fn correct() -> (OfficeHistory, Reports) {
     let mut journal = vec![
         entry(5, EntryKind::Opening, None, 9),

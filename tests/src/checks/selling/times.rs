@@ -35,7 +35,8 @@ impl<'a> Times<'a> {
         let plain = history.writes.iter().filter_map(|write| Some((write.start, write.end, write.decided_at()?)));
         let (mut answered, mut sent): (Vec<_>, Vec<_>) =
             plain.map(|(start, end, revision)| ((end, revision), (start, revision))).unzip();
-        // `upgrade-required` needs no log entry, so it also comes while the store takes no writes and its time stands still.
+        // `upgrade-required` needs no log entry, so it also comes while the store takes no writes and its time stands
+        // still.
         let is_logged = |asked: &&Asked| asked.is_decided() && !asked.was_refused("upgrade-required");
         for asked in history.selling.asked.iter().filter(is_logged) {
             let Some(revision) = asked.revision else { continue };

@@ -1,7 +1,8 @@
 //! Units do not stay free while the head of the list could have them.
 //!
-//! The promise is five seconds with a leader. The check counts log entries instead: only a leader commits them, and each one
-//! serves lists as short as these completely. Nothing else takes units while the head waits, so units that were free once stay so.
+//! The promise is five seconds with a leader. The check counts log entries instead: only a leader commits them, and
+//! each one serves lists as short as these completely. Nothing else takes units while the head waits, so units that
+//! were free once stay so.
 
 use anyhow::ensure;
 

@@ -1,4 +1,5 @@
-//! A sale opens once, and not before its time unless the seller asks. Nothing is sold or drawn before that, and nothing is drawn again.
+//! A sale opens once, and not before its time unless the seller asks. Nothing is sold or drawn before that, and nothing
+//! is drawn again.
 
 use std::collections::HashMap;
 

@@ -31,7 +31,8 @@ fn place(id: u128, quantity: u64, first: PlaceView, reads: &[(u64, PlaceView)]) 
     Place { id, quantity, may_time_out: false, acknowledged: Duration::ZERO, first, reads, lapsed: false }
 }
 
-/// Three units open at revision 20. The first place gets two, the second waits for a restock at 60, and the third is sold out at 70.
+/// Three units open at revision 20. The first place gets two, the second waits for a restock at 60, and the third is
+/// sold out at 70.
 fn judged(change: impl FnOnce(&mut LimitedSale, &mut Vec<JournalEntry>)) -> Findings {
     let late = waiting(30, Some((3, 2)));
     let places = vec![

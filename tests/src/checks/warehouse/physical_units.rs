@@ -1,7 +1,8 @@
-//! Every unit on sale is on a shelf at the location that the store names, or is promised by a supplier, and is sold to nobody.
-//! The store owes exactly the sold units that are neither, and grants no order that leaves it owing.
+//! Every unit on sale is on a shelf at the location that the store names, or is promised by a supplier, and is sold to
+//! nobody. The store owes exactly the sold units that are neither, and grants no order that leaves it owing.
 //!
-//! Where the units are follows from what the storekeeper or the merchant carried. No figure of the store enters into that.
+//! Where the units are follows from what the storekeeper or the merchant carried. No figure of the store enters into
+//! that.
 
 use std::collections::BTreeMap;
 

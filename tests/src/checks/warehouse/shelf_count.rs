@@ -1,4 +1,5 @@
-//! After a count of the shelf, no more units leave than were counted or have arrived since, and the store knows how many are left.
+//! After a count of the shelf, no more units leave than were counted or have arrived since, and the store knows how
+//! many are left.
 
 use std::collections::BTreeMap;
 

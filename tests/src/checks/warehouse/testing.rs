@@ -18,7 +18,8 @@ fn stocks(available: i64, committed: i64, north: i64) -> Stocks {
     Stocks::from([(at("main"), shelf(available, committed)), (at("north"), shelf(north, 0))])
 }
 
-/// Five units arrive, one moves north, and two are sold. Three are counted, one is shipped, and an order of three is refused.
+/// Five units arrive, one moves north, and two are sold. Three are counted, one is shipped, and an order of three is
+/// refused.
 fn correct() -> (Vec<Step>, Vec<JournalEntry>) {
     let line = |sold, shipped, shown| vec![LineEvent { item: 1, sold, shipped, shown, ..LineEvent::default() }];
     let shortage =

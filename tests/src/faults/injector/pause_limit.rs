@@ -1,7 +1,7 @@
 //! Resumes a paused server in time while the injector is busy.
 //!
-//! A step such as filling a disk can take many seconds. A front end that stayed paused meanwhile would make its clients time out,
-//! and `liveness` would blame the store.
+//! A step such as filling a disk can take many seconds. A front end that stayed paused meanwhile would make its clients
+//! time out, and `liveness` would blame the store.
 
 use std::{
     sync::mpsc::{RecvTimeoutError, Sender, channel},

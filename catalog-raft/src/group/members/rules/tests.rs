@@ -140,7 +140,8 @@ fn a_change_waits_for_the_last_one_and_must_be_based_on_the_newest_membership() 
     assert!(matches!(late, Err(Refusal::Final(why)) if why.contains("changed meanwhile")));
 }
 
-/// The removal of a leader asks its successor at once. Followers answer its heartbeats before they have stored its first entry.
+/// The removal of a leader asks its successor at once. Followers answer its heartbeats before they have stored its
+/// first entry.
 #[test]
 fn a_change_waits_until_a_new_leader_has_committed_an_entry() {
     let new = Group { has_committed_in_term: false, ..group(&[1, 2, 3, 4], &[5]) };

@@ -1,5 +1,5 @@
-//! Seeded histories of three copies of the folder and three machines. The data is a set here; `tests/archive/tokens.rs` has
-//! histories with real servers, backups and archives.
+//! Seeded histories of three copies of the folder and three machines. The data is a set here; `tests/archive/tokens.rs`
+//! has histories with real servers, backups and archives.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -120,7 +120,8 @@ impl History {
         }
     }
 
-    /// Whatever has happened, `pull` and `apply` work from each copy, and lead to exactly the tokens that are not removed.
+    /// Whatever has happened, `pull` and `apply` work from each copy, and lead to exactly the tokens that are not
+    /// removed.
     fn converge(&mut self) {
         let all = Vec::from_iter(self.copies.iter().chain(&self.store.machines).map(Folder::contents));
         let mut expected = BTreeSet::from_iter(all.iter().flat_map(|it| &it.tokens).map(|token| token.sha256.clone()));

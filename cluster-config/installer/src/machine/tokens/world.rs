@@ -1,4 +1,5 @@
-//! Folders and machines in temporary directories. Their files pass through the code of the commands, without ssh and systemd.
+//! Folders and machines in temporary directories. Their files pass through the code of the commands, without ssh and
+//! systemd.
 
 use std::{
     fs,
