@@ -18,6 +18,7 @@ mod client;
 mod elections;
 mod failover;
 mod fence;
+mod frame_kind;
 mod heartbeats;
 mod identity;
 mod links;
@@ -38,10 +39,10 @@ mod wire;
 #[cfg(test)]
 mod tests;
 
-pub use channel::unexpected_frame;
 pub use client::{Network, PeerClient};
 pub use elections::Elections;
 pub use failover::Failover;
+pub use frame_kind::unexpected_frame;
 pub use identity::Identity;
 pub use probes::PROBE_TIMEOUT;
 pub use pulses::start_pulses;

@@ -10,7 +10,8 @@ const PROVIDER = process.env.PROVIDER ?? "http://127.0.0.1:8001";
 const HOLD_SECONDS = Number(process.env.HOLD_SECONDS ?? 2100); // A Stripe checkout lasts at least 30 minutes.
 // What each code takes off, in minor units.
 const VOUCHERS = new Map(Object.entries(JSON.parse(process.env.VOUCHERS ?? "{}")));
-const EXTRA_DECIMALS = new Map([["ISK", 2], ["UGX", 2], ["MGA", -2]]); // Stripe has so many more than ISO 4217 and the store, or fewer.
+// How many more decimals Stripe has than ISO 4217 and the store, or how many fewer.
+const EXTRA_DECIMALS = new Map([["ISK", 2], ["UGX", 2], ["MGA", -2]]);
 const IN_TENS = ["BHD", "JOD", "KWD", "OMR", "TND"]; // Of their three decimals, the last must be 0.
 
 /** @typedef {Record<string, any>} Json */
@@ -85,7 +86,8 @@ async function settle(payment, id) {
     return refunded ? null : buy(payment, id);
   });
   if (!order && metadata.sold) throw new ReviewError("it may have been shipped, but the store has no order");
-  if (!order) await store.orders.cancel(id, { unless_bought: true }); // After this, no request that is on its way can buy it.
+  // After this, no request that is on its way can buy it.
+  if (!order) await store.orders.cancel(id, { unless_bought: true });
   if (status === "pending") return "pending";
   if (!order || order.state === "cancelled") return refund(payment.id, amount, amount - refunded);
   const credited = (order.returned_total ?? 0) + (order.refunded ?? 0);
@@ -93,7 +95,8 @@ async function settle(payment, id) {
   if (!paysFor(payment, order) || (refunded - extras) * order.total > credited * subtotal) {
     throw new ReviewError("the order stands, but the money does not match it");
   }
-  if (order.returned) return "returned"; // Perhaps for an exchange: whoever took the units back decides about the money.
+  // Perhaps for an exchange: whoever took the units back decides about the money.
+  if (order.returned) return "returned";
   // The provider still knows this after the store is restored.
   if (!metadata.sold && !(await provider(`/${payment.id}`, { metadata: { sold: "yes" } }))) throw new Error("it is not marked as sold");
   return "sold"; // Ship it, once for each order id.
@@ -142,7 +145,8 @@ function providerAmount({ total, currency }) {
 const paysFor = ({ currency, subtotal }, purchase) => [null, purchase.currency].includes(currency) && subtotal === providerAmount(purchase);
 
 /** @param {unknown} error @returns {error is Refused} */
-const isFinal = (error) => error instanceof Refused && ![401, 403].includes(error.status); // A wrong token settles nothing.
+// A wrong token settles nothing.
+const isFinal = (error) => error instanceof Refused && ![401, 403].includes(error.status);
 
 // Null if the provider refuses. Throws without a definite answer: 409 means that the key is in progress.
 /** @param {string} path @param {Json} [body] @param {string} [key] @returns {Promise<Json | null>} */

@@ -20,8 +20,8 @@ use catalog_model::{
 
 pub use conditions::Conditions;
 pub use count::{parse_count, parse_counts};
+pub(crate) use import::keys_taken;
 pub use import::parse_import;
-pub(crate) use import::{keys_taken, of_row};
 pub use name::{ItemName, no_such_item};
 pub use parse::{check_encoding, parse_change, parse_content_type, parse_if_match, parse_new_item, tags_match};
 pub use query::{ItemPage, MAX_SKUS, parse_list, parse_page};

@@ -6,11 +6,9 @@
 
 use crate::{
     problem::nothing_done,
-    symptoms::{Finding, HALTED, SICK, STALLED, STARTING, SYMPTOMS, WRONG_CLOCK},
+    symptoms::{Finding, HALTED, IS_SICK, SICK, STALLED, STARTING, SYMPTOMS, Unready, WRONG_CLOCK},
 };
 
-/// Separates the name of a sick replica from its symptom, in warnings and in the reason of `/readyz`.
-pub const IS_SICK: &str = "is sick:";
 /// Begins the reason of `/readyz` while the disk is stalled.
 pub const STALLED_DISK: &str = "the disk has not finished a sync";
 /// Begins the warning about a clock that differs from the other replicas' clocks.
@@ -24,8 +22,8 @@ pub const HALTED_AT: &str = "halted at";
 /// Part of the refusal of a backup while the replica sends another backup.
 pub const BUSY: &str = "is making another backup";
 
-/// Gives codes to the `warnings` of a replica that sends no findings.
-pub(crate) fn findings(replica: &str, warnings: &[String]) -> Vec<Finding> {
+/// The findings in a status of `replica`: those that it has `sent`, or else those that its `warnings` describe.
+pub fn findings(replica: &str, sent: &[Finding], warnings: &[String]) -> Vec<Finding> {
     // In the order of `SYMPTOMS`.
     const BEGINNINGS: [&str; 5] = ["small packets", "it leads", "a round trip", "a sync", "probes are"];
     let finding = |text: &String| match text.split_once(IS_SICK) {
@@ -35,17 +33,20 @@ pub(crate) fn findings(replica: &str, warnings: &[String]) -> Vec<Finding> {
         }
         None => Finding::new(if text.starts_with(CLOCK_IS) { WRONG_CLOCK } else { "other" }, replica, text),
     };
-    warnings.iter().map(finding).collect()
+    if sent.is_empty() { warnings.iter().map(finding).collect() } else { sent.to_vec() }
 }
 
-/// The state of a replica whose `/readyz` gives only the reason `why`.
-pub(crate) fn unready_state(why: &str) -> Option<&'static str> {
-    // The rest of a halted replica's reason is a panic's message, which may contain any words.
-    if is_halted(why) {
-        return Some(HALTED);
+/// Reads the body of an error response of `/readyz`. If it has no state, the state and the symptoms come from its reason.
+pub fn unready(body: &[u8]) -> Unready {
+    let mut unready = Unready::parse(body);
+    if unready.state.is_none() {
+        let states = [(STALLED_DISK, STALLED), (IS_SICK, SICK), (NO_MEMBER_YET, STARTING), (NOT_CHECKED_YET, STARTING)];
+        let state = states.into_iter().find(|(words, _)| unready.why.contains(words)).map(|(_, state)| state);
+        // The rest of a halted replica's reason is a panic's message, which may contain any words.
+        unready.state = if is_halted(&unready.why) { Some(HALTED) } else { state };
+        unready.findings = findings("", &[], &Vec::from_iter(unready.why.split("; ").map(Into::into)));
     }
-    let states = [(STALLED_DISK, STALLED), (IS_SICK, SICK), (NO_MEMBER_YET, STARTING), (NOT_CHECKED_YET, STARTING)];
-    states.into_iter().find(|(words, _)| why.contains(words)).map(|(_, state)| state)
+    unready
 }
 
 /// Whether a replica refused a connection with the reason `why` because it has halted.
@@ -77,7 +78,6 @@ pub fn lacks_option(usage_error: &str, option: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::symptoms::Unready;
 
     #[test]
     fn the_sentences_of_1_4_0_get_the_codes_of_today() {
@@ -90,7 +90,7 @@ mod tests {
             "its clock is 9 s behind the other replicas: synchronise the clocks, for example with NTP",
             "the last drill has failed: run catalogctl archive verify",
         ];
-        let found = findings("a", &warnings.map(Into::into));
+        let found = findings("a", &[], &warnings.map(Into::into));
         let codes = Vec::from_iter(found.iter().map(|finding| format!("{} {}", finding.subject, finding.code)));
         let expected = "b large_packets_lost, a no_commits, b slow_responses, a slow_disk, b unreliable, \
                         a wrong_clock, a other";
@@ -100,8 +100,8 @@ mod tests {
 
     #[test]
     fn a_state_in_the_response_overrules_its_sentence() {
-        assert_eq!(Unready::parse(br#"{"error": "halted at entry 7: a is sick:"}"#).state, Some(HALTED));
-        assert_eq!(Unready::parse(br#"{"error": "any words", "state": "stalled"}"#).state, Some(STALLED));
-        assert_eq!(Unready::parse(br#"{"error": "a is sick: x", "state": "unready"}"#).state, None);
+        assert_eq!(unready(br#"{"error": "halted at entry 7: a is sick:"}"#).state, Some(HALTED));
+        assert_eq!(unready(br#"{"error": "any words", "state": "stalled"}"#).state, Some(STALLED));
+        assert_eq!(unready(br#"{"error": "a is sick: x", "state": "unready"}"#).state, Some("unready"));
     }
 }

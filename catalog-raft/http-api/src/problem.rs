@@ -86,6 +86,11 @@ impl Problem {
     }
 }
 
+/// Turns the problem of the row at position `index` of a batch of items or counts into the problem of the whole batch.
+pub(crate) fn of_row(index: usize, problem: Problem) -> Problem {
+    Problem { detail: format!("row {index}: {}; nothing was done", problem.detail), ..problem }.with("index", index)
+}
+
 /// The 400 for a malformed request. `detail` says in one sentence what is wrong.
 pub fn bad_request(detail: impl Into<String>) -> Problem {
     BAD_REQUEST.because(detail)

@@ -27,7 +27,7 @@ pub use self::{
     access::*, baskets::*, channels::*, declaration::Refusal, items::*, orders::*, requests::*, streams::*,
     temporary::*, unanswered::*, waiting_lists::*, warehouse::*,
 };
-use crate::{items::of_row, problem::Problem};
+use crate::problem::{Problem, of_row};
 
 /// The message for a command that took effect, but whose result is of a later release than this server.
 pub(crate) const UNREADABLE: &str = "the request took effect, but this server is too old to read the result: upgrade \

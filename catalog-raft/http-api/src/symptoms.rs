@@ -8,7 +8,8 @@ pub use diagnosis::{Diagnosis, diagnose};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::older_peers::{self, IS_SICK};
+/// Separates the name of a sick replica from its symptom. Releases up to 1.4.0 split warnings at these words.
+pub(crate) const IS_SICK: &str = "is sick:";
 
 /// The codes of the findings that mean that a replica's machine or network is sick.
 pub const SYMPTOMS: [&str; 5] = ["large_packets_lost", "no_commits", "slow_responses", "slow_disk", "unreliable"];
@@ -46,11 +47,6 @@ impl Finding {
         Self { code: code.to_owned(), subject: subject.to_string(), detail: detail.to_string() }
     }
 
-    /// The findings in a status of `replica`, which has only `warnings` if it is of an earlier release.
-    pub fn of_status(replica: &str, findings: &[Self], warnings: &[String]) -> Vec<Self> {
-        if findings.is_empty() { older_peers::findings(replica, warnings) } else { findings.to_vec() }
-    }
-
     /// Whether the finding says that the machine or network of its subject is sick.
     pub fn is_symptom(&self) -> bool {
         SYMPTOMS.contains(&self.code.as_str())
@@ -71,7 +67,7 @@ impl fmt::Display for Finding {
 #[derive(Debug, Clone, Default, PartialEq, Eq, thiserror::Error)]
 #[error("{why}")]
 pub struct Unready {
-    /// `None` unless the server is starting, stalled, sick or halted.
+    /// The state that a replica has given. `None` for other servers, and if there was no response.
     pub state: Option<&'static str>,
     pub why: String,
     /// The replica's own symptoms, all of which `why` mentions.
@@ -88,17 +84,14 @@ impl Unready {
         json!({"error": self.why, "state": self.state.unwrap_or(UNREADY), "findings": self.findings})
     }
 
-    /// Reads the body of any server's error response. A body that is not JSON becomes the reason.
+    /// Reads the body of any server's error response. A body that is not JSON becomes the reason. Tools call
+    /// `older_peers::unready`, which also understands replicas that give no state.
     pub fn parse(body: &[u8]) -> Self {
         let document: Value = serde_json::from_slice(body).unwrap_or_default();
         let text = String::from_utf8_lossy(body);
         let why = ["error", "detail", "why"].iter().find_map(|field| document[field].as_str()).unwrap_or(text.trim());
         let why = if why.is_empty() { "not ready" } else { why }.to_owned();
-        let Some(state) = document["state"].as_str() else {
-            let findings = older_peers::findings("", &Vec::from_iter(why.split("; ").map(Into::into)));
-            return Self { state: older_peers::unready_state(&why), why, findings };
-        };
-        let state = [STARTING, STALLED, SICK, HALTED].into_iter().find(|known| *known == state);
+        let state = [STARTING, STALLED, SICK, HALTED, UNREADY].into_iter().find(|known| document["state"] == *known);
         Self { state, why, findings: Deserialize::deserialize(&document["findings"]).unwrap_or_default() }
     }
 }

@@ -15,7 +15,7 @@ use catalog_model::{NodeId, frame::Frame};
 use catalog_net::frame::{Connected, Purpose};
 use tokio::{task::JoinSet, time::timeout};
 
-use super::identity::Identity;
+use super::{frame_kind::expected, identity::Identity};
 use crate::raft::Peer;
 
 /// How long a connection and its handshake may take, on top of the measured round trips.
@@ -234,15 +234,6 @@ impl Drop for BorrowedChannel {
             channels.insert(channel.to.target, channel);
         }
     }
-}
-
-pub(super) fn expected(frame: Frame, kind: u8) -> io::Result<Frame> {
-    if frame.kind == kind { Ok(frame) } else { Err(unexpected_frame(frame.kind)) }
-}
-
-/// The error for a frame whose kind is not allowed at this point of a connection.
-pub fn unexpected_frame(kind: u8) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, format!("an unexpected frame {kind}: check the sender's version"))
 }
 
 pub(super) fn closed() -> io::Error {

@@ -25,8 +25,9 @@ use tokio::time::{Instant, sleep, timeout};
 
 use self::appends::AppendSession;
 use super::{
-    channel::{Channel, Destination, VoteChannels, closed, expected, timed_out},
+    channel::{Channel, Destination, VoteChannels, closed, timed_out},
     elections::Elections,
+    frame_kind::expected,
     wire::{SnapshotBegin, SnapshotInstalled, TransferAnswer, TransferFrame, VoteAnswer, VoteFrame, kind},
 };
 use crate::{

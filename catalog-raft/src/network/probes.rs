@@ -17,7 +17,8 @@ use tokio::{
 };
 
 use super::{
-    channel::{Channel, Destination, closed, expected},
+    channel::{Channel, Destination, closed},
+    frame_kind::expected,
     identity::Identity,
     roles::Roles,
     wire::{Condition, PROBE_BYTES, kind},

@@ -12,7 +12,7 @@ use openraft::raft::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::channel::expected;
+use super::frame_kind::expected;
 use crate::{
     disk::codec::{StoredEntry, StoredLogId, StoredMembership, StoredVote},
     raft::TypeConfig,

@@ -6,7 +6,7 @@ use catalog_model::{
 };
 
 use super::{
-    import::{check_rows, of_row},
+    import::check_rows,
     invalid,
     parse::{check_promise, in_range},
 };
@@ -14,7 +14,7 @@ use crate::{
     body::{MAX_BATCH_BODY, MAX_BODY, check_identifier, optional_text, parse},
     json::{self, Integer},
     locations::optional_code,
-    problem::{Problem, bad_request},
+    problem::{Problem, bad_request, of_row},
 };
 
 /// Parses a [`json::StockCount`].

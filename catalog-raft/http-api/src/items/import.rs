@@ -17,7 +17,7 @@ use crate::{
     body::{MAX_BATCH_BODY, parse},
     json::{ImportBatch, ImportRow, Integer, ProblemRow},
     locations::first_stock,
-    problem::{Problem, bad_request, too_large},
+    problem::{Problem, bad_request, of_row, too_large},
     refusals::{INVALID, refusal},
 };
 
@@ -126,10 +126,6 @@ pub(crate) fn keys_taken(count: u64, taken: &[TakenRow], rows: &[NewItem]) -> Pr
     );
     let problem = Problem { detail, ..problem };
     if name == "sku" { problem.with("sku", &**key) } else { problem }
-}
-
-pub(crate) fn of_row(index: usize, problem: Problem) -> Problem {
-    Problem { detail: format!("row {index}: {}; nothing was done", problem.detail), ..problem }.with("index", index)
 }
 
 fn naming(problem: Problem, count: u64, rows: &[ProblemRow]) -> Problem {

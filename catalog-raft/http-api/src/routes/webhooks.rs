@@ -73,7 +73,7 @@ async fn read_all(call: &Call, options: ReadOptions, deadline: Instant) -> Resul
 }
 
 fn find(webhooks: Vec<v2::Webhook>, id: CommandId) -> Result<v2::Webhook, Problem> {
-    webhooks.into_iter().find(|webhook| webhook.id == id).ok_or_else(|| no_such_webhook())
+    webhooks.into_iter().find(|webhook| webhook.id == id).ok_or_else(no_such_webhook)
 }
 
 /// The response to a change of a subscription: the subscription, including its secret if the command generated a new

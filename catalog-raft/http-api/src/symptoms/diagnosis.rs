@@ -3,8 +3,7 @@
 
 use std::fmt;
 
-use super::{Finding, Unready};
-use crate::older_peers::IS_SICK;
+use super::{Finding, IS_SICK, Unready};
 
 /// A sick machine or link.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -17,7 +17,8 @@ use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::{
     network::{
-        channel::{Destination, OpenConnection, expected, timed_out},
+        channel::{Destination, OpenConnection, timed_out},
+        frame_kind::expected,
         window::Window,
         wire::{AppendAnswer, AppendFrame, kind},
     },

@@ -5,7 +5,10 @@ use std::time::Duration;
 use catalog_model::NodeId;
 use catalog_net::client::{CatalogClient, Error};
 use futures::future::join_all;
-use http_api::symptoms::{Finding, WRONG_CLOCK};
+use http_api::{
+    older_peers,
+    symptoms::{Finding, WRONG_CLOCK},
+};
 use serde::{Deserialize, Serialize};
 use server_kit::security::transport;
 use tokio::time::{Instant, sleep};
@@ -124,7 +127,7 @@ async fn with_right_clock(
     let mut right = Vec::new();
     let mut wrong = Vec::new();
     for (id, name, status) in statuses.into_iter().flatten() {
-        let findings = Finding::of_status(name, &status.findings, &status.warnings);
+        let findings = older_peers::findings(name, &status.findings, &status.warnings);
         match findings.iter().find(|finding| finding.code == WRONG_CLOCK) {
             _ if matches!(status.role.as_str(), "leader" | "learner") => {}
             Some(warning) => wrong.push(format!("{name}: {warning}")),
