@@ -25,7 +25,7 @@ mod fatal_tests;
 mod full_disk_tests;
 
 pub use db::{Db, fatal, is_full_disk_error};
-pub use folder::check_writable;
+pub use folder::{check_writable, files_with_extension};
 pub use lock::{DATABASE_FOLDER, FILE as LOCK, is_in_use};
 pub use mutex::lock_beside_writes;
 pub use open_error::OpenError;

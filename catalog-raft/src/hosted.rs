@@ -124,7 +124,10 @@ async fn take_step(catalog: &CatalogClient, members: &Members, node: &CatalogNod
     let incarnation = incarnation_of(catalog.options(), catalog.transport(), node.id, &node.peer).await;
     let incarnation = incarnation.with_context(|| format!("it is not reached at {}", node.peer))?;
     let known = members.get(node.id).map(|member| member.incarnation);
-    ensure!(known.is_none_or(|known| known == incarnation), "its id has joined with another disk");
+    ensure!(
+        known.is_none_or(|known| known == incarnation),
+        "its id has joined with another disk: mount that disk, or give this host a new id in the layout"
+    );
     let change = next_change(members, node, incarnation);
     let changed = catalog.change_members(members.index, change.clone(), Instant::now() + CHANGE_TIMEOUT).await?;
     changed.map_err(anyhow::Error::msg)?;

@@ -207,7 +207,8 @@ fn run(args: server::Args, pod: Pod, restore: Option<PathBuf>, is_new_store: boo
 fn instance(layout: &Layout, args: &server::Args) -> anyhow::Result<CatalogNode> {
     ensure!(
         !layout.retired.contains(&args.instance),
-        "catalog-{} is retired in layout {}: another replica has its place, or it was removed, and its id is never used again",
+        "catalog-{} is retired in layout {}: another replica has its place, or it was removed, \
+         and its id is never used again: disable its service, or correct -i",
         args.instance,
         args.config
     );

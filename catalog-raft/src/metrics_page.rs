@@ -154,11 +154,8 @@ impl MetricsPage {
         let help = "Requests from other servers that this replica refused, by reason.";
         page.counters("catalog_refusals_total", help, "reason", metrics.refusals());
         page.gauge("catalog_watchers", "Connections that watch for changes.", metrics.watchers.get() as u64);
-        page.gauge(
-            "catalog_peer_connections",
-            "Connections of servers, watchers included.",
-            metrics.peers.get() as u64,
-        );
+        let help = "Connections of servers, watchers included.";
+        page.gauge("catalog_peer_connections", help, metrics.peers.get() as u64);
         page.gauge("catalog_client_connections", "Connections of HTTP clients.", metrics.clients.get() as u64);
     }
 

@@ -155,9 +155,12 @@ async fn begin(
             Err(error) => {
                 // If the key is missing, skip all other bases with the same keys, which would be downloaded in vain.
                 bases.retain(|other| !source::is_locked(&error) || other.name.keys != base.keys);
-                if bases.is_empty() || !source::is_unusable(&error) {
+                if !source::is_unusable(&error) || bases.is_empty() && source::is_locked(&error) {
                     return Err(error);
                 }
+                let cure =
+                    "if the store still runs, upload a new one with catalogctl archive base, or else restore a backup";
+                ensure!(!bases.is_empty(), "{error:#}; no other base can be used: {cure}");
                 note(format_args!("WARNING: {error:#}; using the base before it"));
             }
         }

@@ -158,13 +158,8 @@ async fn replay(copy: &Path) -> anyhow::Result<(StateMachine, Examination)> {
 fn review_snapshots(db: &Db) -> anyhow::Result<()> {
     let folder = db.dir().join(SNAPSHOTS);
     fs::create_dir_all(&folder)?;
-    for entry in fs::read_dir(folder)? {
-        let entry = entry?;
-        let path = entry.path();
-        let name = entry.file_name();
-        if path.extension().is_none_or(|extension| extension != "snap") {
-            continue;
-        }
+    for path in disk::files_with_extension(&folder, "snap")? {
+        let name = path.file_name().unwrap_or_default();
         match snapshot_file::check(File::open(&path)?) {
             Ok(contents) if contents.revision > read_applied(db)?.revision() => {
                 db.raw().put_cf(db.cf(CF_STATE), STATE_INSTALLING, name.as_encoded_bytes())?;

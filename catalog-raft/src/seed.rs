@@ -227,7 +227,7 @@ async fn propose(proposals: &Proposals, action: Action, is_dev_store: bool) -> a
             Outcome::UpgradeRequired { .. } => bail!(
                 "a currency, limits and SKUs need level 6: start all replicas with this version, and run catalogctl upgrade finish"
             ),
-            ref other if is_dev_store => bail!("the first items were refused: {other:?}"),
+            ref other if is_dev_store => bail!("the first items were refused: {other:?}: correct the file of items"),
             // A store that is not a dev store keeps the items loaded so far, and must serve so that the rest can be
             // imported.
             ref other => {

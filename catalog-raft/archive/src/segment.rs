@@ -7,6 +7,7 @@ use bytes::Bytes;
 use catalog_model::{
     Revision,
     encoding::{decode, encode},
+    frame::invalid,
 };
 use serde::{Deserialize, Serialize};
 
@@ -61,24 +62,27 @@ impl Segment {
     /// # Errors
     /// If the object is damaged, does not match its name, or needs another private key.
     pub fn unpack(name: &SegmentName, object: &[u8], identities: &Identities) -> io::Result<Self> {
-        let invalid = |why: String| io::Error::new(io::ErrorKind::InvalidData, why);
         // Verify the checksum before decrypting: a damaged header would be reported as a wrong key.
         if name.checksum.is_some_and(|checksum| checksum != Checksum::of(object)) {
-            return Err(invalid("it is damaged: its checksum differs from the one in its name".to_owned()));
+            return Err(invalid(
+                "it is damaged: its checksum differs from the one in its name (check the archive's storage)",
+            ));
         }
         let mut bytes = Vec::new();
         let input = identities.decrypt(object, name.keys)?;
         let read = snapshot_file::decompressor(input)?.take(MAX_BYTES).read_to_end(&mut bytes);
-        read.map_err(|error| invalid(format!("it is damaged: {error}")))?;
+        read.map_err(|error| invalid(format!("it is damaged: {error} (check the archive's storage)")))?;
         let segment: Self = match bytes.split_first() {
             Some((&VERSION, rest)) => decode(rest)?,
             Some((version, _)) => return Err(invalid(format!("it is of version {version}: use a newer release"))),
-            None => return Err(invalid("it is empty".to_owned())),
+            None => return Err(invalid("it is empty (check the archive's storage)")),
         };
         if segment.name(name.keys, name.checksum) != *name || segment.entries.len() as u64 != name.last - name.first + 1
         {
             let Self { history, first, last, .. } = segment;
-            return Err(invalid(format!("it is another segment: revisions {first} to {last} of history {history}")));
+            return Err(invalid(format!(
+                "it is another segment: revisions {first} to {last} of history {history} (undo the object's renaming)"
+            )));
         }
         Ok(segment)
     }

@@ -128,7 +128,10 @@ async fn begin(session: &Session<'_>, replica: &ReplicaAddress) -> anyhow::Resul
         }
     };
     let (revision, state) = snapshot_file::peek_state(&first[..])?;
-    ensure!(HistoryId::of(state.group) == Some(session.group), "the replica has switched to another history");
+    ensure!(
+        HistoryId::of(state.group) == Some(session.group),
+        "the replica has switched to another history, as after a restore: try again"
+    );
     session.confirm(&mut Link::default(), replica).await?;
     let name = BaseName {
         history: session.id,
@@ -204,13 +207,17 @@ async fn receive(
     to: mpsc::Sender<Bytes>,
 ) -> anyhow::Result<()> {
     loop {
-        missing = missing.checked_sub(chunk.len() as u64).context("the replica sent more than it announced")?;
+        missing = missing
+            .checked_sub(chunk.len() as u64)
+            .context("the replica sent more than it announced: report this bug")?;
         // If the compression thread has ended, its own result has the error.
         if to.send(chunk).await.is_err() || missing == 0 {
             return Ok(());
         }
-        let BackupPart::Bytes(next) = stream.next().await.context("the connection to the replica broke")? else {
-            bail!("the replica sent an unexpected message during the backup");
+        let BackupPart::Bytes(next) =
+            stream.next().await.context("the connection to the replica broke (see its log)")?
+        else {
+            bail!("the replica sent an unexpected message during the backup: report this bug");
         };
         chunk = next;
     }

@@ -133,14 +133,14 @@ impl Copier<'_> {
         let response = tokio::select! {
             biased;
             response = ask => response?,
-            () = is_silent => bail!("the replica has stopped responding"),
+            () = is_silent => bail!("the replica has stopped responding: see catalogctl status"),
         };
         match response {
             Response::Segment(segment) if segment.history == history && segment.first == after + 1 => {
                 Ok(Some(Segment { history: self.session.id, ..segment }))
             }
             Response::NoEntries => Ok(None),
-            _ => bail!("the replica's response is not the requested segment"),
+            _ => bail!("the replica's response is not the requested segment: report this bug"),
         }
     }
 
@@ -149,8 +149,14 @@ impl Copier<'_> {
     fn skip(&mut self, newest: u64, all_respond: bool) -> anyhow::Result<Step> {
         let next = self.session.progress.get().copied + 1;
         let has_waited = self.stuck_since.get_or_insert_with(Instant::now).elapsed() >= GAP_TIMEOUT;
-        ensure!(all_respond || has_waited, "no replica that responds still has revision {next}");
-        tracing::warn!("the archive has a gap, revisions {next} to {newest}: the replicas have purged their log");
+        ensure!(
+            all_respond || has_waited,
+            "no replica that responds still has revision {next}: start the replicas that are down"
+        );
+        tracing::warn!(
+            "the archive has a gap, revisions {next} to {newest}: the replicas have purged their log; \
+             recoveries past the gap need a new base, so keep this archiver running"
+        );
         self.stuck_since = None;
         self.session.update(|progress| {
             progress.copied = newest;

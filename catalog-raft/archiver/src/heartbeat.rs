@@ -34,15 +34,17 @@ pub(crate) async fn run(session: &Session<'_>) {
 async fn next(session: &Session<'_>, link: &mut Link) -> anyhow::Result<Heartbeat> {
     let replicas = &session.archiver.replicas;
     let began = Instant::now();
-    let (replica, _) = replicas.of(session.group).into_iter().next().context("no replica responds")?;
+    let (replica, _) =
+        replicas.of(session.group).into_iter().next().context("no replica responds: see catalogctl status")?;
     let (position, details) = link.position(&replicas.catalog, &replica).await?;
-    ensure!(position.history == Some(session.group), "it has another history by now");
-    let time_ms = details.context("it runs version 1.1.0")?.now_ms.min(super::own_clock_ms());
+    ensure!(position.history == Some(session.group), "the replica has another history by now: wait for the retry");
+    let time_ms = details.context("the replica runs version 1.1.0: upgrade it")?.now_ms.min(super::own_clock_ms());
     let revision = link.read_index(&replicas.catalog, &replica).await?;
     while session.progress.get().copied < revision {
-        ensure!(began.elapsed() < Heartbeat::INTERVAL, "the log is not being copied");
+        ensure!(began.elapsed() < Heartbeat::INTERVAL, "the log is not being copied: see the archiver's warnings");
         sleep(POLL).await;
     }
-    ensure!(session.is_confirmed() && replicas.connected_at() < Some(began), "the store may have been rolled back");
+    let is_confirmed = session.is_confirmed() && replicas.connected_at.get() < Some(began);
+    ensure!(is_confirmed, "the store may have been rolled back: wait until the archiver has checked that");
     Ok(Heartbeat { revision, time_ms })
 }

@@ -102,7 +102,7 @@ impl Link {
         timeout(TIMEOUT, write_frame(&mut connected.writer, REQUEST, request)).await.context("no response")??;
         let frame = match connected.reader.next_unless_silent(TIMEOUT).await {
             Err(error) if error.kind() == ErrorKind::UnexpectedEof => None,
-            Err(error) if error.kind() == ErrorKind::TimedOut => bail!("no response"),
+            Err(error) if error.kind() == ErrorKind::TimedOut => bail!("no response: see catalogctl status"),
             frame => frame?.filter(|frame| frame.kind == RESPONSE),
         };
         let frame =

@@ -44,7 +44,7 @@ pub(crate) struct Replicas {
     positions: RefCell<BTreeMap<NodeId, Heard>>,
     report: RefCell<Option<Report>>,
     /// When a replica last responded for the first time on a new connection.
-    connected_at: Cell<Option<Instant>>,
+    pub connected_at: Cell<Option<Instant>>,
 }
 
 /// The archive's progress and health, as reported to the replicas.
@@ -87,10 +87,6 @@ impl Replicas {
         let findings =
             Findings { url: store.to_string(), problem: Some(format!("{error:#}")), ..before.unwrap_or_default() };
         self.report(Report { group, recoverable: 0, findings, checked_at: None, confirmed_at: None });
-    }
-
-    pub fn connected_at(&self) -> Option<Instant> {
-        self.connected_at.get()
     }
 
     /// The positions and details of the responding replicas that belong to this history.

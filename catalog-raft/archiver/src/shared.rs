@@ -123,6 +123,6 @@ impl Session<'_> {
 
     /// Whether a rollback has been ruled out since the last new connection to a replica.
     pub fn is_confirmed(&self) -> bool {
-        self.progress.get().confirmed_at >= self.archiver.replicas.connected_at()
+        self.progress.get().confirmed_at >= self.archiver.replicas.connected_at.get()
     }
 }

@@ -109,7 +109,11 @@ impl<'a> Session<'a> {
         store.prepare(self.id.after_rollback()).await?;
         note_rollback(self.archiver, self.group, self.id).await?;
         let _ = self.is_over.set(());
-        bail!("history {} has ended, because the store's disks were rolled back", self.id)
+        bail!(
+            "history {} has ended, because the store's disks were rolled back: see \"After a rollback\" in \
+             docs/operations/archive.md",
+            self.id
+        )
     }
 }
 
@@ -128,13 +132,17 @@ pub async fn is_rolled_back(
         return Ok(false);
     }
     if position.applied < tail.end {
-        ensure!(link.read_index(catalog, replica).await? < tail.end, "it has yet to apply revision {}", tail.end);
+        ensure!(
+            link.read_index(catalog, replica).await? < tail.end,
+            "the replica has yet to apply revision {}: wait until catalogctl status shows that it has caught up",
+            tail.end
+        );
         return Ok(true);
     }
     let request = |range: RangeInclusive<Revision>| Request::Times { first: *range.start(), last: *range.end() };
     let times = async |range| match link.ask(catalog, replica, request(range)).await? {
         Response::Times(times) => Ok(times),
-        _ => bail!("the replica's log is changing, so it cannot be compared with the archive yet"),
+        _ => bail!("the replica's log is changing, so it cannot be compared with the archive yet: wait, and try again"),
     };
     tail.differs(times).await
 }

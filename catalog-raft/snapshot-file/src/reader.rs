@@ -37,7 +37,7 @@ impl<R: Read> Reader<R> {
             }
             Err(error) if error.kind() != io::ErrorKind::InvalidData => Err(error),
             Err(error) if matches!(frames.file, Content::Compressed(_)) => Err(error),
-            _ => Err(invalid("does not begin like a snapshot or backup")),
+            _ => Err(invalid("does not begin like a snapshot or backup (check that it is the right file)")),
         }
     }
 

@@ -10,6 +10,7 @@ use bytes::Bytes;
 use catalog_model::{
     NodeId,
     encoding::{decode, encode},
+    frame::invalid,
 };
 use openraft::{EntryPayload, entry::RaftEntry};
 use serde::{Deserialize, Serialize};
@@ -78,10 +79,8 @@ impl TryFrom<UncheckedMembership> for StoredMembership {
     type Error = String;
 
     fn try_from(read: UncheckedMembership) -> Result<Self, String> {
-        match Membership::new(read.configs.clone(), read.nodes.clone()) {
-            Ok(_) => Ok(Self { configs: read.configs, nodes: read.nodes }),
-            Err(error) => Err(error.to_string()),
-        }
+        Membership::new(read.configs.clone(), read.nodes.clone()).map_err(|error| error.to_string())?;
+        Ok(Self { configs: read.configs, nodes: read.nodes })
     }
 }
 
@@ -147,10 +146,7 @@ pub fn to_bytes<T: Serialize>(value: &T) -> Vec<u8> {
 pub fn from_bytes<T: serde::de::DeserializeOwned>(bytes: &[u8]) -> io::Result<T> {
     match bytes.split_first() {
         Some((&VERSION, rest)) => decode(rest),
-        first => Err(io::Error::new(
-            io::ErrorKind::InvalidData,
-            format!("a record of version {:?}, not {VERSION}", first.map(|(version, _)| version)),
-        )),
+        first => Err(invalid(format!("a record of version {:?}, not {VERSION}", first.map(|(version, _)| version)))),
     }
 }
 

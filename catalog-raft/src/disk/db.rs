@@ -12,10 +12,10 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-use rocksdb::{ColumnFamily, ColumnFamilyDescriptor, DB, FlushOptions, Options, WriteBatch};
+use rocksdb::{Cache, ColumnFamily, ColumnFamilyDescriptor, DB, FlushOptions, Options, WriteBatch};
 
 use super::{
-    folder::Anchor,
+    folder::{Anchor, files_with_extension},
     fragments,
     keys::{self, CF_META, FIRST_FORMAT, META_FORMAT, META_INCARNATION, OLDEST_FORMAT},
     lock::{DATABASE_FOLDER, Lock},
@@ -239,7 +239,7 @@ fn make_folder(dir: &Path) -> io::Result<Vec<PathBuf>> {
 }
 
 fn open_database(path: &Path) -> Result<DB, OpenError> {
-    let cache = options::block_cache();
+    let cache = Cache::new_lru_cache(options::BLOCK_CACHE);
     // Unknown column families must be opened too, so that the version check can refuse a newer format.
     let mut names: BTreeSet<String> = keys::all().map(str::to_owned).collect();
     names.insert("default".to_owned());
@@ -252,21 +252,12 @@ fn open_database(path: &Path) -> Result<DB, OpenError> {
         ColumnFamilyDescriptor::new(name, options)
     });
     // If an earlier start crashed before creating the first WAL file, the database has no WAL file to verify.
-    let chained_wals = !exists || has_wal(path).map_err(OpenError::io(path))?;
+    let chained_wals = !exists || !files_with_extension(path, "log").map_err(OpenError::io(path))?.is_empty();
     let mut options = options::of_database(chained_wals).map_err(|source| refused(path, source))?;
     // Manual WAL flushing stops RocksDB from trying to recover from a failed WAL write. That recovery would begin at
     // once, and be interrupted by the process's exit.
     options.set_manual_wal_flush(true);
     DB::open_cf_descriptors(&options, path, families).map_err(|source| refused(path, source))
-}
-
-fn has_wal(path: &Path) -> io::Result<bool> {
-    for file in fs::read_dir(path)? {
-        if Path::new(&file?.file_name()).extension().is_some_and(|extension| extension == "log") {
-            return Ok(true);
-        }
-    }
-    Ok(false)
 }
 
 fn refused(path: &Path, source: rocksdb::Error) -> OpenError {

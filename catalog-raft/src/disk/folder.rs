@@ -1,6 +1,7 @@
-//! Checks that a replica's data folder is writable at startup, and is not deleted, moved or replaced later.
+//! Lists a replica's files, and checks that its data folder is writable and is not deleted, moved or replaced.
 
 use std::{
+    collections::BTreeSet,
     fs, io,
     os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
@@ -16,6 +17,13 @@ use super::{
     OpenError,
     lock::{DATABASE_FILE, DATABASE_FOLDER},
 };
+
+/// The files directly in `folder` that have this extension.
+pub fn files_with_extension(folder: &Path, extension: &str) -> io::Result<BTreeSet<PathBuf>> {
+    let mut paths = fs::read_dir(folder)?.map(|entry| Ok(entry?.path())).collect::<io::Result<BTreeSet<_>>>()?;
+    paths.retain(|path| path.extension().is_some_and(|found| found == extension));
+    Ok(paths)
+}
 
 /// Fails if the current user cannot write `dir`, or anything at or below the entries `names` in `dir`. A replica that
 /// once ran as root leaves unwritable files, and most of them would cause an error only much later.

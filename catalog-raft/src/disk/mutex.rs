@@ -20,18 +20,22 @@ pub(super) fn is_crowded() -> bool {
 
 /// Like [`Mutex::lock`], but the runtime's other tasks (timers, heartbeats, shutdown) keep running during the wait.
 pub fn lock_beside_writes<T>(mutex: &Mutex<T>) -> LockResult<MutexGuard<'_, T>> {
-    let can_hand_over =
-        || Handle::try_current().is_ok_and(|runtime| runtime.runtime_flavor() == RuntimeFlavor::MultiThread);
     match mutex.try_lock() {
         Ok(guard) => Ok(guard),
         Err(TryLockError::Poisoned(error)) => Err(error),
         Err(TryLockError::WouldBlock) => {
             WAITERS.fetch_add(1, Relaxed);
-            let locked = if can_hand_over() { tokio::task::block_in_place(|| mutex.lock()) } else { mutex.lock() };
+            let locked = block(|| mutex.lock());
             WAITERS.fetch_sub(1, Relaxed);
             locked
         }
     }
+}
+
+/// Runs the blocking call `wait` without blocking the other tasks of a multi-threaded runtime.
+pub(super) fn block<T>(wait: impl FnOnce() -> T) -> T {
+    let can_hand_over = Handle::try_current().is_ok_and(|it| it.runtime_flavor() == RuntimeFlavor::MultiThread);
+    if can_hand_over { tokio::task::block_in_place(wait) } else { wait() }
 }
 
 #[cfg(test)]

@@ -37,7 +37,7 @@ const LOG_COMPACTION_TRIGGER: i32 = 16;
 const LOG_SLOWDOWN: i32 = 64;
 const LOG_STOP: i32 = 96;
 /// Bytes of the block cache that all column families share.
-const BLOCK_CACHE: usize = 64 << 20;
+pub(super) const BLOCK_CACHE: usize = 64 << 20;
 /// Bits per key in the Bloom filters of tables that are looked up by id. This gives 1% false positives.
 const FILTER_BITS: f64 = 10.0;
 /// The fraction of a write buffer that its Bloom filter takes, in tables that are looked up by id: about 10 bits per
@@ -51,11 +51,6 @@ const MAX_OPEN_FILES: i32 = 512;
 /// The maximum size and number of RocksDB's diagnostic log files.
 const INFO_LOG_BYTES: usize = 4 << 20;
 const INFO_LOGS: usize = 2;
-
-/// A block cache for all column families of a database.
-pub(super) fn block_cache() -> Cache {
-    Cache::new_lru_cache(BLOCK_CACHE)
-}
 
 /// The options for the whole database. `chained_wals` must be false for an existing database that has no WAL file.
 pub(super) fn of_database(chained_wals: bool) -> Result<Options, rocksdb::Error> {

@@ -5,7 +5,7 @@
 
 use std::{
     collections::BTreeSet,
-    fs, io,
+    io,
     path::{Path, PathBuf},
     thread,
     time::{Duration, Instant},
@@ -13,14 +13,13 @@ use std::{
 
 use catalog_model::Revision;
 use catalog_rules::rows::Table;
-use rocksdb::{BottommostLevelCompaction, CompactOptions, LiveFile, WriteBatch};
+use rocksdb::{BottommostLevelCompaction, CompactOptions, LiveFile};
 
 use super::{
-    Db,
-    codec::{from_bytes, to_bytes},
-    keys::{self, CF_META, META_SCRUBBED},
+    Db, files_with_extension,
+    keys::{self, META_SCRUBBED},
     lock::DATABASE_FOLDER,
-    old_wal, sync_dir,
+    old_wal, start, sync_dir,
 };
 
 /// Large tables that an erasure never changes. All other tables are rewritten, so a new table is covered by default.
@@ -44,15 +43,12 @@ const POLL: Duration = Duration::from_millis(50);
 /// The revision of the last erasure whose data has been physically removed from this disk, or 0.
 pub fn scrubbed(db: &Db) -> Revision {
     // Treat an unreadable record as 0, which only causes another scrub.
-    let bytes = db.raw().get_pinned_cf(db.cf(CF_META), META_SCRUBBED).ok().flatten();
-    bytes.and_then(|bytes| from_bytes(&bytes).ok()).unwrap_or(0)
+    start::read(db, META_SCRUBBED).ok().flatten().unwrap_or(0)
 }
 
 /// Records that erasures up to `revision` are scrubbed. Not synced: if the record is lost, the scrub is repeated.
 pub fn set_scrubbed(db: &Db, revision: Revision) {
-    let mut batch = WriteBatch::default();
-    batch.put_cf(db.cf(CF_META), META_SCRUBBED, to_bytes(&revision));
-    db.write(batch);
+    start::write(db, META_SCRUBBED, &revision);
 }
 
 /// Blocks until no WAL or table file has a value that was deleted or overwritten before the call. Writes continue
@@ -76,13 +72,6 @@ pub fn rewrite(db: &Db) -> io::Result<()> {
     wait_for_deletion(db, &folder, old)?;
     old_wal::empty_now(&folder)?;
     sync_dir(&folder)
-}
-
-/// The files directly in `folder` that have this extension.
-pub fn files_with_extension(folder: &Path, extension: &str) -> io::Result<BTreeSet<PathBuf>> {
-    let mut paths = fs::read_dir(folder)?.map(|entry| Ok(entry?.path())).collect::<io::Result<BTreeSet<_>>>()?;
-    paths.retain(|path| path.extension().is_some_and(|found| found == extension));
-    Ok(paths)
 }
 
 fn compact(db: &Db, family: &str) -> io::Result<()> {
@@ -145,6 +134,8 @@ fn live_files(db: &Db) -> io::Result<Vec<LiveFile>> {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     const NAME: &str = "Zq7xKw9vJb3Y";

@@ -18,7 +18,7 @@ use std::{
 
 use rustix::fs::{FallocateFlags, fallocate, statvfs};
 
-use super::mutex::is_crowded;
+use super::mutex::{block, is_crowded};
 use crate::threads;
 
 const MIB: u64 = 1 << 20;
@@ -158,20 +158,10 @@ impl Space {
                 tracing::error!("{self}: a write waits until there is space again");
                 is_logged = true;
             }
-            Self::pause();
+            block(|| thread::sleep(CHECK));
         }
         if is_logged {
             tracing::info!("{self}: the write continues");
-        }
-    }
-
-    /// Sleeps for [`CHECK`] without blocking the other tasks of a multi-threaded runtime.
-    fn pause() {
-        let flavor = tokio::runtime::Handle::try_current().map(|runtime| runtime.runtime_flavor());
-        if matches!(flavor, Ok(tokio::runtime::RuntimeFlavor::MultiThread)) {
-            tokio::task::block_in_place(|| thread::sleep(CHECK));
-        } else {
-            thread::sleep(CHECK);
         }
     }
 

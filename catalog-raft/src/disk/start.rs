@@ -11,7 +11,7 @@ use server_kit::examination::BuildInUse;
 use super::{
     codec::{from_bytes, to_bytes},
     db::Db,
-    keys::{CF_META, META_ARCHIVED, META_BUILD, META_FAULT, META_KNOWN_REPLICAS, META_NOTES, META_PROGRAM, META_START},
+    keys::{CF_META, META_ARCHIVED, META_BUILD, META_FAULT, META_PROGRAM, META_START},
 };
 
 /// Identifies one start of a replica with its data folder.
@@ -79,27 +79,6 @@ fn count_of_starts(db: &Db) -> io::Result<u64> {
     Ok(read::<Start>(db, META_START)?.unwrap_or_default().count)
 }
 
-/// Reads the operators' notes and the record of their actions (`group::notes`).
-pub fn read_notes<T: DeserializeOwned + Default>(db: &Db) -> io::Result<T> {
-    Ok(read(db, META_NOTES)?.unwrap_or_default())
-}
-
-/// Stores the operators' notes. Skipped on a full disk; the notes then remain in memory and on the other replicas.
-pub fn write_notes<T: Serialize>(db: &Db, notes: &T) {
-    write_if_room(db, META_NOTES, notes);
-}
-
-/// Reads what this replica has recorded about the other replicas.
-pub fn read_known_replicas<T: DeserializeOwned + Default>(db: &Db) -> io::Result<T> {
-    Ok(read(db, META_KNOWN_REPLICAS)?.unwrap_or_default())
-}
-
-/// Stores what this replica knows about the other replicas. Not synced, and skipped on a full disk: a lost write leaves
-/// older information, which is still correct.
-pub fn write_known_replicas<T: Serialize>(db: &Db, known: &T) {
-    write_if_room(db, META_KNOWN_REPLICAS, known);
-}
-
 /// Reads the archive's URL and a revision that the archive has reached. `None` if this store has never been archived.
 pub fn read_archived(db: &Db) -> io::Result<Option<(String, u64)>> {
     read(db, META_ARCHIVED)
@@ -120,18 +99,21 @@ pub fn write_fault(db: &Db, why: &String) {
     write(db, META_FAULT, why);
 }
 
-fn read<T: DeserializeOwned>(db: &Db, key: &[u8]) -> io::Result<Option<T>> {
+/// Reads the record with this key from the `meta` column family. Returns `None` if the record was never written.
+pub fn read<T: DeserializeOwned>(db: &Db, key: &[u8]) -> io::Result<Option<T>> {
     let bytes = db.raw().get_pinned_cf(db.cf(CF_META), key).map_err(io::Error::other)?;
     bytes.map(|bytes| from_bytes(&bytes)).transpose()
 }
 
-fn write_if_room<T: Serialize>(db: &Db, key: &[u8], value: &T) {
+/// Writes a record to the `meta` column family without a sync. Does nothing if the disk is full.
+pub fn write_if_room<T: Serialize>(db: &Db, key: &[u8], value: &T) {
     if !db.space().is_low_now() {
         write(db, key, value);
     }
 }
 
-fn write<T: Serialize>(db: &Db, key: &[u8], value: &T) {
+/// Writes a record to the `meta` column family without a sync. Waits for space if the disk is full.
+pub(super) fn write<T: Serialize>(db: &Db, key: &[u8], value: &T) {
     let mut batch = rocksdb::WriteBatch::default();
     batch.put_cf(db.cf(CF_META), key, to_bytes(value));
     db.write(batch);

@@ -123,7 +123,7 @@ pub async fn transfer(raft: &Raft, successor: NodeId) -> Option<NodeId> {
     }
     match result {
         Ok(Ok(leader)) => return Some(leader),
-        Ok(Err(error)) => tracing::warn!("the leadership could not be handed over: {error}"),
+        Ok(Err(error)) => tracing::warn!("the leadership could not be handed over: {error}: see catalogctl status"),
         Err(_) => tracing::warn!("no replica took the leadership in time: check that the other replicas run"),
     }
     None

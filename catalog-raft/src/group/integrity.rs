@@ -38,7 +38,7 @@ use self::{
     reports::{Divergence, KnownReplica, ReplicaReport, ReportAnswer},
 };
 use crate::{
-    disk::{self, Db, Start},
+    disk::{self, Db, Start, keys::META_KNOWN_REPLICAS},
     group::{
         clocks::{Clocks, now_ms},
         handover,
@@ -115,7 +115,7 @@ impl IntegrityMonitor {
     ) -> io::Result<Self> {
         let start = disk::start::begin(&db)?;
         let notes = Arc::new(NoteBook::open(db.clone())?);
-        let known = disk::start::read_known_replicas(&db)?;
+        let known = disk::start::read(&db, META_KNOWN_REPLICAS)?.unwrap_or_default();
         let fault = Arc::new(Fault::new());
         if let Some(why) = disk::start::read_fault(&db)? {
             tracing::error!("{why}");
@@ -193,7 +193,7 @@ impl IntegrityMonitor {
         loop {
             let membership = raft.metrics().borrow_watched().membership_config.membership().clone();
             connections.retain(|id, connection| {
-                membership.get_node(id).is_some_and(|peer| peer.address == connection.address())
+                membership.get_node(id).is_some_and(|peer| peer.address == connection.address)
             });
             for (id, peer) in membership.nodes().filter(|(id, _)| **id != self.identity.id) {
                 connections.entry(*id).or_insert_with(|| ReportConnection::new(*id, &peer.name, &peer.address));
@@ -218,7 +218,7 @@ impl IntegrityMonitor {
             let voters: Vec<NodeId> = membership.voter_ids().collect();
             hashes.retain(|id, _| voters.contains(id));
             let clocks: Vec<_> =
-                hashes.keys().filter_map(|id| connections.get(id)).map(ReportConnection::clock).collect();
+                hashes.keys().filter_map(|id| connections.get(id)).map(|connection| connection.clock).collect();
             self.clocks.compare(&clocks, voters.len());
             self.compare_states(&membership, voters.len(), &hashes);
             if let Some(mismatch) = self.state.snapshot_failures().mismatch() {
@@ -245,7 +245,8 @@ impl IntegrityMonitor {
         let before = known.get(&report.id).copied();
         reports::remember(&mut known, report);
         if known.get(&report.id) != before.as_ref() {
-            disk::start::write_known_replicas(&self.db, &*known);
+            // A skipped or lost write leaves older information, which is still correct.
+            disk::start::write_if_room(&self.db, META_KNOWN_REPLICAS, &*known);
         }
     }
 

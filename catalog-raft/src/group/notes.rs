@@ -7,7 +7,7 @@ use catalog_model::Revision;
 use serde::{Deserialize, Serialize};
 
 use super::clocks::now_ms;
-use crate::disk::{self, Db};
+use crate::disk::{self, Db, keys::META_NOTES};
 
 /// How far in the future a backup's time may lie and still be trusted, to allow for another replica's clock.
 const CLOCK_SLACK_MS: u64 = 10 * 60 * 1000;
@@ -56,7 +56,7 @@ pub struct NoteBook {
 
 impl NoteBook {
     pub fn open(db: Db) -> io::Result<Self> {
-        let notes = Mutex::new(disk::start::read_notes(&db)?);
+        let notes = Mutex::new(disk::start::read(&db, META_NOTES)?.unwrap_or_default());
         Ok(Self { db, notes })
     }
 
@@ -70,7 +70,8 @@ impl NoteBook {
         let merged = notes.merged(said);
         if merged != *notes {
             *notes = merged;
-            disk::start::write_notes(&self.db, &merged);
+            // On a full disk, the notes remain only in memory and on the other replicas.
+            disk::start::write_if_room(&self.db, META_NOTES, &merged);
         }
     }
 }

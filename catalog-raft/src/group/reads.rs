@@ -14,7 +14,7 @@ use std::{
 
 use catalog_model::{
     NodeId, Revision,
-    protocol::{self, DIFFERS, ReadAt, Refusal, Status},
+    protocol::{DIFFERS, ReadAt, Refusal, Status},
     v2::ReadScope,
 };
 use catalog_net::{client::CatalogClient, route::Witness};
@@ -174,11 +174,6 @@ impl Reads {
         }
         self.check_fault()?;
         Parts::read_in(self, view, deadline + MIN_BULK_WAIT.saturating_sub(wait)).await
-    }
-
-    /// Like [`Reads::read_v2`], for a scope of the older, frozen protocol.
-    pub async fn read(&self, view: &protocol::ReadScope, at: ReadAt, wait: Duration) -> Result<Parts, Refusal> {
-        self.read_v2(&view.clone().into(), at, wait).await
     }
 
     /// Reads the data that `view` selects if that is cheap and needs no waiting. Otherwise returns `None`.

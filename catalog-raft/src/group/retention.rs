@@ -72,7 +72,10 @@ pub(super) async fn take_step(reads: &Reads, proposals: &Proposals) -> anyhow::R
     let action = Action::EraseAged(Box::new(step));
     let command = Command::new(CommandId::new(), KeyOrigin::Made, reads.state().applied(), action);
     let answers = proposals.submit(vec![command], TIMEOUT).await.map_err(|refusal| anyhow!("{refusal}"))?;
-    ensure!(answers.iter().all(|answer| answer.outcome.took_effect()), "the state has changed meanwhile");
+    ensure!(
+        answers.iter().all(|answer| answer.outcome.took_effect()),
+        "the state has changed meanwhile: wait for the retry"
+    );
     Ok(())
 }
 

@@ -55,7 +55,10 @@ impl Scrubber {
             let is_archived = || self.archive.as_ref().is_none_or(|archive| archive.archived() >= erased_at);
             let is_read = until(|| !self.snapshots.has_follower_before(erased_at) && is_archived());
             if timeout(READER_TIMEOUT, is_read).await.is_err() && !is_archived() {
-                tracing::warn!("an erasure cannot wait for the archiver any longer: the archive will have a gap");
+                tracing::warn!(
+                    "an erasure cannot wait for the archiver any longer: the archive will have a gap; \
+                     check the log of catalogctl archive run"
+                );
             }
             let began = Instant::now();
             match self.scrub(erased_at).await {
@@ -77,7 +80,7 @@ impl Scrubber {
         // A snapshot from before the erasure may still be being received or written, even though a newer one is
         // installed.
         let folder = self.state.dir().join(SNAPSHOTS);
-        let unfinished = scrub::files_with_extension(&folder, UNFINISHED_SNAPSHOT)?;
+        let unfinished = crate::disk::files_with_extension(&folder, UNFINISHED_SNAPSHOT)?;
         let finished = until(|| !unfinished.iter().any(|path| path.exists()));
         timeout(STEP_TIMEOUT, finished).await.context("another snapshot is still being written")?;
 

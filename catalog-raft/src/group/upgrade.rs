@@ -78,10 +78,7 @@ impl Upgrades {
             }
             (UpgradeStep::Finish, Rise::Held(level) | Rise::In { level, .. }) => self.raise(*level).await,
         };
-        match done {
-            Ok(()) => Response::Upgrade(Box::new(self.look())),
-            Err(refusal) => Response::Refused(refusal),
-        }
+        done.map_or_else(Response::Refused, |()| Response::Upgrade(Box::new(self.look())))
     }
 
     async fn raise(&self, level: u8) -> Result<(), Refusal> {

@@ -117,10 +117,9 @@ impl MarkFile {
         let file = File::options().read(true).write(true).open(&path).map_err(OpenError::io(&path))?;
         let slots = [0, 1].map(|place| read_slot(&file, place));
         let newest = slots.into_iter().flatten().max_by_key(|slot| slot.number);
-        match newest {
-            Some(Slot { number, mark }) => Ok(Self { file, number, mark }),
-            None => Err(OpenError::damaged(&path, "the mark of what was synced is damaged")),
-        }
+        let Slot { number, mark } =
+            newest.ok_or_else(|| OpenError::damaged(&path, "the mark of what was synced is damaged"))?;
+        Ok(Self { file, number, mark })
     }
 
     pub fn mark(&self) -> Mark {

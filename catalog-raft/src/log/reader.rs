@@ -122,7 +122,10 @@ impl Inner {
 }
 
 fn damaged(index: u64, what: &str) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, format!("log entry {index} on disk is damaged: {what}"))
+    io::Error::new(
+        io::ErrorKind::InvalidData,
+        format!("log entry {index} on disk is damaged: {what}; replace this replica by one with a new id"),
+    )
 }
 
 fn half_open(range: &impl RangeBounds<u64>) -> Range<u64> {

@@ -10,7 +10,7 @@ use super::mark::{MarkFile, Recovered};
 use crate::{
     disk::{
         OpenError,
-        codec::{StoredLogId, StoredVote, decode_entry, from_bytes},
+        codec::{StoredLogId, StoredVote, decode_entry},
         db::Db,
         keys::{CF_LOG, CF_META, META_COMMITTED, META_PURGED, META_VOTE, log_index, log_key},
     },
@@ -130,11 +130,8 @@ fn remove_behind_gap(db: &Db, behind: Range<u64>) -> Result<(), OpenError> {
 /// The log id of the entry at `index`.
 fn read_log_id(db: &Db, index: u64) -> Result<Option<StoredLogId>, OpenError> {
     let damaged = |what: String| OpenError::damaged(db.dir(), format!("log entry {index}: {what}"));
-    let Some(bytes) =
-        db.raw().get_pinned_cf(db.cf(CF_LOG), log_key(index)).map_err(|error| damaged(error.to_string()))?
-    else {
-        return Ok(None);
-    };
+    let bytes = db.raw().get_pinned_cf(db.cf(CF_LOG), log_key(index)).map_err(|error| damaged(error.to_string()))?;
+    let Some(bytes) = bytes else { return Ok(None) };
     let entry = decode_entry(&bytes).map_err(|error| damaged(error.to_string()))?;
     if entry.log_id.index != index {
         return Err(damaged(format!("holds entry {}", entry.log_id.index)));
@@ -144,9 +141,8 @@ fn read_log_id(db: &Db, index: u64) -> Result<Option<StoredLogId>, OpenError> {
 
 fn read_meta<T: DeserializeOwned>(db: &Db, key: &[u8]) -> Result<Option<T>, OpenError> {
     let name = String::from_utf8_lossy(key);
-    let damaged = |what: String| OpenError::damaged(db.dir(), format!("its record of {name}: {what}"));
-    let bytes = db.raw().get_pinned_cf(db.cf(CF_META), key).map_err(|error| damaged(error.to_string()))?;
-    bytes.map(|bytes| from_bytes(&bytes)).transpose().map_err(|error| damaged(error.to_string()))
+    crate::disk::start::read(db, key)
+        .map_err(|why| OpenError::damaged(db.dir(), format!("its record of {name}: {why}")))
 }
 
 #[cfg(test)]

@@ -11,6 +11,8 @@ use tokio::time::Instant;
 /// The number of entries whose times are kept, which is more than are ever in flight at once.
 const SLOTS: usize = 2 * catalog_net::batch::MAX_IN_FLIGHT;
 const POINTS: usize = 4;
+/// The labels of the measured stages, in the order in which a write passes them.
+const LABELS: [&str; 6] = ["queued", "proposed", "synced", "committed", "applied", "answered"];
 /// An entry that is still not applied after this many microseconds is considered to be blocking later entries.
 const OVERDUE: Micros = 100_000;
 
@@ -37,12 +39,8 @@ pub struct Stages {
     /// For each [`Point`], the index of the last entry that passed it.
     upto: [AtomicU64; POINTS],
     slots: [Slot; SLOTS],
-    queued: Histogram,
-    proposed: Histogram,
-    synced: Histogram,
-    committed: Histogram,
-    applied: Histogram,
-    answered: Histogram,
+    /// The durations of each stage, in the order of [`LABELS`].
+    durations: [Histogram; LABELS.len()],
 }
 
 #[derive(Debug, Default)]
@@ -57,12 +55,7 @@ impl Default for Stages {
             base: Instant::now(),
             upto: Default::default(),
             slots: std::array::from_fn(|_| Slot::default()),
-            queued: Histogram::times(),
-            proposed: Histogram::times(),
-            synced: Histogram::times(),
-            committed: Histogram::times(),
-            applied: Histogram::times(),
-            answered: Histogram::times(),
+            durations: LABELS.map(|_| Histogram::times()),
         }
     }
 }
@@ -96,7 +89,7 @@ impl Stages {
 
     /// Records the queueing time of a submission that arrived at `arrived` and is about to be proposed.
     pub fn taken(&self, arrived: Micros) {
-        self.queued.observe(self.now().saturating_sub(arrived));
+        self.durations[0].observe(self.now().saturating_sub(arrived));
     }
 
     /// Records that the proposer has received the answers to the entry at `index`, whose proposal began at `taken`.
@@ -116,14 +109,10 @@ impl Stages {
         }
         // Both followers may have been faster than this replica's disk. The local sync then lasts at least until now.
         let synced = if synced == 0 { now } else { synced };
-        let spans = [
-            (&self.proposed, taken, appended),
-            (&self.synced, appended, synced),
-            (&self.committed, appended, committed),
-            (&self.applied, committed, applied),
-            (&self.answered, applied, now),
-        ];
-        for (stage, from, to) in spans {
+        // The start and end of each stage from "proposed" to "answered".
+        let spans =
+            [(taken, appended), (appended, synced), (appended, committed), (committed, applied), (applied, now)];
+        for (stage, (from, to)) in self.durations[1..].iter().zip(spans) {
             stage.observe(to.saturating_sub(from));
         }
         timing.add_micros(Stage::Append, appended.saturating_sub(taken));
@@ -156,14 +145,7 @@ impl Stages {
 
     /// The histogram of each stage, with the stage's label.
     pub fn all(&self) -> [(&'static str, &Histogram); 6] {
-        [
-            ("queued", &self.queued),
-            ("proposed", &self.proposed),
-            ("synced", &self.synced),
-            ("committed", &self.committed),
-            ("applied", &self.applied),
-            ("answered", &self.answered),
-        ]
+        std::array::from_fn(|stage| (LABELS[stage], &self.durations[stage]))
     }
 
     fn slot(&self, index: u64) -> &Slot {

@@ -31,12 +31,8 @@ impl WaitingMetrics {
         page.counter("catalog_places_joined_total", "Entries added to waiting lists.", self.joined.get());
         page.counter("catalog_places_promoted_total", "Waiting-list entries that became holds.", self.promoted.get());
         let ended = CAUSES.into_iter().zip(self.ended.iter().map(Counter::get));
-        page.counters(
-            "catalog_places_ended_total",
-            "Waiting-list entries that got no units, by cause.",
-            "cause",
-            ended,
-        );
+        let help = "Waiting-list entries that got no units, by cause.";
+        page.counters("catalog_places_ended_total", help, "cause", ended);
         page.counter("catalog_sale_openings_total", "Sales that opened, on time or by hand.", self.openings.get());
     }
 }

@@ -73,7 +73,7 @@ impl Channel {
     pub async fn open(&mut self) -> io::Result<&mut OpenConnection> {
         let open = match self.open.take().filter(OpenConnection::is_usable) {
             Some(open) => open,
-            None => OpenConnection::new(self.connect().await?),
+            None => OpenConnection { connected: self.connect().await?, unanswered: 0, is_broken: false },
         };
         Ok(self.open.insert(open))
     }
@@ -142,10 +142,6 @@ impl Destination {
 }
 
 impl OpenConnection {
-    fn new(connected: Connected) -> Self {
-        Self { connected, unanswered: 0, is_broken: false }
-    }
-
     fn is_usable(&self) -> bool {
         !self.is_broken && self.unanswered == 0
     }

@@ -52,15 +52,7 @@ impl Identity {
         purpose: Purpose,
         timeout: Duration,
     ) -> io::Result<Connected> {
-        let hello = self.hello(receiver, purpose);
-        let (connected, level) = frame::connect_for_level(&self.transport, address, &hello, timeout).await?;
-        self.transfers.connected(receiver, level);
-        Ok(connected)
-    }
-
-    /// The handshake message for a connection to `receiver`.
-    fn hello(&self, receiver: NodeId, purpose: Purpose) -> Hello {
-        Hello {
+        let hello = Hello {
             magic: frame::MAGIC,
             version: purpose.version(),
             cluster: self.cluster.clone(),
@@ -69,7 +61,10 @@ impl Identity {
             receiver,
             purpose,
             program: Some(self.program()),
-        }
+        };
+        let (connected, level) = frame::connect_for_level(&self.transport, address, &hello, timeout).await?;
+        self.transfers.connected(receiver, level);
+        Ok(connected)
     }
 
     /// The description of this program's version and group that is sent to other replicas.

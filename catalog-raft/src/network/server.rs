@@ -5,6 +5,7 @@ use std::{io, path::Path, sync::Arc, time::Duration};
 use catalog_model::{
     NodeId,
     encoding::{decode, encode},
+    frame::invalid,
 };
 use catalog_net::{
     OwnedReadHalf, OwnedWriteHalf,
@@ -38,7 +39,7 @@ pub async fn serve_raft(
 ) -> io::Result<()> {
     let raft = failover.raft();
     let db = failover.db();
-    let (sender, _) = hello.sender_replica.ok_or_else(|| invalid("the sender is not a replica".to_owned()))?;
+    let (sender, _) = hello.sender_replica.ok_or_else(|| invalid("the sender is not a replica: check its layout"))?;
     match hello.purpose {
         Purpose::RaftData => append_server::serve(failover, reader, writer).await,
         Purpose::RaftHeartbeat => heartbeats::serve(failover, reader, writer).await,
@@ -49,7 +50,7 @@ pub async fn serve_raft(
             let installed = SnapshotInstalled { vote: response.vote.into() };
             write_frame(&mut writer, kind::SNAPSHOT_INSTALLED, &encode(&installed)).await
         }
-        other => Err(invalid(format!("{other:?} is not a purpose of Raft"))),
+        other => Err(invalid(format!("{other:?} is not a purpose of Raft: report this bug"))),
     }
 }
 
@@ -122,7 +123,7 @@ async fn receive_snapshot(
 ) -> io::Result<(Vote, Snapshot)> {
     let begin = match reader.next_unless_silent(SNAPSHOT_SILENCE).await? {
         Some(frame) if frame.kind == kind::SNAPSHOT_BEGIN => decode::<SnapshotBegin>(&frame.payload)?,
-        _ => return Err(invalid("a snapshot without its beginning".to_owned())),
+        _ => return Err(invalid("a snapshot without its beginning has arrived: wait for the leader's retry")),
     };
     // The snapshot needs space twice: for the file, which is kept until there is a newer one, and for its rows in the
     // database.
@@ -138,7 +139,7 @@ async fn receive_snapshot(
                 write_frame(writer, kind::SNAPSHOT_CHUNK_ANSWER, &[]).await?;
             }
             Some(frame) if frame.kind == kind::SNAPSHOT_END => break,
-            _ => return Err(invalid("an incomplete snapshot".to_owned())),
+            _ => return Err(invalid("an incomplete snapshot has arrived: wait for the leader's retry")),
         }
     }
     let meta = SnapshotMeta {
@@ -148,8 +149,4 @@ async fn receive_snapshot(
     let file = receiver.finish(&meta).await?;
     tracing::info!("received a snapshot of {} bytes up to {:?}", file.len(), begin.last_log_id);
     Ok((begin.vote.into(), Snapshot { meta, snapshot: file }))
-}
-
-fn invalid(message: String) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, message)
 }

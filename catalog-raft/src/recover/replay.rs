@@ -187,7 +187,9 @@ impl Replay {
         let id = StoredLogId { index: last.index + 1, ..last };
         let entry = Entry::new(id.into(), EntryPayload::Normal(batch));
         match apply_until_failure(&mut self.machine, vec![entry]).await? {
-            Some(failed) => bail!("a later erasure or removal of a token needs a fixed program: {failed}"),
+            Some(failed) => {
+                bail!("a later erasure or removal of a token needs a fixed program: {failed}; report this bug")
+            }
             None => Ok(()),
         }
     }

@@ -1,7 +1,6 @@
 //! Downloads, decrypts and checks the objects of an archive.
 
 use std::{
-    fmt,
     fs::{self, File},
     io::{self, BufReader, BufWriter, ErrorKind, Seek, Write},
     path::{Path, PathBuf},
@@ -78,7 +77,11 @@ impl Source {
         let entries =
             entries.iter().map(|entry| decode_entry(entry)).collect::<io::Result<Vec<_>>>().with_context(unusable)?;
         let is_in_order = entries.iter().map(|entry| entry.log_id.index).eq(name.first..=name.last);
-        ensure!(is_in_order, "{}: its entries are out of order", unusable());
+        ensure!(
+            is_in_order,
+            "{}: its entries are out of order; report this bug, and recover an earlier state with --until",
+            unusable()
+        );
         Ok(Entries { entries, state_hash })
     }
 
@@ -132,11 +135,6 @@ fn kind(error: &anyhow::Error) -> Option<ErrorKind> {
 }
 
 /// The error context that marks a downloaded archive object as unusable. Holds the object's URL.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error("{0} cannot be used")]
 struct Unusable(String);
-
-impl fmt::Display for Unusable {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} cannot be used", self.0)
-    }
-}

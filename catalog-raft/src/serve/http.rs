@@ -202,8 +202,8 @@ impl Api {
         if let Some(finding) = self.metrics.symptoms.disabling() {
             return Some(Unready { findings: vec![finding.reported()], ..Unready::new(SICK, finding.reported()) });
         }
-        if self.reads.state().view().is_err() {
-            return Some("a snapshot is being installed".into());
+        if let Err(installing) = self.reads.state().view() {
+            return Some(installing.to_string().into());
         }
         // Check the membership first: a replica with an empty disk could get a read index too, but the group may still
         // refuse it.

@@ -182,10 +182,10 @@ impl Peers {
     fn refusal(&self, hello: &Hello) -> Option<String> {
         let own = &self.identity;
         if hello.cluster != own.cluster {
-            return Some(format!("this is cluster {}, not {}", own.cluster, hello.cluster));
+            return Some(format!("this is cluster {}, not {}: use this cluster's layout", own.cluster, hello.cluster));
         }
         if hello.receiver != own.id {
-            return Some(format!("this is replica {}, not {}", own.id, hello.receiver));
+            return Some(format!("this is replica {}, not {}: use the current layout", own.id, hello.receiver));
         }
         if !is_name(&hello.sender) {
             return Some("a connection must name its sender".to_owned());
@@ -201,7 +201,7 @@ impl Peers {
         let Some((id, incarnation)) = hello.sender_replica else {
             let asks_only =
                 matches!(hello.purpose, Purpose::Client | Purpose::Watch | Purpose::Probe | Purpose::Backup);
-            return (!asks_only).then(|| "only a replica speaks Raft".to_owned());
+            return (!asks_only).then(|| "only a replica speaks Raft: connect as a client".to_owned());
         };
         if id == own.id {
             return Some(format!("replica {id} is this one: another must not run under its id"));

@@ -89,10 +89,8 @@ pub fn decode_applied(bytes: &[u8]) -> io::Result<Applied> {
 
 /// Reads the record of the last applied entry from `db`. Returns the default for a new database.
 pub fn read_applied(db: &Db) -> io::Result<Applied> {
-    match db.raw().get_cf(db.cf(CF_STATE), STATE_APPLIED).map_err(io::Error::other)? {
-        Some(bytes) => decode_applied(&bytes),
-        None => Ok(Applied::default()),
-    }
+    let bytes = db.raw().get_cf(db.cf(CF_STATE), STATE_APPLIED).map_err(io::Error::other)?;
+    bytes.map_or_else(|| Ok(Applied::default()), |bytes| decode_applied(&bytes))
 }
 
 #[cfg(test)]

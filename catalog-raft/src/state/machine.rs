@@ -50,19 +50,12 @@ pub struct StateMachine {
     state: Arc<State>,
     applied: Applied,
     folder: PathBuf,
-    next: NextSnapshot,
+    /// The result of the snapshot that is being written, if any. The file is written before openraft learns of it,
+    /// because openraft shuts down if a snapshot fails.
+    next: Option<oneshot::Receiver<io::Result<SavedSnapshot>>>,
     /// Called with the data folder after a panic in the rules, to end the process. If `None`, applying returns an error
     /// instead.
     pub on_failed_entry: Option<fn(&Path, &FailedEntry) -> !>,
-}
-
-/// The progress of the next snapshot. The file is written before openraft learns of it, because openraft shuts down if
-/// a snapshot fails.
-#[derive(Debug, Default)]
-enum NextSnapshot {
-    #[default]
-    None,
-    Writing(oneshot::Receiver<io::Result<SavedSnapshot>>),
 }
 
 impl StateMachine {
@@ -76,7 +69,7 @@ impl StateMachine {
         let (state, applied) = State::open(db, current)?;
         let state = Arc::new(state);
         index::build_in_background(&state);
-        Ok(Self { state, applied, folder, next: NextSnapshot::None, on_failed_entry: None })
+        Ok(Self { state, applied, folder, next: None, on_failed_entry: None })
     }
 
     pub fn state(&self) -> Arc<State> {
@@ -225,19 +218,19 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             return Some(self.get_snapshot_builder().await);
         }
         let failures = self.state.snapshot_failures();
-        let (next, builder) = match std::mem::take(&mut self.next) {
-            NextSnapshot::None if failures.may_retry() => (self.start_next().await, None),
-            NextSnapshot::None => (NextSnapshot::None, None),
-            NextSnapshot::Writing(mut result) => match result.try_recv() {
+        let (next, builder) = match self.next.take() {
+            None if failures.may_retry() => (self.start_next().await, None),
+            None => (None, None),
+            Some(mut result) => match result.try_recv() {
                 Ok(Ok(saved)) => {
                     failures.clear();
-                    (NextSnapshot::None, Some(self.builder(Source::Saved(Box::new(saved)))))
+                    (None, Some(self.builder(Source::Saved(Box::new(saved)))))
                 }
                 Ok(Err(error)) => {
                     failures.add_error(&error);
-                    (NextSnapshot::None, None)
+                    (None, None)
                 }
-                Err(oneshot::error::TryRecvError::Empty) => (NextSnapshot::Writing(result), None),
+                Err(oneshot::error::TryRecvError::Empty) => (Some(result), None),
                 Err(oneshot::error::TryRecvError::Closed) => {
                     crate::disk::db::fatal("a snapshot's thread is gone", &"it panicked; report this bug")
                 }
@@ -256,7 +249,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         self.state.set_level(self.applied.state.level);
         self.state.hash_samples().clear();
         // Abandon any snapshot that is being written, since it is older than the installed snapshot.
-        self.next = NextSnapshot::None;
+        self.next = None;
         self.state.snapshot_failures().clear();
         self.state.current_snapshot().replace((header, file.clone()));
         self.remove_older_in_background(file);
@@ -295,15 +288,15 @@ impl StateMachine {
         });
     }
 
-    async fn start_next(&self) -> NextSnapshot {
+    async fn start_next(&self) -> Option<oneshot::Receiver<io::Result<SavedSnapshot>>> {
         let space = self.state.db().space();
         // Orders accumulate, so the new snapshot may be larger than the last. Twice the last size is a generous
         // estimate.
         if space.has_room_for(self.state.snapshot_bytes().saturating_mul(2)) {
-            NextSnapshot::Writing(build::start(&self.state, &self.folder).await)
+            Some(build::start(&self.state, &self.folder).await)
         } else {
             self.state.snapshot_failures().add(format!("there is no room for it: {space}"));
-            NextSnapshot::None
+            None
         }
     }
 }

@@ -19,8 +19,7 @@ use super::{
 impl State {
     /// An item and the revision at which it was read.
     pub fn item(&self, item_number: ItemNumber) -> Result<(Revision, Option<ItemDetails>), Installing> {
-        let catalog = self.readable()?;
-        Ok((catalog.applied(), catalog.items().details(item_number)))
+        self.read(|catalog| catalog.items().details(item_number))
     }
 
     /// A view of all items that later changes do not affect.
@@ -72,14 +71,12 @@ impl State {
 
     /// A page of holds or waiting-list entries.
     pub fn holds(&self, query: &HoldQuery) -> Result<(Revision, Data), Installing> {
-        let catalog = self.readable()?;
-        Ok((catalog.applied(), catalog.hold_page(query)))
+        self.read(|catalog| catalog.hold_page(query))
     }
 
     /// Each token's holds and waiting-list entries.
     pub fn holders(&self) -> Result<(Revision, Data), Installing> {
-        let catalog = self.readable()?;
-        Ok((catalog.applied(), Data::Holders(catalog.holders())))
+        self.read(|catalog| Data::Holders(catalog.holders()))
     }
 
     /// See [`Catalogue::held_stock`].
@@ -89,14 +86,12 @@ impl State {
 
     /// The settings and progress of erasure by age.
     pub fn retention(&self) -> Result<(Revision, RetentionStatus), Installing> {
-        let catalog = self.readable()?;
-        Ok((catalog.applied(), catalog.retention()))
+        self.read(Catalogue::retention)
     }
 
     /// The status of an item's waiting list.
     pub fn waiting_list(&self, item_number: ItemNumber) -> Result<(Revision, Data), Installing> {
-        let catalog = self.readable()?;
-        Ok((catalog.applied(), Data::WaitingList(catalog.waiting_list(item_number))))
+        self.read(|catalog| Data::WaitingList(catalog.waiting_list(item_number)))
     }
 
     /// A view of the items for the change feed, and the group's id. `None` if the group's feature level is too low for
@@ -108,8 +103,7 @@ impl State {
 
     /// All webhook subscriptions, without their secrets.
     pub fn webhooks(&self) -> Result<(Revision, Vec<Webhook>), Installing> {
-        let catalog = self.readable()?;
-        Ok((catalog.applied(), catalog.webhooks().map(|stored| stored.webhook.clone()).collect()))
+        self.read(|catalog| catalog.webhooks().map(|stored| stored.webhook.clone()).collect())
     }
 
     /// The ids of all webhook subscriptions. Empty in a restored store until it has paused them, so that nothing is
@@ -127,19 +121,22 @@ impl State {
 
     /// See [`Catalogue::removed_tokens`].
     pub fn removed_tokens(&self, query: &RemovedTokenQuery) -> Result<(Revision, Data), Installing> {
-        let catalog = self.readable()?;
-        Ok((catalog.applied(), catalog.removed_tokens(query)))
+        self.read(|catalog| catalog.removed_tokens(query))
     }
 
     /// The settings of the shop.
     pub fn shop(&self) -> Result<(Revision, Shop), Installing> {
-        let catalog = self.readable()?;
-        Ok((catalog.applied(), catalog.shop().clone()))
+        self.read(|catalog| catalog.shop().clone())
     }
 
     /// The stock of an item.
     pub fn stock(&self, item_number: ItemNumber) -> Result<(Revision, Option<Stock>), Installing> {
+        self.read(|catalog| catalog.stock(item_number))
+    }
+
+    /// Calls `read` on the in-memory state, and returns its result with the revision at which it was read.
+    fn read<T>(&self, read: impl FnOnce(&Catalogue) -> T) -> Result<(Revision, T), Installing> {
         let catalog = self.readable()?;
-        Ok((catalog.applied(), catalog.stock(item_number)))
+        Ok((catalog.applied(), read(&catalog)))
     }
 }

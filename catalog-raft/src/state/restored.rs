@@ -31,7 +31,7 @@ use super::{
 };
 use crate::disk::{
     Db,
-    codec::{StoredLogId, StoredMembership, StoredVote, from_bytes, to_bytes},
+    codec::{StoredLogId, StoredMembership, StoredVote, to_bytes},
     keys::{CF_META, CF_STATE, META_PURGED, META_RESTORED, META_VOTE, STATE_INSTALLING},
 };
 
@@ -65,8 +65,7 @@ impl Restored {
 
     /// The backup that the group of `db` was restored from, if any.
     pub fn on(db: &Db) -> io::Result<Option<Self>> {
-        let bytes = db.raw().get_pinned_cf(db.cf(CF_META), META_RESTORED).map_err(io::Error::other)?;
-        bytes.map(|bytes| from_bytes(&bytes)).transpose()
+        crate::disk::start::read(db, META_RESTORED)
     }
 }
 

@@ -11,7 +11,7 @@ use catalog_rules::{
 
 /// The stored rows do not match the state hash at this revision.
 #[derive(Debug, Clone, thiserror::Error)]
-#[error("its rows at revision {0} do not match their hash, which points to faulty memory or a faulty disk")]
+#[error("its rows at revision {0} do not match their hash, which points to faulty memory or a faulty disk (test both)")]
 pub struct Mismatch(Revision);
 
 #[derive(Debug)]

@@ -29,7 +29,7 @@ pub use self::{reader::SnapshotReader, receiver::SnapshotReceiver};
 use crate::{
     disk::{
         codec::{StoredLogId, StoredMembership},
-        removal,
+        files_with_extension, removal,
     },
     raft, threads,
 };
@@ -241,22 +241,12 @@ pub fn verify(path: &Path) -> io::Result<Header> {
 /// The newest complete snapshot in a folder. Creates the folder, and removes unfinished and older files.
 pub fn newest_path(folder: &Path) -> io::Result<Option<PathBuf>> {
     fs::create_dir_all(folder)?;
-    let mut whole = Vec::new();
-    for entry in fs::read_dir(folder)? {
-        let path = entry?.path();
-        match path.extension().and_then(|extension| extension.to_str()) {
-            Some(UNFINISHED) => fs::remove_file(&path)?,
-            Some(SUFFIX) => whole.push(path),
-            _ => {}
-        }
-    }
+    files_with_extension(folder, UNFINISHED)?.iter().try_for_each(fs::remove_file)?;
+    let mut whole = files_with_extension(folder, SUFFIX)?;
     // The file names sort by log index.
-    whole.sort();
-    let Some(path) = whole.pop() else { return Ok(None) };
-    for older in whole {
-        fs::remove_file(older)?;
-    }
-    Ok(Some(path))
+    let newest = whole.pop_last();
+    whole.iter().try_for_each(fs::remove_file)?;
+    Ok(newest)
 }
 
 /// Opens a snapshot. Only its header is read: see [`verify`].
@@ -277,24 +267,18 @@ pub fn set_aside(path: &Path) -> io::Result<PathBuf> {
 
 /// Removes all snapshots older than `kept`. This takes longer the larger they are.
 pub fn remove_older(folder: &Path, kept: &SnapshotFile) -> io::Result<()> {
-    for entry in fs::read_dir(folder)? {
-        let path = entry?.path();
-        let is_snapshot = path.extension().is_some_and(|extension| extension == SUFFIX);
-        if is_snapshot && path < kept.path {
-            removal::remove(&path)?;
-        }
-    }
-    Ok(())
+    files_with_extension(folder, SUFFIX)?
+        .iter()
+        .filter(|path| **path < kept.path)
+        .try_for_each(|old| removal::remove(old))
 }
 
 /// Hard-links a snapshot as `before-level-LEVEL.backup` in `folder`, so that it survives newer snapshots. Removes
 /// earlier files with that prefix, but no other backups in the folder.
 pub fn keep_before(level: u8, file: &SnapshotFile, folder: &Path) -> io::Result<PathBuf> {
     let kept = folder.join(format!("{BEFORE}{level}")).with_extension(KEPT);
-    for entry in fs::read_dir(folder)? {
-        let path = entry?.path();
-        let is_ours = path.file_name().and_then(|name| name.to_str()).is_some_and(|name| name.starts_with(BEFORE));
-        if is_ours && path.extension().is_some_and(|extension| extension == KEPT) {
+    for path in files_with_extension(folder, KEPT)? {
+        if path.file_name().and_then(|name| name.to_str()).is_some_and(|name| name.starts_with(BEFORE)) {
             removal::remove(&path)?;
         }
     }

@@ -110,10 +110,10 @@ impl<'a> Multipart<'a> {
     async fn find_object(&self, checksum: Checksum) -> anyhow::Result<()> {
         let listed = self.s3.list(&self.key, "", None).await.context("its object could not be looked for")?;
         let object = listed.iter().find(|object| object.key == self.key).context("its object is not there")?;
-        ensure!(object.bytes == checksum.bytes, "the object of its name has another size");
+        ensure!(object.bytes == checksum.bytes, "the object of its name has another size: upload the base again");
         let mut hasher = Hasher::default();
         self.s3.read(&self.key, &mut hasher).await.context("the object of its name could not be checked")?;
-        ensure!(hasher.finish() == checksum, "the object of its name has other content");
+        ensure!(hasher.finish() == checksum, "the object of its name has other content: upload the base again");
         Ok(())
     }
 

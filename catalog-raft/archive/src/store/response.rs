@@ -44,7 +44,7 @@ pub(super) async fn document(response: Response, root: &str, limit: Duration) ->
     let body = text(response, limit).await.map_err(Failure::Lost)?;
     match xml::normalize(&body, root) {
         Document::Whole(text) => Ok(text),
-        Document::CutOff => Err(Failure::Lost(anyhow!("a response was cut off"))),
+        Document::CutOff => Err(Failure::Lost(anyhow!("a response was cut off: check the network to the bucket"))),
         // S3 can report an error in the body after it has sent the status 200.
         Document::Other if body.contains("<Code>") => Err(classify(status, &body)),
         Document::Other => Err(Failure::Permanent(anyhow!("the response is not from S3: check AWS_ENDPOINT_URL"))),
@@ -66,7 +66,9 @@ async fn text(mut response: Response, limit: Duration) -> anyhow::Result<String>
     let read = async {
         let mut body = Vec::new();
         loop {
-            let next = timeout(MAX_SILENCE, response.chunk()).await.context("the response has stalled")?;
+            let next = timeout(MAX_SILENCE, response.chunk())
+                .await
+                .context("the response has stalled: check the network to the bucket")?;
             let Some(chunk) = next.map_err(hide_url).context("a response was cut off")? else {
                 return Ok(String::from_utf8_lossy(&body).into_owned());
             };

@@ -72,7 +72,10 @@ impl S3 {
             Ok(Ok(response)) if response.status().is_success() => Ok(response),
             Ok(Ok(response)) => Err(refusal(response).await),
             Ok(Err(error)) => Err(Failure::Lost(hide_url(error).context(format!("no response from {server}")))),
-            Err(_) => Err(Failure::Timeout(anyhow!("no response from {server} within {} s", limit.as_secs()))),
+            Err(_) => Err(Failure::Timeout(anyhow!(
+                "no response from {server} within {} s: check the network and AWS_ENDPOINT_URL",
+                limit.as_secs()
+            ))),
         }
     }
 
@@ -166,7 +169,10 @@ impl S3 {
                 if before.is_some_and(|before| key >= before) {
                     return Ok(false);
                 }
-                let modified: Timestamp = found.last_modified.context("the S3 listing lacks LastModified")?.parse()?;
+                let modified: Timestamp = found
+                    .last_modified
+                    .context("the S3 listing lacks LastModified: check AWS_ENDPOINT_URL")?
+                    .parse()?;
                 objects.push(Object {
                     key: key.to_owned(),
                     bytes: found.size.unwrap_or(0),
@@ -205,7 +211,7 @@ impl S3 {
                     }
                     Ok(Ok(None)) => return Ok(()),
                     Ok(Err(error)) => break hide_url(error).context("a download was cut off"),
-                    Err(_) => break anyhow!("a download has stalled"),
+                    Err(_) => break anyhow!("a download has stalled: check the network to the bucket"),
                 }
             };
             if received > from {
@@ -252,7 +258,7 @@ fn client(is_https: bool, authorities: Option<String>) -> anyhow::Result<Client>
         Some(file) => {
             let pem = std::fs::read(&file).with_context(|| format!("AWS_CA_BUNDLE: {file} cannot be read"))?;
             let found = Certificate::from_pem_bundle(&pem).ok().filter(|found| !found.is_empty());
-            found.with_context(|| format!("AWS_CA_BUNDLE: {file} has no certificate in PEM form"))?
+            found.with_context(|| format!("AWS_CA_BUNDLE: {file} has no certificate in PEM form: name a PEM file"))?
         }
         None => return client.build().context("no certificate authorities to trust: set AWS_CA_BUNDLE to a PEM file"),
     };

@@ -17,23 +17,15 @@ pub const REPORT: u8 = 31;
 pub(super) struct ReportConnection {
     id: NodeId,
     name: String,
-    address: String,
+    pub address: String,
     connected: Option<Connected>,
-    clock: Option<Reading>,
+    /// The other replica's wall clock, if the last exchange returned a usable time.
+    pub clock: Option<Reading>,
 }
 
 impl ReportConnection {
     pub fn new(id: NodeId, name: &str, address: &str) -> Self {
         Self { id, name: name.to_owned(), address: address.to_owned(), connected: None, clock: None }
-    }
-
-    pub fn address(&self) -> &str {
-        &self.address
-    }
-
-    /// The other replica's wall clock, if the last exchange returned a usable time.
-    pub fn clock(&self) -> Option<Reading> {
-        self.clock
     }
 
     /// Like [`ReportConnection::exchange`], for use before the link has been probed: estimates the round-trip time from

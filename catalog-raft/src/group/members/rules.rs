@@ -159,12 +159,18 @@ fn unless_leader_goes(group: &Group, voters: &BTreeSet<NodeId>, otherwise: Decis
     let successors: BTreeSet<NodeId> = voters.iter().copied().filter(may_lead).collect();
     let leader = || name(members, group.leader);
     if successors.is_empty() {
-        return Err(Refusal::Final(format!("{} leads, and no voter would be left that could lead instead", leader())));
+        return Err(Refusal::Final(format!(
+            "{} leads, and no voter would be left that could lead instead: start a voter that is to stay",
+            leader()
+        )));
     }
     let ready: BTreeSet<NodeId> = successors.iter().copied().filter(|id| can_lead_soon(group, *id)).collect();
     if ready.is_empty() {
         let behind = names(members, &successors);
-        return Err(Refusal::NotYet(format!("{} leads until another can, and {behind} is still behind", leader())));
+        return Err(Refusal::NotYet(format!(
+            "{} leads until another can, and {behind} is still behind: wait, and try again",
+            leader()
+        )));
     }
     Ok(Decision::HandOver(ready))
 }
@@ -230,7 +236,10 @@ fn check_caught_up(group: &Group, id: NodeId) -> Result<(), Refusal> {
     let matched = members.progress(id).map_or(0, |progress| progress.matched);
     if matched == 0 || matched.saturating_add(MAX_LAG_TO_VOTE) < members.last_log || group.backlogged.contains(&id) {
         let last = members.last_log;
-        return Err(Refusal::NotYet(format!("{} has not caught up: entry {matched} of {last}", name(members, id))));
+        return Err(Refusal::NotYet(format!(
+            "{} has not caught up: entry {matched} of {last}; wait, and try again",
+            name(members, id)
+        )));
     }
     Ok(())
 }

@@ -55,16 +55,13 @@ impl Api {
     }
 
     async fn read_items(&self, at: ReadAt, operation: &Operation) -> Handled {
-        let (topic, item) = match operation {
-            Operation::Search(topic) => (Some(topic.clone()), None),
-            Operation::Lookup(n) | Operation::Quantity(n) | Operation::Name(n) => (None, Some(*n)),
-            _ => (None, None),
+        let items = |topic| ReadScope::Items { topic, words: None, after: None, limit: None };
+        let view = match operation {
+            Operation::Search(topic) => items(Some(topic.clone())),
+            Operation::Lookup(n) | Operation::Quantity(n) | Operation::Name(n) => ReadScope::Item(*n),
+            _ => items(None),
         };
-        let view = match item {
-            Some(item_number) => ReadScope::Item(item_number),
-            None => ReadScope::Items { topic, words: None, after: None, limit: None },
-        };
-        let mut parts = self.reads.read(&view, at, self.deadline).await?;
+        let mut parts = self.reads.read_v2(&view.into(), at, self.deadline).await?;
         let revision = parts.revision;
         let mut response = match parts.next_part() {
             Some((Data::Item(item), _)) => json(StatusCode::OK, item_body(operation, item.as_ref())),

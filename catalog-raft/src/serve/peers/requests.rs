@@ -156,14 +156,11 @@ async fn control(peers: &Peers, request: protocol::Request) -> protocol::Respons
         Request::Status => Response::Status(Box::new(reads.status())),
         Request::Members { of_leader } => membership.answer_members(of_leader).await,
         Request::ChangeMembers { based_on, change } => membership.change(based_on, &change).await,
-        Request::Snapshot => match snapshots.request() {
-            Ok(asked) => Response::SnapshotAsked(asked),
-            Err(refusal) => Response::Refused(refusal),
-        },
+        Request::Snapshot => snapshots.request().map_or_else(Response::Refused, Response::SnapshotAsked),
         Request::TransferLeader { to } => membership.transfer(to).await,
         Request::Upgrade(step) => upgrades.answer(step).await,
         Request::Submit { .. } | Request::Read { .. } => {
-            Response::Refused(Refusal::Invalid("this is not a control request".to_owned()))
+            Response::Refused(Refusal::Invalid("this is not a control request: report this bug".to_owned()))
         }
     }
 }

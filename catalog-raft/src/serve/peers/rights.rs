@@ -48,7 +48,7 @@ fn check_hello(holder: Principal, hello: &Hello) -> Result<(), String> {
     let sender = named.unwrap_or(Principal::Operator);
     let replica = hello.sender_replica.map(|(id, _)| Principal::Catalog(id));
     if let Some(claimed) = [sender].into_iter().chain(replica).find(|claimed| *claimed != holder) {
-        return Err(format!("the certificate is that of {holder}, not of {claimed}"));
+        return Err(format!("the certificate is that of {holder}, not of {claimed}: use the sender's own"));
     }
     match (holder, hello.purpose) {
         (Principal::Catalog(_), _)
