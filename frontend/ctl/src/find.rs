@@ -106,10 +106,7 @@ impl ClusterOptions {
             let addresses: Vec<String> = addresses.split(',').map(str::to_owned).collect();
             return of_addresses(&addresses);
         }
-        match variable(CONFIG) {
-            Some(config) => of_layout(&config),
-            None => of_layout(&self.default_layout()?),
-        }
+        of_layout(&variable(CONFIG).map_or_else(|| self.default_layout(), Ok)?)
     }
 
     fn default_layout(&self) -> Result<String, Failure> {

@@ -25,7 +25,7 @@ pub use self::{
     attempt::{Answer, distrust},
     request::{RequestError, StoreRequest, path_with},
 };
-use crate::{advice, failure::Failure, find::Cluster, output::note};
+use crate::{advice, failure::Failure, find::Cluster, output::note, problem::Problem};
 
 /// Time limit for opening a connection.
 const CONNECT: Duration = Duration::from_secs(2);
@@ -93,6 +93,20 @@ impl Store {
 
     pub async fn read<T: DeserializeOwned>(&self, request: StoreRequest) -> Result<T, Failure> {
         self.send(&request).await.map_err(|error| self.failed(error, None))?.json()
+    }
+
+    /// Sends a read request, and parses the response. Returns `None` if the store refuses the request with a
+    /// problem for which `is_expected` is true.
+    pub async fn read_unless<T: DeserializeOwned>(
+        &self,
+        request: StoreRequest,
+        is_expected: fn(&Problem) -> bool,
+    ) -> Result<Option<T>, Failure> {
+        match self.send(&request).await {
+            Ok(answer) => answer.json().map(Some),
+            Err(RequestError::Refused { problem, .. }) if is_expected(&problem) => Ok(None),
+            Err(error) => Err(self.failed(error, None)),
+        }
     }
 
     /// Sends a request, and retries until it gets a definite response or the timeout expires. While the store is

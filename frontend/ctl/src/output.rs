@@ -10,7 +10,10 @@ use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use jiff::{Timestamp, tz::TimeZone};
 use serde::Serialize;
 pub use server_kit::output::note;
-use server_kit::text::{shown_json, shown_lines};
+use server_kit::{
+    table::{Align, Columns},
+    text::{shown_json, shown_lines},
+};
 
 use crate::{csv::CsvRow, failure::Failure};
 
@@ -130,4 +133,10 @@ pub fn local_time(time: &str) -> String {
 /// Formats a count with its noun in the singular or plural: `1 order`, `2 orders`.
 pub fn many(count: u64, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
+}
+
+/// Formats a table whose first column holds names, aligned left, and whose other columns hold figures, aligned right.
+pub fn figures<const N: usize>(headings: [&str; N], rows: impl Iterator<Item = [String; N]>) -> String {
+    let columns = std::array::from_fn(|at| (headings[at], if at == 0 { Align::Left } else { Align::Right }));
+    Columns::new(columns).part(&Vec::from_iter(rows))
 }

@@ -29,6 +29,11 @@ impl Problem {
         self.needs_upgrade() && self.code != "upgrade-required"
     }
 
+    /// Whether the request's access token is missing or invalid, or lacks a right.
+    pub fn is_denied(&self) -> bool {
+        matches!(self.status, 401 | 403)
+    }
+
     /// Whether this field is `true`.
     pub fn flag(&self, name: &str) -> bool {
         self.fields[name] == true

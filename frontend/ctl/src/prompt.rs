@@ -14,7 +14,7 @@ pub fn can_ask() -> bool {
 /// Asks a question that has no default. Any answer other than yes or no aborts the command.
 pub fn yes_or_no(question: impl Display) -> Result<bool, Failure> {
     note(format_args!("{question} [y/n]"));
-    read_answer().ok_or_else(declined)
+    read_answer().ok_or_else(|| Failure::refused("nothing was changed: run it again, and answer y or n"))
 }
 
 /// Asks for confirmation, and aborts the command unless the answer is yes. Without a terminal, it continues without
@@ -24,7 +24,7 @@ pub fn confirm(question: impl Display) -> Result<(), Failure> {
         return Ok(());
     }
     note(format_args!("{question} [y/N]"));
-    if read_answer() == Some(true) { Ok(()) } else { Err(declined()) }
+    if read_answer() == Some(true) { Ok(()) } else { Err(Failure::refused("nothing was changed")) }
 }
 
 fn read_answer() -> Option<bool> {
@@ -33,8 +33,4 @@ fn read_answer() -> Option<bool> {
         "n" | "no" => Some(false),
         _ => None,
     }
-}
-
-fn declined() -> Failure {
-    Failure::refused("nothing was changed")
 }

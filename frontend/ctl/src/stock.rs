@@ -1,6 +1,6 @@
 //! Reads items' held units and limits per customer, from servers of any release.
 
-use http_api::json::{Item, ItemPage, Stock};
+use http_api::json::{ItemPage, Stock};
 use serde::de::DeserializeOwned;
 
 use crate::http::{Answer, RequestError, Store, StoreRequest};
@@ -35,12 +35,6 @@ pub async fn page(store: &Store, request: &StoreRequest) -> Result<Option<ItemPa
         Err(RequestError::Refused { problem, .. }) if problem.needs_upgrade() => Ok(None),
         other => parse(&other?).map(Some),
     }
-}
-
-/// Returns `item` with the figures of `stock`. The item's quantity is replaced too, so that all figures are from the
-/// same moment.
-pub fn merge(item: Item, stock: &Stock) -> Item {
-    item.with_stock(stock.clone())
 }
 
 fn parse<T: DeserializeOwned>(answer: &Answer) -> Result<T, RequestError> {

@@ -44,8 +44,8 @@ pub struct ListOptions {
 #[derive(Debug, Args)]
 pub struct Buy {
     /// An item and its quantity: 4x2 or 4:2 for two units of item 4, or sku:MUG x2. The quantity defaults to 1. With
-    /// 4x2@50, the order is refused if a unit costs more than 50 minor units. total=AMOUNT, unit-cost=AMOUNT and
-    /// id=TEXT may follow the item
+    /// 4x2@50, the order is refused if a unit costs more than 50 minor units. After the item, total=1000 sets what its
+    /// line costs, unit-cost=250 what each unit costs (both need the price right), and id=TEXT your own id for the line
     #[arg(required_unless_present = "hold", value_name = "ITEM[xQUANTITY][@COST]")]
     pub lines: Vec<SaleWord>,
     /// A discount on the whole order, in minor units: 500 for 5.00. It is spread over the lines. Needs a token with the
@@ -76,8 +76,8 @@ pub struct Buy {
 #[derive(Debug, Args)]
 pub struct Hold {
     /// An item and its quantity: 4x2 or 4:2 for two units of item 4, or sku:MUG x2. The quantity defaults to 1. With
-    /// 4x2@50, the hold is refused if a unit costs more than 50 minor units. total=AMOUNT, unit-cost=AMOUNT and id=TEXT
-    /// may follow the item
+    /// 4x2@50, the hold is refused if a unit costs more than 50 minor units. After the item, total=1000 sets what its
+    /// line costs, unit-cost=250 what each unit costs (both need the price right), and id=TEXT your own id for the line
     #[arg(required = true, value_name = "ITEM[xQUANTITY][@COST]")]
     pub lines: Vec<SaleWord>,
     /// A discount on the whole order, in minor units: 500 for 5.00. It is spread over the lines. Needs a token with the

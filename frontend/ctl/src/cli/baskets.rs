@@ -180,7 +180,9 @@ pub struct Refund {
 pub(super) fn set_once<T>(slot: &mut Option<T>, value: T, name: &str) -> Result<(), Failure> {
     match slot.replace(value) {
         None => Ok(()),
-        Some(_) => Err(Failure::usage(format_args!("a line has only one {name}: begin a new line for the next"))),
+        Some(_) => Err(Failure::usage(format_args!(
+            "a line has only one {name}: begin a new line for the next, with its item"
+        ))),
     }
 }
 

@@ -39,8 +39,9 @@ pub struct Report {
     #[command(flatten)]
     pub order: ChannelOrder,
     /// All lines of the order, each an item and its quantity: 4x2 for two units of item 4, or sku:MUG x2. 4x2@50 says
-    /// that each unit was sold for 50 minor units. id=, total=, unit-cost=, location=, shipped= and returned= may
-    /// follow the item
+    /// that each unit was sold for 50 minor units. After the item, you can add id=TEXT (the channel's id for the line),
+    /// total=1000 or unit-cost=250 (what was paid, in minor units), location=CODE (where the units come from), and
+    /// shipped=1 or returned=1 (how many units so far)
     #[arg(required_unless_present = "file", value_name = "ITEM[xQUANTITY][@COST]")]
     pub lines: Vec<ReportWord>,
     /// The version of the order: any integer that increases with each change, such as a timestamp. A report with a

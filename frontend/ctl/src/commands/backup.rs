@@ -69,7 +69,9 @@ impl Summary {
 pub fn check(mut out: Output, path: &Path) -> Result<(), Failure> {
     let is_stdin = path.as_os_str() == "-";
     let shown = if is_stdin { "standard input".into() } else { path.to_string_lossy() };
-    let unreadable = |error: io::Error| Failure::refused(format_args!("{shown} cannot be read: {error}"));
+    let unreadable = |error: io::Error| {
+        Failure::refused(format_args!("{shown} cannot be read: {error}; check the path and its permissions"))
+    };
     let file = if is_stdin { io::stdin().as_fd().try_clone_to_owned().map(File::from) } else { File::open(path) };
     let file = file.map_err(unreadable)?;
     if file.is_terminal() {
@@ -87,7 +89,7 @@ pub fn check(mut out: Output, path: &Path) -> Result<(), Failure> {
     let origin = contents.origin();
     let mut summary = Summary::new((!is_stdin).then(|| path.to_owned()), bytes, contents);
     summary.reconciliation = Some(books.clone());
-    say(&mut out, &summary)?;
+    out.json_or_line(&summary, sentence(&summary))?;
     if !out.is_json() {
         out.line(origin)?;
         reconciliation::print(&mut out, &books)?;
@@ -143,13 +145,16 @@ pub async fn backup(tools: &mut Tools, wanted: &Backup) -> Result<(), Failure> {
     if let Err(error) = stream.note_kept().await {
         note(format_args!("the backup is complete, but catalogctl status may not show it as the last one: {error}"));
     }
+    let summary = Summary { other_history, ..Summary::new(Some(file), bytes, contents) };
     match target {
-        Target::StandardOutput(_) => note(sentence(&Summary::new(None, bytes, contents))),
-        _ => say(&mut tools.out, &Summary { other_history, ..Summary::new(Some(file), bytes, contents) })?,
+        Target::StandardOutput(_) => note(sentence(&Summary { file: None, ..summary })),
+        _ => tools.out.json_or_line(&summary, sentence(&summary))?,
     }
     pruned.map_err(|error| {
         let folder = wanted.target.display();
-        Failure::refused(format_args!("the backup is complete, but older ones in {folder} cannot be removed: {error}"))
+        Failure::refused(format_args!(
+            "the backup is complete, but older ones in {folder} cannot be removed: {error}; delete them by hand"
+        ))
     })
 }
 
@@ -181,7 +186,7 @@ async fn from_any_replica(
         }
         sleep(RETRY_PAUSE).await;
     }
-    Err(Failure::unavailable(failures.join("\n")))
+    Err(Failure::unavailable(failures.join("\n") + "; check the replicas (catalogctl status), and run it again"))
 }
 
 /// Returns the replicas to request a backup from, at least one. Followers come first, because the leader is busier.
@@ -214,14 +219,10 @@ async fn candidates(
 fn unwritable(path: &Path, error: &io::Error) -> Failure {
     let advice = match error.kind() {
         io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => "write elsewhere, or free some space",
-        io::ErrorKind::BrokenPipe => "its reader ended before the backup was complete",
+        io::ErrorKind::BrokenPipe => "its reader ended before the backup was complete: check that program",
         _ => "write elsewhere",
     };
     Failure::refused(format_args!("{} cannot be written: {error}; {advice}", path.display()))
-}
-
-fn say(out: &mut Output, summary: &Summary) -> Result<(), Failure> {
-    out.json_or_line(summary, sentence(summary))
 }
 
 fn sentence(summary: &Summary) -> String {

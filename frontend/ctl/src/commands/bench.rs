@@ -8,7 +8,6 @@ use http_api::json::ItemPage;
 use indicatif::ProgressBar;
 use reqwest::{Client, header::CONTENT_TYPE};
 use serde::Serialize;
-use server_kit::table::{Align, Columns};
 use tokio::time::{Instant, interval};
 
 use super::Tools;
@@ -17,7 +16,7 @@ use crate::{
     failure::Failure,
     http::{StoreRequest, client, path_with},
     key,
-    output::bar,
+    output::{bar, figures},
 };
 
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -163,8 +162,9 @@ fn print(tools: &mut Tools, args: &Bench, sums: &[Counts; 2], seconds: f64) -> R
     if tools.out.is_json() {
         tools.out.json(&Report { connections: args.connections, seconds, kinds })?;
     } else {
-        let connections = args.connections;
-        tools.out.line(format_args!("{connections} connections for {seconds:.1} s, latencies in milliseconds"))?;
+        tools
+            .out
+            .line(format_args!("{} connections for {seconds:.1} s, latencies in milliseconds", args.connections))?;
         tools.out.line(rows(&kinds))?;
         for (kind, sum) in &measured {
             tools.out.line(format_args!("\n{kind}, by latency in milliseconds"))?;
@@ -195,17 +195,6 @@ fn kind_of(kind: &'static str, sum: &Counts, seconds: f64) -> KindReport {
 }
 
 fn rows(kinds: &[KindReport]) -> String {
-    let mut columns = Columns::new([
-        ("KIND", Align::Left),
-        ("ANSWERED", Align::Right),
-        ("PER SECOND", Align::Right),
-        ("P50", Align::Right),
-        ("P90", Align::Right),
-        ("P99", Align::Right),
-        ("MAX", Align::Right),
-        ("REFUSED", Align::Right),
-        ("FAILED", Align::Right),
-    ]);
     let rows = kinds.iter().map(|kind| {
         [
             kind.kind.to_owned(),
@@ -219,7 +208,7 @@ fn rows(kinds: &[KindReport]) -> String {
             kind.failed.to_string(),
         ]
     });
-    columns.part(&rows.collect::<Vec<_>>())
+    figures(["KIND", "ANSWERED", "PER SECOND", "P50", "P90", "P99", "MAX", "REFUSED", "FAILED"], rows)
 }
 
 /// Draws a text histogram with one line for each doubling of the latency: the upper bound, the share of all requests,

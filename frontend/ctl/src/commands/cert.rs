@@ -15,7 +15,7 @@ use tokio::time::{Instant, sleep};
 use crate::{
     cli::{CertAction, CertOptions},
     failure::Failure,
-    output::Output,
+    output::{Output, note},
 };
 
 /// The interval for polling whether the servers have loaded their new certificate files.
@@ -59,14 +59,12 @@ pub async fn cert(mut out: Output, layout: &Layout, action: CertAction, timeout:
                     if !force && !needs_copies {
                         wait_for_servers(layout, &authority, timeout).await?;
                     } else {
-                        crate::output::note(
-                            "a server accepts the old keys until it has these files: check with catalogctl cert show",
-                        );
+                        note("a server accepts the old keys until it has these files: check with catalogctl cert show");
                     }
                     break;
                 }
                 if force || needs_copies {
-                    crate::output::note("when all servers have these files, run catalogctl cert new-authority again");
+                    note("when all servers have these files, run catalogctl cert new-authority again");
                     break;
                 }
             }

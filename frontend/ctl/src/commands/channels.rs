@@ -55,7 +55,9 @@ fn of_arguments(args: &Report) -> Result<OrderReport, Failure> {
 
 fn of_file(path: &Path) -> Result<OrderReport, Failure> {
     let text = if path == Path::new("-") { io::read_to_string(io::stdin()) } else { fs::read_to_string(path) };
-    let text = text.map_err(|error| Failure::refused(format_args!("{} cannot be read: {error}", path.display())))?;
+    let text = text.map_err(|error| {
+        Failure::refused(format_args!("{} cannot be read: {error}; check the path", path.display()))
+    })?;
     serde_json::from_str(&text)
         .map_err(|error| Failure::refused(format_args!("correct the order's JSON in {}: {error}", path.display())))
 }

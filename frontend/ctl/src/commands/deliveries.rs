@@ -32,7 +32,7 @@ pub async fn add_stock(tools: &mut Tools, args: AddStock) -> Result<(), Failure>
     if (args.promised || arrived.is_some())
         && let Ok(Some(now)) = stock::read(&tools.store, item_number).await
     {
-        item = stock::merge(item, &now);
+        item = item.with_stock(now);
     }
     items::print(tools, &item).await
 }

@@ -82,12 +82,9 @@ pub fn opens_in_the_past(patch: &ProfilePatch) -> bool {
 /// Refuses an opening time in the past, because opening a sale cannot be undone. A past time is accepted with `--key`,
 /// since the command may be a retry, unless it would open `item` before its scheduled time.
 pub fn check_opening(patch: &ProfilePatch, key: &Key, item: Option<&Item>) -> Result<(), Failure> {
-    let at_ms = match patch.opens_at_ms.flatten() {
-        Some(at_ms) if opens_in_the_past(patch) => at_ms,
-        _ => return Ok(()),
-    };
+    let Some(at_ms) = patch.opens_at_ms.flatten() else { return Ok(()) };
     let would_open = item.and_then(|item| item.profile().opens_at_ms).is_some_and(|scheduled| scheduled != at_ms);
-    if key.is_given && !would_open {
+    if !opens_in_the_past(patch) || (key.is_given && !would_open) {
         return Ok(());
     }
     Err(Failure::usage(format_args!(

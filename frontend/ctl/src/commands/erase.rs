@@ -63,9 +63,8 @@ pub async fn erase_order(tools: &mut Tools, order: &str) -> Result<(), Failure> 
 }
 
 /// Returns the failure of an erasure that stopped part of the way. Its exit status must not mean "nothing was done".
-fn interrupted(total: &Erased, error: RequestError) -> Failure {
+fn interrupted(Erased { orders, holds, .. }: &Erased, error: RequestError) -> Failure {
     let why = error.into_detail();
-    let Erased { orders, holds, .. } = total;
     Failure::unknown(format_args!(
         "the erasure stopped after {orders} orders and {holds} holds: {why}; run it again to finish"
     ))

@@ -1,17 +1,14 @@
 //! `holds --summary` and `release --by`.
 
 use http_api::json::{HoldRelease, HoldSummary, Holder, HoldsReleased};
-use server_kit::{
-    table::{Align, Columns},
-    text::{shell_word, shown},
-};
+use server_kit::text::{shell_word, shown};
 
 use super::{Tools, body};
 use crate::{
     failure::Failure,
     http::{RequestError, StoreRequest},
     key,
-    output::{many, note, spinner},
+    output::{figures, many, note, spinner},
     prompt,
 };
 
@@ -27,8 +24,7 @@ pub async fn summary(tools: &mut Tools) -> Result<(), Failure> {
         let by = holder.by.unwrap_or_else(|| "-".to_owned());
         [by, holder.units.to_string(), holder.holds.to_string(), holder.places.to_string()]
     };
-    let columns = [("BY", Align::Left), ("UNITS", Align::Right), ("HOLDS", Align::Right), ("WAITING", Align::Right)];
-    tools.out.line(Columns::new(columns).part(&Vec::from_iter(holders.into_iter().map(row))))
+    tools.out.line(figures(["BY", "UNITS", "HOLDS", "WAITING"], holders.into_iter().map(row)))
 }
 
 pub async fn release(tools: &mut Tools, by: &str) -> Result<(), Failure> {

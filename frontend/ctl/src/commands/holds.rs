@@ -61,9 +61,11 @@ async fn report_place(tools: &mut Tools, mut place: Hold, follow: bool) -> Resul
             return print(tools, &place).await;
         }
         HoldState::Ended => "the hold has ended: join again with a new key",
-        HoldState::SoldOut => "sold out: too few units are left for this waiting-list entry, so it has ended",
+        HoldState::SoldOut => {
+            "sold out: too few units are left for this waiting-list entry, so it has ended; join again with a new key when there is more stock"
+        }
         HoldState::TimedOut => "the place's --wait-seconds are over: join again with a new key",
-        HoldState::Withdrawn => "the item was withdrawn, and its waiting list has ended",
+        HoldState::Withdrawn => "the item was withdrawn, and its waiting list has ended: choose another item",
     };
     print(tools, &place).await?;
     Err(Failure::refused(why))

@@ -201,18 +201,14 @@ impl Run<'_> {
                     self.progress()
                 )),
                 Stopped::NotSaved(error) => self.with_progress(source.not_saved(&error)),
-                Stopped::Failed(RequestError::Refused { problem, .. }) if problem.code == "stock-changed" => {
-                    let why = advice::of(&problem);
-                    let progress = self.progress();
-                    Failure::refused(format_args!("{why}\n{progress}; --restart lists the rows to count again"))
-                }
-                Stopped::Failed(RequestError::Refused { problem, .. }) if problem.code == "below-committed" => {
-                    let why = advice::of(&problem);
-                    let progress = self.progress();
-                    Failure::refused(format_args!("{why}\n{progress}; --restart --bad-rows skip leaves such rows out"))
-                }
                 Stopped::Failed(RequestError::Refused { problem, .. }) => {
-                    Failure::refused(self.so_far(&advice::of(&problem)))
+                    let why = advice::of(&problem);
+                    let progress = self.progress();
+                    Failure::refused(match &*problem.code {
+                        "stock-changed" => format!("{why}\n{progress}; --restart lists the rows to count again"),
+                        "below-committed" => format!("{why}\n{progress}; --restart --bad-rows skip leaves such rows out"),
+                        _ => self.so_far(&why),
+                    })
                 }
                 Stopped::Failed(RequestError::Unavailable(why) | RequestError::CertificateRefused(why)) => Failure::unavailable(self.so_far(&why)),
                 Stopped::Failed(RequestError::Unknown(why)) => Failure::unknown(self.so_far(&why)),

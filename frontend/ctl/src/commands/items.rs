@@ -16,7 +16,7 @@ use crate::{
     failure::Failure,
     http::{Answer, StoreRequest, path_with},
     key::Key,
-    output::{local_time, note, warn},
+    output::{figures, local_time, note, warn},
     stock,
 };
 
@@ -119,15 +119,9 @@ pub async fn list(
 }
 
 pub async fn show(tools: &mut Tools, item: &ItemRef, linearizable: bool) -> Result<(), Failure> {
-    let item: Item = match item {
-        ItemRef::Number(number) => {
-            let path = path_with(&format!("/v1/items/{number}"), read_query(linearizable));
-            tools.store.read(StoreRequest::get(path)).await?
-        }
-        ItemRef::Sku(sku) => tools.find_sku(sku, linearizable).await?,
-    };
+    let item = tools.item(item, linearizable).await?;
     if let Ok(Ok(Some(stock))) = timeout(STOCK_TIMEOUT, stock::read(&tools.store, item.item_number)).await {
-        return print(tools, &stock::merge(item, &stock)).await;
+        return print(tools, &item.with_stock(stock)).await;
     }
     note("held units and the limit cannot be read at the moment: see catalogctl status");
     print(tools, &item).await
@@ -220,7 +214,7 @@ pub async fn add(tools: &mut Tools, new: &Add) -> Result<(), Failure> {
         item_number: new.number.map(Into::into),
         title: new.title.clone(),
         topic: new.topic.clone(),
-        cost: cost.ok_or_else(|| Failure::usage("give --price or --cost"))?.into(),
+        cost: cost.ok_or_else(|| Failure::usage("the item needs a price: give --price or --cost"))?.into(),
         quantity: Some(new.quantity.unwrap_or(0).into()),
         per_customer: new.per_customer.map(Into::into),
         ..NewItem::default()
@@ -249,10 +243,8 @@ fn print_locations(tools: &mut Tools, locations: &[LocationStock]) -> Result<(),
             units.map(|units| units.map_or("-".to_owned(), |units| units.to_string()));
         [there.location.clone(), available, held, on_hand, committed, on_shelf]
     };
-    let mut columns =
-        ["LOCATION", "AVAILABLE", "HELD", "ON HAND", "COMMITTED", "ON SHELF"].map(|heading| (heading, Align::Right));
-    columns[0].1 = Align::Left;
-    tools.out.line(Columns::new(columns).part(&locations.iter().map(row).collect::<Vec<_>>()))?;
+    let headings = ["LOCATION", "AVAILABLE", "HELD", "ON HAND", "COMMITTED", "ON SHELF"];
+    tools.out.line(figures(headings, locations.iter().map(row)))?;
     for there in locations {
         for (name, units) in [("promised", there.promised), ("owed", there.owed)] {
             units.map_or(Ok(()), |units| tools.out.line(format_args!("{name} at {}: {units}", there.location)))?;

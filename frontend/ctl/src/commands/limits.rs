@@ -21,10 +21,7 @@ struct Limit {
 }
 
 pub async fn show(tools: &mut Tools, item: &ItemRef) -> Result<(), Failure> {
-    let item_number = match item {
-        ItemRef::Number(number) => *number,
-        ItemRef::Sku(sku) => tools.find_sku(sku, true).await?.item_number,
-    };
+    let item_number = tools.number_of(item, true).await?;
     let Stock { per_customer, revision, .. } =
         stock::latest(&tools.store, item_number).await.map_err(|error| tools.store.failed(error, None))?;
     print(tools, &Limit { item_number, per_customer, revision })

@@ -26,7 +26,7 @@ pub trait Listed<const N: usize>: Serialize {
     const CSV_HEADER: &'static str;
     /// The names of the CSV columns after the column `day`, each preceded by a comma. Add new columns here, so that
     /// released columns keep their positions.
-    const CSV_LATER: &'static str = "";
+    const CSV_LATER: &'static str;
 
     /// Returns the record's creation time in RFC 3339, and the currency of its prices.
     fn time_and_currency(&self) -> (&str, Option<&str>);
@@ -35,9 +35,7 @@ pub trait Listed<const N: usize>: Serialize {
     /// Returns the record's CSV rows, with the cells of [`Listed::CSV_HEADER`].
     fn csv_rows(&self, prices: Prices) -> Vec<CsvRow>;
     /// Appends the cells of [`Listed::CSV_LATER`] to `row`, which is the record's CSV row with the given index.
-    fn csv_later(&self, _at: usize, row: CsvRow, _prices: Prices) -> CsvRow {
-        row
-    }
+    fn csv_later(&self, at: usize, row: CsvRow, prices: Prices) -> CsvRow;
 }
 
 /// The state of a list that is printed page by page.

@@ -11,9 +11,10 @@ use crate::{
     advice,
     cli::ItemRef,
     failure::{Exit, Failure},
-    http::{RequestError, StoreRequest, path_with},
+    http::{StoreRequest, path_with},
     key::Key,
     output::note,
+    problem::Problem,
 };
 
 /// How long to wait for the shop's currency before printing a result with prices in minor units.
@@ -61,11 +62,8 @@ impl Prices {
 impl Tools {
     /// Reads the shop's settings. Returns the defaults if the servers are too old to have settings.
     pub(super) async fn shop(&self, linearizable: bool) -> Result<Shop, Failure> {
-        match self.store.send(&StoreRequest::get(path_with("/v1/shop", read_query(linearizable)))).await {
-            Ok(answer) => answer.json(),
-            Err(RequestError::Refused { problem, .. }) if problem.needs_upgrade() => Ok(Shop::default()),
-            Err(error) => Err(self.store.failed(error, None)),
-        }
+        let request = StoreRequest::get(path_with("/v1/shop", read_query(linearizable)));
+        Ok(self.store.read_unless(request, Problem::needs_upgrade).await?.unwrap_or_default())
     }
 
     /// Whether the shop has `strict_stock` on, or its settings cannot be read. Only then does a request spell out a
@@ -102,27 +100,34 @@ impl Tools {
     /// Finds the item with this SKU. A client with only the permission `browse` finds only items that are on sale.
     pub(super) async fn find_sku(&self, sku: &str, linearizable: bool) -> Result<Item, Failure> {
         let path = path_with("/v1/items", [("sku", sku.to_owned())].into_iter().chain(read_query(linearizable)));
-        let page: ItemPage = match self.store.send(&StoreRequest::get(format!("{path}&on_sale=any"))).await {
-            Ok(answer) => answer.json()?,
-            Err(RequestError::Refused { problem, .. }) if matches!(problem.status, 401 | 403) => {
-                self.store.read(StoreRequest::get(path)).await?
-            }
-            Err(error) => return Err(self.store.failed(error, None)),
+        let request = StoreRequest::get(format!("{path}&on_sale=any"));
+        let page: ItemPage = match self.store.read_unless(request, Problem::is_denied).await? {
+            Some(page) => page,
+            None => self.store.read(StoreRequest::get(path)).await?,
         };
         page.items.into_iter().next().ok_or_else(|| Failure::refused(advice::unknown_sku(sku)))
+    }
+
+    /// Reads an item by its number or its SKU.
+    pub(super) async fn item(&self, item: &ItemRef, linearizable: bool) -> Result<Item, Failure> {
+        let path = match item {
+            ItemRef::Number(number) => path_with(&format!("/v1/items/{number}"), read_query(linearizable)),
+            ItemRef::Sku(sku) => return self.find_sku(sku, linearizable).await,
+        };
+        self.store.read(StoreRequest::get(path)).await
     }
 
     /// Resolves the value of `--item`, if given, to an item number.
     pub(super) async fn item_filter(&self, item: Option<&ItemRef>) -> Result<Option<u64>, Failure> {
         let Some(item) = item else { return Ok(None) };
-        self.number_of(item).await.map(Some)
+        self.number_of(item, false).await.map(Some)
     }
 
     /// Resolves an item number or SKU to an item number, for a read. The SKU may be looked up in a cache.
-    pub(super) async fn number_of(&self, item: &ItemRef) -> Result<u64, Failure> {
+    pub(super) async fn number_of(&self, item: &ItemRef, linearizable: bool) -> Result<u64, Failure> {
         match item {
             ItemRef::Number(number) => Ok(*number),
-            ItemRef::Sku(sku) => Ok(self.find_sku(sku, false).await?.item_number),
+            ItemRef::Sku(sku) => Ok(self.find_sku(sku, linearizable).await?.item_number),
         }
     }
 

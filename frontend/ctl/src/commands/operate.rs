@@ -47,10 +47,7 @@ pub async fn snapshot(tools: &mut Tools, node: &str) -> Result<(), Failure> {
     let catalog = catalog(tools)?;
     let timeout = tools.store.timeout();
     let known = replicas(&catalog, timeout).await;
-    let wanted: Vec<(NodeId, String)> = match node {
-        "all" => known,
-        _ => vec![named(&known, node)?],
-    };
+    let wanted = if node == "all" { known } else { vec![named(&known, node)?] };
     let progress = spinner("entries in snapshots");
     let builds = wanted.iter().map(|(id, name)| build(tools, &catalog, *id, name, &progress));
     let built = join_all(builds).await;
@@ -63,8 +60,7 @@ pub async fn snapshot(tools: &mut Tools, node: &str) -> Result<(), Failure> {
             }
             Ok(built) if tools.out.is_json() => tools.out.json(&built)?,
             Ok(Built { node, snapshot, nothing_new: true }) => {
-                let text = format!("{node}: the snapshot up to revision {snapshot} has everything already");
-                tools.out.line(text)?;
+                tools.out.line(format_args!("{node}: the snapshot up to revision {snapshot} has everything already"))?
             }
             Ok(Built { node, snapshot, .. }) => {
                 tools.out.line(format_args!("{node}: a snapshot up to revision {snapshot}"))?

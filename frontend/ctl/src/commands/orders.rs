@@ -86,7 +86,8 @@ fn not_bought(tools: &Tools, error: RequestError, key: &Key) -> Failure {
 }
 
 pub async fn show(tools: &mut Tools, id: &str) -> Result<(), Failure> {
-    key::parse(id).map_err(|why| Failure::refused(format_args!("there is no such order: {why}")))?;
+    key::parse(id)
+        .map_err(|why| Failure::refused(format_args!("there is no such order: {why}; see catalogctl orders")))?;
     let order: Order = tools.store.read(StoreRequest::get(key::path("/v1/orders", id))).await?;
     print(tools, &order).await
 }

@@ -20,7 +20,7 @@ pub async fn refund(tools: &mut Tools, args: Refund) -> Result<(), Failure> {
     let order_path = key::path("/v1/orders", &args.order);
     let amount = match &args.price {
         Some(price) => parse_price(price, currency_of_order(tools, &order_path, &key).await?)?,
-        None => args.amount.ok_or_else(|| Failure::usage("give an amount, or --price"))?,
+        None => args.amount.ok_or_else(|| Failure::usage("say how much to refund: give an amount, or --price"))?,
     };
     let refund = NewRefund { amount: amount.into(), line: args.line, reason: args.why.reason };
     let request = StoreRequest::post(order_path + "/refunds", body(&refund), &key.text);

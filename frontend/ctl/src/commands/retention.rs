@@ -37,7 +37,8 @@ pub async fn confirm(tools: &Tools, days: u32, has_consent: bool) -> Result<(), 
 /// Fails if the store's clock is more than a day ahead of this machine's. Setting a retention period makes the store
 /// trust its own clock, so this machine's clock serves as an independent check.
 fn check_clock(preview: &ErasurePreview, days: u32) -> Result<(), Failure> {
-    let before: Timestamp = preview.before.parse().map_err(Failure::unavailable)?;
+    let unreadable = |why| format!("nothing was changed: the store sent an invalid time ({why}); report this bug");
+    let before: Timestamp = preview.before.parse().map_err(unreadable).map_err(Failure::unavailable)?;
     let latest = Timestamp::now().as_second().unsigned_abs().saturating_sub(u64::from(days - 1) * SECONDS_PER_DAY);
     if before.as_second().unsigned_abs() <= latest {
         return Ok(());

@@ -111,11 +111,7 @@ pub async fn cancel(
 
 /// Reads an order by its id or key. Returns `None` if the order does not exist, or the token may not read it.
 pub(super) async fn read_order(tools: &Tools, key: &str) -> Result<Option<Order>, Failure> {
-    match tools.store.send(&StoreRequest::get(key::path("/v1/orders", key) + "?read=linearizable")).await {
-        Ok(answer) => answer.json().map(Some),
-        Err(RequestError::Refused { .. }) => Ok(None),
-        Err(error) => Err(tools.store.failed(error, None)),
-    }
+    tools.store.read_unless(StoreRequest::get(key::path("/v1/orders", key) + "?read=linearizable"), |_| true).await
 }
 
 /// Returns the item numbers and quantities that physically come back for one line of a return. A kit is expanded into

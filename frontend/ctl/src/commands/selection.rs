@@ -41,7 +41,9 @@ pub async fn items(tools: &Tools, selection: &Selection) -> Result<Vec<Item>, Fa
             }
         },
         None if options != Options::default() => {
-            return Err(Failure::usage("the options for reading a file need --file"));
+            return Err(Failure::usage(
+                "the options for reading a file need --file: add it, or leave those options out",
+            ));
         }
         None => {}
     }
@@ -72,7 +74,9 @@ pub async fn items(tools: &Tools, selection: &Selection) -> Result<Vec<Item>, Fa
     let more = if unknown.len() > MAX_NAMED { ", ..." } else { "" };
     let skipped = format!("numbers or SKUs that no item has: {} ({}{more})", unknown.len(), first.join(", "));
     if items.is_empty() {
-        return Err(Failure::refused(format_args!("no item was found, and nothing was done; {skipped}")));
+        return Err(Failure::refused(format_args!(
+            "no item was found, and nothing was done; {skipped}; see catalogctl list --on-sale any"
+        )));
     }
     if !unknown.is_empty() {
         warn(format_args!("skipped {skipped}"));
@@ -128,7 +132,7 @@ pub async fn send_each(
                 progress.suspend(|| warnings::print(&answer));
                 answers.push(answer);
             }
-            Err(RequestError::Refused { problem, .. }) if !matches!(problem.status, 401 | 403) => {
+            Err(RequestError::Refused { problem, .. }) if !problem.is_denied() => {
                 refusals.push(format!("\nitem {number}: {}", advice::of(&problem)));
             }
             Err(error) => {

@@ -58,9 +58,7 @@ fn pages() -> Vec<(String, Vec<u8>)> {
         (name, page(part).expect("writing to memory cannot fail"))
     });
     let parts: Vec<_> = parts.collect();
-    let mut pages = vec![(NAME.to_owned(), page(whole).expect("writing to memory cannot fail"))];
-    pages.extend(parts);
-    pages
+    [(NAME.to_owned(), page(whole).expect("writing to memory cannot fail"))].into_iter().chain(parts).collect()
 }
 
 fn page(command: Command) -> io::Result<Vec<u8>> {

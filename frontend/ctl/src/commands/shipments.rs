@@ -86,10 +86,9 @@ pub async fn shipment(tools: &mut Tools, action: ShipmentAction) -> Result<(), F
                 return shipments.iter().try_for_each(|shipment| tools.out.json(shipment));
             }
             if shipments.is_empty() {
-                tools.out.line("no shipments")
-            } else {
-                orders::print_shipments(tools, &shipments)
+                return tools.out.line("no shipments");
             }
+            orders::print_shipments(tools, &shipments)
         }
         ShipmentAction::Change { which: Correction { order, shipment, why, key }, reference } => {
             let change =

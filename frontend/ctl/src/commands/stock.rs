@@ -1,7 +1,7 @@
 //! `set-stock`: sets the units on hand to what was counted.
 
 use http_api::json::{Counted, Item, ItemPage, Stock, StockBatch, StockCount, StockRow, StockWarning};
-use serde::{Serialize, de::DeserializeOwned};
+use serde::Serialize;
 use tokio::time::Instant;
 
 use super::{Tools, body, items};
@@ -12,6 +12,7 @@ use crate::{
     key,
     legacy_stock::{self, ChangeResult},
     output::{note, warn},
+    problem::Problem,
     prompt, stock,
 };
 
@@ -60,10 +61,11 @@ pub async fn set_stock(tools: &mut Tools, args: &SetStock) -> Result<(), Failure
         }
         Err(error) => return Err(tools.write_failed(error, &key)),
     };
-    let Some(item) = read_if_permitted(tools, StoreRequest::get(path).not_before(counted.revision)).await? else {
+    let request = StoreRequest::get(path).not_before(counted.revision);
+    let Some(item) = tools.store.read_unless::<Item>(request, Problem::is_denied).await? else {
         return print_unread(tools, &counted, is_clear || !is_unclear(&counted.warnings));
     };
-    let mut item = stock::merge(item, &counted);
+    let mut item = item.with_stock(counted.clone());
     if counted.committed.is_none() && tools.shop(false).await.is_ok_and(|shop| shop.shipments.is_some()) {
         item.committed = stock::read(&tools.store, item_number).await.ok().flatten().and_then(|stock| stock.committed);
     }
@@ -89,28 +91,15 @@ async fn set_by_sku(tools: &mut Tools, sku: &str, count: StockCount, key: &key::
     items::write(tools, StoreRequest::post("/v1/stock:batch", body, &key.text), key).await?.json()
 }
 
-/// Sends a read, and returns `None` if access is denied: a token may be allowed to count stock but not to read it.
-async fn read_if_permitted<T: DeserializeOwned>(tools: &Tools, request: StoreRequest) -> Result<Option<T>, Failure> {
-    match tools.store.send(&request).await {
-        Ok(answer) => answer.json().map(Some),
-        Err(RequestError::Refused { problem, .. }) if matches!(problem.status, 401 | 403) => Ok(None),
-        Err(error) => Err(tools.store.failed(error, None)),
-    }
-}
-
 /// Reads an item together with its current stock. Returns `None` if the token may not read items.
 async fn read_item(tools: &Tools, item: &ItemRef) -> Result<Option<Item>, Failure> {
-    if read_if_permitted::<ItemPage>(tools, StoreRequest::get("/v1/items?limit=1")).await?.is_none() {
+    if tools.store.read_unless::<ItemPage>(StoreRequest::get("/v1/items?limit=1"), Problem::is_denied).await?.is_none()
+    {
         return Ok(None);
     }
-    let item: Item = match item {
-        ItemRef::Number(number) => {
-            tools.store.read(StoreRequest::get(format!("/v1/items/{number}?read=linearizable"))).await?
-        }
-        ItemRef::Sku(sku) => tools.find_sku(sku, true).await?,
-    };
+    let item = tools.item(item, true).await?;
     let now = stock::latest(&tools.store, item.item_number).await.map_err(|error| tools.store.failed(error, None))?;
-    Ok(Some(stock::merge(item, &now)))
+    Ok(Some(item.with_stock(now)))
 }
 
 /// Whether the counted quantity includes units that are sold but not shipped, according to the options or the user's

@@ -18,7 +18,7 @@ use crate::{
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 pub async fn show(tools: &mut Tools, item: &ItemRef) -> Result<(), Failure> {
-    let path = format!("/v1/items/{}/waiting-list", tools.number_of(item).await?);
+    let path = format!("/v1/items/{}/waiting-list", tools.number_of(item, false).await?);
     let list = tools.store.read(StoreRequest::get(path)).await?;
     print(tools, &list)
 }

@@ -8,19 +8,17 @@ use super::{Tools, body, items::write, orders, returns::unpriced_lines};
 use crate::{
     cli::{self, LocationAction, LocationSettings},
     failure::Failure,
-    http::{RequestError, Store, StoreRequest},
+    http::{Store, StoreRequest},
     key,
     output::{note, warn},
+    problem::Problem,
     prompt,
 };
 
 /// Reads all locations. Returns an empty list if the servers are too old to support locations.
 pub async fn locations(store: &Store) -> Result<Vec<Location>, Failure> {
-    match store.send(&StoreRequest::get("/v1/locations?read=linearizable")).await {
-        Ok(answer) => Ok(answer.json::<LocationList>()?.locations),
-        Err(RequestError::Refused { problem, .. }) if problem.needs_upgrade() => Ok(Vec::new()),
-        Err(error) => Err(store.failed(error, None)),
-    }
+    let list = store.read_unless(StoreRequest::get("/v1/locations?read=linearizable"), Problem::needs_upgrade).await?;
+    Ok(list.map(|list: LocationList| list.locations).unwrap_or_default())
 }
 
 /// Adds the locations that an import needs.

@@ -62,7 +62,7 @@ pub fn streamed<'a>(mut rows: Rows<impl Read + 'a>, existing: Existing, digest: 
 
 pub struct Batches<'a> {
     streams: VecDeque<RowStream<'a>>,
-    existing: &'static str,
+    existing: Existing,
     number: u64,
     /// The line number and JSON of a row that did not fit into the previous batch, and starts the next batch.
     held: Option<(u64, Vec<u8>)>,
@@ -71,11 +71,6 @@ pub struct Batches<'a> {
 impl<'a> Batches<'a> {
     /// Creates the batches for `streams`, in order. A batch never mixes the rows of two streams.
     pub fn new(streams: impl Into<VecDeque<RowStream<'a>>>, existing: Existing) -> Self {
-        let existing = match existing {
-            Existing::Refuse => "refuse",
-            Existing::Keep => "keep",
-            Existing::Update => "update",
-        };
         Self { streams: streams.into(), existing, number: 0, held: None }
     }
 
@@ -102,7 +97,7 @@ impl<'a> Batches<'a> {
         if lines.is_empty() {
             return if self.streams.pop_front().is_some() { self.cut(cut) } else { Ok(None) };
         }
-        body.extend(format!("],\"existing\":\"{}\"}}", self.existing).bytes());
+        body.extend(format!("],\"existing\":{}}}", serde_json::json!(self.existing)).bytes());
         let number = self.number;
         self.number += 1;
         Ok(Some(Batch { number, lines, body }))

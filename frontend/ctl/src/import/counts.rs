@@ -132,15 +132,8 @@ async fn count_part(
         let there = item.locations.iter().find(|there| Some(&*there.location) == location.as_deref());
         let held = there.map_or(item.held, |there| there.held);
         let before = ItemStock { on_hand: item.units(location.as_deref(), is_shelf), held, revision: *revision };
-        Some(Count {
-            item_number,
-            location: location.clone(),
-            is_shelf,
-            without_committed,
-            if_on_shelf,
-            on_hand,
-            before,
-        })
+        let location = location.clone();
+        Some(Count { item_number, location, is_shelf, without_committed, if_on_shelf, on_hand, before })
     };
     let mut counts: Vec<Count> =
         part.values().filter_map(count).filter(|count| count.on_hand != count.before.on_hand).collect();
@@ -175,15 +168,9 @@ async fn send(
     batch: PendingCount,
     was_sent: bool,
 ) -> Result<Result<(), Problem>, Stopped> {
-    let row = |count: &Count| StockRow {
-        if_on_shelf: count.if_on_shelf.map(Into::into),
-        ..count_row(
-            count.item_number,
-            count.location.as_deref(),
-            count.on_hand,
-            count.is_shelf,
-            count.without_committed,
-        )
+    let row = |&Count { item_number, ref location, is_shelf, without_committed, if_on_shelf, on_hand, .. }| StockRow {
+        if_on_shelf: if_on_shelf.map(Into::into),
+        ..count_row(item_number, location.as_deref(), on_hand, is_shelf, without_committed)
     };
     let body = StockBatch {
         accept_shortage: batch.options.accept_shortage.then_some(true),
@@ -209,9 +196,7 @@ async fn send(
             return Err(unknown(advice::of(&problem)));
         }
         Err(RequestError::Refused { problem, .. }) => Ok(Err(problem)),
-        Err(error @ (RequestError::Unavailable(_) | RequestError::CertificateRefused(_))) => {
-            Err(Stopped::Failed(error))
-        }
+        Err(error) => Err(Stopped::Failed(error)),
     };
     tracker.stock_progress().pending = None;
     tracker.save().map_err(Stopped::NotSaved)?;

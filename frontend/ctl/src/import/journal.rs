@@ -8,7 +8,7 @@ use import_plan::PastDeliveries;
 use super::{rows::Rows, source::Source};
 use crate::{
     failure::Failure,
-    http::{RequestError, Store, StoreRequest, path_with},
+    http::{Store, StoreRequest, path_with},
 };
 
 /// The most journal pages of price changes to read. An exported file is rarely older than that many changes.
@@ -39,11 +39,8 @@ pub async fn former_prices(store: &Store, min_revision: u64) -> Result<HashSet<(
     let mut prices = HashSet::new();
     let mut after = None;
     for _ in 0..MAX_PRICE_PAGES {
-        let page: JournalPage = match store.send(&request("price", after, min_revision)).await {
-            Ok(answer) => answer.json()?,
-            Err(RequestError::Refused { .. }) => break,
-            Err(error) => return Err(store.failed(error, None)),
-        };
+        let page = store.read_unless::<JournalPage>(request("price", after, min_revision), |_| true).await?;
+        let Some(page) = page else { break };
         let lines = page.entries.iter().flat_map(|entry| &entry.lines);
         prices.extend(lines.filter_map(|line| Some((line.item_number, line.previous_unit_cost?))));
         if !page.more {

@@ -44,7 +44,7 @@ async fn read_page(store: &Store, after: Option<String>, min_revision: u64) -> R
     let page: ItemPage = store.read(StoreRequest::get(path).not_before(min_revision)).await?;
     let complete = |item: Item| async move {
         match stock::read(store, item.item_number).await {
-            Ok(Some(stock)) => Ok(stock::merge(item, &stock)),
+            Ok(Some(stock)) => Ok(item.with_stock(stock)),
             Ok(None) => Ok(item),
             Err(error) => Err(store.failed(error, None)),
         }

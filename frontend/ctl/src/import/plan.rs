@@ -23,6 +23,7 @@ use crate::{
     failure::Failure,
     http::{RequestError, Store, StoreRequest},
     output::{Output, busy, note},
+    problem::Problem,
     prompt,
 };
 
@@ -83,7 +84,7 @@ pub async fn prepare(store: &Store, source: &Source, args: &Import) -> Result<Op
         }
         let revision = match newest_revision(store).await {
             Err(RequestError::Refused { problem, .. })
-                if matches!(problem.status, 401 | 403)
+                if problem.is_denied()
                     && streamable == Streamable::FiveColumns
                     && !shape.is_shelf
                     && !file.entries.has_locations()
@@ -155,15 +156,7 @@ async fn locations(store: &Store) -> Result<Vec<Location>, Failure> {
 /// Reads a setting of the store. Returns `None` if the servers are too old to have it, or if the token may not read it,
 /// in which case no plan is made.
 async fn read_setting<T: DeserializeOwned>(store: &Store, path: &str) -> Result<Option<T>, Failure> {
-    match store.send(&StoreRequest::get(path)).await {
-        Ok(answer) => answer.json().map(Some),
-        Err(RequestError::Refused { problem, .. })
-            if problem.needs_upgrade() || matches!(problem.status, 401 | 403) =>
-        {
-            Ok(None)
-        }
-        Err(error) => Err(store.failed(error, None)),
-    }
+    store.read_unless(StoreRequest::get(path), |problem| problem.needs_upgrade() || problem.is_denied()).await
 }
 
 pub async fn preview(store: &Store, out: &mut Output, source: &Source, args: &Import) -> Result<(), Failure> {
@@ -276,11 +269,8 @@ fn entries(source: &Source, sheet: Sheet, pricing: Pricing) -> Result<Entries, S
 }
 
 pub(super) async fn currency(store: &Store) -> Result<Option<Currency>, Failure> {
-    match store.send(&StoreRequest::get(SHOP)).await {
-        Ok(answer) => Ok(answer.json::<Shop>()?.currency.as_deref().and_then(Currency::from_code)),
-        Err(RequestError::Refused { problem, .. }) if problem.needs_upgrade() => Ok(None),
-        Err(error) => Err(store.failed(error, None)),
-    }
+    let shop: Option<Shop> = store.read_unless(StoreRequest::get(SHOP), Problem::needs_upgrade).await?;
+    Ok(shop.and_then(|shop| Currency::from_code(&shop.currency?)))
 }
 
 /// Returns a revision that includes all writes acknowledged so far.
@@ -309,7 +299,7 @@ pub(super) async fn may_list(store: &Store) -> Result<bool, Failure> {
 pub(super) async fn may_read(store: &Store, path: &str) -> Result<bool, Failure> {
     match store.send(&StoreRequest::get(path)).await {
         Ok(_) => Ok(true),
-        Err(RequestError::Refused { problem, .. }) => Ok(!matches!(problem.status, 401 | 403)),
+        Err(RequestError::Refused { problem, .. }) => Ok(!problem.is_denied()),
         Err(error) => Err(store.failed(error, None)),
     }
 }

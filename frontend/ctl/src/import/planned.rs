@@ -101,8 +101,9 @@ impl Planned {
 
     /// Returns the file's digest and the number of rows to send, which the progress file needs.
     pub fn checked(&self, source: &Source) -> Result<Checked, Failure> {
-        let digest = digest_of(source.again()?)
-            .map_err(|error| Failure::refused(format_args!("{} cannot be read: {error}", source.name)))?;
+        let digest = digest_of(source.again()?).map_err(|error| {
+            Failure::refused(format_args!("{} cannot be read: {error}; check the file, and run it again", source.name))
+        })?;
         // The digest's suffix keeps a streamed import from resuming the progress of a planned import.
         Ok(Checked {
             digest: digest + "-planned",
@@ -114,17 +115,14 @@ impl Planned {
 
     /// Returns the stock counts that the import has to send.
     pub fn wanted(&self) -> impl Iterator<Item = WantedCount> {
-        self.counts.iter().enumerate().map(|(at, &[line, item_number, on_hand])| {
-            let location = self.count_locations.get(at).cloned().flatten();
-            WantedCount {
-                line,
-                item_number,
-                on_hand,
-                location,
-                if_on_shelf: self.count_guards.get(at).copied().flatten(),
-                is_shelf: self.shape.is_shelf,
-                without_committed: self.shape.without_committed,
-            }
+        self.counts.iter().enumerate().map(|(at, &[line, item_number, on_hand])| WantedCount {
+            line,
+            item_number,
+            on_hand,
+            location: self.count_locations.get(at).cloned().flatten(),
+            if_on_shelf: self.count_guards.get(at).copied().flatten(),
+            is_shelf: self.shape.is_shelf,
+            without_committed: self.shape.without_committed,
         })
     }
 

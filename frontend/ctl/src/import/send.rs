@@ -142,11 +142,9 @@ async fn send_whole(
             answer.json().map_err(|_| NotDone::Unknown("the response could not be parsed".to_owned()))
         }
         Err(RequestError::Refused { problem, doubt }) => refused(store, batch, &problem, doubt || may_be_done).await,
-        Err(RequestError::Unavailable(why) | RequestError::CertificateRefused(why)) if may_be_done => {
-            Err(NotDone::Unknown(why))
-        }
-        Err(RequestError::Unavailable(why) | RequestError::CertificateRefused(why)) => Err(NotDone::Unavailable(why)),
         Err(RequestError::Unknown(why)) => Err(NotDone::Unknown(why)),
+        Err(error) if may_be_done => Err(NotDone::Unknown(error.into_detail())),
+        Err(error) => Err(NotDone::Unavailable(error.into_detail())),
     }
 }
 
@@ -249,9 +247,7 @@ async fn different(store: &Store, batch: &Batch) -> Result<Vec<(u64, String)>, N
                 Ok((!same).then(|| (*line, format!("item {n} has another title or topic"))))
             }
             Err(RequestError::Refused { .. }) => Ok(Some((*line, format!("item {n} was withdrawn")))),
-            Err(
-                RequestError::Unavailable(why) | RequestError::CertificateRefused(why) | RequestError::Unknown(why),
-            ) => Err(NotDone::Unknown(why)),
+            Err(error) => Err(NotDone::Unknown(error.into_detail())),
         }
     });
     let looks: Vec<Result<Option<(u64, String)>, NotDone>> = stream::iter(looks).buffered(LOOKS).collect().await;

@@ -85,7 +85,7 @@ impl Source {
     pub fn again(&self) -> Result<&File, Failure> {
         let mut file = &self.file;
         file.rewind().map_err(|error| {
-            Failure::refused(format_args!("{} cannot be read twice: {error}; give a file", self.name))
+            Failure::refused(format_args!("{} cannot be read twice: {error}; give a file, not a pipe", self.name))
         })?;
         Ok(file)
     }

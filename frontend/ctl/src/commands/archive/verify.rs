@@ -23,6 +23,8 @@ use crate::{
 
 /// The program that performs the recovery. catalogctl cannot, because it lacks the replica's state machine and RocksDB.
 const PROGRAM: &str = "catalog-raft";
+/// The next step after damage to an archived object.
+const REPAIR: &str = "run catalogctl archive base, and see \"When the archive is damaged\" in the manual";
 /// The exit status of `catalog-raft --recover` if it could not read the bucket.
 const UNREAD: i32 = 3;
 
@@ -74,7 +76,8 @@ pub(super) async fn verify(mut out: Output, subject: &Subject, options: &Verify)
             if !is_inconclusive(&error) {
                 return error.into();
             }
-            Failure::unavailable(format_args!("the archive could not be checked, which does not mean that it is damaged: {error:#}"))
+            let why = "the archive could not be checked, which does not mean that it is damaged";
+            Failure::unavailable(format_args!("{why}: {error:#}; fix that, and run it again"))
         })?,
         Ok(()) = signal => return Err(Failure::Exit(Exit::Interrupted, "interrupted".to_owned())),
     };
@@ -163,14 +166,16 @@ async fn check_objects(subject: &Subject, history: &History, all: bool, report: 
                 subject.store
             ));
         } else {
-            report.problems.push(format!("{}/{key} is damaged or unreadable", subject.store));
+            report.problems.push(format!("{}/{key} is damaged or unreadable: {REPAIR}", subject.store));
         }
     }
     if report.problems.is_empty() {
         report.problems.extend(survey::shortfall(&sound.usable(subject.keys), history.end()));
     }
     for (first, last) in sound.gaps(sound.newest_base()) {
-        report.problems.push(format!("revisions {first} to {last} cannot be recovered"));
+        report
+            .problems
+            .push(format!("revisions {first} to {last} cannot be recovered: recover to a revision outside this gap"));
     }
     Ok(())
 }
@@ -221,8 +226,8 @@ async fn reconcile(backup: File, scratch: &Path) -> Reconciliation {
     });
     let why = match result.await {
         Ok(Ok((_, books))) => return books,
-        Ok(Err(error)) => format!("the recovered backup cannot be read: {error}"),
-        Err(_) => "the reconciliation has ended early".to_owned(),
+        Ok(Err(error)) => format!("the recovered backup cannot be read: {error}; check the --scratch folder"),
+        Err(_) => "the reconciliation has ended early: report this bug".to_owned(),
     };
     let mut books = Reconciliation::default();
     books.not_checked.everything = Some(why);
