@@ -40,10 +40,7 @@ pub struct Replacement {
 impl Replacement {
     /// Starts replacing the file at `path`. If it does not exist yet, it gets `mode_if_new`, masked by the umask.
     pub fn begin(path: &Path, mode_if_new: u32) -> io::Result<Self> {
-        let old = match fs::metadata(path) {
-            Err(error) if error.kind() == ErrorKind::NotFound => None,
-            old => Some(old?),
-        };
+        let old = unless_missing(fs::metadata(path))?;
         if old.as_ref().is_some_and(|old| !old.is_file()) {
             let file = File::options().write(true).open(path)?;
             return Ok(Self { file, target: path.to_owned(), draft: None, in_place: true });
@@ -101,6 +98,14 @@ pub fn follow_links(path: &Path) -> io::Result<PathBuf> {
         path = folder_of(&path).join(next);
     }
     Err(rustix::io::Errno::LOOP.into())
+}
+
+/// Turns the "not found" error of a file operation into `None`, and keeps every other error.
+pub fn unless_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {
+    match result {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+        result => result.map(Some),
+    }
 }
 
 /// Gives `new` the owner, ACL and mode of the file at `path`, whose metadata is `old`.

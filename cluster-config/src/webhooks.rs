@@ -106,7 +106,8 @@ impl Guard {
 }
 
 fn own_port(target: &Target) -> String {
-    format!("{}:{} is a port of this store, which webhooks never call", target.endpoint.0, target.endpoint.1)
+    let (host, port) = &target.endpoint;
+    format!("{host}:{port} is a port of this store, which webhooks never call: give the URL of your own receiver")
 }
 
 fn literal(host: &Host) -> Option<IpAddr> {

@@ -7,7 +7,7 @@
 use std::{
     collections::BTreeMap,
     fs::{self, DirBuilder, File, Permissions},
-    io::{ErrorKind, Write},
+    io::Write,
     net::IpAddr,
     os::unix::fs::{DirBuilderExt, PermissionsExt},
     path::{Path, PathBuf},
@@ -15,7 +15,11 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use cluster_config::{Layout, file::Replacement, layout::is_loopback};
+use cluster_config::{
+    Layout,
+    file::{Replacement, unless_missing},
+    layout::is_loopback,
+};
 use cluster_tls::{AUTHORITIES, Certificate, Credentials, KeyFiles, Pems, Principal, is_server_name, role_name};
 use rustix::fs::{FlockOperation, flock};
 
@@ -136,10 +140,8 @@ impl<'a> Authority<'a> {
 
     fn added_names(&self) -> anyhow::Result<Vec<String>> {
         let path = self.home.join(NAMES);
-        let text = match fs::read_to_string(&path) {
-            Err(error) if error.kind() == ErrorKind::NotFound => String::new(),
-            read => read.with_context(|| format!("cannot read {}", path.display()))?,
-        };
+        let text = unless_missing(fs::read_to_string(&path));
+        let text = text.with_context(|| format!("cannot read {}", path.display()))?.unwrap_or_default();
         text.split_whitespace().try_for_each(check_name).with_context(|| format!("correct {}", path.display()))?;
         Ok(text.split_whitespace().map(str::to_owned).collect())
     }

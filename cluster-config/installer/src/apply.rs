@@ -44,7 +44,7 @@ use crate::{
     step::messages::{Request, Step},
 };
 
-#[derive(Debug, clap::Args)]
+#[derive(Debug, Default, clap::Args)]
 #[command(after_help = "\
 The command runs `ssh HOST` with your own ssh configuration. The remote user must be root, or able to run sudo without a password.
 In the manual, see docs/operations/changes.md, and docs/operations/recovery.md before a restore.")]
@@ -59,7 +59,7 @@ pub struct Apply {
     /// address.
     #[arg(long, value_name = "OLD[=NEW]", value_parser = Replacement::parse, conflicts_with_all = ["restore", "put_back"])]
     replace: Option<Replacement>,
-    /// Leaves out a machine that is down. Can be repeated.
+    /// Skips this machine, because it is down. Run `apply` again when it is back. Can be repeated.
     #[arg(long, value_name = "HOST", value_parser = host::parse, conflicts_with_all = ["restore", "put_back", "new_store"])]
     without: Vec<String>,
     /// Starts a new, empty store. The first `apply` after `init` does not need this option.
@@ -85,10 +85,7 @@ impl Apply {
     }
 
     fn run_locked(&self, loaded: &Layout, path: &Path) -> anyhow::Result<()> {
-        let hosts = bundle::hosts(loaded);
-        if let Some(unknown) = self.without.iter().find(|host| !hosts.contains(host)) {
-            bail!("the layout has no machine {unknown}: name one of {}", hosts.join(", "));
-        }
+        self.without.iter().try_for_each(|host| bundle::ensure_has_host(loaded, host))?;
         let package = self.package.as_deref().map(|file| anyhow::Ok((kind_of(file)?, file))).transpose()?;
         self.restore.url()?;
 
@@ -128,7 +125,7 @@ impl Apply {
         };
         let Some(replacement) = &self.replace else { return survey() };
         if replacement.new.is_none() {
-            replacement.ensure_known(layout)?;
+            bundle::ensure_has_host(layout, &replacement.old)?;
             let fleet = survey()?;
             if !replacement.is_lost(&fleet) {
                 say!("{} is not an empty machine of a running store, so its replica keeps its id", replacement.old);
@@ -164,7 +161,9 @@ impl Apply {
         let (plan, request) = match (checked, &revoked) {
             (Ok(checked), _) => checked,
             (Err(error), Ok(false)) => bail!("{error:#}\nnothing was changed"),
-            (Err(error), Ok(true)) => bail!("{error:#}\nonly the removal of tokens was applied"),
+            (Err(error), Ok(true)) => {
+                bail!("{error:#}\nonly the removal of tokens was applied: correct the cause, and run apply again")
+            }
             (Err(error), Err(incomplete)) => bail!("{error:#}\n{incomplete:#}"),
         };
 
@@ -283,14 +282,16 @@ impl Apply {
         if let Some((host, why)) =
             fleet.members.iter().find_map(|it| Some((it.host(), it.report.archive_problem.as_ref()?)))
         {
-            bail!("the machines match the folder and serve, but {host} has a problem: {why}");
+            bail!(
+                "the machines match the folder and serve, but {host} has a problem: {why}\ncorrect it, and apply again"
+            );
         }
         let archiving = fleet.members.iter().find(|member| member.replica.is_some() && fleet.layout.archive.is_some());
         let confirmed =
             archiving.map(|member| member.run(Step::Confirm { timeout_seconds: self.timeout, is_archived: true }));
         if let Some(Err(error)) = confirmed {
             let finding = if error.is::<Failure>() { "could not be checked" } else { "was not confirmed" };
-            bail!("the machines match the folder and serve, but archiving {finding}: {error:#}");
+            bail!("the machines match the folder and serve, but archiving {finding}: {error:#}\nsee catalogctl status");
         }
         let hosts = Vec::from_iter(fleet.members.iter().map(|member| member.host())).join(", ");
         let archived = if archiving.is_some() { " and is archived" } else { "" };
@@ -347,6 +348,9 @@ fn kind_of(file: &Path) -> anyhow::Result<Package> {
     match &start[..] {
         b"!<arch>\n" => Ok(Package::Debian),
         [0x1f, 0x8b, ..] => Ok(Package::Tarball),
-        _ => bail!("{} is neither the Debian package nor the tarball of make dist", file.display()),
+        _ => bail!(
+            "{} is neither the Debian package nor the tarball of make dist: give --package one of them",
+            file.display()
+        ),
     }
 }

@@ -38,7 +38,10 @@ pub(crate) fn save(folder: &Path) -> anyhow::Result<()> {
     let mut text = String::new();
     for name in [CREDENTIALS, REGIONS, ENDPOINTS].concat() {
         let Some(value) = variable(name) else { continue };
-        ensure!(!value.contains(['\'', '\n']), "{name} has a quote or a line break: export it without");
+        ensure!(
+            !value.contains(['\'', '\n']),
+            "{name} has a quote or a line break: export it without those characters"
+        );
         ensure!(
             !ENDPOINTS.contains(&name) || Url::parse(&value).is_ok_and(|url| matches!(url.scheme(), "http" | "https")),
             "{name} is not a URL: write it as in https://s3.example.com"

@@ -93,7 +93,10 @@ impl Bundle {
     pub(crate) fn write(&self, folder: &Path) -> anyhow::Result<()> {
         let path = folder.join(file_name(&self.host));
         let text = serde_json::to_string_pretty(self)?;
-        ensure!(text.len() as u64 <= MAX_BYTES, "a bundle holds at most 16 MiB: import the layout's `items` instead");
+        ensure!(
+            text.len() as u64 <= MAX_BYTES,
+            "a bundle holds at most 16 MiB: load large `items` with catalogctl import"
+        );
         DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
         replace(&path, text, 0o600).with_context(|| format!("cannot write {}", path.display()))
     }
@@ -120,6 +123,13 @@ pub fn hosts(layout: &Layout) -> Vec<String> {
     let mut seen = BTreeSet::new();
     let all = layout.names().into_iter().map(|node| host_of(layout, &node).to_owned());
     all.filter(|host| seen.insert(host.clone())).collect()
+}
+
+/// Fails unless `host` is one of the layout's machines.
+pub(crate) fn ensure_has_host(layout: &Layout, host: &String) -> anyhow::Result<()> {
+    let hosts = hosts(layout);
+    ensure!(hosts.contains(host), "the layout has no machine {host}: name one of {}", hosts.join(", "));
+    Ok(())
 }
 
 /// The host that runs the weekly drill (a trial recovery): the last replica's. `None` if the layout has no archive.
@@ -165,7 +175,7 @@ pub fn write_all(layout: &Layout, authority: &Authority<'_>) -> anyhow::Result<P
         shared.insert(relative(path)?, read(path)?);
     }
     shared.entry(ARCHIVE_ENV.into()).and_modify(|text| *text = environment_file::for_systemd(text));
-    let tls = relative(&layout.tls.as_ref().context("the layout has no [tls]")?.folder)?;
+    let tls = relative(&layout.tls.as_ref().context("the layout has no [tls]: add that line at its end")?.folder)?;
     authority.complete(None)?;
     let folder = top.join(MACHINES);
     let drill_key = top.join(DRILL_KEY);

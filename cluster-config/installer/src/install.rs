@@ -84,7 +84,8 @@ impl Install {
         } else if archive_problem.is_none() {
             wait(layout, &host).await?;
         }
-        archive_problem.map_or(Ok(()), |problem| bail!("the bundle is installed, but {problem}"))
+        archive_problem
+            .map_or(Ok(()), |problem| bail!("the bundle is installed, but {problem}\ncorrect that, and run this again"))
     }
 
     async fn decide(&self, machine: &Machine) -> anyhow::Result<Start> {

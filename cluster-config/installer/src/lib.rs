@@ -18,3 +18,8 @@ pub mod pull;
 pub mod rescue;
 mod ssh;
 pub mod step;
+
+/// Waits for a scoped thread and returns its result. A panic of the thread becomes an error.
+pub fn join<T>(thread: std::thread::ScopedJoinHandle<'_, anyhow::Result<T>>) -> anyhow::Result<T> {
+    thread.join().unwrap_or_else(|_| anyhow::bail!("a thread panicked: report this bug"))
+}

@@ -72,7 +72,7 @@ impl Machine {
         let nodes = machine.nodes();
         ensure!(
             machine.layout.catalogs.iter().filter(|node| nodes.contains(&node.name)).count() <= 1,
-            "the layout gives {} several replicas: a bundle is for a machine with one",
+            "the layout gives {} several replicas: a bundle is for a machine with one, so move the others",
             machine.host()
         );
         machine.link_own_files()?;

@@ -49,7 +49,12 @@ impl Pull {
         let hosts = bundle::hosts(newest);
         let cluster = newest.cluster.clone();
         let folder = layout.parent().unwrap_or(Path::new(""));
-        let tls = newest.tls.as_ref().context("the machines' layout has no [tls]")?.folder.clone();
+        let tls = newest
+            .tls
+            .as_ref()
+            .context("the machines' layout has no [tls]: add it, and install their bundles again")?
+            .folder
+            .clone();
         let token_path = newest.roles.as_ref().map(|roles| roles.tokens.clone());
         exports.retain(|(export, its)| hosts.contains(&export.bundle.host) && its.cluster == cluster);
         let exports = Vec::from_iter(exports.into_iter().map(|(export, _)| export));

@@ -6,16 +6,16 @@
 mod decision;
 
 use std::{
-    fs, io,
+    fs,
     path::Path,
     process::{Command, Stdio},
     thread,
     time::Duration,
 };
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, ensure};
 use archive::{History, HistoryId, Store};
-use cluster_config::{ArchiveUrl, Layout};
+use cluster_config::{ArchiveUrl, Layout, file::unless_missing};
 use server_kit::{examination::Examination, failed_entry::blocked_line, say};
 
 pub use self::decision::{Folder, Plan, Survey, refuse_missing};
@@ -57,10 +57,7 @@ pub fn examine_all<T: Sync>(
     say!("examining the replicas' folders");
     let folders = thread::scope(|scope| -> anyhow::Result<Vec<Folder>> {
         let running = Vec::from_iter(replicas.iter().map(|replica| scope.spawn(|| examine(replica))));
-        running
-            .into_iter()
-            .map(|one| one.join().unwrap_or_else(|_| bail!("a thread panicked: report this bug")))
-            .collect()
+        running.into_iter().map(crate::join).collect()
     })?;
     folders.iter().for_each(Folder::print);
     Ok(folders)
@@ -71,7 +68,11 @@ pub fn write_backup(mut program: Command, folder: &Path, backup: &Path, revision
     let output = program.arg("--rescue").args([folder, backup]).stderr(Stdio::piped()).output();
     let output = output.context("cannot run catalog-raft")?;
     let printed = String::from_utf8_lossy(&output.stderr);
-    ensure!(matches!(output.status.code(), Some(0 | INCOMPLETE)), "no backup was written:\n{}", printed.trim());
+    ensure!(
+        matches!(output.status.code(), Some(0 | INCOMPLETE)),
+        "no backup was written:\n{}\ncorrect that, and run the rescue again",
+        printed.trim()
+    );
     let (written, _) = snapshot_file::peek_state(fs::File::open(backup)?)?;
     ensure!(
         written == revision,
@@ -83,7 +84,7 @@ pub fn write_backup(mut program: Command, folder: &Path, backup: &Path, revision
 /// The archive's last revision of the store whose Raft group id is `group`; 0 if the archive has none.
 pub async fn last_archived(url: &ArchiveUrl, variables: archive::Variables, group: &str) -> anyhow::Result<u64> {
     let store = Store::open_with(url, variables)?.retrying_for(ARCHIVE_RETRIES, |line| say!("{line}"));
-    let group: HistoryId = group.parse().ok().context("the id of the store is not understood")?;
+    let group: HistoryId = group.parse().ok().context("the id of the store is not understood: report this bug")?;
     let Some(id) = group.latest_in(&store.histories().await?) else { return Ok(0) };
     let mut history = History::with_bases(&store, id).await?;
     history.list_segments(&store, history.newest_base(), None).await?;
@@ -102,12 +103,8 @@ pub fn print_next_steps(layout: &Layout) {
 pub fn forget(folder: &Path) -> anyhow::Result<()> {
     // Remove the plan first, because its presence means that the backup is complete.
     let removed =
-        ignore_missing(fs::remove_file(folder.join(PLAN))).and_then(|()| ignore_missing(fs::remove_dir_all(folder)));
-    removed.with_context(|| format!("cannot remove {}", folder.display()))
-}
-
-fn ignore_missing(result: io::Result<()>) -> io::Result<()> {
-    result.or_else(|error| if error.kind() == io::ErrorKind::NotFound { Ok(()) } else { Err(error) })
+        unless_missing(fs::remove_file(folder.join(PLAN))).and_then(|_| unless_missing(fs::remove_dir_all(folder)));
+    removed.map(drop).with_context(|| format!("cannot remove {}", folder.display()))
 }
 
 /// Reads the plan from the folder of a rescue. Returns `None` if there is no plan.

@@ -112,13 +112,15 @@ pub fn download_backup(host: &str, to: &mut File) -> anyhow::Result<u64> {
     let status = ssh.wait()?;
     let copied = copied.context("the backup cannot be saved")?;
     let complaint = complaint.join().unwrap_or_default();
-    ensure!(status.success(), "the backup cannot be fetched from {host} ({status}): {}", complaint.trim());
+    let why = complaint.trim();
+    ensure!(status.success(), "the backup cannot be fetched from {host} ({status}): {why}\nrun the rescue again");
     Ok(copied)
 }
 
 /// Runs a shell script of any length on `host`, and returns the script's response line.
 pub fn evaluate(host: &str, route: Route, script: &str) -> anyhow::Result<String> {
-    run(host, route, r#"eval "$(cat)""#, script.as_bytes())?.context("the script has ended without a response")
+    run(host, route, r#"eval "$(cat)""#, script.as_bytes())?
+        .context("the script has ended without a response: try again")
 }
 
 fn command(host: &str, options: &[impl AsRef<OsStr>]) -> Command {

@@ -53,9 +53,8 @@ async fn respond(set_members: impl AsyncFnOnce(Layout) -> anyhow::Result<()>) ->
     let mut line = String::new();
     stdin().lock().read_line(&mut line)?;
     // Discard the parser's error, because its message could quote a private key.
-    let request = serde_json::from_str(&line).ok();
-    let request =
-        request.context("this machine's release does not understand the request: upgrade it with --package")?;
+    let unknown = "this machine's release does not understand the request: upgrade it with --package";
+    let request = serde_json::from_str(&line).ok().context(unknown)?;
     let _lock = system::lock()?;
     match request {
         Request::Export => Ok(json!(export().await?)),
@@ -92,7 +91,7 @@ async fn run(
         Step::Rescue(step) => return rescue::run(machine, step).await,
         Step::RevokeTokens => {
             machine.revoke_tokens()?;
-            let layout = machine.before.as_ref().context("no layout is installed")?;
+            let layout = machine.before.as_ref().context("no layout is installed: run cluster-config apply")?;
             health::wait(RELOAD_TIMEOUT, async || Ok(health::has_reloaded(layout, host).await)).await?;
         }
         Step::OpenFirewall => change::open_firewall(machine).await?,
@@ -130,7 +129,7 @@ async fn export() -> anyhow::Result<Option<Export>> {
     let Some(installed) = Installed::read(ETC.as_ref())? else { return Ok(None) };
     let layout = Layout::load(INSTALLED_LAYOUT)?;
     let host = bundle::hosts(&layout).into_iter().find(|host| host::is_this_machine(host).unwrap_or(false));
-    let host = host.context("this machine has none of its layout's addresses")?;
+    let host = host.context("this machine has none of its layout's addresses: check its network settings")?;
     // Also export a `firewall.nft` that was created on the machine, so that it reaches the operator's folder.
     let names = installed.hashes.keys().cloned().chain([bundle::FIREWALL.into()]);
     let files =

@@ -7,7 +7,7 @@ use std::{
     process::{Command, Stdio},
 };
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, ensure};
 use cluster_config::{CatalogNode, Layout};
 use serde::Deserialize;
 
@@ -198,7 +198,7 @@ impl Compose {
         let label = format!("label=com.docker.compose.service={service}");
         let ids = docker(&["ps", "-a", "-q", "--no-trunc", "-f", &self.label(), "-f", &label])?;
         let id = ids.split_whitespace().next();
-        Ok(id.with_context(|| format!("there is no container of {service} in {}", self.project))?.to_owned())
+        Ok(id.with_context(|| format!("there is no container of {service} in {}: start it", self.project))?.to_owned())
     }
 
     fn inspect(&self) -> anyhow::Result<BTreeMap<String, NetworkSettings>> {
@@ -209,7 +209,7 @@ impl Compose {
         }
         let json = docker(&[&["inspect"], ids.as_slice()].concat())?;
         let containers: Vec<Inspected> =
-            serde_json::from_str(&json).context("docker inspect printed an unexpected document")?;
+            serde_json::from_str(&json).context("docker inspect printed an unexpected document: report this bug")?;
         let named = containers.into_iter().filter_map(|container| {
             let service = container.config.labels.get("com.docker.compose.service")?;
             Some((service.clone(), container.network_settings))
@@ -258,8 +258,6 @@ fn docker(arguments: &[&str]) -> anyhow::Result<String> {
 /// Runs a command and returns what it printed.
 fn run(command: &mut Command) -> anyhow::Result<String> {
     let output = command.stdin(Stdio::null()).output().with_context(|| format!("cannot run {command:?}"))?;
-    if !output.status.success() {
-        bail!("{command:?}: {}", String::from_utf8_lossy(&output.stderr).trim());
-    }
+    ensure!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr).trim());
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }

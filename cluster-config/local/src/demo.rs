@@ -9,7 +9,7 @@ use std::{
 };
 
 use anyhow::{Context, bail, ensure};
-use cluster_config::Layout;
+use cluster_config::{Layout, file::unless_missing};
 use local_cluster::{
     containers::Compose,
     launch::{Cluster, free_addresses},
@@ -30,6 +30,11 @@ use crate::{
     commands::{compose, down, serving, up},
     probe,
 };
+
+/// The next step after a check of a demo has found that the store broke one of its guarantees.
+const REPORT_BUG: &str = "report this bug, with the demo's output";
+/// The next step after a failure of a demo that an overloaded machine can cause.
+const SEE_LOGS: &str = "see the servers' logs, and run the demo again";
 
 /// Whether the demo's servers run as processes or in containers.
 pub enum Target<'a> {
@@ -80,7 +85,7 @@ pub async fn run(target: Target<'_>, run_dir: &Path, story: Story<'_>) -> anyhow
         }
     };
     let log = DemoLog::create(&run_dir.join("demo.txt"))?;
-    let shop = Shop::new(front);
+    let shop = Shop { address: front };
     let mut demo = Demo { cluster, containers, shop, log };
     let outcome = tokio::select! {
         outcome = async {
@@ -116,12 +121,7 @@ async fn clear(home: &Path) -> anyhow::Result<()> {
         let layout = Layout::load(selector)?;
         end(&Cluster { layout, selector: selector.into(), run_dir: home.into(), is_installed: false }).await?;
     }
-    match std::fs::remove_dir_all(home) {
-        Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-            Err(error).with_context(|| format!("cannot remove {}", home.display()))
-        }
-        _ => Ok(()),
-    }
+    unless_missing(std::fs::remove_dir_all(home)).map(drop).with_context(|| format!("cannot remove {}", home.display()))
 }
 
 /// Writes a copy of the layout `selector` to `home`, with its addresses replaced by free ports on this machine.
@@ -170,7 +170,7 @@ async fn run_steps(demo: &mut Demo, target: &Target<'_>, victim: Option<&str>) -
     let (cost, quantity) = flow(demo, 10).await?;
     ensure!(
         (cost, quantity) == ((50, 10), (100, 99)),
-        "with new data, the cost must go from 50 to 10 and the quantity from 100 to 99"
+        "with new data, the cost must go from 50 to 10 and the quantity from 100 to 99: {REPORT_BUG}"
     );
     let victims: Vec<&str> = victim.map_or(vec!["catalog-2", "leader"], |victim| vec![victim]);
     let mut rows = Vec::new();
@@ -203,7 +203,7 @@ async fn bring_up(demo: &mut Demo, target: &Target<'_>) -> anyhow::Result<()> {
         serving::wait(&demo.cluster, &nodes).await?;
     }
     let statuses = probe::statuses(&demo.cluster).await;
-    let (leader, status) = probe::leader(&statuses).context("there is no leader")?;
+    let (leader, status) = probe::leader(&statuses).with_context(|| format!("there is no leader: {SEE_LOGS}"))?;
     demo.log.say(&format!(
         "{} serve after {:.2} s; {leader} leads in term {}",
         nodes.join(", "),
@@ -218,25 +218,25 @@ async fn bring_up(demo: &mut Demo, target: &Target<'_>) -> anyhow::Result<()> {
 async fn flow(demo: &mut Demo, cost: u64) -> anyhow::Result<((u64, u64), (u64, u64))> {
     let Demo { shop, log, .. } = demo;
     let before = shop.list().await?;
-    let was = before.iter().find(|item| item.item_number == 1).context("item 1 is missing from the list")?;
+    let was = before.iter().find(|item| item.item_number == 1).context("item 1 is missing: use layout 3 or 4")?;
     log.say(&format!("list: {} books; item 1 costs {}, {} in stock", before.len(), was.cost, was.quantity));
     log.say(&format!("set the cost of item 1 to {cost}: {}", shop.set_cost(1, cost).await?));
     let found = shop.search("Distributed_systems").await?;
     log.say(&format!("search Distributed_systems: {} books", found.len()));
     let expected = before.iter().filter(|item| item.topic == "Distributed_systems").count();
-    ensure!(found.len() == expected, "the search must find {expected} books");
+    ensure!(found.len() == expected, "the search must find {expected} books: {REPORT_BUG}");
     log.say(&format!("buy item 1: {}", shop.must_buy(1).await?));
     let book = shop.lookup(1).await?;
     log.say(&format!("lookup item 1: \"{}\", cost {}, {} in stock", book.title, book.cost, book.quantity));
     let quantity = shop.quantity(1).await?;
     log.say(&format!("quantity of item 1: {quantity}"));
     let after = shop.list().await?;
-    let is = after.iter().find(|item| item.item_number == 1).context("item 1 is missing from the list")?;
+    let is = after.iter().find(|item| item.item_number == 1).context("item 1 is missing: use layout 3 or 4")?;
     log.say(&format!("list: cost {}->{}, quantity {}->{}", was.cost, is.cost, was.quantity, is.quantity));
-    ensure!(is.cost == cost && book.cost == cost, "the new cost {cost} must be seen at once");
+    ensure!(is.cost == cost && book.cost == cost, "the new cost {cost} must be seen at once: {REPORT_BUG}");
     ensure!(
         [is.quantity, book.quantity, quantity].iter().all(|seen| *seen + 1 == was.quantity),
-        "the stock of item 1 must have gone from {} to {}",
+        "the stock of item 1 must have gone from {} to {}: {REPORT_BUG}",
         was.quantity,
         was.quantity.saturating_sub(1)
     );

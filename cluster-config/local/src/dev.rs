@@ -80,7 +80,7 @@ pub async fn run(options: &Options) -> anyhow::Result<()> {
 async fn serve(servers: &mut Servers<'_>, files: &Files) -> anyhow::Result<()> {
     servers.start().await?;
     announce(files).context("cannot print the store's URL")?;
-    Err(servers.until_one_ends().await)
+    servers.until_one_ends().await
 }
 
 /// Prints the store's URL and tokens in a single write, because a reader may close the pipe after the first line.

@@ -152,8 +152,9 @@ impl Cluster {
             // A separate process group, so that Ctrl-C and a closed terminal do not reach the server.
             .process_group(0);
         let mut child = spawn(&mut command).with_context(|| format!("cannot run {}", program.display()))?;
-        let process =
-            Process::of(child.id()).with_context(|| format!("{node} ended at once; {}", self.log_paths(node)))?;
+        let base = self.run_dir.join(node);
+        let ended = || format!("{node} ended at once; {0}.log and {0}.out say why", base.display());
+        let process = Process::of(child.id()).with_context(ended)?;
         // Reap the server if it exits before this program does. Afterwards, init reaps it.
         std::thread::spawn(move || child.wait());
         Ok(process)
@@ -219,7 +220,9 @@ impl Cluster {
         self.unsupervise(node)?;
         let process = self.running(node)?;
         process.signal(Signal::KILL).with_context(|| format!("cannot kill {node}"))?;
-        ensure!(ends_within(process, KILL_TIMEOUT), "{node} (pid {}) was killed but has not ended", process.pid());
+        let pid = process.pid();
+        let has_ended = ends_within(process, KILL_TIMEOUT);
+        ensure!(has_ended, "{node} (pid {pid}) was killed but has not ended: check for a hung disk, and try again");
         Ok(())
     }
 
@@ -260,16 +263,11 @@ impl Cluster {
         let name = program.file_name().with_context(|| format!("{} names no program", program.display()))?;
         let bin = self.run_dir.join("bin");
         let staged = bin.join(format!(".{}.{}", name.to_string_lossy(), std::process::id()));
+        let advice = "check that it exists, and that the folder is writable";
         std::fs::create_dir_all(&bin)
             .and_then(|()| std::fs::copy(program, &staged))
             .and_then(|_| std::fs::rename(&staged, bin.join(name)))
-            .with_context(|| {
-                format!(
-                    "cannot copy {} to {}; check that it exists, and that the folder is writable",
-                    program.display(),
-                    bin.display()
-                )
-            })
+            .with_context(|| format!("cannot copy {} to {}; {advice}", program.display(), bin.display()))
     }
 
     fn find(&self, node: &str) -> anyhow::Result<Node<'_>> {
@@ -320,20 +318,19 @@ impl Cluster {
             .and_then(|()| std::fs::rename(&staged, self.pid_path(node)))
             .with_context(|| format!("cannot write the pid file of {node}"))
     }
-
-    fn log_paths(&self, node: &str) -> String {
-        let path = |kind| self.run_dir.join(format!("{node}.{kind}"));
-        format!("{} and {} say why", path("log").display(), path("out").display())
-    }
 }
 
 /// Takes an exclusive lock on the file at `path`. Returns `None` if another program still holds the lock after
 /// `timeout`.
 pub fn lock_within(path: &Path, timeout: Duration) -> anyhow::Result<Option<File>> {
-    let file = File::create(path).with_context(|| format!("cannot write {}", path.display()))?;
+    let shown = path.display();
+    let file = File::create(path).with_context(|| format!("cannot write {shown}"))?;
     let give_up = Instant::now() + timeout;
     while let Err(error) = flock(&file, FlockOperation::NonBlockingLockExclusive) {
-        ensure!(error == rustix::io::Errno::WOULDBLOCK, "cannot lock {}: {error}", path.display());
+        ensure!(
+            error == rustix::io::Errno::WOULDBLOCK,
+            "cannot lock {shown}: {error}; put the run folder on a local disk"
+        );
         if Instant::now() >= give_up {
             return Ok(None);
         }
@@ -356,11 +353,8 @@ fn spawn(command: &mut Command) -> std::io::Result<Child> {
 
 fn ends_within(process: Process, timeout: Duration) -> bool {
     let give_up = Instant::now() + timeout;
-    while process.is_alive() {
-        if Instant::now() >= give_up {
-            return false;
-        }
+    while process.is_alive() && Instant::now() < give_up {
         sleep(POLL);
     }
-    true
+    !process.is_alive()
 }

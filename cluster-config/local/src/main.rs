@@ -14,7 +14,6 @@ use local_cluster::{
 use server_kit::{arguments, output, say};
 
 mod commands;
-mod deadline;
 mod demo;
 mod dev;
 mod help;
@@ -55,10 +54,10 @@ enum Command {
     Bundle,
     /// Starts the servers that are not running, and waits until the cluster serves.
     Up {
-        /// Folder of built programs to install first. Default: the folder of this program.
+        /// The folder from which the server programs are copied to the run folder. Default: the folder of this program.
         #[arg(long)]
         from: Option<PathBuf>,
-        /// Starts nothing. Succeeds if everything serves, otherwise exits with status 3.
+        /// Only checks, and starts nothing. Succeeds if all servers are ready, otherwise exits with status 3.
         #[arg(long, conflicts_with = "from")]
         check: bool,
         /// Turns on TLS and tokens: adds them to the layout, creates certificates, and prints the first token.
@@ -99,7 +98,7 @@ enum Command {
     Restart {
         /// A server's name, such as catalog-2, or `leader` or `all`.
         node: String,
-        /// Folder of built programs to install first.
+        /// Copies the server programs from this folder to the run folder first, for example to upgrade them.
         #[arg(long)]
         from: Option<PathBuf>,
     },
@@ -108,9 +107,9 @@ enum Command {
     /// The cluster must be down and have no data. Move run/catalog-* to another folder instead of deleting it, so that
     /// you can go back if the backup is the wrong one. For a production store, use `apply --restore`.
     Restore {
-        /// The backup, or - for standard input.
+        /// The backup file that `catalogctl backup` wrote, or - for standard input.
         backup: PathBuf,
-        /// Folder of built programs. Default: the folder of this program.
+        /// The folder with the programs catalog-raft, order and frontend. Default: the folder of this program.
         #[arg(long)]
         from: Option<PathBuf>,
     },
@@ -132,7 +131,7 @@ enum Command {
         #[arg(long, value_name = "FILE", conflicts_with = "from")]
         package: Option<PathBuf>,
     },
-    /// Freezes a server (SIGSTOP).
+    /// Freezes a server (SIGSTOP) until `resume`, to simulate a machine that hangs.
     Pause {
         /// A server's name, such as catalog-2, or `leader` or `all`.
         node: String,
@@ -144,7 +143,7 @@ enum Command {
     },
     /// Replaces a replica whose disk is lost with a new one. If interrupted, run it again to resume.
     Replace {
-        /// The name of the lost replica.
+        /// The name of the lost replica, such as catalog-2.
         node: String,
         /// The new machine's name or address, if it differs from the lost machine's. All of the lost machine's servers
         /// move there.
@@ -167,7 +166,7 @@ enum Command {
     },
     /// Removes a replica. A leader hands over first. If interrupted, run it again to resume.
     Remove {
-        /// A replica's name, or `leader`.
+        /// The replica to remove: its name, such as catalog-2, or `leader`.
         node: String,
     },
     /// Follows a server's log.
@@ -187,13 +186,13 @@ enum Command {
     },
     /// Demonstrates a crash and recovery on a separate cluster.
     Demo {
-        /// Folder of built programs. Default: the folder of this program.
+        /// The folder with the programs catalog-raft, order and frontend. Default: the folder of this program.
         #[arg(long)]
         from: Option<PathBuf>,
         /// Runs the demo in the containers of this Compose file, as a separate Compose project.
         #[arg(long, conflicts_with = "from")]
         compose: Option<PathBuf>,
-        /// The tag of the container images.
+        /// The tag of the store's Docker images to run, as listed by `docker images`.
         #[arg(long, default_value = "local")]
         tag: String,
         /// Kills only this replica: a catalog's name, or `leader`. Default: `catalog-2`, then the leader.
@@ -202,7 +201,7 @@ enum Command {
     },
     /// Demonstrates a limited sale on a separate cluster: many customers, few units, failing payments, a killed leader.
     Drop {
-        /// Folder of built programs. Default: the folder of this program.
+        /// The folder with the programs catalog-raft, order and frontend. Default: the folder of this program.
         #[arg(long)]
         from: Option<PathBuf>,
         /// The number of customers who join the waiting list.
@@ -220,10 +219,10 @@ struct Project {
     /// The Docker Compose file.
     #[arg(long, default_value = "compose.yaml")]
     file: PathBuf,
-    /// The name of the Compose project.
+    /// The name of the Compose project. Each project has its own containers and data.
     #[arg(long, default_value = PROJECT)]
     project: String,
-    /// The tag of the container images.
+    /// The tag of the store's Docker images to run, as listed by `docker images`.
     #[arg(long, default_value = "local")]
     tag: String,
     /// The `host:port` on this machine at which the front end is published.

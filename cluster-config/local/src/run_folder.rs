@@ -5,6 +5,7 @@ use std::path::Path;
 use anyhow::Context;
 use cluster_config::{
     Layout,
+    file::unless_missing,
     hint::{LAYOUT, TOOL},
     layout::edit,
 };
@@ -141,14 +142,10 @@ fn write(run_dir: &Path, saved: &Remembered) -> anyhow::Result<()> {
 
 fn remembered(run_dir: &Path) -> anyhow::Result<Option<Remembered>> {
     let path = run_dir.join(FILE);
-    let text = match std::fs::read_to_string(&path) {
-        Ok(text) => text,
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
-        Err(error) => return Err(error).with_context(|| format!("cannot read {}", path.display())),
-    };
-    let saved = serde_json::from_str(&text)
-        .with_context(|| format!("{} is damaged: write {{\"layout\": \"4\"}} into it", path.display()))?;
-    Ok(Some(saved))
+    let text = unless_missing(std::fs::read_to_string(&path));
+    let text = text.with_context(|| format!("cannot read {}", path.display()))?;
+    let saved = text.map(|text| serde_json::from_str(&text)).transpose();
+    saved.with_context(|| format!("{} is damaged: write {{\"layout\": \"4\"}} into it", path.display()))
 }
 
 fn cluster(selector: String, run_dir: &Path) -> anyhow::Result<Cluster> {

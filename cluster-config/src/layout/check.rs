@@ -153,7 +153,9 @@ pub(super) fn host(address: &str) -> Result<&str, &'static str> {
         return Err("has no port from 1 to 65535; write host:port");
     }
     if let Some(inner) = host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
-        inner.parse::<std::net::Ipv6Addr>().map_err(|_| "is not an IPv6 address in brackets")?;
+        inner
+            .parse::<std::net::Ipv6Addr>()
+            .map_err(|_| "is not an IPv6 address in brackets; write it as [::1]:50001")?;
         return Ok(inner);
     }
     if host.contains(':') {
@@ -162,7 +164,7 @@ pub(super) fn host(address: &str) -> Result<&str, &'static str> {
     let digits = host.bytes().all(|b| b.is_ascii_digit() || b == b'.');
     match host.parse::<std::net::Ipv4Addr>() {
         Ok(_) => Ok(host),
-        Err(_) if digits => Err("is neither a host name nor an IPv4 address"),
+        Err(_) if digits => Err("is neither a host name nor an IPv4 address; write it as 10.1.0.11:50001"),
         Err(_) if host.len() > 253 || !host.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_.".contains(&b)) => {
             Err("has no usable host; write host:port with a host name, an IPv4 address, or [IPv6]")
         }

@@ -84,7 +84,7 @@ pub fn add_host(text: &str, layout: &Layout, model: &str, new: &str) -> Result<S
         }
     }
     if !tables.contains("[[catalog]]") {
-        return Err(invalid("the layout's replicas are not written as [[catalog]] tables: rewrite them"));
+        return Err(invalid("the layout's replicas are not written as [[catalog]] tables: rewrite them that way"));
     }
     Ok(format!("{}\n{}", text.trim_end(), move_host(&tables, model, new)?))
 }
@@ -92,7 +92,7 @@ pub fn add_host(text: &str, layout: &Layout, model: &str, new: &str) -> Result<S
 /// Sets the layout's `items` to `path`.
 pub fn with_items(text: &str, path: &Path) -> Result<String, Error> {
     let mut layout = parse(text)?;
-    let path = path.to_str().ok_or_else(|| invalid("the path of `items` must be UTF-8"))?;
+    let path = path.to_str().ok_or_else(|| invalid("the path of `items` must be UTF-8: rename the file or folder"))?;
     layout["items"] = value(path);
     Ok(layout.to_string())
 }
@@ -136,7 +136,7 @@ fn invalid(what: &str) -> Error {
 
 fn catalogs(layout: &mut DocumentMut) -> Result<&mut ArrayOfTables, Error> {
     let tables = layout.get_mut("catalog").and_then(Item::as_array_of_tables_mut);
-    tables.ok_or_else(|| invalid("the layout's replicas are not written as [[catalog]] tables: rewrite them"))
+    tables.ok_or_else(|| invalid("the layout's replicas are not written as [[catalog]] tables: rewrite them that way"))
 }
 
 fn id(table: &Table) -> Option<u64> {
@@ -145,7 +145,8 @@ fn id(table: &Table) -> Option<u64> {
 
 fn find(catalogs: &mut ArrayOfTables, wanted: u64) -> Result<&mut Table, Error> {
     let found = catalogs.iter_mut().find(|table| id(table) == Some(wanted));
-    found.ok_or_else(|| invalid(&format!("the layout has no catalog {wanted}")))
+    found
+        .ok_or_else(|| invalid(&format!("the layout has no catalog {wanted}: check the ids of its [[catalog]] tables")))
 }
 
 fn write(table: &mut Table, node: &CatalogNode) {
@@ -187,7 +188,7 @@ fn pass_on_preference(layout: &mut DocumentMut, old: u64, new: Option<u64>) {
 }
 
 fn retire(layout: &mut DocumentMut, old: u64) -> Result<(), Error> {
-    let old = i64::try_from(old).map_err(|_| invalid("an id is too great"))?;
+    let old = i64::try_from(old).map_err(|_| invalid("an id is too great: a replica's id must be below 2^63"))?;
     let retired = top_level_list(layout, "retired", "Ids of removed replicas. They are never used again.")?;
     if !retired.iter().any(|id| id.as_integer() == Some(old)) {
         retired.push(old);

@@ -20,7 +20,7 @@ pub(super) fn parse(key: &str, text: &str) -> Result<String, String> {
     }
     // A URL's host may contain these characters, but in an HTTP header they would act as delimiters.
     if origin.contains([';', ',', '\'', '"']) {
-        return refused("has a character that no host name has");
+        return refused("has a character that no host name has; write one origin in each entry of the list");
     }
     Ok(origin)
 }

@@ -72,7 +72,7 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
-#[derive(Deserialize, Serialize)]
+#[derive(Default, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 struct RawCatalog {
     id: u64,
@@ -206,14 +206,7 @@ impl RawLayout {
         let ms = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
         let mut catalog = Vec::new();
         for node in &from.catalogs {
-            catalog.push(RawCatalog {
-                id: node.id,
-                client: next()?,
-                peer: next()?,
-                listen_client: None,
-                listen_peer: None,
-                replaces: None,
-            });
+            catalog.push(RawCatalog { id: node.id, client: next()?, peer: next()?, ..RawCatalog::default() });
         }
         let mut edges = |nodes: &[EdgeNode]| {
             nodes

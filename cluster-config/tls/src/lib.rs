@@ -12,8 +12,7 @@ mod principal;
 mod validity;
 
 pub use self::{
-    certificate::day,
-    certificate::{Certificate, sha256},
+    certificate::{Certificate, day, sha256},
     configs::{ALPN, Configs, KeyPem, Pems},
     credentials::{AUTHORITIES, Credentials, Files, KeyFiles, Peer},
     error::Error,

@@ -44,7 +44,7 @@ impl Replacement {
         if has_new && !hosts.contains(old) {
             return Ok(());
         }
-        self.ensure_known(&layout)?;
+        bundle::ensure_has_host(&layout, old)?;
         ensure!(!has_new, "{} is in the layout already: name a new machine", new.as_ref().unwrap_or(old));
         if let Some(lost) = layout.catalogs.iter().find(|node| bundle::host_of(&layout, &node.name) == old) {
             ensure!(
@@ -61,11 +61,5 @@ impl Replacement {
         }
         Layout::parse(&text, path)?;
         edit::save(path, &text).with_context(|| format!("cannot write {}", path.display()))
-    }
-
-    pub fn ensure_known(&self, layout: &Layout) -> anyhow::Result<()> {
-        let hosts = bundle::hosts(layout);
-        ensure!(hosts.contains(&self.old), "the layout has no machine {}: name one of {}", self.old, hosts.join(", "));
-        Ok(())
     }
 }

@@ -54,16 +54,8 @@ pub fn rescue(layout: &str, package: Option<&Path>, is_forced: bool) -> anyhow::
             restore.set_aside = true;
         }
     }
-    let apply = Apply {
-        dry_run: false,
-        package: package.map(Path::to_owned),
-        replace: None,
-        without: Vec::new(),
-        new_store: false,
-        timeout: health::TIMEOUT_SECONDS,
-        restore,
-        put_back: None,
-    };
+    let package = package.map(Path::to_owned);
+    let apply = Apply { package, timeout: health::TIMEOUT_SECONDS, restore, ..Apply::default() };
     let blocked = Layout::load(layout)?;
     let applied = apply.run_locked(&blocked, path);
     applied.map_err(|error| anyhow!("{error:#}\nto continue the rescue, run cluster-config rescue again"))?;

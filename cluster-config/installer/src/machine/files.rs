@@ -4,7 +4,7 @@
 use std::{
     collections::BTreeMap,
     fs::{self, Permissions},
-    io::{ErrorKind, Write},
+    io::Write,
     os::unix::fs::{PermissionsExt, chown, fchown},
     path::{Path, PathBuf},
 };
@@ -12,7 +12,7 @@ use std::{
 use anyhow::Context;
 use cluster_config::{
     Layout,
-    file::{Replacement, replace},
+    file::{Replacement, replace, unless_missing},
 };
 use cluster_tls::sha256;
 use server_kit::say;
@@ -29,10 +29,7 @@ pub enum Edits {
 }
 
 pub fn read(path: &Path) -> anyhow::Result<Option<Vec<u8>>> {
-    match fs::read(path) {
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        read => read.map(Some).with_context(|| format!("cannot read {}", path.display())),
-    }
+    unless_missing(fs::read(path)).with_context(|| format!("cannot read {}", path.display()))
 }
 
 /// Creates a temporary folder in `parent` that only the current user can access.

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::{bail, ensure};
+use anyhow::{anyhow, ensure};
 use cluster_config::Layout;
 use futures::future::join_all;
 use server_kit::{
@@ -135,12 +135,8 @@ pub async fn ensure_majority_without(machine: &Machine) -> anyhow::Result<()> {
         let unready = Vec::from_iter(join_all(asked).await.into_iter().flatten());
         Ok(if all.len() - unready.len() - 1 > all.len() / 2 { Ok(()) } else { Err(unready.join(" and ")) })
     };
-    if let Err(error) = wait(OTHERS_TIMEOUT, check).await {
-        bail!(
-            "a restart of this machine would take the majority away, so it was not changed: {error}. Repair or replace that first"
-        );
-    }
-    Ok(())
+    let risk = "a restart of this machine would take the majority away, so it was not changed";
+    wait(OTHERS_TIMEOUT, check).await.map_err(|error| anyhow!("{risk}: {error}. Repair or replace that first"))
 }
 
 async fn listens(address: &str) -> bool {

@@ -67,10 +67,8 @@ impl Package {
 
     /// Installs the package, without restarting any server.
     pub fn install(self) -> anyhow::Result<()> {
-        let mut command = match self {
-            Self::Debian => Command::new("apt-get"),
-            Self::Tarball => Command::new(Path::new(FOLDER).join("root/install")),
-        };
+        let program = if self == Self::Debian { "apt-get".into() } else { Path::new(FOLDER).join("root/install") };
+        let mut command = Command::new(program);
         if self == Self::Debian {
             command.args(["install", "--yes", "--reinstall", "--allow-downgrades", "-o", "DPkg::Lock::Timeout=300"]);
             command.arg(Path::new(FOLDER).join("package.deb")).env("DEBIAN_FRONTEND", "noninteractive");
@@ -80,7 +78,10 @@ impl Package {
         }
         output(command.stdin(Stdio::null()))?;
         let folder = self.destination().display();
-        ensure!(self.pending()?.is_none(), "{folder} does not have the package's programs after its installation");
+        ensure!(
+            self.pending()?.is_none(),
+            "{folder} does not have the package's programs after its installation: install it by hand to see why"
+        );
         Ok(())
     }
 }

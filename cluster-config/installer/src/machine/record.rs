@@ -3,8 +3,6 @@
 
 use std::{
     collections::BTreeSet,
-    fs,
-    io::ErrorKind,
     path::{Path, PathBuf},
 };
 
@@ -36,10 +34,7 @@ pub struct Installed {
 impl Installed {
     pub fn read(folder: &Path) -> anyhow::Result<Option<Self>> {
         let path = folder.join(INSTALLED_BUNDLE);
-        let bytes = match fs::read(&path) {
-            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-            read => read.with_context(|| format!("cannot read {}", path.display()))?,
-        };
+        let Some(bytes) = super::files::read(&path)? else { return Ok(None) };
         let read: Self =
             serde_json::from_slice(&bytes).with_context(|| format!("{} is damaged: remove it", path.display()))?;
         Ok(Some(Self { id: Some(read.id()), ..read }))
@@ -103,7 +98,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let record = r#"{"cluster": "shop-0a1b2c3d", "serial": 1798617870,
             "hashes": {"tokens": "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad"}}"#;
-        fs::write(folder.path().join("installed.json"), record).unwrap();
+        std::fs::write(folder.path().join("installed.json"), record).unwrap();
         let record = Installed::read(folder.path()).unwrap().unwrap();
         let old = |serial, text: &str| Bundle { ancestors: None, ..next(&Bundle::default(), serial, text.into()) };
         let admits = |bundle| record.admit(&bundle).is_ok();

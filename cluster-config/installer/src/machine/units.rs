@@ -171,7 +171,7 @@ pub fn ensure_running(units: &[String]) -> anyhow::Result<()> {
     for unit in units {
         if !runs(unit) {
             let log = output(Command::new("journalctl").args(["--output=cat", "--lines=8", "--unit", unit]))?;
-            bail!("{unit} does not run. Its log ends:\n{log}");
+            bail!("{unit} does not run. Its log ends:\n{log}\nfor the whole log, run journalctl --unit {unit}");
         }
     }
     Ok(())

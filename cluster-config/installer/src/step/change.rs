@@ -79,7 +79,7 @@ pub(super) async fn install(
 }
 
 pub(super) async fn open_firewall(machine: &Machine) -> anyhow::Result<()> {
-    let before = machine.before.as_ref().context("no layout is installed")?;
+    let before = machine.before.as_ref().context("no layout is installed: run cluster-config apply")?;
     let user = system::prepare()?;
     let rules = machine.bundle.files.get(&PathBuf::from(FIREWALL));
     let file = BTreeMap::from_iter(rules.map(|text| (PathBuf::from(FIREWALL), text.clone())));

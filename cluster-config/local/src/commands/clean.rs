@@ -33,7 +33,10 @@ pub fn clean(run_dir: &Path) -> anyhow::Result<()> {
         );
     }
     let shown = run_dir.display();
-    ensure!(is_run_folder(run_dir), "{shown} does not look like the run folder of a cluster; nothing was removed");
+    ensure!(
+        is_run_folder(run_dir),
+        "{shown} does not look like the run folder of a cluster; nothing was removed. Name the right one with --run-dir"
+    );
     let has_own_layout = run_folder::has_layout_copy(run_dir);
     let names: io::Result<Vec<_>> =
         fs::read_dir(run_dir).and_then(|entries| entries.map(|entry| Ok(entry?.file_name())).collect());

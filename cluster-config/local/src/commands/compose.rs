@@ -12,7 +12,7 @@ use local_cluster::{
 use server_kit::{say, table::table};
 
 use super::serving::{Progress, TIMEOUT};
-use crate::{deadline::Deadline, probe};
+use crate::probe;
 
 const POLL: Duration = Duration::from_millis(100);
 /// How many lines of a server's log are shown when the server does not become ready.
@@ -60,8 +60,7 @@ pub fn in_containers(compose: &Compose) -> anyhow::Result<Cluster> {
 
 /// Waits until every server is ready, and updates the addresses in `cluster`.
 pub async fn wait(compose: &Compose, cluster: &mut Cluster) -> anyhow::Result<()> {
-    let deadline = Deadline::within(TIMEOUT);
-    let mut progress = Progress::default();
+    let mut progress = Progress::begin();
     loop {
         cluster.layout = compose.reachable_layout(compose.layout()?)?;
         let current = &*cluster;
@@ -71,12 +70,11 @@ pub async fn wait(compose: &Compose, cluster: &mut Cluster) -> anyhow::Result<()
         });
         let missing: Vec<_> = join_all(checks).await.into_iter().flatten().collect();
         let Some((node, why)) = missing.first() else { return Ok(()) };
-        if deadline.is_over() {
+        if progress.elapsed() >= TIMEOUT {
             let log = compose.log_end(node, LOG_LINES).unwrap_or_default();
-            let seconds = deadline.timeout().as_secs();
-            bail!("{node} does not serve after {seconds} s: {why}\n--- the end of its log ---\n{log}");
+            bail!("{node} does not serve after {} s: {why}\n--- the end of its log ---\n{log}", TIMEOUT.as_secs());
         }
-        progress.say(&deadline, missing);
+        progress.say(missing);
         tokio::time::sleep(POLL).await;
     }
 }

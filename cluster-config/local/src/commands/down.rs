@@ -60,9 +60,7 @@ pub fn stop_together(cluster: &Cluster, nodes: &[String], say: &(impl Fn(String)
     std::thread::scope(|scope| {
         let running = nodes.iter().filter(|node| cluster.process(node).is_some());
         let stops: Vec<_> = running.map(|node| scope.spawn(move || stop_or_kill(cluster, node, say))).collect();
-        stops
-            .into_iter()
-            .try_for_each(|stop| stop.join().unwrap_or_else(|_| bail!("a thread panicked: report this bug")))
+        stops.into_iter().try_for_each(installer::join)
     })
 }
 

@@ -14,5 +14,5 @@ pub async fn logs(cluster: &Cluster, name: &str) -> anyhow::Result<()> {
     let logs: Vec<_> = paths.filter(|path| path.is_file()).collect();
     ensure!(!logs.is_empty(), "{name} has no log yet in {}: start it first", cluster.run_dir.display());
     let error = Command::new("tail").args(["-n", "100", "-F", "--"]).args(&logs).exec();
-    Err(anyhow!("cannot run tail: {error}"))
+    Err(anyhow!("cannot run tail: {error}; install coreutils, or read the logs in {}", cluster.run_dir.display()))
 }

@@ -7,7 +7,7 @@ use http_api::symptoms::Unready;
 use local_cluster::launch::Cluster;
 
 use super::serving::Progress;
-use crate::{deadline::Deadline, probe};
+use crate::probe;
 
 /// How long to wait for the other replicas to become ready before a restart.
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -45,14 +45,13 @@ pub async fn at_risk(cluster: &Cluster, node: &str, was_unready: bool) -> Option
 
 /// Like [`at_risk`], but waits up to `TIMEOUT` for the other replicas to become ready.
 pub async fn still_at_risk(cluster: &Cluster, node: &str, was_unready: bool) -> Option<String> {
-    let deadline = Deadline::within(TIMEOUT);
-    let mut progress = Progress::default();
+    let mut progress = Progress::begin();
     loop {
         let why = at_risk(cluster, node, was_unready).await?;
-        if deadline.is_over() {
+        if progress.elapsed() >= TIMEOUT {
             return Some(why);
         }
-        progress.say(&deadline, [("the other replicas", &why)]);
+        progress.say([("the other replicas", &why)]);
         tokio::time::sleep(POLL).await;
     }
 }

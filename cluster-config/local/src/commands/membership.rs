@@ -75,9 +75,8 @@ impl MembershipChange {
             let path = cluster.run_dir.join("group.lock");
             File::create(&path).with_context(|| format!("cannot write {}", path.display()))?
         };
-        if flock(&lock, FlockOperation::NonBlockingLockExclusive).is_err() {
-            bail!("another command is changing the group: let it end, or end it; then run this one again");
-        }
+        let is_ours = flock(&lock, FlockOperation::NonBlockingLockExclusive).is_ok();
+        ensure!(is_ours, "another command is changing the group: let it end, or end it; then run this one again");
         let catalog =
             transport::catalog_client(&cluster.layout, "cluster-config", &transport::of_tool(&cluster.layout)?);
         Ok(Self { cluster, catalog, steps: 0, _lock: lock })
@@ -98,9 +97,7 @@ impl MembershipChange {
         let catalogs = &self.cluster.layout.catalogs;
         let down = catalogs.iter().map(|node| node.name.as_str()).filter(|name| !statuses.contains_key(*name));
         let down = down.collect::<Vec<_>>().join(", ");
-        if down.is_empty() {
-            bail!("the group cannot be changed: {error}; see {TOOL} status, and run this again");
-        }
+        ensure!(!down.is_empty(), "the group cannot be changed: {error}; see {TOOL} status, and run this again");
         bail!(
             "the group cannot be changed without a quorum: a majority of its voters must answer, and of {} replicas \
              {down} does not; first start the replicas that still have their disks ({}); {error}",
@@ -273,7 +270,7 @@ impl MembershipChange {
             }
             ensure!(
                 moved.elapsed() < STALLED,
-                "{} has taken no entry for {} s. A snapshot that it is receiving continues; otherwise find out why. \
+                "{} has taken no entry for {} s. A snapshot that it is receiving continues; otherwise check its log. \
                  Then run this again{}",
                 node.name,
                 STALLED.as_secs(),

@@ -28,7 +28,7 @@ pub struct NewAddress {
     /// machine.
     #[arg(long, requires = "peer")]
     client: Option<String>,
-    /// `host:port` of the new replica's peer port.
+    /// `host:port` at which the other replicas reach the new replica, such as 10.1.0.14:51001. Requires --client.
     #[arg(long, requires = "client")]
     peer: Option<String>,
 }
@@ -224,9 +224,8 @@ pub async fn remove(cluster: Cluster, node: &str) -> anyhow::Result<()> {
     };
     let old = id_of(&node)?;
     let known = layout_node(&change, old);
-    if known.is_none() && members.get(old).is_some() {
-        bail!("another replica is replacing {node}: run {TOOL} replace {NODE}{node}");
-    }
+    let is_being_replaced = known.is_none() && members.get(old).is_some();
+    ensure!(!is_being_replaced, "another replica is replacing {node}: run {TOOL} replace {NODE}{node}");
     if known.is_none() && change.cluster.layout.retired.contains(&old) {
         say!("{node} was removed before; nothing was changed");
         return Ok(());

@@ -17,10 +17,7 @@ use super::{
     signals::STOP_TIMEOUT,
     supervisor, up,
 };
-use crate::{
-    deadline::Deadline,
-    probe::{self, Status},
-};
+use crate::probe::{self, Status};
 
 const POLL: Duration = Duration::from_millis(10);
 
@@ -115,11 +112,10 @@ async fn start_and_wait(cluster: &Cluster, nodes: &[String]) -> anyhow::Result<(
 /// Waits until `node` serves. A replica must also serve searches and have applied everything that was committed when
 /// the wait began. Returns the status if `node` is a replica.
 pub async fn wait_until_caught_up(cluster: &Cluster, node: &str) -> anyhow::Result<Option<Status>> {
-    let deadline = Deadline::within(serving::TIMEOUT);
     let is_catalog = cluster.layout.catalogs.iter().any(|known| known.name == node);
-    ensure!(cluster.address(node).is_some(), "there is no node {node}");
+    ensure!(cluster.address(node).is_some(), "there is no node {node}: name one of {}", cluster.nodes().join(", "));
     let mut target = None;
-    let mut progress = Progress::default();
+    let mut progress = Progress::begin();
     loop {
         if is_catalog && target.is_none() {
             let statuses = probe::statuses(cluster).await;
@@ -146,13 +142,12 @@ pub async fn wait_until_caught_up(cluster: &Cluster, node: &str) -> anyhow::Resu
             why.state != Some(HALTED),
             "{node} has halted, because it cannot apply a log entry: {TOOL} status has the next step"
         );
-        if deadline.is_over() {
+        if progress.elapsed() >= serving::TIMEOUT {
             let is_not = if is_catalog { "has not caught up" } else { "does not serve" };
-            let seconds = deadline.timeout().as_secs();
             let end = log_end(&cluster.run_dir, node);
-            bail!("{node} {is_not} after {seconds} s: {why}{end}");
+            bail!("{node} {is_not} after {} s: {why}{end}", serving::TIMEOUT.as_secs());
         }
-        progress.say(&deadline, [(node, &why)]);
+        progress.say([(node, &why)]);
         tokio::time::sleep(POLL).await;
     }
 }

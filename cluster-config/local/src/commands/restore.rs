@@ -22,7 +22,7 @@ pub(super) fn stage(cluster: &Cluster, mut program: Command, backup: &Path) -> a
     program.args(["-c", &cluster.selector, "-i", &founder.to_string(), "--run-dir"]).arg(&cluster.run_dir);
     program.arg("--restore").arg(backup);
     let status = program.status().with_context(|| format!("{} cannot be started", program.get_program().display()))?;
-    ensure!(status.success(), "nothing was restored");
+    ensure!(status.success(), "nothing was restored: correct the error above, and run this again");
     // Record the layout for the next `up`: with another layout, a replica without the backup might start the Raft
     // group.
     run_folder::remember(cluster)

@@ -3,8 +3,9 @@
 use std::{
     collections::BTreeMap,
     fmt::{Display, Write},
+    io::{Read, Seek, SeekFrom},
     path::Path,
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use anyhow::bail;
@@ -14,10 +15,7 @@ use http_api::symptoms::{HALTED, Unready};
 use local_cluster::launch::{Cluster, State};
 use server_kit::say;
 
-use crate::{
-    deadline::Deadline,
-    probe::{self, Status, agreed_leader},
-};
+use crate::probe::{self, Status, agreed_leader};
 
 /// How long to wait for nodes to serve.
 pub const TIMEOUT: Duration = Duration::from_secs(60);
@@ -30,22 +28,28 @@ const LOG_LINES: usize = 15;
 const LOG_BYTES: u64 = 16 << 10;
 
 /// Prints what a command waits for, every few seconds.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub struct Progress {
+    began: Instant,
     said: Duration,
 }
 
 impl Progress {
+    pub fn begin() -> Self {
+        Self { began: Instant::now(), said: Duration::ZERO }
+    }
+
+    /// The time since the wait began.
+    pub fn elapsed(&self) -> Duration {
+        self.began.elapsed()
+    }
+
     /// Prints each awaited node with the reason, unless the last progress line is too recent. Returns whether it
     /// printed.
-    pub fn say(
-        &mut self,
-        deadline: &Deadline,
-        awaited: impl IntoIterator<Item = (impl Display, impl Display)>,
-    ) -> bool {
-        let is_time = deadline.elapsed() >= self.said + LOG_INTERVAL;
+    pub fn say(&mut self, awaited: impl IntoIterator<Item = (impl Display, impl Display)>) -> bool {
+        let is_time = self.elapsed() >= self.said + LOG_INTERVAL;
         if is_time {
-            self.said = deadline.elapsed();
+            self.said = self.elapsed();
             let list: Vec<String> = awaited.into_iter().map(|(node, why)| format!("{node} ({why})")).collect();
             say!("{:>3} s  waiting for {}", self.said.as_secs(), list.join(", "));
         }
@@ -55,8 +59,7 @@ impl Progress {
 
 /// Waits until all of `nodes` serve. If they include replicas, a majority must also agree on a leader.
 pub async fn wait(cluster: &Cluster, nodes: &[String]) -> anyhow::Result<()> {
-    let deadline = Deadline::within(TIMEOUT);
-    let mut progress = Progress::default();
+    let mut progress = Progress::begin();
     // Loading millions of initial items takes minutes, so the timeout restarts whenever more log entries have been
     // applied.
     let mut applied = 0;
@@ -70,15 +73,15 @@ pub async fn wait(cluster: &Cluster, nodes: &[String]) -> anyhow::Result<()> {
         if let Some(halted) = missing.keys().find(|node| missing[*node].state == Some(HALTED)) {
             bail!("{halted} has halted, because it cannot apply a log entry: {TOOL} status has the next step");
         }
-        if deadline.elapsed() >= progress_at + TIMEOUT {
+        if progress.elapsed() >= progress_at + TIMEOUT {
             let end = log_end(&cluster.run_dir, node);
-            bail!("{node} does not serve after {} s: {why}{end}", deadline.elapsed().as_secs());
+            bail!("{node} does not serve after {} s: {why}{end}", progress.elapsed().as_secs());
         }
-        if progress.say(&deadline, &missing) {
+        if progress.say(&missing) {
             let now = probe::statuses(cluster).await.values().map(|status| status.applied).max().unwrap_or(0);
             if now > applied {
                 applied = now;
-                progress_at = deadline.elapsed();
+                progress_at = progress.elapsed();
             }
         }
         tokio::time::sleep(POLL).await;
@@ -123,17 +126,16 @@ pub fn log_end(run_dir: &Path, node: &str) -> String {
 
 /// The last `LOG_LINES` lines of a file, or none if it cannot be read. Reads only the end of the file.
 pub(super) fn last_lines(path: &Path) -> Vec<String> {
-    use std::io::{Read, Seek, SeekFrom};
-    let mut bytes = Vec::new();
-    let read = std::fs::File::open(path).and_then(|mut file| {
-        let size = file.metadata()?.len();
-        file.seek(SeekFrom::Start(size.saturating_sub(LOG_BYTES)))?;
-        file.take(LOG_BYTES).read_to_end(&mut bytes)
-    });
-    if read.is_err() {
-        return Vec::new();
-    }
-    let text = String::from_utf8_lossy(&bytes);
+    let text = read_end(path, 0, LOG_BYTES).unwrap_or_default();
     let lines: Vec<&str> = text.lines().collect();
     lines[lines.len().saturating_sub(LOG_LINES)..].iter().map(|line| (*line).to_owned()).collect()
+}
+
+/// Reads at most the last `max_bytes` of a file as text, leaving out everything before the offset `begin`.
+pub(super) fn read_end(path: &Path, begin: u64, max_bytes: u64) -> std::io::Result<String> {
+    let mut file = std::fs::File::open(path)?;
+    let mut bytes = Vec::new();
+    file.seek(SeekFrom::Start(begin.max(file.metadata()?.len().saturating_sub(max_bytes))))?;
+    file.take(max_bytes).read_to_end(&mut bytes)?;
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
 }

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use anyhow::{Context, bail};
+use anyhow::{bail, ensure};
+use cluster_config::hint::TOOL;
 use local_cluster::launch::Cluster;
 use server_kit::say;
 
@@ -30,9 +31,7 @@ pub async fn pause(cluster: &Cluster, name: &str) -> anyhow::Result<()> {
 /// Resumes the paused nodes that `name` selects, with SIGCONT.
 pub async fn resume(cluster: &Cluster, name: &str) -> anyhow::Result<()> {
     // A paused replica does not respond, so there is no way to find out whether it is the leader.
-    if name == "leader" {
-        bail!("a paused leader cannot be found, because it does not respond: name the node, or all");
-    }
+    ensure!(name != "leader", "a paused leader cannot be found, because it does not respond: name the node, or all");
     each(cluster, name, "resumed", false, |node| cluster.resume(node)).await
 }
 
@@ -57,19 +56,17 @@ async fn each(
                 had_ended = true;
             }
             None if name == "all" => {}
-            None => bail!("{node} is not running"),
+            None => bail!("{node} is not running: {TOOL} status shows which servers are"),
         }
     }
-    if running.is_empty() && had_ended {
-        return Ok(());
-    }
     if running.is_empty() {
-        bail!("nothing is running");
+        ensure!(had_ended, "nothing is running");
+        return Ok(());
     }
     let statuses = probe::statuses(cluster).await;
     let results: Vec<anyhow::Result<()>> = std::thread::scope(|scope| {
         let acts: Vec<_> = running.iter().map(|(node, _)| scope.spawn(|| act(node))).collect();
-        acts.into_iter().map(|act| act.join().unwrap_or_else(|_| bail!("a thread panicked: report this bug"))).collect()
+        acts.into_iter().map(installer::join).collect()
     });
     let mut failed = Vec::new();
     for ((node, pid), result) in running.iter().zip(results) {
@@ -79,9 +76,6 @@ async fn each(
             Err(error) => failed.push(format!("{error:#}")),
         }
     }
-    if failed.is_empty() {
-        Ok(())
-    } else {
-        Err(anyhow::anyhow!(failed.join("; "))).context("the command failed for some nodes")
-    }
+    ensure!(failed.is_empty(), "the command failed for some nodes: {}", failed.join("; "));
+    Ok(())
 }

@@ -4,7 +4,7 @@
 use std::{
     collections::BTreeMap,
     fs::{File, OpenOptions},
-    io::{Read, Seek, SeekFrom, Write},
+    io::Write,
     os::unix::{fs::MetadataExt, process::CommandExt},
     path::{Path, PathBuf},
     process::{Command, Stdio},
@@ -22,7 +22,7 @@ use rustix::fs::{FlockOperation, flock};
 use serde_json::{Value, json};
 use server_kit::{output::note, text::shown};
 
-use super::serving::last_lines;
+use super::serving::{last_lines, read_end};
 
 /// Pause between two checks of the servers.
 const POLL: Duration = Duration::from_millis(200);
@@ -227,15 +227,10 @@ fn length(path: &Path) -> u64 {
 
 /// The last lines of the output file after the offset `begin`, formatted as the end of a one-line log message.
 fn last_output(path: &Path, begin: u64) -> String {
-    let mut bytes = Vec::new();
-    let read = File::open(path).and_then(|mut file| {
-        file.seek(SeekFrom::Start(begin.max(length(path).saturating_sub(PRINTED_BYTES))))?;
-        file.take(PRINTED_BYTES).read_to_end(&mut bytes)
-    });
-    let text = String::from_utf8_lossy(&bytes);
+    let text = read_end(path, begin, PRINTED_BYTES).unwrap_or_default();
     let lines: Vec<&str> = text.lines().filter(|line| !line.is_empty()).collect();
     let last = lines[lines.len().saturating_sub(PRINTED_LINES)..].join(" / ");
-    if read.is_ok() && !last.is_empty() { format!("; it printed: {}", shown(&last)) } else { String::new() }
+    if last.is_empty() { last } else { format!("; it printed: {}", shown(&last)) }
 }
 
 /// Appends a line to a server's log, in the server's log format. The server is down, so there is no concurrent writer.

@@ -34,7 +34,8 @@ pub async fn up(cluster: &Cluster, from: Option<&Path>, check: bool) -> anyhow::
         print_nodes(cluster);
         return Ok(ExitCode::SUCCESS);
     }
-    if let Some(paused) = here.iter().find(|node| is_paused(cluster, node)) {
+    let is_paused = |node: &&String| cluster.process(node).and_then(|process| process.state()) == Some(State::Paused);
+    if let Some(paused) = here.iter().find(is_paused) {
         anyhow::bail!("{paused} is paused: run {TOOL} resume {NODE}{paused} first");
     }
     if check {
@@ -121,10 +122,6 @@ pub fn install(cluster: &Cluster, from: &Path) -> anyhow::Result<()> {
     cluster.install(&this)?;
     let client = from.join(CLIENT);
     if client.is_file() { cluster.install(&client) } else { Ok(()) }
-}
-
-fn is_paused(cluster: &Cluster, node: &str) -> bool {
-    cluster.process(node).and_then(|process| process.state()) == Some(State::Paused)
 }
 
 fn print_nodes(cluster: &Cluster) {

@@ -12,8 +12,8 @@ use std::{
 use anyhow::{Context, ensure};
 use tokio::task::JoinHandle;
 
-use super::{Demo, ms, shop::Shop};
-use crate::{commands::restart::wait_until_caught_up, deadline::Deadline, probe};
+use super::{Demo, REPORT_BUG, SEE_LOGS, ms, shop::Shop};
+use crate::{commands::restart::wait_until_caught_up, probe};
 
 /// The item that the customer buys while a replica is down.
 const SOLD: u64 = 3;
@@ -44,9 +44,10 @@ struct CustomerReport {
 /// Returns a row for the summary table.
 pub async fn crash(demo: &mut Demo, victim: &str, cost: u64) -> anyhow::Result<[String; 10]> {
     let statuses = probe::statuses(&demo.cluster).await;
-    let (leader, _) = probe::leader(&statuses).context("there is no leader")?;
+    let (leader, _) = probe::leader(&statuses).with_context(|| format!("there is no leader: {SEE_LOGS}"))?;
     let victim = if victim == "leader" { leader.to_owned() } else { victim.to_owned() };
-    let status = statuses.get(&victim).with_context(|| format!("{victim} is not a catalog that answers"))?;
+    let status =
+        statuses.get(&victim).with_context(|| format!("{victim} is not a catalog that answers: correct --victim"))?;
     let role = status.role.clone();
     let had = status.applied;
 
@@ -72,12 +73,12 @@ pub async fn crash(demo: &mut Demo, victim: &str, cost: u64) -> anyhow::Result<[
         report.lookups,
         report.errors.len()
     ));
-    ensure!(report.errors.is_empty(), "a client noticed: {}", report.errors[0]);
+    ensure!(report.errors.is_empty(), "a client noticed the crash, because its request failed: {}", report.errors[0]);
     let left = demo.shop.quantity(SOLD).await?;
     demo.log.say(&format!("stock of item {SOLD}: {stock}->{left}"));
     ensure!(
         left + u64::from(report.buys) == stock,
-        "{} buys must have left {}",
+        "{} buys must have left {} in stock, not {left}: {REPORT_BUG}",
         report.buys,
         stock - u64::from(report.buys)
     );
@@ -106,11 +107,11 @@ async fn bring_back(demo: &mut Demo, victim: &str, cost: u64, left: u64) -> anyh
     let status = wait_until_caught_up(&demo.cluster, victim).await?.context("the victim is not a replica")?;
     let caught = restarted.elapsed();
     demo.log.say(&format!("it serves and has caught up after {}, applied {}", ms(caught), status.applied));
-    let own = Shop::new(demo.cluster.address(victim).context("the replica has no address")?.to_owned());
+    let own = Shop { address: demo.cluster.address(victim).context("the replica has no address")?.to_owned() };
     let repriced = own.lookup(REPRICED).await?;
     let sold = own.quantity(SOLD).await?;
     demo.log.say(&format!("asked directly: item {REPRICED} costs {}, {sold} of item {SOLD} in stock", repriced.cost));
-    ensure!(repriced.cost == cost && sold == left, "it must answer what was written while it was down");
+    ensure!(repriced.cost == cost && sold == left, "{victim} lacks writes made while it was down: {REPORT_BUG}");
     let noticed = until_seen(demo, victim, true).await?;
     demo.log.say(&format!("it is in the front end's rotation again {} later", ms(noticed)));
     Ok((caught, status.applied))
@@ -140,22 +141,22 @@ fn buy_until(shop: Shop, killed: Instant, enough: Arc<AtomicBool>) -> JoinHandle
 
 /// Waits until the front end reports the replica `catalog` with the given `active` state. Returns how long that took.
 async fn until_seen(demo: &Demo, catalog: &str, active: bool) -> anyhow::Result<Duration> {
-    let deadline = Deadline::within(NOTICE_TIMEOUT);
+    let began = Instant::now();
     while demo.shop.sees_active(catalog).await? != active {
-        let seconds = deadline.timeout().as_secs();
+        let seconds = NOTICE_TIMEOUT.as_secs();
         ensure!(
-            !deadline.is_over(),
-            "the front end has not noticed within {seconds} s that {catalog} is {}",
+            began.elapsed() < NOTICE_TIMEOUT,
+            "the front end has not noticed within {seconds} s that {catalog} is {}: {SEE_LOGS}",
             if active { "back" } else { "gone" }
         );
         tokio::time::sleep(POLL).await;
     }
-    Ok(deadline.elapsed())
+    Ok(began.elapsed())
 }
 
 /// Waits until all replicas have applied the same entries, and compares their state hashes.
 pub(super) async fn agree(demo: &mut Demo) -> anyhow::Result<String> {
-    let deadline = Deadline::within(AGREE_TIMEOUT);
+    let began = Instant::now();
     loop {
         let statuses = probe::statuses(&demo.cluster).await;
         let all = statuses.len() == demo.cluster.layout.catalogs.len();
@@ -166,12 +167,13 @@ pub(super) async fn agree(demo: &mut Demo) -> anyhow::Result<String> {
         {
             ensure!(
                 states.all(|(_, other)| other == hash),
-                "replicas differ at the same applied {applied}: {statuses:?}"
+                "replicas differ at the same applied {applied}: {statuses:?}; {REPORT_BUG}"
             );
             demo.log.say(&format!("all replicas: applied {applied}, state hash {hash}"));
             return Ok(hash.clone());
         }
-        ensure!(!deadline.is_over(), "replicas do not agree after {} s: {statuses:?}", deadline.timeout().as_secs());
+        let seconds = AGREE_TIMEOUT.as_secs();
+        ensure!(began.elapsed() < AGREE_TIMEOUT, "replicas do not agree after {seconds} s: {statuses:?}; {SEE_LOGS}");
         tokio::time::sleep(POLL).await;
     }
 }

@@ -21,8 +21,8 @@ use self::{
     client::Client,
     customer::{PRICE, Sale},
 };
-use super::{Demo, Target, bring_up, crash, ms};
-use crate::{commands::restart::wait_until_caught_up, deadline::Deadline, probe};
+use super::{Demo, REPORT_BUG, SEE_LOGS, Target, bring_up, crash, ms};
+use crate::{commands::restart::wait_until_caught_up, probe};
 
 /// The maximum number of concurrent requests. A waiting customer holds no connection, so all customers share about this
 /// many connections.
@@ -49,13 +49,13 @@ pub(super) async fn run(demo: &mut Demo, target: &Target<'_>, drop: Drop) -> any
     let Drop { customers, units } = drop;
     ensure!(
         units <= customers / 2,
-        "half of {customers} customers pay, so at most {} units can be sold",
+        "half of {customers} customers pay, so at most {} units can be sold: lower --units, or raise --customers",
         customers / 2
     );
     bring_up(demo, target).await?;
-    let shop = Client::new(demo.shop.address())?;
+    let shop = Client::new(&demo.shop.address)?;
     demo.log.title(&format!("A sale of {} units is announced, one for each customer", grouped(units)));
-    let sale = Sale::new(Client::new(demo.shop.address())?, announce(&shop, units).await?);
+    let sale = Sale::new(Client::new(&demo.shop.address)?, announce(&shop, units).await?);
     let mut places = fill_list(demo, &shop, &sale, customers).await?;
 
     demo.log.title("Customers pay when the list calls their ticket; half of the payments fail");
@@ -70,8 +70,8 @@ pub(super) async fn run(demo: &mut Demo, target: &Target<'_>, drop: Drop) -> any
     demo.log.say(&format!(
         "{} customers sent {} requests over {} connections, at most {IN_FLIGHT} at a time",
         grouped(customers),
-        grouped(sale.client.requests()),
-        sale.client.connections()
+        grouped(sale.client.requests.get()),
+        sale.client.connections.borrow().len()
     ));
 
     demo.log.title("The customers compare their answers");
@@ -80,7 +80,7 @@ pub(super) async fn run(demo: &mut Demo, target: &Target<'_>, drop: Drop) -> any
     demo.log.say(&format!("exactly {} units are sold", grouped(units)));
     checks::nobody_overtaken(&visits)?;
     demo.log.say("nobody was overtaken, and everybody kept their ticket through the crash");
-    checks::sold_out_was_true(&visits, sale.first_sold_out())?;
+    checks::sold_out_was_true(&visits, sale.first_sold_out.get())?;
     demo.log.say("nobody was told \"sold out\" before the last unit was paid for");
 
     demo.log.title(&format!("{leader} is restarted, and the ledger is compared with those answers"));
@@ -89,7 +89,7 @@ pub(super) async fn run(demo: &mut Demo, target: &Target<'_>, drop: Drop) -> any
     checks::ledger_agrees(&visits, &ledger(&shop).await?)?;
     let path = format!("/v1/items/{}/stock?read=linearizable", sale.item_number);
     let Stock { available, held } = shop.send(Method::GET, &path, None, None).await?.read()?;
-    ensure!((available, held) == (0, 0), "{available} units are still in stock and {held} held");
+    ensure!((available, held) == (0, 0), "{available} units are still in stock and {held} held: {REPORT_BUG}");
     demo.log.say("the ledger has one unit for each who paid; none is in stock or held");
     crash::agree(demo).await.map(|_| ())
 }
@@ -150,19 +150,19 @@ where
 
 /// Kills the leader once `sold` units are sold, or earlier if the waiting list is empty. Returns the leader's name.
 async fn kill_leader(demo: &mut Demo, sale: &Sale, sold: u64) -> anyhow::Result<String> {
-    while sale.sold() < sold && !sale.is_over() {
+    while sale.sold.get() < sold && !sale.is_over.get() {
         sleep(Duration::from_millis(1)).await;
     }
-    let deadline = Deadline::within(LEADER_TIMEOUT);
+    let began = Instant::now();
     loop {
         // Retry, because a busy leader may miss one status request.
         if let Some((leader, _)) = probe::leader(&probe::statuses(&demo.cluster).await) {
             sale.client.take_slowest();
             demo.kill(leader)?;
-            demo.log.say(&format!("{leader}, the leader, is killed after {} units are sold", grouped(sale.sold())));
+            demo.log.say(&format!("{leader}, the leader, is killed after {} units are sold", grouped(sale.sold.get())));
             return Ok(leader.to_owned());
         }
-        ensure!(!deadline.is_over(), "there is no leader");
+        ensure!(began.elapsed() < LEADER_TIMEOUT, "there is no leader: {SEE_LOGS}");
     }
 }
 

@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, ensure};
 use serde::{Deserialize, de::DeserializeOwned};
 
+use super::SEE_LOGS;
 use crate::probe::{self, Answer};
 
 /// How long a request may take. Longer than the front end's own deadline.
@@ -16,7 +17,7 @@ const BOUGHT: &str = "Record successfully bought";
 /// the expected body.
 #[derive(Debug, Clone)]
 pub struct Shop {
-    address: String,
+    pub address: String,
 }
 
 /// An item in the response to `/list`.
@@ -53,15 +54,6 @@ struct CatalogView {
 }
 
 impl Shop {
-    /// A client of the server at `address`.
-    pub fn new(address: String) -> Self {
-        Self { address }
-    }
-
-    pub fn address(&self) -> &str {
-        &self.address
-    }
-
     pub async fn list(&self) -> anyhow::Result<Vec<Item>> {
         self.get("/list").await
     }
@@ -83,14 +75,14 @@ impl Shop {
     /// Sets the cost of `item`, and returns the server's message.
     pub async fn set_cost(&self, item: u64, cost: u64) -> anyhow::Result<String> {
         let said: String = self.get(&format!("/update_c/{item}/{cost}")).await?;
-        ensure!(said.contains("successfully"), "setting the cost of item {item} was answered: {said}");
+        ensure!(said.contains("successfully"), "setting the cost of item {item} was answered: {said}; {SEE_LOGS}");
         Ok(said)
     }
 
     /// Buys one unit of `item`, and returns the server's message. Fails if the purchase is refused.
     pub async fn must_buy(&self, item: u64) -> anyhow::Result<String> {
         let said: String = self.get(&format!("/buy/{item}")).await?;
-        ensure!(said == BOUGHT, "buying item {item} was answered: {said}");
+        ensure!(said == BOUGHT, "buying item {item} was answered: {said}; {SEE_LOGS}");
         Ok(said)
     }
 
@@ -103,10 +95,8 @@ impl Shop {
 
     async fn get<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {
         let answer = probe::get(&self.address, path, TIMEOUT).await.with_context(|| format!("no answer to {path}"))?;
-        let Answer { status, text } = answer.with_context(|| format!("no answer to {path} in time"))?;
-        if !status.is_success() {
-            bail!("{path} was answered {status}: {text}");
-        }
+        let Answer { status, text } = answer.with_context(|| format!("no answer to {path} in time: {SEE_LOGS}"))?;
+        ensure!(status.is_success(), "{path} was answered {status}: {text}; {SEE_LOGS}");
         serde_json::from_str(&text).with_context(|| format!("{path} was answered {text:?}"))
     }
 }

@@ -43,7 +43,10 @@ impl Files {
         fs::write(&layout_path, text).with_context(|| format!("cannot write {}", layout_path.display()))?;
         let mut tokens: Vec<(String, String)> = Vec::new();
         for (name, rights) in &options.tokens {
-            ensure!(tokens.iter().all(|(known, _)| known != name), "--token names {name} twice: join its rights");
+            ensure!(
+                tokens.iter().all(|(known, _)| known != name),
+                "--token names {name} twice: join its rights with commas"
+            );
             tokens.push((name.clone(), token_file::add(&folder.join("tokens.toml"), name, rights, None, None)?));
         }
         Ok(Self { folder, layout_path, layout, tokens })

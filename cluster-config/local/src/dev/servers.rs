@@ -47,11 +47,9 @@ impl<'a> Servers<'a> {
     }
 
     /// Waits until any server exits, and returns an error that names that server.
-    pub async fn until_one_ends(&mut self) -> anyhow::Error {
+    pub async fn until_one_ends(&mut self) -> anyhow::Result<()> {
         loop {
-            if let Err(error) = self.check_running() {
-                return error;
-            }
+            self.check_running()?;
             sleep(END_POLL).await;
         }
     }
@@ -93,7 +91,9 @@ impl<'a> Servers<'a> {
     fn check_running(&mut self) -> anyhow::Result<()> {
         for (name, child) in &mut self.children {
             if let Some(status) = child.try_wait()? {
-                return Err(anyhow!("the dev store ends, because its server {name} has ended ({status})"));
+                return Err(anyhow!(
+                    "the dev store ends, because its server {name} has ended ({status}): see its output above"
+                ));
             }
         }
         Ok(())

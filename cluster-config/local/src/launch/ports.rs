@@ -67,7 +67,9 @@ pub fn free_addresses(count: usize) -> anyhow::Result<Vec<String>> {
             addresses.push(format!("127.0.0.1:{port}"));
         }
     }
-    ensure!(addresses.len() == count, "no {count} free ports on 127.0.0.1 from {} to {}", PORTS.start, PORTS.end);
+    let std::ops::Range { start, end } = PORTS;
+    let has_enough = addresses.len() == count;
+    ensure!(has_enough, "no {count} free ports on 127.0.0.1 from {start} to {end}: stop programs that use them");
     Ok(addresses)
 }
 
@@ -86,9 +88,7 @@ pub(super) fn wait_until_free(node: &str, address: &str) -> anyhow::Result<()> {
             Err(error) if error.kind() == ErrorKind::AddrNotAvailable => bail!(
                 "cannot start {node}: {address} is not an address of this machine; correct the layout, or start it on its own host"
             ),
-            Err(error) => {
-                return Err(error).with_context(|| format!("cannot start {node}: cannot listen on {address}"));
-            }
+            Err(error) => bail!("cannot start {node}: cannot listen on {address}: {error}; correct the layout"),
         }
         if began.elapsed() < PORT_TIMEOUT {
             sleep(POLL);

@@ -29,11 +29,7 @@ impl Process {
 
     /// Finds a running process whose command line ends with `words`. An interpreter may precede them.
     pub fn of_command(words: &[OsString]) -> Option<Self> {
-        let mut wanted = Vec::new();
-        for word in words {
-            wanted.extend_from_slice(word.as_bytes());
-            wanted.push(0);
-        }
+        let wanted = Vec::from_iter(words.iter().flat_map(|word| word.as_bytes().iter().copied().chain([0])));
         let ids = std::fs::read_dir("/proc").ok()?.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok());
         let is_it = |id: &u32| {
             let line = std::fs::read(format!("/proc/{id}/cmdline")).unwrap_or_default();

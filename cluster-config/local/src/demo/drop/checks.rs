@@ -5,6 +5,8 @@ use std::collections::BTreeSet;
 
 use anyhow::{bail, ensure};
 
+use crate::demo::REPORT_BUG;
+
 /// A customer's waiting-list entry after the draw that assigns the tickets.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Place {
@@ -46,7 +48,7 @@ impl Visit {
 
 pub(super) fn all_sold(visits: &[Visit], units: u64) -> anyhow::Result<()> {
     let sold = visits.iter().filter_map(Visit::paid).count() as u64;
-    ensure!(sold == units, "{sold} units were sold, not {units}");
+    ensure!(sold == units, "{sold} units were sold, not {units}: {REPORT_BUG}");
     Ok(())
 }
 
@@ -54,21 +56,22 @@ pub(super) fn all_sold(visits: &[Visit], units: u64) -> anyhow::Result<()> {
 /// granted in ticket order without skipping anyone.
 pub(super) fn nobody_overtaken(visits: &[Visit]) -> anyhow::Result<()> {
     for Visit { place: Place { customer, ticket, .. }, last_ticket, .. } in visits {
-        ensure!(ticket == last_ticket, "customer {customer} had ticket {ticket}, and then {last_ticket}");
+        ensure!(ticket == last_ticket, "customer {customer} had ticket {ticket}, and then {last_ticket}: {REPORT_BUG}");
     }
     let mut by_ticket: Vec<&Visit> = visits.iter().collect();
     by_ticket.sort_by_key(|visit| visit.place.ticket);
     for (ahead, behind) in by_ticket.iter().zip(by_ticket.iter().skip(1)) {
         let first = ahead.place.customer;
         let second = behind.place.customer;
-        ensure!(ahead.place.ticket != behind.place.ticket, "customers {first} and {second} have the same ticket");
+        let tickets_differ = ahead.place.ticket != behind.place.ticket;
+        ensure!(tickets_differ, "customers {first} and {second} have the same ticket: {REPORT_BUG}");
         ensure!(
             ahead.place.is_early || !behind.place.is_early,
-            "customer {first} joined after the opening, and is ahead of customer {second} from the draw"
+            "customer {first} joined after the opening, and is ahead of customer {second} from the draw: {REPORT_BUG}"
         );
         ensure!(
             ahead.served().unwrap_or(u64::MAX) <= behind.served().unwrap_or(u64::MAX),
-            "customer {second} overtook customer {first}: {behind:?}, {ahead:?}"
+            "customer {second} overtook customer {first}: {behind:?}, {ahead:?}; {REPORT_BUG}"
         );
     }
     Ok(())
@@ -81,11 +84,14 @@ pub(super) fn sold_out_was_true(visits: &[Visit], listed: Option<u64>) -> anyhow
     let last = visits.iter().filter_map(Visit::paid).max().unwrap_or(0);
     for Visit { place: Place { customer, .. }, fate, .. } in visits {
         if let Fate::SoldOut { told } = *fate {
-            ensure!(told >= last, "customer {customer} heard \"sold out\" at revision {told}, before a sale at {last}");
+            ensure!(
+                told >= last,
+                "customer {customer} heard \"sold out\" at revision {told}, before a sale at {last}: {REPORT_BUG}"
+            );
         }
     }
     if let Some(told) = listed {
-        ensure!(told >= last, "the list said \"sold out\" at revision {told}, before a sale at {last}");
+        ensure!(told >= last, "the list said \"sold out\" at revision {told}, before a sale at {last}: {REPORT_BUG}");
     }
     Ok(())
 }
@@ -96,12 +102,10 @@ pub(super) fn ledger_agrees(visits: &[Visit], orders: &[(String, u64)]) -> anyho
     let buyers = visits.iter().filter(|visit| visit.paid().is_some());
     let mut buyers: BTreeSet<String> = buyers.map(|visit| name(visit.place.customer)).collect();
     for (customer, units) in orders {
-        ensure!(*units == 1 && buyers.remove(customer), "the ledger has more for {customer} than they paid for");
+        let is_paid = *units == 1 && buyers.remove(customer);
+        ensure!(is_paid, "the ledger has more for {customer} than they paid for: {REPORT_BUG}");
     }
-    match buyers.first() {
-        Some(customer) => bail!("{customer} paid, and is not in the ledger"),
-        None => Ok(()),
-    }
+    buyers.first().map_or(Ok(()), |customer| bail!("{customer} paid, and is not in the ledger: {REPORT_BUG}"))
 }
 
 /// A customer's name. It is also the idempotency key that identifies the customer's waiting-list entry, hold and order.

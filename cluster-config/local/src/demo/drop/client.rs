@@ -15,6 +15,8 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use tokio::time::sleep;
 
+use crate::demo::SEE_LOGS;
+
 /// The timeout of a request, including all retries.
 const TIMEOUT: Duration = Duration::from_secs(60);
 /// The timeout of one attempt. It is longer than the front end's own deadline.
@@ -25,8 +27,10 @@ const PAUSE: Duration = Duration::from_millis(50);
 pub(super) struct Client {
     address: String,
     http: reqwest::Client,
-    connections: RefCell<HashSet<SocketAddr>>,
-    requests: Cell<u64>,
+    /// The local addresses of the TCP connections that have carried a response.
+    pub connections: RefCell<HashSet<SocketAddr>>,
+    /// The number of requests sent so far, including retries.
+    pub requests: Cell<u64>,
     slowest: Cell<Duration>,
 }
 
@@ -47,13 +51,14 @@ impl Answer {
 
     /// Fails unless the response has a success status.
     pub fn success(&self) -> anyhow::Result<()> {
-        ensure!(self.status.is_success(), "the shop answered {}: {}", self.status, String::from_utf8_lossy(&self.body));
+        let body = String::from_utf8_lossy(&self.body);
+        ensure!(self.status.is_success(), "the shop answered {}: {body}; {SEE_LOGS}", self.status);
         Ok(())
     }
 
     /// The response's `X-Revision`: the revision of the state that it describes.
     pub fn revision(&self) -> anyhow::Result<u64> {
-        self.revision.context("an answer has no X-Revision")
+        self.revision.context("an answer has no X-Revision: report this bug")
     }
 
     /// Whether the response is an error with the error code `code`.
@@ -105,21 +110,11 @@ impl Client {
     }
 
     async fn attempt(&self, request: RequestBuilder) -> anyhow::Result<Answer> {
-        self.requests.set(self.requests() + 1);
+        self.requests.set(self.requests.get() + 1);
         let response = request.send().await?;
         self.connections.borrow_mut().extend(response.extensions().get::<HttpInfo>().map(HttpInfo::local_addr));
         let revision = response.headers().get("x-revision").and_then(|value| value.to_str().ok()?.parse().ok());
         Ok(Answer { status: response.status(), revision, body: response.bytes().await?.into() })
-    }
-
-    /// The number of requests sent so far, including retries.
-    pub fn requests(&self) -> u64 {
-        self.requests.get()
-    }
-
-    /// The number of TCP connections that have carried a response.
-    pub fn connections(&self) -> usize {
-        self.connections.borrow().len()
     }
 
     /// Returns and resets the duration of the slowest request, including its retries.

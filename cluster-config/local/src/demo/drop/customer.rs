@@ -7,13 +7,13 @@ use anyhow::{Context, bail, ensure};
 use reqwest::Method;
 use serde::Deserialize;
 use serde_json::json;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use super::{
     checks::{Fate, Place, Visit, name},
     client::{Answer, Client},
 };
-use crate::deadline::Deadline;
+use crate::demo::{REPORT_BUG, SEE_LOGS};
 
 pub(super) const PRICE: u64 = 40;
 /// How long a customer has to claim a turn. It must not expire while up to a million customers read their tickets over
@@ -33,9 +33,11 @@ pub(super) struct Sale {
     pub item_number: u64,
     /// The highest ticket that any customer has seen the waiting list call.
     called: Cell<u64>,
-    first_sold_out: Cell<Option<u64>>,
-    is_over: Cell<bool>,
-    sold: Cell<u64>,
+    /// The lowest revision at which the waiting list was seen to count an entry as sold out.
+    pub first_sold_out: Cell<Option<u64>>,
+    /// Whether any customer has seen the waiting list empty.
+    pub is_over: Cell<bool>,
+    pub sold: Cell<u64>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -66,23 +68,10 @@ impl Sale {
         Self { client, item_number, called, first_sold_out, is_over, sold }
     }
 
-    pub fn sold(&self) -> u64 {
-        self.sold.get()
-    }
-
-    /// Whether any customer has seen the waiting list empty.
-    pub fn is_over(&self) -> bool {
-        self.is_over.get()
-    }
-
-    /// The lowest revision at which the waiting list was seen to count an entry as sold out.
-    pub fn first_sold_out(&self) -> Option<u64> {
-        self.first_sold_out.get()
-    }
-
     pub async fn join_early(&self, customer: u64) -> anyhow::Result<()> {
         let place = self.join(customer).await?;
-        ensure!(place.state == "waiting" && place.ticket.is_none(), "before the opening, somebody got {place:?}");
+        let waits = place.state == "waiting" && place.ticket.is_none();
+        ensure!(waits, "before the opening, somebody got {place:?}: {REPORT_BUG}");
         Ok(())
     }
 
@@ -109,7 +98,7 @@ impl Sale {
         let fate = match hold.state.as_str() {
             "held" => self.pay(customer, &hold).await?,
             "sold-out" => Fate::SoldOut { told: answer.revision()? },
-            _ => bail!("customer {customer} was called, and found {hold:?}"),
+            _ => bail!("customer {customer} was called, and found {hold:?}: {REPORT_BUG}"),
         };
         Ok(Visit { place, last_ticket: hold.ticket()?, fate })
     }
@@ -129,19 +118,20 @@ impl Sale {
 
     async fn watch(&self, is_reached: impl Fn(&List) -> bool) -> anyhow::Result<()> {
         let path = format!("/v1/items/{}/waiting-list", self.item_number);
-        let deadline = Deadline::within(LIST_TIMEOUT);
+        let began = Instant::now();
         loop {
             let answer = self.client.send(Method::GET, &path, None, None).await?;
             let list: List = answer.read()?;
             self.called.set(self.called.get().max(list.called));
-            self.is_over.set(self.is_over() || list.waiting == 0);
+            self.is_over.set(self.is_over.get() || list.waiting == 0);
             if list.sold_out > 0 {
-                self.first_sold_out.set(Some(answer.revision()?.min(self.first_sold_out().unwrap_or(u64::MAX))));
+                self.first_sold_out.set(Some(answer.revision()?.min(self.first_sold_out.get().unwrap_or(u64::MAX))));
             }
             if is_reached(&list) {
                 return Ok(());
             }
-            ensure!(!deadline.is_over(), "after {} s the list is {list:?}", LIST_TIMEOUT.as_secs());
+            let seconds = LIST_TIMEOUT.as_secs();
+            ensure!(began.elapsed() < LIST_TIMEOUT, "after {seconds} s the waiting list is still {list:?}: {SEE_LOGS}");
             sleep(POLL_INTERVAL).await;
         }
     }
@@ -165,15 +155,19 @@ impl Sale {
         }
         let buy = async || self.client.send(Method::POST, &format!("{path}/order"), None, None).await?.read::<Order>();
         let order = buy().await?;
-        self.sold.set(self.sold() + 1);
+        self.sold.set(self.sold.get() + 1);
         // Buy the hold a second time, as when a payment provider notifies the shop twice.
-        ensure!(order.id == hold.id && buy().await? == order, "the hold {} did not become one order", hold.id);
+        ensure!(
+            order.id == hold.id && buy().await? == order,
+            "hold {} did not become one order: {REPORT_BUG}",
+            hold.id
+        );
         Ok(Fate::Bought { served, paid: order.revision })
     }
 }
 
 impl Hold {
     fn ticket(&self) -> anyhow::Result<u64> {
-        self.ticket.with_context(|| format!("a place has no ticket after the opening: {self:?}"))
+        self.ticket.with_context(|| format!("a place has no ticket after the opening: {self:?}; {REPORT_BUG}"))
     }
 }
