@@ -46,7 +46,6 @@ use crate::{
         entries::CacheKey,
         fill::Source,
         response::{CachedValue, page_key},
-        state::Lookup,
     },
     front::Front,
     page,
@@ -100,12 +99,8 @@ pub fn cached_reply(front: &Front, request: &Request) -> Option<Reply> {
 }
 
 fn hit(front: &Front, key: &CacheKey) -> Option<Reply> {
-    match front.state().lookup(key, 0) {
-        Lookup::Hit(CachedValue::Response(response)) => {
-            Some(reply::cached_response(&response, front.cache_status.of(Source::Hit)))
-        }
-        _ => None,
-    }
+    let CachedValue::Response(response) = front.state().lookup(key, 0)? else { return None };
+    Some(reply::cached_response(&response, front.cache_status.of(Source::Hit)))
 }
 
 /// The cache key for a query of `GET /v1/items`. Returns `None` if the query is invalid, or has a parameter that the

@@ -9,7 +9,7 @@ use catalog_model::{
     v2::{Action, Command},
 };
 use catalog_net::{
-    batch::{Batcher, Limits, NoResult},
+    batch::{Batcher, Limits},
     client::CatalogClient,
     timing::{Stage, Timing},
 };
@@ -17,7 +17,7 @@ use http_api::{
     backend::{Author, Decided, NotPlaced, Placed},
     key::Key,
 };
-use order_link::Orders;
+use order_link::{Orders, not_placed};
 use server_kit::{http::trace, security::audit};
 use tokio::time::Instant;
 
@@ -227,13 +227,7 @@ impl Writes {
     async fn change(&self, command: Command, deadline: Instant, timing: &mut Timing) -> Decided {
         let weight = command.action.weight();
         let decided = self.changes.run_timed(weight, command, deadline, Stage::Queue, timing).await;
-        decided.map_err(|no_result| match no_result {
-            NoResult::Full => NotPlaced::Overloaded,
-            NoResult::NotSent => NotPlaced::Unavailable("no leader with a quorum took it in time".to_owned()),
-            NoResult::InFlight => NotPlaced::Unknown,
-            NoResult::Failed(never) => match never {},
-            NoResult::Closed => NotPlaced::Unavailable("shutting down".to_owned()),
-        })?
+        decided.map_err(|no_result| not_placed(&no_result, "no leader with a quorum took it in time"))?
     }
 }
 

@@ -76,10 +76,6 @@ pub(crate) fn router(shop: Shop) -> Router {
         .with_state(())
 }
 
-fn alive() -> Response {
-    "ok\n".into_response()
-}
-
 fn ready(shop: &Shop) -> Response {
     let refuse = |why: &'static str| {
         (StatusCode::SERVICE_UNAVAILABLE, [(header::RETRY_AFTER, http_api::response::RETRY_SECONDS)], why)

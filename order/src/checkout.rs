@@ -13,14 +13,14 @@ use catalog_model::{
     v2::{Command, Outcome},
 };
 use catalog_net::{
-    batch::{Batcher, Limits, NoResult},
+    batch::{Batcher, Limits},
     client::CatalogClient,
     next_tick,
     timing::{Stage, Timing},
 };
 use futures::future::join_all;
 use order_link::{
-    NotPlaced,
+    NotPlaced, not_placed,
     v2::{Placed, parts_by_lines},
 };
 use server_kit::{http::trace, metrics::ByCode};
@@ -147,16 +147,7 @@ impl Checkout {
         trace::begin_write(commands.iter().map(|command| command.id));
         let mut timing = Timing::default();
         let results = self.batcher.run_timed(count, commands, deadline, Stage::OrderQueue, &mut timing).await;
-        let results = results.unwrap_or_else(|no_result| {
-            let not_placed = match no_result {
-                NoResult::Full => NotPlaced::Overloaded,
-                NoResult::NotSent => NotPlaced::Unavailable("timed out in the queue".to_owned()),
-                NoResult::Closed => NotPlaced::Unavailable("shutting down".to_owned()),
-                NoResult::InFlight => NotPlaced::Unknown,
-                NoResult::Failed(never) => match never {},
-            };
-            vec![Err(not_placed); count]
-        });
+        let results = results.unwrap_or_else(|why| vec![Err(not_placed(&why, "timed out in the queue")); count]);
         results.iter().for_each(|result| self.results.count(name_of(result)));
         trace::end_write(&timing, &results);
         (results, timing)

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use catalog_model::{
-    MAX_BUYER_TEXT, MAX_LINES, MAX_NUMBER, MAX_TITLE,
+    MAX_BUYER_TEXT, MAX_LINES, MAX_TITLE,
     v2::{ChannelLine, ChannelReport, MAX_IDENTIFIER, MAX_LOCATION_CODE, MAX_REASON, is_location_code},
 };
 use money::Currency;
@@ -65,7 +65,7 @@ fn report(channel: Arc<str>, number: Arc<str>, document: json::OrderReport) -> R
     line_ids::check_unique(&lines, |line| line.id.as_deref())?;
     let lines = (1..).zip(lines).map(|(position, it)| line(it).map_err(|why| format!("line {position}: {why}")));
     let mut report =
-        ChannelReport::new(channel, number, in_range("version", &version, 0)?, lines.collect::<Result<_, _>>()?);
+        ChannelReport::new(channel, number, version.check("version", 0)?, lines.collect::<Result<_, _>>()?);
     report.cancelled = cancelled == Some(true);
     report.sold_at_ms = sold_at.map(|time| time.0);
     report.discount = optional("discount", discount.as_ref(), 0)?;
@@ -85,7 +85,7 @@ fn line(document: json::ReportLine) -> Result<ChannelLine, String> {
         Some(text) if text.len() > most => Err(format!("{name} must be at most {most} bytes long")),
         text => Ok(text.map(Into::into)),
     };
-    let mut line = match signed("quantity", &document.quantity)? {
+    let mut line = match document.quantity.check_signed("quantity")? {
         quantity @ 0.. => sold(quantity.unsigned_abs(), &document)?,
         quantity => taken_back(quantity, &document)?,
     };
@@ -111,9 +111,8 @@ fn sold(quantity: u64, document: &json::ReportLine) -> Result<ChannelLine, Strin
     line.none_shipped = shipped == Some(0);
     line.returned = optional("returned", document.returned.as_ref(), 0)?.unwrap_or(0);
     if line.returned > line.quantity.max(line.shipped) {
-        return Err(
-            "returned is more than quantity, which includes the units that were shipped and returned".to_owned()
-        );
+        let why = "returned is more than quantity, which includes the units that were shipped and returned";
+        return Err(format!("{why}: raise quantity"));
     }
     Ok(line)
 }
@@ -129,18 +128,10 @@ fn taken_back(quantity: i64, document: &json::ReportLine) -> Result<ChannelLine,
     }
     let mut line = ChannelLine::new(0);
     line.taken_back = quantity.unsigned_abs();
-    line.total = document.total.as_ref().map(|total| signed("total", total)).transpose()?.map(i64::unsigned_abs);
+    line.total = document.total.as_ref().map(|total| total.check_signed("total")).transpose()?.map(i64::unsigned_abs);
     Ok(line)
 }
 
-fn signed(name: &str, number: &Integer) -> Result<i64, String> {
-    number.signed().ok_or_else(|| format!("{name} must be an integer from -{MAX_NUMBER} to {MAX_NUMBER}"))
-}
-
 fn optional(name: &str, number: Option<&Integer>, least: u64) -> Result<Option<u64>, String> {
-    number.map(|number| in_range(name, number, least)).transpose()
-}
-
-fn in_range(name: &str, number: &Integer, least: u64) -> Result<u64, String> {
-    number.at_least(least).ok_or_else(|| format!("{name} must be an integer from {least} to {MAX_NUMBER}"))
+    number.map(|number| number.check(name, least)).transpose()
 }

@@ -42,7 +42,7 @@ pub(crate) fn first_stock(locations: Option<Vec<json::UnitsAt>>) -> Result<Vec<(
     for json::UnitsAt { location, quantity } in locations.into_iter().flatten() {
         let code = parse_code(&location).map_err(invalid)?;
         if location == MAIN || elsewhere.len() >= MAX_LOCATIONS || elsewhere.iter().any(|(other, _)| *other == code) {
-            return Err(invalid("locations names each location once, and not main, which gets quantity"));
+            return Err(invalid("locations must name each location once, and not main: give main's stock in quantity"));
         }
         elsewhere.push((code, quantity));
     }

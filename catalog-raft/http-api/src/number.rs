@@ -23,6 +23,16 @@ impl Integer {
     pub fn at_least(&self, min: u64) -> Option<u64> {
         self.0.as_u64().filter(|value| (min..=MAX_NUMBER).contains(value))
     }
+
+    /// The value as in [`Integer::signed`], or an error message about the field `name`.
+    pub(crate) fn check_signed(&self, name: &str) -> Result<i64, String> {
+        self.signed().ok_or_else(|| format!("{name} must be an integer from -{MAX_NUMBER} to {MAX_NUMBER}"))
+    }
+
+    /// The value as in [`Integer::at_least`], or an error message about the field `name`.
+    pub(crate) fn check(&self, name: &str, min: u64) -> Result<u64, String> {
+        self.at_least(min).ok_or_else(|| format!("{name} must be an integer from {min} to {MAX_NUMBER}"))
+    }
 }
 
 impl Default for Integer {

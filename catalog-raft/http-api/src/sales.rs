@@ -10,7 +10,7 @@ use money::Currency;
 
 use crate::{
     channels::channel_filter,
-    json::{Options, SalesGrouping, SalesReport, SalesRow, SalesTotals},
+    json::{SalesGrouping, SalesReport, SalesRow, SalesTotals},
     page::{digits, parse_limit},
     problem::{Problem, bad_request},
     time::{Period, end_of, rfc3339, start_of, to_millis},
@@ -55,7 +55,9 @@ impl SalesRequest {
             }
             Some(_) => return Err(bad_request("by must be day or item")),
         };
-        let code = |text| Currency::from_code(text).ok_or_else(|| bad_request("currency must be an ISO 4217 code"));
+        let code = |text| {
+            Currency::from_code(text).ok_or_else(|| bad_request("currency must be an ISO 4217 code, such as EUR"))
+        };
         query.currency = parameter("currency").map(code).transpose()?.map(|currency| currency.code().into());
         query.channel = channel_filter(parameter("channel"))?;
         query.whole_kits = match parameter("kits") {
@@ -109,18 +111,7 @@ impl SalesRequest {
 
 fn row(totals: Totals, refunded: Option<u128>, corrected: Option<i128>) -> SalesRow {
     let SalesTotals { sold, returned, net, refunded, corrected } = SalesTotals::new(totals, refunded, corrected);
-    SalesRow {
-        day: None,
-        item_number: None,
-        title: None,
-        sku: None,
-        options: Options::default(),
-        sold,
-        returned,
-        net,
-        refunded,
-        corrected,
-    }
+    SalesRow { sold, returned, net, refunded, corrected, ..SalesRow::default() }
 }
 
 /// Splits a period into calendar days in `zone`. Returns the days, and their boundaries in Unix milliseconds, clipped

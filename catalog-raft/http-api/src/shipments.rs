@@ -5,7 +5,7 @@
 use std::sync::Arc;
 
 use catalog_model::{
-    MAX_NUMBER, OrderId,
+    OrderId,
     v2::{Action, MAX_REASON, Reallocation, Shipment, ShipmentChange},
 };
 
@@ -26,8 +26,7 @@ pub fn parse_shipment(order: OrderId, content_type: Option<&str>, body: &[u8]) -
     shipment.location = optional_code(location.as_deref())?;
     shipment.reference = text("reference", reference)?;
     shipment.from = optional_code(from.as_deref())?;
-    let out_of_range = || invalid(format!("if_shipped must be an integer from 0 to {MAX_NUMBER}"));
-    shipment.if_shipped = if_shipped.map(|units| units.at_least(0).ok_or_else(out_of_range)).transpose()?;
+    shipment.if_shipped = if_shipped.map(|units| units.check("if_shipped", 0)).transpose().map_err(invalid)?;
     Ok(Action::Ship(shipment))
 }
 

@@ -54,16 +54,11 @@ impl ExportColumns {
         Self { locations: if locations.len() > 1 { locations } else { Vec::new() }, ..self }
     }
 
-    /// Sets whether to write the columns of promised and owed units, for a caller that cannot scan the items first.
+    /// Sets whether to write the columns of promised and owed units (`balances`) and the column `parts`, for a caller
+    /// that cannot scan the items first.
     #[must_use]
-    pub fn with_balances(self, balances: bool) -> Self {
-        Self { balances, debts: balances, ..self }
-    }
-
-    /// Sets whether to write the column `parts`, for a caller that cannot scan the items first.
-    #[must_use]
-    pub fn with_parts(self, parts: bool) -> Self {
-        Self { parts, ..self }
+    pub fn with_optional(self, balances: bool, parts: bool) -> Self {
+        Self { balances, debts: balances, parts, ..self }
     }
 
     /// Writes prices in major units with this decimal separator, if the store has a currency. A decimal comma also

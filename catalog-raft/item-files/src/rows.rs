@@ -213,7 +213,7 @@ pub(crate) fn on_hand<'a>(cell: impl Fn(Column) -> Option<&'a [u8]>) -> Result<u
         Some(on_hand) if on_hand != sum => Err(format!(
             "on_hand is {on_hand}, but quantity plus held is {sum}: remove either the column on_hand or the column quantity"
         )),
-        _ if sum > MAX_NUMBER => Err(format!("quantity plus held is {sum}, more than 2^53")),
+        _ if sum > MAX_NUMBER => Err(format!("quantity plus held is {sum}, more than 2^53: lower them")),
         _ => Ok(sum),
     }
 }

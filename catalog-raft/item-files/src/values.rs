@@ -74,7 +74,7 @@ pub fn text(
     let text = utf8(column, bytes)?;
     let trimmed = text.trim_matches(is_blank);
     if trimmed.is_empty() && !text.is_empty() {
-        return Err(format!("{column} is blank"));
+        return Err(format!("{column} is blank: fill in the cell"));
     }
     let text = if is_quoted { text } else { trimmed };
     if !is_quoted && text.starts_with('"') {
@@ -93,7 +93,8 @@ pub fn text(
         text
     };
     if !(1..=most).contains(&text.len()) {
-        return Err(format!("{column} has {} bytes, not 1 to {most}", text.len()));
+        let advice = if text.is_empty() { "" } else { ": shorten it" };
+        return Err(format!("{column} has {} bytes, not 1 to {most}{advice}", text.len()));
     }
     if !text.is_ascii() {
         if text.contains('\u{fffd}') {

@@ -92,7 +92,7 @@ pub enum Error {
     Refused(Refusal),
     /// The commands may have reached a leader, but no response arrived by the deadline. They may or may not take
     /// effect.
-    #[error("outcome unknown: the leader did not respond by the deadline, so the request may have taken effect")]
+    #[error("outcome unknown: the leader's response timed out, so the request may have taken effect: check if it did")]
     Unknown,
 }
 

@@ -360,7 +360,7 @@ impl OpenStream {
                 self.stock = stock;
                 Ok(frame)
             }
-            Some(frame) => Err(invalid(format!("unexpected frame of kind {} on a watch stream", frame.kind))),
+            Some(frame) => Err(invalid(format!("unexpected watch frame of kind {}: report a bug", frame.kind))),
             None => Err(io::Error::new(io::ErrorKind::UnexpectedEof, "the stream was closed")),
         }
     }

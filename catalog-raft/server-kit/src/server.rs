@@ -33,10 +33,10 @@ use crate::arguments;
 #[derive(Debug, Clone, clap::Parser)]
 #[command(version)]
 pub struct Args {
-    /// The layout: the number of an included one (1 to 4), or a path.
+    /// The cluster's layout, which lists its servers and addresses: a TOML file, or 1 to 4 for an included layout.
     #[arg(short = 'c', long = "config", default_value = "4", env = "CATALOG_STORE_CONFIG")]
     pub config: String,
-    /// The id of this server in the layout.
+    /// Which of the layout's servers to run, by id: with 2, a replica runs as `catalog-2`.
     #[arg(short = 'i', long = "instance", default_value_t = 1, env = "CATALOG_STORE_INSTANCE")]
     pub instance: u64,
     /// The folder for data and logs: `<run-dir>/<node>/` and `<run-dir>/<node>.log`.

@@ -24,12 +24,12 @@ use crate::{
 pub async fn download(front: Arc<Front>, call: &Call) -> Handled {
     // An export is always linearizable, so the parameter `read` is only validated.
     if call.query("read").is_some_and(|read| read != "linearizable") {
-        return Err(Refused::new(&BAD_REQUEST, "read can only be linearizable"));
+        return Err(Refused::new(&BAD_REQUEST, "read can only be linearizable: write that, or leave read out"));
     }
     let reader = match call.query("for") {
         None | Some("programs") => For::Programs,
         Some("spreadsheets") => For::Spreadsheets,
-        Some(_) => return Err(Refused::new(&BAD_REQUEST, "for must be programs or spreadsheets")),
+        Some(_) => return Err(Refused::new(&BAD_REQUEST, "the parameter for must be programs or spreadsheets")),
     };
     let prices = call.query("prices").map(parse_decimal).transpose();
     let prices = prices.map_err(|why| Refused::new(&BAD_REQUEST, format!("prices: {why}")))?;
@@ -41,11 +41,8 @@ pub async fn download(front: Arc<Front>, call: &Call) -> Handled {
         && (has_any(&front, origin.revision, |query| query.owed = true).await?
             || has_any(&front, origin.revision, |query| query.promised = true).await?);
     let parts = sheet.is_none() && has_any(&front, origin.revision, |query| query.kits = true).await?;
-    let columns = ExportColumns::all(currency)
-        .with_prices(prices)
-        .with_locations(shop.locations)
-        .with_balances(balances)
-        .with_parts(parts);
+    let columns =
+        ExportColumns::all(currency).with_prices(prices).with_locations(shop.locations).with_optional(balances, parts);
     let mut header = Vec::new();
     match &sheet {
         Some(sheet) => sheet.write_header(&mut header, reader),

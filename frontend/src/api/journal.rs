@@ -119,9 +119,10 @@ impl Follower {
     /// Reads and encodes the next journal page. The stream's cursor advances only if both steps succeed.
     async fn read(&mut self) -> Result<Option<Bytes>, Refused> {
         if self.permit.is_none() {
-            self.permit = Some(self.front.journal_streams.clone().try_acquire_owned().map_err(|_| {
-                Refused::new(&OVERLOADED, format!("{MAX_JOURNAL_STREAMS} clients follow the journal already"))
-            })?);
+            let busy = |_| {
+                OVERLOADED.because(format!("{MAX_JOURNAL_STREAMS} clients follow the journal already: retry later"))
+            };
+            self.permit = Some(self.front.journal_streams.clone().try_acquire_owned().map_err(busy)?);
         }
         let deadline = self.front.deadline();
         let (page, origin) = read_page(&*self.front, &self.query, self.options, deadline).await?;

@@ -31,7 +31,7 @@ use crate::{
     cache::{
         entries::CacheKey,
         response::{CachedValue, view_of, whole_view_of},
-        state::{Lookup, State},
+        state::State,
     },
     isolation::Isolation,
 };
@@ -148,7 +148,7 @@ impl Upstream {
         deadline: Instant,
     ) -> Result<(CachedValue, Source), Refusal> {
         if !options.linearizable
-            && let Lookup::Hit(value) = self.state.lookup(&key, options.min_revision)
+            && let Some(value) = self.state.lookup(&key, options.min_revision)
         {
             return Ok((value, Source::Hit));
         }
@@ -183,12 +183,8 @@ impl Upstream {
         if !self.state.holds(key) || !self.state.reaches(known, deadline.min(Instant::now() + CATCH_UP)).await {
             return None;
         }
-        match self.state.lookup(key, known) {
-            Lookup::Hit(CachedValue::Response(response)) => {
-                Some(CachedValue::Response(Arc::new(response.valid_at(known))))
-            }
-            _ => None,
-        }
+        let CachedValue::Response(response) = self.state.lookup(key, known)? else { return None };
+        Some(CachedValue::Response(Arc::new(response.valid_at(known))))
     }
 
     /// Acquires the permit that the caller must hold while it streams a list. Fails with `Overloaded` if none is free.

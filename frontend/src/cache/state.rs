@@ -44,13 +44,6 @@ pub struct Stream {
     pub begun: bool,
 }
 
-/// The result of a cache lookup.
-#[derive(Debug)]
-pub enum Lookup {
-    Hit(CachedValue),
-    Miss,
-}
-
 /// The cache's current size, and its counters since it was created.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Counters {
@@ -153,7 +146,7 @@ impl State {
     }
 
     /// Looks up `key` for a non-linearizable read that needs at least `min_revision`. Counts a hit, but not a miss.
-    pub fn lookup(&self, key: &CacheKey, min_revision: Revision) -> Lookup {
+    pub fn lookup(&self, key: &CacheKey, min_revision: Revision) -> Option<CachedValue> {
         if self.coherence.decide(self.now(), min_revision) == Decision::Cache
             && let Some(value) = self.entry(key)
         {
@@ -161,9 +154,9 @@ impl State {
             if matches!(value, CachedValue::Response(_)) {
                 self.hits.inc();
             }
-            return Lookup::Hit(value);
+            return Some(value);
         }
-        Lookup::Miss
+        None
     }
 
     fn entry(&self, key: &CacheKey) -> Option<CachedValue> {
@@ -350,12 +343,12 @@ mod tests {
         state.begin(7, state.now());
         state.fill(key.clone(), 7, CachedValue::TooLong);
         CLOCK.fetch_add(900, Ordering::Relaxed);
-        assert!(matches!(state.lookup(&key, 0), Lookup::Hit(_)));
+        assert!(state.lookup(&key, 0).is_some());
         // An `Instant` would not show this time.
         CLOCK.fetch_add(8 * 3_600_000, Ordering::Relaxed);
-        assert!(matches!(state.lookup(&key, 0), Lookup::Miss));
+        assert!(state.lookup(&key, 0).is_none());
         assert!(!state.is_fresh());
         state.coherence().prove(state.now(), 7);
-        assert!(matches!(state.lookup(&key, 0), Lookup::Hit(_)), "the entry has not changed");
+        assert!(state.lookup(&key, 0).is_some(), "the entry has not changed");
     }
 }

@@ -42,7 +42,7 @@ pub(crate) enum Failure {
     #[error("{0}")]
     Lost(String),
     /// The server did nothing, because it cannot decode the batch.
-    #[error("it runs an earlier release")]
+    #[error("the order server runs an earlier release: upgrade it")]
     Encoding,
 }
 
@@ -64,29 +64,21 @@ impl Http {
 
     /// Sends a GET request, and returns the response's status. Fails after `time_limit`.
     pub(crate) async fn get(&self, server: &Server, path: &str, time_limit: Duration) -> Result<StatusCode, Failure> {
-        let exchange = self.exchange(Method::GET, server, path, Bytes::new());
-        let response = self.within(server, self.transport.connect_timeout(time_limit), exchange).await;
-        response.map(|(status, _)| status)
+        let time_limit = self.transport.connect_timeout(time_limit);
+        self.request(Method::GET, server, path, Bytes::new(), time_limit).await.map(|(status, _)| status)
     }
 
-    /// Sends a POST request, and returns the response's status, with the body if the status is 200. Fails after
+    /// Sends a request, and returns the response's status, with the body if the status is 200. Fails after
     /// `time_limit`.
-    pub(crate) async fn post(
+    pub(crate) async fn request(
         &self,
+        method: Method,
         server: &Server,
         path: &str,
         body: Bytes,
         time_limit: Duration,
     ) -> Result<(StatusCode, BytesMut), Failure> {
-        self.within(server, time_limit, self.exchange(Method::POST, server, path, body)).await
-    }
-
-    async fn within<T>(
-        &self,
-        server: &Server,
-        time_limit: Duration,
-        exchange: impl Future<Output = Result<T, Failure>>,
-    ) -> Result<T, Failure> {
+        let exchange = self.exchange(method, server, path, body);
         let result = timeout(time_limit, exchange).await.unwrap_or_else(|_| Err(lost("no answer in time")));
         // After a failure, drop the server's idle connections. If its machine has restarted, each would fail one more
         // request.

@@ -13,12 +13,27 @@ mod servers;
 mod tests;
 pub mod v2;
 
+use std::convert::Infallible;
+
 use catalog_model::{Answer, Command, NodeId, v2::Action};
+use catalog_net::batch::NoResult;
 use serde::{Deserialize, Serialize};
 
 pub use http_api::backend::NotPlaced;
 pub use orders::Orders;
 pub use servers::Trouble;
+
+/// Why a command was not placed when a batcher has no result for it. `not_sent` is the reason to give if the deadline
+/// passed in the queue.
+pub fn not_placed(no_result: &NoResult<Infallible>, not_sent: &str) -> NotPlaced {
+    match *no_result {
+        NoResult::Full => NotPlaced::Overloaded,
+        NoResult::NotSent => NotPlaced::Unavailable(not_sent.to_owned()),
+        NoResult::Closed => NotPlaced::Unavailable("shutting down".to_owned()),
+        NoResult::InFlight => NotPlaced::Unknown,
+        NoResult::Failed(never) => match never {},
+    }
+}
 
 /// The name and address of an order server.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -130,14 +130,10 @@ impl Orders {
             Err(no_result) => no_result,
         };
         let why = |tries: &Tries| match no_result {
-            NoResult::Full => NotPlaced::Overloaded,
-            NoResult::NotSent => NotPlaced::Unavailable("timed out in the queue".to_owned()),
-            NoResult::Closed => NotPlaced::Unavailable("shutting down".to_owned()),
             NoResult::InFlight if tries.withdraw() => {
                 NotPlaced::Unavailable("no order server took it in time".to_owned())
             }
-            NoResult::InFlight => NotPlaced::Unknown,
-            NoResult::Failed(never) => match never {},
+            _ => crate::not_placed(&no_result, "timed out in the queue"),
         };
         tries.iter().map(|tries| Err(why(tries))).collect()
     }

@@ -17,7 +17,7 @@ use catalog_net::{
     round_trips::{RoundTrips, nearest},
     timing::Timing,
 };
-use hyper::StatusCode;
+use hyper::{Method, StatusCode};
 use tokio::time::Instant;
 
 use crate::{
@@ -167,7 +167,7 @@ impl Servers {
             let answers = status.is_ok();
             let seen = status.and_then(|status| match status {
                 StatusCode::OK => Ok(()),
-                _ => Err(Failure::NoEffect(format!("not ready ({status})"))),
+                _ => Err(Failure::NoEffect(format!("not ready ({status}): see this order server's log and /readyz"))),
             });
             if seen.is_ok() {
                 self.round_trips(index).record(began);
@@ -189,7 +189,7 @@ impl Servers {
     ) -> Result<(Results, Option<Timing>), Failure> {
         let begun = Instant::now();
         let is_legacy = level < FIRST_LEVEL;
-        let exchanged = self.http.post(&self.entries[index].server, BATCH_PATH, body, timeout).await;
+        let exchanged = self.http.request(Method::POST, &self.entries[index].server, BATCH_PATH, body, timeout).await;
         if !is_legacy && matches!(exchanged, Ok((StatusCode::BAD_REQUEST, _))) {
             *self.entries[index].outdated.lock().unwrap_or_else(PoisonError::into_inner) =
                 Some((Instant::now(), level - 1));

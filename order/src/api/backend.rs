@@ -2,6 +2,7 @@
 
 use std::{future::ready, sync::Arc};
 
+use axum::response::IntoResponse;
 use catalog_model::{
     NodeId,
     protocol::{ReadAt, Refusal},
@@ -57,7 +58,7 @@ impl Backend for Shop {
 
     fn local(self: Arc<Self>, endpoint: LocalEndpoint, _: Call) -> BoxFuture<'static, Handled> {
         Box::pin(ready(match endpoint {
-            LocalEndpoint::Alive => Ok(super::alive()),
+            LocalEndpoint::Alive => Ok("ok\n".into_response()),
             LocalEndpoint::Ready => Ok(super::ready(&self)),
             LocalEndpoint::Metrics => Ok(super::metrics(&self)),
             LocalEndpoint::Status

@@ -33,7 +33,9 @@ impl Conditions {
     pub fn parse(if_match: Option<&str>, if_none_match: Option<&str>) -> Result<Self, Problem> {
         // `If-Match` uses strong comparison, so weak tags never match. `If-None-Match` ignores whether a tag is weak.
         let one_of = if_match.map(|text| tags("If-Match", text, |tag| tag)).transpose()?;
-        let none_of = if_none_match.map(|text| tags("If-None-Match", text, as_strong)).transpose()?;
+        let none_of = if_none_match
+            .map(|text| tags("If-None-Match", text, |tag| tag.strip_prefix("W/").unwrap_or(tag)))
+            .transpose()?;
         Ok(Self { one_of, none_of })
     }
 
@@ -64,10 +66,6 @@ impl Tags {
             Self::These(versions) => versions.contains(&version),
         }
     }
-}
-
-fn as_strong(tag: &str) -> &str {
-    tag.strip_prefix("W/").unwrap_or(tag)
 }
 
 fn tags(name: &str, text: &str, read: fn(&str) -> &str) -> Result<Tags, Problem> {

@@ -1,7 +1,7 @@
 //! Validates stock counts.
 
 use catalog_model::{
-    ItemNumber, MAX_NUMBER,
+    ItemNumber,
     v2::{Action, CountRow, MAX_COUNT_ROWS, MAX_REASON, StockCount},
 };
 
@@ -85,8 +85,7 @@ fn row(item_number: ItemNumber, count: json::StockRow) -> Result<CountRow, Probl
     row.is_shelf = on_shelf.is_some();
     row.without_committed = count.without_committed == Some(true);
     row.location = optional_code(count.location.as_deref())?;
-    let out_of_range = || invalid(format!("add_quantity must be an integer from -{MAX_NUMBER} to {MAX_NUMBER}"));
-    row.add_quantity = count.add_quantity.map(|change| change.signed().ok_or_else(out_of_range)).transpose()?;
+    row.add_quantity = count.add_quantity.map(|by| by.check_signed("add_quantity")).transpose().map_err(invalid)?;
     (row.promised, row.arrived) = check_promise(row.add_quantity, count.promised, count.arrived)?;
     Ok(row)
 }

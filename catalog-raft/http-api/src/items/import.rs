@@ -74,8 +74,7 @@ pub(super) fn check_rows<R, T>(
 ) -> Result<Vec<T>, Problem> {
     let count = rows.len();
     if !(1..=max).contains(&count) {
-        let detail = format!("a request has 1 to {max} items, not {count}; nothing was done");
-        return Err(INVALID.because(detail));
+        return Err(INVALID.because(format!("a request has 1 to {max} items, not {count}; nothing was done")));
     }
     let mut items = Vec::with_capacity(count);
     let mut places: HashMap<ItemNumber, usize> = HashMap::with_capacity(count);
@@ -103,7 +102,8 @@ pub(super) fn check_rows<R, T>(
                 "row {index}: {why}; {} of {count} {rows} {verb} wrong, and nothing was done: correct {them}",
                 bad.len()
             );
-            Err(naming(INVALID.because(detail), bad.len() as u64, &bad[..bad.len().min(MAX_NAMED_ROWS)]))
+            let named = &bad[..bad.len().min(MAX_NAMED_ROWS)];
+            Err(INVALID.because(detail).with("count", bad.len()).with("items", json!(named)))
         }
     }
 }
@@ -126,10 +126,6 @@ pub(crate) fn keys_taken(count: u64, taken: &[TakenRow], rows: &[NewItem]) -> Pr
     );
     let problem = Problem { detail, ..problem };
     if name == "sku" { problem.with("sku", &**key) } else { problem }
-}
-
-fn naming(problem: Problem, count: u64, rows: &[ProblemRow]) -> Problem {
-    problem.with("count", count).with("items", json!(rows))
 }
 
 #[cfg(test)]

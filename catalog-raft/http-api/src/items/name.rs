@@ -29,7 +29,7 @@ impl ItemName {
             Some(sku) => check_identifier("sku", sku).ok().map(|()| Self::Sku(sku.into())),
             None => parse_number(&text).ok().map(Self::Number),
         });
-        name.ok_or_else(|| NO_SUCH_ITEM.because(format!("there is no item {segment:?}")))
+        name.ok_or_else(|| NO_SUCH_ITEM.because(format!("there is no item {segment:?}: give its number, or sku:SKU")))
     }
 
     /// The item number to put into a command. Returns 0 if the item is named by its SKU.

@@ -1,7 +1,7 @@
 //! Parses and checks requests of `/v1/items`.
 
 use catalog_model::{
-    ItemNumber, MAX_NUMBER, MAX_TITLE, MAX_TOPIC, Version,
+    ItemNumber, MAX_TITLE, MAX_TOPIC, Version,
     v2::{Action, ItemPatch, ItemValues, MAX_REASON, NewItem},
 };
 
@@ -58,13 +58,12 @@ fn new_item(body: json::NewItem) -> Result<NewItem, Problem> {
 /// 413 or 400 if the body is malformed, 422 if a value is out of range.
 pub fn parse_change(item_number: ItemNumber, if_match: Option<Version>, body: &[u8]) -> Result<Action, Problem> {
     let body: json::ItemChange = parse("a change of an item", MAX_BODY, body)?;
-    let wrong_delta = || invalid(format!("add_quantity must be an integer from -{MAX_NUMBER} to {MAX_NUMBER}"));
     let mut patch = ItemPatch::new(item_number);
     patch.profile = check_profile(body.profile())?;
     patch.title = body.title.map(title).transpose()?.map(Into::into);
     patch.topic = body.topic.map(topic).transpose()?.map(Into::into);
     patch.cost = body.cost.map(|cost| in_range("cost", &cost, 0)).transpose()?;
-    patch.add_quantity = body.add_quantity.map(|delta| delta.signed().ok_or_else(wrong_delta)).transpose()?;
+    patch.add_quantity = body.add_quantity.map(|by| by.check_signed("add_quantity")).transpose().map_err(invalid)?;
     patch.per_customer = body.per_customer.map(nullable_limit).transpose()?;
     if patch == ItemPatch::new(item_number) {
         return Err(bad_request("nothing to change: give title, topic, cost, add_quantity or another field"));
@@ -143,7 +142,7 @@ fn of_length(name: &str, text: String, max: usize) -> Result<String, Problem> {
 }
 
 pub(super) fn in_range(name: &str, number: &Integer, least: u64) -> Result<u64, Problem> {
-    number.at_least(least).ok_or_else(|| invalid(format!("{name} must be an integer from {least} to {MAX_NUMBER}")))
+    number.check(name, least).map_err(invalid)
 }
 
 /// Parses `If-Match`: one entity tag, or `*` for any existing item.

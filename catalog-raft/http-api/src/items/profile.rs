@@ -42,7 +42,7 @@ pub(super) fn check_profile(patch: ProfilePatch) -> Result<Option<Box<ProfilePat
 
 fn check_parts(parts: &[NewPart]) -> Result<(), Problem> {
     if parts.len() > MAX_PARTS {
-        return Err(invalid(format!("a kit has at most {MAX_PARTS} parts, not {}", parts.len())));
+        return Err(invalid(format!("a kit has at most {MAX_PARTS} parts, not {}: remove some", parts.len())));
     }
     for part in parts {
         if (part.item_number != 0) == part.sku.is_some() {

@@ -78,7 +78,7 @@ pub fn parse_page(page: ItemPage<'_>) -> Result<ItemQuery, Problem> {
     };
     let (after, after_key) = if by_relevance { (None, None) } else { parse_after(page.after, cursor)?.unzip() };
     if page.topic.is_some_and(|topic| topic.len() > MAX_TOPIC) {
-        return Err(bad_request(format!("topic is longer than {MAX_TOPIC} bytes")));
+        return Err(bad_request(format!("topic is longer than {MAX_TOPIC} bytes: give the topic of an item")));
     }
     page.q.map_or(Ok(()), check_query).map_err(bad_request)?;
     let mut query = ItemQuery::new(page.topic.map(Into::into), page.q.map(Into::into), after, Some(limit));
@@ -120,9 +120,7 @@ pub fn parse_list(page: ItemPage<'_>, skus: &[&str], attributes: Option<&str>) -
     if skus.len() > 1 {
         skus.iter().try_for_each(|sku| check_identifier("sku", sku)).map_err(bad_request)?;
         // Sort the SKUs, so that requests that list them in a different order share one cache entry.
-        let mut skus = skus.to_vec();
-        skus.sort_unstable();
-        skus.dedup();
+        let skus: BTreeSet<&str> = skus.iter().copied().collect();
         if page.limit.is_none() {
             query.limit = query.limit.max(Some(skus.len() as u32));
         }

@@ -51,7 +51,7 @@ pub enum SalesGrouping {
 }
 
 /// The sales of a day or of an item.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SalesRow {
     /// The row's date. Present with `by=day`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -111,7 +111,7 @@ pub struct SalesTotals {
 }
 
 /// A number of units and their value. Net values can be negative.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SalesSum {
     /// The number of units.
     #[schema(value_type = i64)]

@@ -106,9 +106,7 @@ async fn find_orders(call: &Call, customer: &str) -> Result<(Vec<OrderId>, bool)
     loop {
         match read_latest(call, ReadScope::Orders(query.clone())).await? {
             Data::Orders { orders, more: true, resume: Some(after) } if orders.is_empty() => query.after = Some(after),
-            Data::Orders { orders, more, .. } => {
-                return Ok((orders.iter().map(|found| found.order.id).collect(), more));
-            }
+            Data::Orders { orders, more, .. } => return Ok((orders.iter().map(|it| it.order.id).collect(), more)),
             _ => return Err(Refused::unexpected_data()),
         }
     }

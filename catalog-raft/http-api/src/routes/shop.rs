@@ -2,10 +2,7 @@
 
 use std::sync::Arc;
 
-use catalog_model::{
-    MAX_NUMBER,
-    v2::{self, Action, Data, MAX_FORMER_CURRENCIES, Outcome, ReadScope, ShopPatch},
-};
+use catalog_model::v2::{self, Action, Data, MAX_FORMER_CURRENCIES, Outcome, ReadScope, ShopPatch};
 use money::Currency;
 use utoipa_axum::routes;
 
@@ -63,7 +60,8 @@ async fn change(mut call: Call) -> Handled {
     call.write(Action::ChangeShop(patch), Some(&key), |answer| match &answer.outcome {
         Outcome::ShopChanged(shop) => Ok(ok(&document(&call, shop))),
         Outcome::TooLarge => {
-            Err(TOO_LARGE.because(format!("the currency can be changed only {MAX_FORMER_CURRENCIES} times")))
+            Err(TOO_LARGE
+                .because(format!("the currency can be changed only {MAX_FORMER_CURRENCIES} times: leave it out")))
         }
         outcome => Err(refusal(outcome)),
     })
@@ -85,9 +83,7 @@ fn patch_of(change: ShopChange) -> Result<ShopPatch, Problem> {
     patch.currency = change.currency.map(|to| to.map(code).transpose()).transpose()?;
     patch.shipments = change.shipments;
     patch.strict_stock = change.strict_stock;
-    let units = |units: Integer| {
-        units.at_least(0).ok_or_else(|| invalid(format!("low_stock must be an integer from 0 to {MAX_NUMBER}")))
-    };
+    let units = |units: Integer| units.check("low_stock", 0).map_err(invalid);
     patch.low_stock = change.low_stock.map(|to| to.map(units).transpose()).transpose()?;
     let days = |days: Integer| retention::check_days(days.at_least(1)).map_err(invalid);
     patch.erase_after_days = change.erase_after_days.map(|to| to.map(days).transpose()).transpose()?;

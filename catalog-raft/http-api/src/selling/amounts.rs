@@ -1,6 +1,6 @@
 //! Validates the ids and the custom prices that a request gives to the lines of a purchase.
 
-use catalog_model::{MAX_NUMBER, v2::LineTerms};
+use catalog_model::v2::LineTerms;
 
 use super::{invalid, line_id};
 use crate::{
@@ -10,8 +10,7 @@ use crate::{
 
 /// Validates an optional amount of money. `name` is the field to name in the error.
 pub(super) fn optional_amount(name: &str, amount: Option<&Integer>) -> Result<Option<u64>, Problem> {
-    let out_of_range = || invalid(format!("{name} must be an integer from 0 to {MAX_NUMBER}"));
-    amount.map(|amount| amount.at_least(0).ok_or_else(out_of_range)).transpose()
+    amount.map(|amount| amount.check(name, 0)).transpose().map_err(invalid)
 }
 
 /// The `unit_cost` of each line. Empty if no line has a `unit_cost`.

@@ -63,7 +63,8 @@ pub fn refusal(outcome: &Outcome) -> Problem {
         return TOO_LARGE.because(format!("the order's total would exceed {MAX_NUMBER}: split the order"));
     }
     let problem = if *outcome == Outcome::Invalid { None } else { refusal_of(outcome) };
-    problem.unwrap_or_else(|| invalid("the order cannot be carried out as it stands, and nothing was done"))
+    let detail = "the order cannot be carried out as it stands, and nothing was done: check it against /openapi.json";
+    problem.unwrap_or_else(|| invalid(detail))
 }
 
 /// Builds a page of orders. `more` says whether another page follows.

@@ -130,14 +130,8 @@ fn check_lines(raw: impl ExactSizeIterator<Item = NewLine>) -> Result<(Vec<Guard
             return Err(bad_request("each line needs either item_number or sku"));
         }
         let quantity = line.quantity.at_least(1).ok_or_else(out_of_range)?;
-        let max_unit_cost = match line.max_unit_cost {
-            None => None,
-            Some(cost) => Some(cost.at_least(0).ok_or_else(|| {
-                invalid(format!(
-                    "max_unit_cost must be an integer from 0 to {MAX_NUMBER}: leave it out to buy at any cost"
-                ))
-            })?),
-        };
+        let max_unit_cost = line.max_unit_cost.map(|cost| cost.check("max_unit_cost", 0)).transpose();
+        let max_unit_cost = max_unit_cost.map_err(|why| invalid(format!("{why}: leave it out to buy at any cost")))?;
         if let Some(sku) = line.sku {
             check_identifier("sku", &sku).map_err(invalid)?;
             sku_lines.push(SkuLine::new(sku.into(), quantity, max_unit_cost));
@@ -148,7 +142,9 @@ fn check_lines(raw: impl ExactSizeIterator<Item = NewLine>) -> Result<(Vec<Guard
         // The sum cannot overflow, because it is at most MAX_LINES * MAX_NUMBER.
         let of_item = lines.iter().filter(|line| line.item_number == item_number);
         if of_item.map(|line| line.quantity).sum::<u64>() > MAX_NUMBER {
-            return Err(invalid(format!("the lines of item {item_number} add up to more than {MAX_NUMBER}")));
+            return Err(invalid(format!(
+                "the lines of item {item_number} add up to more than {MAX_NUMBER}: send fewer units"
+            )));
         }
     }
     Ok((lines, sku_lines))

@@ -5,7 +5,7 @@
 use std::ops::RangeInclusive;
 
 use catalog_model::{
-    MAX_HOLD_SECONDS, MAX_NUMBER, OrderId,
+    MAX_HOLD_SECONDS, OrderId,
     v2::{
         Action, Cancellation, DEFAULT_CLAIM_SECONDS, MAX_GRACE_SECONDS, MAX_REASON, MAX_WAIT_SECONDS, NewHold, Refund,
         Return, Wait,
@@ -45,7 +45,7 @@ pub fn parse_purchases(
     parse_content_type(content_type)?;
     let json::OrderBatch { orders } = body::parse("an order", MAX_BATCH_BODY, body)?;
     if !(1..=MAX_ORDERS).contains(&orders.len()) {
-        return Err(invalid(format!("a request has 1 to {MAX_ORDERS} orders, not {}", orders.len())));
+        return Err(invalid(format!("a request must have 1 to {MAX_ORDERS} orders, not {}", orders.len())));
     }
     let one = |index: usize, mut order: json::OrderBatchEntry| {
         let key = order.idempotency_key.take().or_else(|| batch_key.map(|key| format!("{}.{index}", key.id)));
@@ -125,8 +125,7 @@ pub(crate) fn parse_return_and_choice(
     units.missing = check_missing(missing, units.restock)?;
     units.location = optional_code(location.as_deref())?;
     units.reason = body::optional_text("reason", reason, MAX_REASON).map_err(invalid)?;
-    let out_of_range = || invalid(format!("if_returned must be an integer from 0 to {MAX_NUMBER}"));
-    units.if_returned = if_returned.map(|units| units.at_least(0).ok_or_else(out_of_range)).transpose()?;
+    units.if_returned = if_returned.map(|units| units.check("if_returned", 0)).transpose().map_err(invalid)?;
     Ok((Action::Return(units), unshipped.is_some()))
 }
 
@@ -140,9 +139,8 @@ pub(crate) fn check_missing(missing: Option<bool>, restock: bool) -> Result<Opti
 
 pub fn parse_refund(order: OrderId, content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {
     let json::NewRefund { amount, line, reason } = parse("a refund", content_type, body)?;
-    let out_of_range =
-        || invalid(format!("amount must be an integer from 1 to {MAX_NUMBER}, in minor units of the order's currency"));
-    let mut refund = Refund::new(order, amount.at_least(1).ok_or_else(out_of_range)?);
+    let with_unit = |why| invalid(format!("{why}, in minor units of the order's currency"));
+    let mut refund = Refund::new(order, amount.check("amount", 1).map_err(with_unit)?);
     refund.line = line.as_deref().map(line_id).transpose()?;
     refund.reason = body::optional_text("reason", reason, MAX_REASON).map_err(invalid)?;
     Ok(Action::Refund(refund))

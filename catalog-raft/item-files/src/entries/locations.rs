@@ -59,7 +59,7 @@ impl Reader<'_> {
 pub(super) fn total(entry: &Entry) -> Result<Option<u64>, String> {
     let total = entry.locations.iter().filter_map(|(_, units)| *units).reduce(u64::saturating_add);
     if total > Some(MAX_NUMBER) {
-        return Err("the locations have more than 2^53 units together".to_owned());
+        return Err("the locations have more than 2^53 units together: correct the quantities".to_owned());
     }
     Ok(total)
 }
@@ -84,7 +84,7 @@ impl RowJoiner {
         }
         if row.cost.is_some() && (row.cost != first.cost || row.profile.on_sale != first.profile.on_sale) {
             return Err(format!(
-                "line {line} has another price or status for this item, and it has one at all locations"
+                "line {line} has another price or status for this item, but locations share them: make its rows agree"
             ));
         }
         if row.parts != first.parts {

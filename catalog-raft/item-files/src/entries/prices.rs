@@ -157,7 +157,7 @@ impl Reader<'_> {
                 ("percent", Ok(percent @ ..=WHOLE)) => (price * (WHOLE - percent) + WHOLE / 2).div_euclid(WHOLE),
                 _ => {
                     let cell = mapping.quote(cell);
-                    return Err(format!("{cell}, which is neither an AMOUNT nor a PERCENT of the price").into());
+                    return Err(format!("{cell}, which must be an AMOUNT or a PERCENT of the price").into());
                 }
             };
             if price != before {
@@ -165,7 +165,8 @@ impl Reader<'_> {
             }
         }
         let price = u64::try_from(price).ok().filter(|price| *price <= MAX_NUMBER);
-        price.ok_or_else(|| "with its surcharge and discount, the price is below 0 or too large".to_owned().into())
+        let why = "with its surcharge and discount, the price is below 0 or too large: correct them";
+        price.ok_or_else(|| why.to_owned().into())
     }
 
     fn price(&mut self, line: &Line, field: Field) -> Result<Option<u64>, RowError> {

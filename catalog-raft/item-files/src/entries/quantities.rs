@@ -35,7 +35,9 @@ impl Reader<'_> {
         for field in [Field::NewQuantity, Field::Quantity] {
             let Some(units) = self.units(line, field)? else { continue };
             return match (units + self.units(line, Field::Held)?.unwrap_or(0), on_hand) {
-                (sum, _) if sum > MAX_NUMBER => Err("quantity plus held is more than 2^53".to_owned().into()),
+                (sum, _) if sum > MAX_NUMBER => {
+                    Err("quantity plus held is more than 2^53: lower them".to_owned().into())
+                }
                 (sum, Some(on_hand)) if sum != on_hand => Err(format!(
                     "{on_hand} are on hand, but the quantity is {sum}: skip the wrong one with --column on_hand= or \
                      --column quantity="

@@ -152,7 +152,7 @@ impl Reader<'_> {
             title = format!("{title} - {options}");
         }
         if title.len() > MAX_TITLE {
-            return Err(format!("title has {} bytes, not 1 to {MAX_TITLE}", title.len()));
+            return Err(format!("title has {} bytes, not 1 to {MAX_TITLE}: shorten it", title.len()));
         }
         Ok(Some(title.into()))
     }
@@ -170,7 +170,7 @@ impl Reader<'_> {
         let Some(topic) = text.as_deref().or(facet).filter(|topic| !topic.is_empty()) else { return Ok(None) };
         if topic.len() > MAX_TOPIC {
             if mapping.follows(Rule::Exact) {
-                return Err(format!("topic has {} bytes, not 1 to {MAX_TOPIC}", topic.len()));
+                return Err(format!("topic has {} bytes, not 1 to {MAX_TOPIC}: shorten it", topic.len()));
             }
             self.notes.add("topics that are too long, shortened", line.number);
         }
@@ -233,7 +233,8 @@ impl Reader<'_> {
         let as_formula = text.strip_prefix("=\"").and_then(|rest| rest.strip_suffix('"'));
         let text = text.strip_prefix('\'').or(as_formula).unwrap_or(text);
         if text.len() > MAX_IDENTIFIER && field != Field::Product {
-            return Err(format!("{}…, which has more than {MAX_IDENTIFIER} bytes", self.mapping.quote(cell)));
+            let cell = self.mapping.quote(cell);
+            return Err(format!("{cell}…, which has more than {MAX_IDENTIFIER} bytes: shorten it"));
         }
         Ok((!text.is_empty()).then(|| bounded(text)))
     }

@@ -24,10 +24,6 @@ impl Concern {
         }
     }
 
-    fn field_name(self) -> &'static str {
-        self.fields()[0].name().expect("it can be chosen")
-    }
-
     pub fn noun(self) -> &'static str {
         match self {
             Self::Price => "the price",
@@ -45,7 +41,8 @@ impl Concern {
             Self::Stock => "new items never run out",
             Self::Visibility => "every new item with a price is on sale",
         };
-        Remedy::new("--column", format!("{}=", self.field_name()), format!("if none of these: {result}"))
+        let field = self.fields()[0].name().expect("it can be chosen");
+        Remedy::new("--column", format!("{field}="), format!("if none of these: {result}"))
     }
 }
 

@@ -169,7 +169,7 @@ fn all_errors_of_a_row_are_reported_in_column_order() {
         2,
         "title has 0 bytes, not 1 to 1024; cost is \"x\", not a whole number from 0 to 2^53; quantity is \"-1\"",
     );
-    is_refused(format!("{HEADER}71, ,\" \",1,1\n"), 2, "title is blank; topic is blank");
+    is_refused(format!("{HEADER}71, ,\" \",1,1\n"), 2, "title is blank: fill in the cell; topic is blank");
     is_refused(format!("{HEADER}1,#NAME?,t,1,1\n"), 2, "a spreadsheet writes where it takes a text for a formula");
     is_refused(format!("{HEADER}1,{},{},1,1\n", "x".repeat(1025), "é".repeat(129)), 2, "title has 1025 bytes");
     is_refused(

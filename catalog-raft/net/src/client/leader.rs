@@ -137,7 +137,7 @@ pub(super) async fn ask(
         is_retry = true;
     }
     timing.fill(search.obstacle(), began.elapsed());
-    Err(search.out_of_time())
+    Err(search.fail(Refusal::Unavailable(search.why.clone())))
 }
 
 fn set_wait(request: &mut Request, wait: u32) {
@@ -221,7 +221,7 @@ impl<'a> LeaderSearch<'a> {
             deadline,
             known_before,
             is_leaderless: false,
-            target: leader.unwrap_or_else(|| shared.links.at_turn(shared.next_turn())),
+            target: leader.unwrap_or_else(|| shared.links.in_turn(shared.next_turn()).next().unwrap_or(0)),
             maybe_reached: false,
             redirects: 0,
             unreached_in_a_row: 0,
@@ -411,9 +411,5 @@ impl<'a> LeaderSearch<'a> {
 
     fn fail(&self, refusal: Refusal) -> Error {
         if self.maybe_reached { Error::Unknown } else { Error::Refused(refusal) }
-    }
-
-    fn out_of_time(self) -> Error {
-        self.fail(Refusal::Unavailable(self.why.clone()))
     }
 }

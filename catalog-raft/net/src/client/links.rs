@@ -87,11 +87,6 @@ impl ReplicaLinks {
         all.clone().chain(all).skip(turn % count.max(1)).take(count)
     }
 
-    /// The slot of the voter that the round-robin counter `turn` selects.
-    pub(super) fn at_turn(&self, turn: usize) -> usize {
-        self.in_turn(turn).next().unwrap_or(0)
-    }
-
     /// The next voter after `index`, preferably a responsive one.
     pub(super) fn next_after(&self, index: usize) -> usize {
         let all = self.in_turn(0);

@@ -77,7 +77,7 @@ pub async fn members_of(options: &Options, transport: &Transport, replica: &Repl
         let mut connected = open(options, transport, replica.id, &replica.address).await?;
         match request_once(&mut connected, Request::Members { of_leader: false }).await? {
             Response::Members(members) => Ok(*members),
-            _ => Err(invalid("it sent an unexpected answer")),
+            _ => Err(invalid("the replica sent an unexpected answer: if this repeats, report a bug")),
         }
     };
     timeout(TIMEOUT, exchange).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))

@@ -96,10 +96,8 @@ struct ReadAttempts<'a> {
 
 impl<'a> ReadAttempts<'a> {
     fn new(shared: &'a Shared, replica: Option<NodeId>, deadline: Instant) -> Result<Self, Error> {
-        let named = match replica {
-            None => None,
-            Some(id) => Some(shared.links.index_of(id).ok_or_else(|| Error::Refused(no_such_replica(id)))?),
-        };
+        let index_of = |id| shared.links.index_of(id).ok_or_else(|| Error::Refused(no_such_replica(id)));
+        let named = replica.map(index_of).transpose()?;
         Ok(Self {
             shared,
             named,

@@ -105,7 +105,7 @@ async fn ask(transport: &Transport, node: &str, address: &str, token: Option<&st
     let response = response.context("it has refused the connection: see its log")?;
     match response.status.as_u16() {
         200 => Ok((peer.map(|peer| peer.certificate), Report::parse(&response.text))),
-        401 | 403 => bail!("it needs the operator's certificate, or a token that may operate"),
-        status => bail!("it answers {status} to GET /metrics: see its log"),
+        401 | 403 => bail!("the server needs the operator's certificate, or a token that may operate: supply one"),
+        status => bail!("the server answers {status} to GET /metrics: see its log"),
     }
 }

@@ -210,7 +210,7 @@ pub fn rotate(
         let earlier = position(tokens, &old_name).ok();
         ensure!(
             earlier.is_none_or(|earlier| tokens[earlier].has_expired()),
-            "the token before it is still accepted: wait until it expires, or run catalogctl token remove {old_name}"
+            "the previous token is still accepted: wait until it expires, or run catalogctl token remove {old_name}"
         );
         ends = old.expires.map_or(ends, |own| own.min(ends));
         let renamed = tables.get_mut(at).context("each token has a table")?;

@@ -38,7 +38,7 @@ pub async fn bind(layout: &Layout, address: &str) -> anyhow::Result<TcpListener>
     let Some(&at) = resolved.first() else { bail!("{address} resolves to nothing; correct the layout") };
     if !at.ip().is_loopback() && layout.is_tls_only() && layout.roles.is_none() {
         tracing::warn!(
-            "{address} is beyond loopback, and without [roles] whoever reaches an HTTP port can change everything"
+            "{address} is beyond loopback, and whoever reaches an HTTP port can change everything: add [roles]"
         );
     }
     if !at.ip().is_loopback() && !layout.is_tls_only() {
@@ -131,9 +131,7 @@ impl SnapshotSignal {
     /// Waits for the next SIGUSR1. The future is cancel-safe.
     pub async fn arrives(&mut self) {
         match &mut self.0 {
-            Some(signal) => {
-                signal.recv().await;
-            }
+            Some(signal) => _ = signal.recv().await,
             None => std::future::pending().await,
         }
     }

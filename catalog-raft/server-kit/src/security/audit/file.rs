@@ -83,7 +83,7 @@ fn write_all(name: &str, mut file: impl Write, lines: &Receiver<String>, counts:
         let batch: Vec<_> = [first].into_iter().chain(lines.try_iter()).take(TOGETHER).collect();
         let written = file.write_all(batch.concat().as_bytes());
         if let (Err(error), false) = (&written, is_failing) {
-            tracing::warn!("audit lines are lost until {name} can be written: {error}");
+            tracing::warn!("audit lines are lost until {name} can be written: {error}; check its disk and permissions");
         }
         is_failing = written.is_err();
         (if is_failing { &counts.lost } else { &counts.written }).fetch_add(batch.len() as u64, Relaxed);
