@@ -36,7 +36,8 @@ pub fn findings(replica: &str, sent: &[Finding], warnings: &[String]) -> Vec<Fin
     if sent.is_empty() { warnings.iter().map(finding).collect() } else { sent.to_vec() }
 }
 
-/// Reads the body of an error response of `/readyz`. If it has no state, the state and the symptoms come from its reason.
+/// Reads the body of an error response of `/readyz`. If it has no state, the state and the symptoms come from its
+/// reason.
 pub fn unready(body: &[u8]) -> Unready {
     let mut unready = Unready::parse(body);
     if unready.state.is_none() {
@@ -64,7 +65,7 @@ pub fn is_unknown_input(detail: &str) -> bool {
     ["there is no argument", "unknown field", "needs no body"].iter().any(|words| detail.contains(words))
 }
 
-/// The message of a 429 or 503 without its advice about retries, for a problem that has no field `cause`.
+/// The message of a 429 or 503 without its advice about retries, for a problem that has no field `reason`.
 pub fn cause(detail: &str) -> &str {
     let without = |has_own_key| detail.strip_suffix(nothing_done(has_own_key))?.strip_suffix("; ");
     without(true).or_else(|| without(false)).unwrap_or(detail)

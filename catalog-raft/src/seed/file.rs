@@ -46,8 +46,10 @@ fn parse(mut source: impl Read + Seek, name: &str, currency: Option<Currency>) -
     let mut faults = Faults::default();
     let Some(mut rows) = Rows::new(&mut source).ok().filter(|rows| !rows.has_profiles()) else {
         source.rewind()?;
-        return super::sheet::read(source, name, currency)
-            .map_err(|faults| anyhow!("{} (only catalogctl import takes options for reading a file)", wrong(&faults)));
+        return super::sheet::read(source, name, currency).map_err(|faults| match faults.needed_currency {
+            Some(_) => wrong(&faults),
+            None => anyhow!("{} (only catalogctl import takes options for reading a file)", wrong(&faults)),
+        });
     };
     while let Some(found) = rows.read() {
         match found {

@@ -18,7 +18,7 @@ pub fn read(source: impl Read, name: &str, currency: Option<Currency>) -> Result
         return Err(refuse(format!("the column title is missing; the columns are: {}", sheet.columns())));
     }
     if sheet.has_prices() && currency.is_none() {
-        return Err(refuse(NO_CURRENCY.to_owned()));
+        return Err(Faults { needed_currency: Some(""), ..refuse(NO_CURRENCY.to_owned()) });
     }
     let log = |notes: &[String]| {
         for note in notes {

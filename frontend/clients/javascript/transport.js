@@ -28,7 +28,7 @@ export const hasMore = (page) => page.more ?? page.next != null;
  */
 export function fetchWith(token, own) {
   // Validate the token here, because the error from `fetch` for an invalid header would reveal the token.
-  if (token && !/^[!-~]+$/.test(token.trim())) throw new TypeError("the token has invalid characters: pass only its secret, in ASCII without spaces");
+  if (token && !/^[!-~]+$/.test(token.trim())) throw new TypeError("the token has invalid characters: pass it as it was issued, without spaces");
   if (own != null && typeof own !== "function") throw new TypeError("fetch must be a function");
   return async (url, request) => {
     const headers = { ...request.headers, ...(token ? { Authorization: `Bearer ${token.trim()}` } : {}) };

@@ -373,6 +373,8 @@ export interface Problem {
   line?: string;
   kit?: number;
   preview?: ErasurePreview;
+  promise_sold?: boolean;
+  reason?: string;
 }
 
 export interface ProblemRow {

@@ -39,7 +39,7 @@ fn command_line(code: &str) -> Option<&'static str> {
         "delivery-unclear" => "give --arrived",
         "return-unclear" => "give --shipped or --unshipped",
         "loss-unclear" => "give --missing yes or no",
-        "price-unclear" => "check the returned total, and give line:ID",
+        "price-unclear" => "give line:ID next time",
         "withdrawn-committed" => "remove them with catalogctl add-stock",
         "shipped-ahead" => "see catalogctl orders --waiting",
         _ => return None,

@@ -288,6 +288,7 @@
  * @property {Array<PreviewError>} errors
  * @property {number} error_count
  * @property {Array<PreviewChoice>} choices
+ * @property {string} [needed_currency]
  */
 
 /**

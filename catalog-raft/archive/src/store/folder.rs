@@ -16,6 +16,7 @@ use std::{
 
 use anyhow::Context;
 use bytes::Bytes;
+use cluster_config::file::unless_missing;
 use tempfile::NamedTempFile;
 
 use super::object::Object;
@@ -232,13 +233,6 @@ fn inherit_owner(parent: &Path, chown: impl FnOnce(Option<u32>, Option<u32>) -> 
         let _ = chown(Some(parent.uid()), Some(parent.gid()));
     }
     Ok(())
-}
-
-fn unless_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {
-    match result {
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        result => result.map(Some),
-    }
 }
 
 #[cfg(test)]

@@ -184,7 +184,7 @@ pub struct Problem {
     /// With a 429 or 503 for a write: why the server did nothing, without the advice that `detail` adds.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
-    pub cause: Option<String>,
+    pub reason: Option<String>,
 }
 
 /// A refused row of a batch.

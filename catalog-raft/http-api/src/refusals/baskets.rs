@@ -9,7 +9,7 @@ use super::{
 
 refusals! {
     DISCOUNT_TOO_LARGE = 422 "discount-too-large" {
-        operations: "placeOrder buyHold",
+        operations: "placeOrder holdUnits buyHold reportOrder",
         meaning: "The `discount` is more than the amount `left` that the lines cost.",
         remedy: "Send at most that.",
         catalogctl: "the lines cost only {left} in minor units, and nothing was done: give at most that as --discount, \

@@ -30,10 +30,10 @@ impl Refusal {
         Problem::new(self.status, self.code, detail)
     }
 
-    /// Returns the 429 or 503 for a write that was not attempted. `cause` is also a field, for clients that know about
-    /// earlier attempts and replace `advice` with their own.
+    /// Returns the 429 or 503 for a write that was not attempted. `cause` is also the field `reason`, for clients that
+    /// know about earlier attempts and replace `advice` with their own.
     pub fn not_attempted(&self, cause: &str, advice: &str) -> Problem {
-        self.because(format!("{cause}; {advice}")).with("cause", cause)
+        self.because(format!("{cause}; {advice}")).with("reason", cause)
     }
 
     /// The meaning and the remedy without links, for readers who do not have the manual at the same address.

@@ -6,7 +6,7 @@ use crate::{decided::NotPlaced, key::Key, problem::Problem};
 /// The problem of a write with the idempotency key `key` that got no result. Its message is about this attempt only.
 /// The response needs a `Retry-After` header.
 pub fn not_placed(why: &NotPlaced, key: &Key) -> Problem {
-    without_answer(why, key.nothing_done(), || {
+    not_attempted(why, key.nothing_done()).unwrap_or_else(|| {
         let detail = format!("timed out waiting for a response; ask again with Idempotency-Key {}", key.text);
         OUTCOME_UNKNOWN.because(detail).with("idempotency_key", key.text.as_str())
     })
@@ -15,16 +15,23 @@ pub fn not_placed(why: &NotPlaced, key: &Key) -> Problem {
 /// The problem of a write that got no result, and that needs no idempotency key because repeating it is harmless.
 pub fn not_settled(why: &NotPlaced) -> Problem {
     let then = "this attempt did nothing, but an earlier one may have: send the same request again";
-    without_answer(why, then, || {
+    not_attempted(why, then).unwrap_or_else(|| {
         let detail = "timed out waiting for a response; send the same request again, which does nothing twice";
         OUTCOME_UNKNOWN.because(detail)
     })
 }
 
-fn without_answer(why: &NotPlaced, advice: &str, unknown: impl FnOnce() -> Problem) -> Problem {
+/// Why a write was not attempted, or `None` if it may have taken effect. Routes send this as the field `reason`; the
+/// two functions above cannot, because order-client exports them and their fields are frozen.
+pub(crate) fn reason(why: &NotPlaced) -> Option<&str> {
     match why {
-        NotPlaced::Overloaded => OVERLOADED.not_attempted("too many orders are waiting", advice),
-        NotPlaced::Unavailable(why) => UNAVAILABLE.not_attempted(why, advice),
-        NotPlaced::Unknown => unknown(),
+        NotPlaced::Overloaded => Some("too many orders are waiting"),
+        NotPlaced::Unavailable(why) => Some(why),
+        NotPlaced::Unknown => None,
     }
+}
+
+fn not_attempted(why: &NotPlaced, advice: &str) -> Option<Problem> {
+    let refusal = if *why == NotPlaced::Overloaded { OVERLOADED } else { UNAVAILABLE };
+    Some(refusal.because(format!("{}; {advice}", reason(why)?)))
 }

@@ -21,7 +21,7 @@ use crate::{
     key::Key,
     notes::{as_replayed, warnings, with_notes},
     problem::Problem,
-    refusals::{not_placed, not_settled},
+    refusals::{not_placed, not_settled, reason},
     response::{self, CACHE_STATUS, Handled, IDEMPOTENCY_KEY, NO_CACHE, NO_STORE, REPLAYED, Refused},
 };
 
@@ -98,7 +98,10 @@ impl Call {
                     && !matches!(answer.outcome, Outcome::NoSuchHold(_) | Outcome::AlreadyBought);
                 if is_stored { as_replayed(problem) } else { problem }
             }),
-            Err(why) => Err(key.map_or_else(|| not_settled(why), |key| not_placed(why, key))),
+            Err(why) => {
+                let problem = key.map_or_else(|| not_settled(why), |key| not_placed(why, key));
+                Err(problem.with_some("reason", &reason(why)))
+            }
         };
         let mut response = draft.map_err(Refused::from).into_response();
         if let Some(key) = key {

@@ -376,6 +376,8 @@ class Problem(Document):
     line: str | None
     kit: int | None
     preview: ErasurePreview | None
+    promise_sold: bool | None
+    reason: str | None
 
 
 class ProblemRow(Document):

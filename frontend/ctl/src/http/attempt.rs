@@ -99,7 +99,7 @@ fn classify(front: &str, status: u16, headers: &HeaderMap, body: Bytes) -> Attem
         }
         Some(problem) if matches!(status, 408 | 429 | 503) => {
             // The server's advice is left out, because this program knows more about earlier attempts.
-            let cause = problem.fields["cause"].as_str().unwrap_or_else(|| older_peers::cause(&problem.detail));
+            let cause = problem.fields["reason"].as_str().unwrap_or_else(|| older_peers::cause(&problem.detail));
             Attempt::NotDone(format!("{front}: {cause}"), wait)
         }
         None if status == 429 => Attempt::NotDone(format!("{front}: too many requests"), wait),

@@ -18,7 +18,7 @@ class Connections:
         if token:
             # Validate the token here, because the error from httpx for an invalid header would reveal the token.
             if not re.fullmatch(r"[!-~]+", token.strip()):
-                raise ValueError("the token has invalid characters: pass only its secret, in ASCII without spaces")
+                raise ValueError("the token has invalid characters: pass it as it was issued, without spaces")
             self.headers["Authorization"] = f"Bearer {token.strip()}"
         if own is not None and (ca or not isinstance(own, httpx.Client)):
             raise TypeError("http_client must be an httpx.Client, and its `verify` takes the place of `ca`")
