@@ -19,7 +19,7 @@ pub struct Remedy {
     pub arguments: Vec<String>,
     /// When these options are the right answer, such as `if the file has no prices`.
     pub condition: String,
-    /// The first values of the column that the options refer to.
+    /// If `arguments` choose a column of the file: the first values in that column.
     pub examples: Vec<String>,
     /// Whether the file's content supports this answer well enough to put it into a suggested command without asking
     /// the user.

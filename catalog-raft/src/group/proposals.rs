@@ -161,7 +161,7 @@ impl Proposals {
         let submission = (self.metrics.stages.now(), commands);
         self.waiting.run_weighing(weight, submission, deadline).await.map_err(|reason| match reason {
             NoResult::Full => Refusal::Overloaded,
-            NoResult::NotSent => Refusal::Unavailable("the write timed out in the leader's queue".to_owned()),
+            NoResult::NotSent => Refusal::Unavailable("not proposed by the deadline".to_owned()),
             NoResult::InFlight => Refusal::Unknown,
             NoResult::Failed(refusal) => refusal,
             NoResult::Closed => Refusal::Unavailable("this replica is shutting down".to_owned()),

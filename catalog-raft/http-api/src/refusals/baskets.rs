@@ -56,7 +56,8 @@ refusals! {
         operations: "refundOrder",
         meaning: "Only the amount `left` of the order, or of its `line`, has not been paid back.",
         remedy: "Refund at most that.",
-        catalogctl: "{detail}, in minor units, with a new --key if you gave one",
+        catalogctl: "only {left} in minor units has not been paid back yet, and nothing was done: refund at most that, \
+            with a new --key if you gave one",
         (Basket(BasketFault::RefundTooLarge, refusal)) => [left = refusal.left]
             "only {left} of {} has not been paid back yet, and nothing was done: refund at most that", line(refusal);
     }

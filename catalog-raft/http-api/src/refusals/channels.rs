@@ -23,7 +23,8 @@ refusals! {
         operations: "returnUnits refundOrder cancelOrder",
         meaning: "You tried to return, refund or cancel an order that a channel reports.",
         remedy: "Return or cancel it in the channel, and report the new version.",
-        catalogctl: "{detail} with catalogctl channel report",
+        catalogctl: "this order is reported by a sales channel, and nothing was done: return or cancel it there, or \
+            report a higher version with catalogctl channel report",
         (Warehouse(WarehouseFault::OrderOfChannel, _)) => []
             "this order is reported by a sales channel, and nothing was done: return or cancel it there, or report a \
             higher version";

@@ -7,7 +7,7 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use cluster_config::file::replace;
+use cluster_config::{file::replace, file::unless_missing};
 use cluster_tls::sha256;
 use serde::{Deserialize, Serialize};
 use server_kit::security::token_file::Removals;
@@ -34,7 +34,8 @@ pub struct Installed {
 impl Installed {
     pub fn read(folder: &Path) -> anyhow::Result<Option<Self>> {
         let path = folder.join(INSTALLED_BUNDLE);
-        let Some(bytes) = super::files::read(&path)? else { return Ok(None) };
+        let read = unless_missing(std::fs::read(&path)).with_context(|| format!("cannot read {}", path.display()));
+        let Some(bytes) = read? else { return Ok(None) };
         let read: Self =
             serde_json::from_slice(&bytes).with_context(|| format!("{} is damaged: remove it", path.display()))?;
         Ok(Some(Self { id: Some(read.id()), ..read }))
