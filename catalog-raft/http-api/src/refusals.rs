@@ -129,7 +129,9 @@ pub fn absent_hold(absence: Absence) -> Problem {
 
 pub(crate) fn absent_order(absence: Absence) -> Problem {
     if absence == Absence::Cancelled {
-        return NO_SUCH_ORDER.because("the order was cancelled before it was placed").with("cancelled", true);
+        return NO_SUCH_ORDER
+            .because("the order was cancelled before it was placed: to order after all, use a new Idempotency-Key")
+            .with("cancelled", true);
     }
     no_such_order()
 }

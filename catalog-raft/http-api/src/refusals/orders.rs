@@ -24,7 +24,8 @@ refusals! {
         (Plain(Outcome::NoSuchHold(Absence::Cancelled))) => [cancelled = true]
             "the hold was cancelled: create a new hold with a new key";
         (Plain(Outcome::NoSuchHold(Absence::Ended))) => [ended = true] "the hold has ended: buy it or replace it";
-        (Plain(Outcome::NoSuchHold(Absence::Bought))) => [] "the hold has become an order";
+        (Plain(Outcome::NoSuchHold(Absence::Bought))) => []
+            "the hold has become an order: read the order, which has the hold's id";
         (Plain(Outcome::NoSuchHold(Absence::Unknown))) => []
             "there is no such hold, or it has ended: check the id, or create a new hold";
     }

@@ -42,7 +42,8 @@ refusals! {
         meaning: "No order has this id or key. `\"cancelled\": true` means that it was cancelled before it was placed.",
         remedy: "Check the id. An order that is still in flight can be placed later; to rule that out, [cancel \
             it](returns.md#cancel-an-order-whose-outcome-is-unknown).",
-        catalogctl: "{?cancelled}the order was cancelled before it was placed, and its id is blocked",
+        catalogctl: "{?cancelled}the order was cancelled before it was placed, and its id is blocked: to order after \
+            all, use a new --key",
         catalogctl: "{detail}: see catalogctl orders",
         (Plain(Outcome::NoSuchOrder)) => [] "there is no order with this id";
     }

@@ -159,7 +159,7 @@ export class Station {
    */
   async #read(id) {
     const order = await withRetries(() => get(`/v1/orders/${encodeURIComponent(id)}`, { read: "linearizable" }, this.page.signal)).catch(unlessMissing);
-    return order ?? invalid("There is no order with this id.");
+    return order ?? invalid("There is no order with this id. Check the id, or choose another order.");
   }
 
   /** @type {(order: Order, location?: string) => Promise<ParcelForm>} */

@@ -75,7 +75,7 @@ export class Saving {
     const present = changes.filter(({ row }) => !row.item || this.#seen.has(row.item.item_number));
     const grouped = present.map(({ row, values }) => ({ row, values: this.handle && (needsHandle || !row.item) ? { ...values, product: this.handle } : values }));
     this.sent = grouped.filter(({ values }) => Object.keys(values).length > 0);
-    if (this.sent.length === 0) invalid("Nothing is left to save: what you changed is no longer part of this product.");
+    if (this.sent.length === 0) invalid("Nothing is left to save: what you changed is no longer part of this product. Close this form, and open it again.");
     const added = this.sent.filter(({ row }) => !row.item).length;
     const done = stored ? `Saved “${title}”${added ? ` with ${many(added, "new variant")}` : ""}.` : `Added “${title}”${added > 1 ? ` with ${many(added, "variant")}` : ""}.`;
     return { ...(this.sent.length === 1 ? this.#single(this.sent[0]) : this.#batch(this.sent)), done };
