@@ -177,7 +177,12 @@ impl Cluster {
         if output.status.code() == Some(2) && lacks_option(&why, OPTION) {
             return Ok(false);
         }
-        ensure!(output.status.success(), "{node} would not start ({}): {}", output.status, why.trim());
+        ensure!(
+            output.status.success(),
+            "{node} would not start ({}): {}\ncorrect that, and run this again",
+            output.status,
+            why.trim()
+        );
         Ok(true)
     }
 

@@ -177,7 +177,7 @@ enum Command {
     /// Restarts servers that crash. Started by the commands that start servers.
     #[command(hide = true)]
     Keep,
-    /// Starts or removes the containers of a Compose file.
+    /// Runs the store in Docker: starts or removes the containers of a Compose file.
     Compose {
         #[command(flatten)]
         project: Project,

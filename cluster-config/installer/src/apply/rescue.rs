@@ -106,7 +106,11 @@ fn ensure_all_can_restore(fleet: &Fleet) -> anyhow::Result<()> {
         Some(format!("{}: {why}", member.host()))
     });
     let problems = Vec::from_iter(unreachable.chain(unfit));
-    ensure!(problems.is_empty(), "{}\nnothing was changed", problems.join("\n"));
+    ensure!(
+        problems.is_empty(),
+        "{}\nnothing was changed: correct that, and run the rescue again",
+        problems.join("\n")
+    );
     Ok(())
 }
 

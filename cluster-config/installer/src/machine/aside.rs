@@ -56,7 +56,11 @@ pub fn new_name() -> String {
 }
 
 fn path(name: &str) -> anyhow::Result<PathBuf> {
-    ensure!(name.starts_with(PREFIX) && !name.contains('/'), "name a folder in {DATA}, such as {}", new_name());
+    ensure!(
+        name.starts_with(PREFIX) && !name.contains('/'),
+        "{name} is not a folder that a restore has set aside: name a folder in {DATA}, such as {}",
+        new_name()
+    );
     Ok(Path::new(DATA).join(name))
 }
 

@@ -72,7 +72,10 @@ pub async fn wait(compose: &Compose, cluster: &mut Cluster) -> anyhow::Result<()
         let Some((node, why)) = missing.first() else { return Ok(()) };
         if progress.elapsed() >= TIMEOUT {
             let log = compose.log_end(node, LOG_LINES).unwrap_or_default();
-            bail!("{node} does not serve after {} s: {why}\n--- the end of its log ---\n{log}", TIMEOUT.as_secs());
+            bail!(
+                "{node} does not serve after {} s: {why}; look for the cause in its log\n--- the end of its log ---\n{log}",
+                TIMEOUT.as_secs()
+            );
         }
         progress.say(missing);
         tokio::time::sleep(POLL).await;

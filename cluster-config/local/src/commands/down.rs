@@ -29,7 +29,10 @@ pub async fn down(cluster: &Cluster) -> anyhow::Result<()> {
 fn ensure_none_left(cluster: &Cluster) -> anyhow::Result<()> {
     let is_left = |node: &String| cluster.address(node).is_none() && cluster.process(node).is_some();
     let Some(node) = running_in(&cluster.run_dir).filter(is_left) else { return Ok(()) };
-    bail!("{node} still runs, and is not in layout {}: put it back, and run {TOOL} down again", cluster.selector)
+    bail!(
+        "{node} still runs, and is not in layout {}: put it back into the layout, and run {TOOL} down again",
+        cluster.selector
+    )
 }
 
 /// Stops all servers, and reports each through `say`. Front ends stop first, so that no request is lost, then order

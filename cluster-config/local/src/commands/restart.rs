@@ -145,7 +145,7 @@ pub async fn wait_until_caught_up(cluster: &Cluster, node: &str) -> anyhow::Resu
         if progress.elapsed() >= serving::TIMEOUT {
             let is_not = if is_catalog { "has not caught up" } else { "does not serve" };
             let end = log_end(&cluster.run_dir, node);
-            bail!("{node} {is_not} after {} s: {why}{end}", serving::TIMEOUT.as_secs());
+            bail!("{node} {is_not} after {} s: {why}; see its log and {TOOL} status{end}", serving::TIMEOUT.as_secs());
         }
         progress.say([(node, &why)]);
         tokio::time::sleep(POLL).await;

@@ -75,7 +75,10 @@ pub async fn wait(cluster: &Cluster, nodes: &[String]) -> anyhow::Result<()> {
         }
         if progress.elapsed() >= progress_at + TIMEOUT {
             let end = log_end(&cluster.run_dir, node);
-            bail!("{node} does not serve after {} s: {why}{end}", progress.elapsed().as_secs());
+            bail!(
+                "{node} does not serve after {} s: {why}; see its log and {TOOL} status{end}",
+                progress.elapsed().as_secs()
+            );
         }
         if progress.say(&missing) {
             let now = probe::statuses(cluster).await.values().map(|status| status.applied).max().unwrap_or(0);

@@ -76,6 +76,10 @@ async fn each(
             Err(error) => failed.push(format!("{error:#}")),
         }
     }
-    ensure!(failed.is_empty(), "the command failed for some nodes: {}", failed.join("; "));
+    ensure!(
+        failed.is_empty(),
+        "the command failed for some nodes: {}\n{TOOL} status shows the state of each server",
+        failed.join("; ")
+    );
     Ok(())
 }

@@ -73,7 +73,11 @@ pub async fn crash(demo: &mut Demo, victim: &str, cost: u64) -> anyhow::Result<[
         report.lookups,
         report.errors.len()
     ));
-    ensure!(report.errors.is_empty(), "a client noticed the crash, because its request failed: {}", report.errors[0]);
+    ensure!(
+        report.errors.is_empty(),
+        "a client noticed the crash, because its request failed: {}; {SEE_LOGS}",
+        report.errors[0]
+    );
     let left = demo.shop.quantity(SOLD).await?;
     demo.log.say(&format!("stock of item {SOLD}: {stock}->{left}"));
     ensure!(

@@ -149,5 +149,9 @@ pub async fn send_each(
         return Ok(answers);
     }
     let first = refusals[..refusals.len().min(MAX_NAMED)].concat();
-    Err(Failure::refused(format_args!("items {verb}: {}; refused: {}{first}", answers.len(), refusals.len())))
+    Err(Failure::refused(format_args!(
+        "items {verb}: {}; refused: {}{first}\ncorrect the causes, and run this again for the refused items",
+        answers.len(),
+        refusals.len()
+    )))
 }
