@@ -160,7 +160,7 @@ impl Apply {
         let checked = checked.and_then(|(plan, request)| firewall::try_all(&plan).map(|()| (plan, request)));
         let (plan, request) = match (checked, &revoked) {
             (Ok(checked), _) => checked,
-            (Err(error), Ok(false)) => bail!("{error:#}\nnothing was changed: correct the cause, and run apply again"),
+            (Err(error), Ok(false)) => bail!("{error:#}\nnothing was changed: correct the cause, and run this again"),
             (Err(error), Ok(true)) => {
                 bail!("{error:#}\nonly the removal of tokens was applied: correct the cause, and run apply again")
             }
