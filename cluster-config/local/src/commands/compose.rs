@@ -73,7 +73,7 @@ pub async fn wait(compose: &Compose, cluster: &mut Cluster) -> anyhow::Result<()
         if progress.elapsed() >= TIMEOUT {
             let log = compose.log_end(node, LOG_LINES).unwrap_or_default();
             bail!(
-                "{node} does not serve after {} s: {why}; its log may show the cause\n--- the end of its log ---\n{log}",
+                "{node} does not serve after {} s: {why}; see its log for the cause\n--- the end of its log ---\n{log}",
                 TIMEOUT.as_secs()
             );
         }
