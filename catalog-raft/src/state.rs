@@ -103,7 +103,7 @@ pub(super) struct Unwritten {
 
 /// A snapshot is being installed, so there is no state to read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("a snapshot is being installed on this replica: wait until it has caught up, or use another replica")]
+#[error("a snapshot is being installed")]
 pub struct Installing;
 
 impl State {

@@ -48,7 +48,7 @@ fn parse(mut source: impl Read + Seek, name: &str, currency: Option<Currency>) -
         source.rewind()?;
         return super::sheet::read(source, name, currency).map_err(|faults| match faults.needed_currency {
             Some(_) => wrong(&faults),
-            None => anyhow!("{} (only catalogctl import takes options for reading a file)", wrong(&faults)),
+            None => anyhow!("{} (catalogctl import can preview the file, and only it takes options)", wrong(&faults)),
         });
     };
     while let Some(found) = rows.read() {

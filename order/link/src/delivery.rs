@@ -238,9 +238,7 @@ impl Delivery {
         self.failed[server] = true;
         let result = result.and_then(|(answers, report)| match answers.len() == sent.len() {
             true => Ok((answers, report)),
-            false => Err(Failure::Lost(
-                "the order server responded with the wrong number of results: report this bug".to_owned(),
-            )),
+            false => Err(Failure::Lost("responded with the wrong number of results".to_owned())),
         });
         match result {
             Ok((answers, report)) => {

@@ -42,7 +42,7 @@ pub(crate) enum Failure {
     #[error("{0}")]
     Lost(String),
     /// The server did nothing, because it cannot decode the batch.
-    #[error("the order server runs an earlier release: upgrade it")]
+    #[error("it runs an earlier release")]
     Encoding,
 }
 

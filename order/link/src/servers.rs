@@ -206,6 +206,6 @@ impl Servers {
         let converted = |batch: BatchAnswer| batch.answers.into_iter().map(|result| result.map(Placed::from)).collect();
         let results =
             if is_legacy { decode(&body).map(|batch| (converted(batch), None)) } else { decode_results(&body) };
-        results.map_err(|e| Failure::Lost(format!("the order server sent an invalid response: {e}; report this bug")))
+        results.map_err(|e| Failure::Lost(format!("sent an invalid response: {e}")))
     }
 }
