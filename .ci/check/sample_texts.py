@@ -24,6 +24,8 @@ ERROR = re.compile(
     rf'(?:{ERROR_CALL}|ensure!\([^;"]*?,|\) => \[[^\]]*\]|catalogctl:)\s*(?:format(?:_args)?!\(\s*)?'
     r'"((?:[^"\\]|\\[\s\S]){20,})"'
 )
+CLAP_TYPE = re.compile(r"(?ms)^#\[derive\([^)]*\b(?:Parser|Subcommand|Args)\b.*?^((?:pub|struct|enum)[^\n]*)(.*?)^}")
+HELP = re.compile(rf"((?: +///.*\n)+)({ATTRIBUTES.pattern})(.*)")
 
 
 def product() -> Iterator[tuple[str, str]]:
@@ -54,12 +56,21 @@ def comments(name: str, source: str) -> Iterator[str]:
 def messages(name: str, source: str) -> Iterator[str]:
     for match in ERROR.finditer(source):
         text = re.sub(r"\\\n\s*", "", match[1])
+        if name.startswith("catalog-raft/rules/") and match[0].startswith("invalid"):
+            text = corrupt_data(text)
         functions = re.findall(r"\bfn \w+", source[: match.start()])
         yield f"{name} {functions[-1] if functions else ''}\nerror: {text}"
-    if re.search(r"derive\(.*\b(Parser|Subcommand|Args)\b", source):
-        for comment in comments(name, source):
-            if "///" in comment and "\n    " in comment and " fn " not in comment:
-                yield comment.replace("///", "help:")
+    for command in CLAP_TYPE.finditer(source):
+        # The attributes have the name and the possible values of an argument, which `--help` shows too.
+        for help_text, attributes, argument in HELP.findall(command[2]):
+            lines = [line.strip() for line in (help_text + attributes + argument).split("\n")]
+            yield "\n".join([name, command[1], *lines]).replace("///", "help:")
+
+
+def corrupt_data(cause: str) -> str:
+    """The message that a user sees for a cause that the rules pass to `invalid`."""
+    source = (ROOT / "catalog-raft/rules/src/rows/encoding.rs").read_text()
+    return str(re.findall(r'"(.*\{cause\}.*)"', source)[0]).replace("{cause}", cause)
 
 
 def main() -> None:
