@@ -175,11 +175,11 @@ async fn ready(api: &Api) -> Response {
                 if unready.findings.iter().all(|named| named.code != own.code) {
                     unready.why += &format!("; {own}");
                     unready.findings.push(own);
-}
-}
-if !unready.findings.is_empty() && unready.state != Some(STALLED) {
-unready.state = Some(SICK);
-}
+                }
+            }
+            if !unready.findings.is_empty() && unready.state != Some(STALLED) {
+                unready.state = Some(SICK);
+            }
             let response = (StatusCode::SERVICE_UNAVAILABLE, axum::Json(unready.body()));
             ([(header::RETRY_AFTER, RETRY_SECONDS)], response).into_response()
         }

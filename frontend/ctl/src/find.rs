@@ -24,9 +24,10 @@ const GRACE: Duration = Duration::from_secs(1);
 /// The arguments that name a cluster.
 #[derive(Debug, Clone, Args)]
 pub struct ClusterOptions {
-    /// The layout (the cluster's configuration file): a path, or the number of a built-in layout, 1 to 4 [default:
-    /// --address, else the environment variables CATALOG_STORE_ADDRESS and CATALOG_STORE_CONFIG, else the cluster in
-    /// --run-dir, else /etc/catalog-store/layout.toml, else 4]
+    /// The layout (the cluster's configuration file): a path, or the number of a built-in layout, where 4 is the local
+    /// cluster that `make up` starts and 2 its single-replica form [default: --address, else the environment variables
+    /// CATALOG_STORE_ADDRESS and CATALOG_STORE_CONFIG, else the cluster in --run-dir, else
+    /// /etc/catalog-store/layout.toml, else 4]
     #[arg(short = 'c', long = "config", global = true, value_name = "N|PATH")]
     pub config: Option<String>,
     /// Addresses of front ends to connect to, as host:port, http://host:port or https://host:port, separated by commas.

@@ -23,7 +23,8 @@ refusals! {
             "the hold was released: create a new hold with a new key";
         (Plain(Outcome::NoSuchHold(Absence::Cancelled))) => [cancelled = true]
             "the hold was cancelled: create a new hold with a new key";
-        (Plain(Outcome::NoSuchHold(Absence::Ended))) => [ended = true] "the hold has ended: buy it or replace it";
+        (Plain(Outcome::NoSuchHold(Absence::Ended))) => [ended = true]
+            "the hold has ended, so it cannot be extended: buy it while its units are still in stock, or replace it";
         (Plain(Outcome::NoSuchHold(Absence::Bought))) => []
             "the hold has become an order: read the order, which has the hold's id";
         (Plain(Outcome::NoSuchHold(Absence::Unknown))) => []
