@@ -26,7 +26,7 @@ impl fmt::Debug for Variables {
     }
 }
 
-/// Reads the credentials anew on each call, because their file may be replaced while an archiver runs.
+/// Reads the credentials again on each call, because their file may be replaced while an archiver runs.
 pub(super) fn current(variables: &Variables) -> anyhow::Result<Credentials> {
     let variable = |name| variables.get(name);
     match (variable("AWS_ACCESS_KEY_ID"), variable("AWS_SECRET_ACCESS_KEY")) {

@@ -1,3 +1,5 @@
+//! Checks that the declared refusals cover all outcomes of the rules, and agree with OpenAPI and the manual.
+
 use std::collections::BTreeSet;
 
 use catalog_model::{

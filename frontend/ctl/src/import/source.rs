@@ -150,7 +150,7 @@ impl Source {
         Ok(())
     }
 
-    /// Loads the progress of an interrupted import of this file, or starts anew. With `restart`, saved progress is
+    /// Loads the progress of an interrupted import of this file, or starts over. With `restart`, saved progress is
     /// discarded first.
     pub fn tracker(
         &self,
