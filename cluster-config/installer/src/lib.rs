@@ -16,6 +16,9 @@ pub mod install;
 mod machine;
 pub mod pull;
 pub mod rescue;
+#[cfg(test)]
+#[path = "../../../tests/src/skip.rs"]
+mod skip;
 mod ssh;
 pub mod step;
 
