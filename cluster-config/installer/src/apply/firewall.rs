@@ -5,6 +5,8 @@
 //! - Rules under test exist only in the kernel and in `/run`, so a reboot ends the test.
 //! - A transient systemd unit loads the rules, and restores the old rules however it ends. It depends on neither
 //!   `apply` nor the ssh session.
+//! - The undo covers every table that the rules add, change or delete, and no other table. The tables are listed before
+//!   and after loading, and dry runs of nft tell those of the rules from those of other programs.
 //! - The test passes only if a new ssh connection is opened while it runs. Even then the old rules are restored: the
 //!   new rules are installed with the machine's other files, after all machines have passed.
 

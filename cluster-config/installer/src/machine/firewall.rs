@@ -17,20 +17,12 @@ const WATCH: &str = "catalog-store-firewall-watch.service";
 pub const SCRIPT: &str = include_str!("firewall.sh");
 
 pub fn check(file: &Path) -> anyhow::Result<()> {
-    let rules = std::fs::read_to_string(file)?;
-    let flushes =
-        |line: &str| line.split('#').next().unwrap_or_default().split_whitespace().take(2).eq(["flush", "ruleset"]);
-    ensure!(
-        !rules.split(['\n', ';']).any(flushes),
-        "{FIREWALL} has `flush ruleset`, which would delete the rules of ufw and Docker: remove that line"
-    );
     output(Command::new("nft").arg("--version"))
         .with_context(|| format!("{FIREWALL} needs nft: install the package nftables"))?;
-    let names =
-        Command::new("sh").args(["-c", SCRIPT, "sh", "refuse_names"]).arg(file).output().context("cannot run sh")?;
-    ensure!(names.status.success(), "{}", String::from_utf8_lossy(&names.stderr).trim());
+    run_check("refuse_flush", file)?;
+    let warnings = run_check("refuse_names", file)?;
     output(Command::new("nft").args(["--check", "--file"]).arg(file)).with_context(|| format!("correct {FIREWALL}"))?;
-    String::from_utf8_lossy(&names.stdout).lines().for_each(|warning| say!("{warning}"));
+    warnings.lines().for_each(|warning| say!("{warning}"));
     let without_network = output(Command::new("unshare").args(["--net", "nft", "--check", "--file"]).arg(file));
     if without_network.is_err_and(|error| error.to_string().contains("Interface does not exist")) {
         say!(
@@ -38,6 +30,13 @@ pub fn check(file: &Path) -> anyhow::Result<()> {
         );
     }
     Ok(())
+}
+
+/// Runs a `function` of [`SCRIPT`] that checks the rules in `file`, and returns its warnings.
+fn run_check(function: &str, file: &Path) -> anyhow::Result<String> {
+    let check = Command::new("sh").args(["-c", SCRIPT, "sh", function]).arg(file).output().context("cannot run sh")?;
+    ensure!(check.status.success(), "{}", String::from_utf8_lossy(&check.stderr).trim());
+    Ok(String::from_utf8_lossy(&check.stdout).into_owned())
 }
 
 /// Whether the installed `firewall.nft` declares a table that is not loaded in the kernel.

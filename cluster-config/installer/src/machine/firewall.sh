@@ -27,36 +27,63 @@ refuse_names() {
     esac
 }
 
-# Prints the rules file $1 and the files that it includes.
-with_includes() {
-    cat "$1"
-    echo
-    sed -n 's/^[^#]*include[[:space:]]*"\([^"]*\)".*/\1/p' "$1" | while IFS= read -r pattern; do
-        IFS=
-        for file in $pattern /etc/$pattern; do
-            [ ! -f "$file" ] || with_includes "$file"
-        done
+# Whether the kernel would accept the arguments as one transaction. Nothing is loaded. Such dry runs reveal what a rules
+# file does, whatever its syntax and whatever it includes.
+accepts() { printf '%s\n\n' "$@" | nft --check --file - >/dev/null 2>&1; }
+
+# Fails if the rules in $1 delete tables that they do not name. Invalid rules pass, so that nft reports their error.
+refuse_flush() {
+    text=$(cat "$1")
+    accepts "$text" || return 0
+    for family in ip ip6 inet; do
+        table="table $family catalog_store_probe"
+        if accepts "add $table" && ! accepts "add $table" "$text" "delete $table"; then
+            echo "firewall.nft or a file that it includes has \`flush ruleset\`, which would delete the rules of ufw" \
+                "and Docker: remove that line" >&2
+            return 1
+        fi
     done
 }
 
-# Prints the loaded tables that the new rules name. Other tables belong to ufw, Docker and so on, and may change.
-named_tables() {
-    nft list tables | while read -r _ family name; do
-        before=$family
-        [ "$family" != ip ] || before='ip|table|chain|rule|set|map|element'
-        if grep -Eq "^([^#]*[^#[:alnum:]])?($before)[[:space:]]+$name([^[:alnum:]_./-]|\$)" all.nft; then
-            echo "$family $name"
+# Prints the loaded tables, as `table FAMILY NAME`. It omits those that their owner has locked, as firewalld does.
+tables() {
+    listed=$(nft list tables)
+    printf '%s\n' "$listed" | while read -r table; do
+        if accepts "delete $table"; then echo "$table"; fi
+    done
+}
+
+# Whether the new rules neither create nor need the table $1, after the commands in $2 have deleted it.
+is_foreign() { accepts "$2" "$(cat trial.nft)" "create $1"; }
+
+# Prints the tables from before the trial that the new rules change or delete. The others belong to ufw, Docker and so
+# on, and keep the changes that those programs make during the trial.
+changed_tables() {
+    while read -r table; do
+        if ! is_foreign "$table" "delete $table" || ! accepts "$(cat trial.nft)" "delete $table"; then
+            echo "$table"
         fi
-    done | sort
+    done <before
 }
 
-loaded_rules() {
-    named_tables | while read -r family name; do nft --stateless list table "$family" "$name" || exit; done
+# Prints the tables that the new rules have added. It needs no record of the load, which a killed trial would lack.
+added_tables() {
+    tables >after
+    grep -vxFf before after >appeared || true
+    reset=$(way_back appeared)
+    while read -r table; do
+        is_foreign "$table" "$reset" || echo "$table"
+    done <appeared
 }
 
-# Prints one nft transaction that restores the old rules.
+changed_rules() {
+    while read -r _ family name; do nft --stateless list table "$family" "$name" || return; done <changed
+}
+
+# Prints one nft transaction that restores the changed tables, and deletes the tables listed in the file $1. A table is
+# added before it is deleted, because deleting a missing table would fail the transaction.
 way_back() {
-    named_tables | sed 's/^/delete table /'
+    sed 's/.*/add &; delete &/' changed "$1"
     cat old.nft
 }
 
@@ -64,12 +91,16 @@ way_back() {
 run() {
     exec >>log 2>&1 9>>$LOCK
     flock 9
-    loaded_rules >old.nft
-    way_back | nft --check --file - || { echo "nft could not put today's rules back, so the new ones were not loaded"; exit 1; }
+    nft --check --file trial.nft
+    tables >before
+    changed_tables >changed
+    changed_rules >old.nft
+    way_back /dev/null | nft --check --file - || { echo "nft could not put today's rules back, so the new ones were not loaded"; exit 1; }
     ls /proc >processes
     : >armed
     nft --file trial.nft
-    if cmp -s firewall.nft $INSTALLED && loaded_rules | cmp -s - old.nft; then
+    added_tables >added
+    if cmp -s firewall.nft $INSTALLED && [ ! -s added ] && changed_rules | cmp -s - old.nft; then
         mv armed unchanged
         return
     fi
@@ -82,7 +113,8 @@ run() {
 undo() {
     rm -f open
     if [ -e armed ]; then
-        way_back | nft --file - >>log 2>&1
+        added_tables >added 2>>log
+        way_back added | nft --file - >>log 2>&1
         rm armed
     fi
 }
@@ -100,10 +132,7 @@ begin() {
     refuse_names "$PWD/firewall.nft" >/dev/null 2>log || fail "$(cat log)"
     # Start from an empty table, as at boot, so that no old rule lets the operator in.
     printf 'table inet catalog_store; delete table inet catalog_store; %s\n' "$rules" >trial.nft
-    with_includes trial.nft >all.nft
-    if grep -Eq '^([^#]*;)?[[:space:]]*flush[[:space:]]+ruleset' all.nft; then
-        fail "firewall.nft includes a file with \`flush ruleset\`, which would delete the rules of ufw and Docker: remove that line"
-    fi
+    refuse_flush trial.nft 2>log || fail "$(cat log)"
     systemd-run --quiet --collect --unit "$1" --description 'Catalog store firewall trial' --property "WorkingDirectory=$PWD" \
         --property 'ExecStopPost=/bin/sh script undo' /bin/sh script run "$2"
     while [ ! -e open ] && is_running "$1"; do sleep 0.1; done
