@@ -39,7 +39,7 @@ use std::{
     },
 };
 
-use catalog_model::Revision;
+use catalog_model::{Revision, v2::Command};
 use catalog_rules::{
     Catalogue, IdempotencyKeys, Level, Restore,
     rows::{RowWrite, Table},
@@ -222,6 +222,12 @@ impl State {
     pub fn next_end(&self) -> (Revision, Option<(usize, u64)>) {
         let catalog = self.read_lock();
         (catalog.applied(), catalog.next_end())
+    }
+
+    /// The estimated work of each command: see [`Catalogue::work_of`].
+    pub fn work_of(&self, commands: &[Command]) -> Vec<usize> {
+        let catalog = self.read_lock();
+        commands.iter().map(|command| catalog.work_of(&command.action)).collect()
     }
 
     pub fn has_backlog(&self) -> bool {

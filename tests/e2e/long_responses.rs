@@ -52,6 +52,11 @@ async fn batches_and_pages_of_the_largest_kits_arrive_completely() {
     let results = placed["orders"].as_array().expect("a list");
     assert_eq!(results.iter().filter(|result| result["order"]["total"] == 30).count(), 500);
     assert_eq!(cluster.status("catalog-1").await.orders, 500);
+    // One entry with all of them would stall every replica for long enough to cause an election.
+    let revisions =
+        Vec::from_iter(results.iter().map(|result| result["order"]["revision"].as_u64().expect("a revision")));
+    let largest_entry = revisions.chunk_by(|one, other| one == other).map(<[u64]>::len).max();
+    assert!(revisions.is_sorted() && largest_entry <= Some(4_096 / 93), "{revisions:?}");
 
     let lines = (0..KITS).step_by(100).map(|n| json!({"item_number": FIRST_KIT + n, "quantity": 1}));
     let hold = json!({"lines": Value::from_iter(lines)});

@@ -53,6 +53,7 @@ mod units;
 mod waiting;
 mod warehouse;
 mod webhooks;
+mod work;
 
 pub use catalogue::{Applied, Catalogue};
 pub use holds::held_stock::{HeldShare, HeldStock};

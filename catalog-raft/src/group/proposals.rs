@@ -5,6 +5,8 @@
 //! - Entries reach the log in the order of their timestamps. The store's time is the sum of all forward steps between
 //!   timestamps, so reordered entries would make holds expire early.
 //! - A batch is one entry, so a refusal applies to all submissions in the batch.
+//! - An entry's work is bounded, because a replica sends and answers no heartbeat while it applies one. A request with
+//!   more work becomes several entries, one after the other, so that other requests get their turn in between.
 //! - An entry may carry a lower feature level than an earlier entry that is still in flight. The rules then use the
 //!   higher level.
 
@@ -41,7 +43,7 @@ use crate::{
     state::{Raft, State},
 };
 
-/// The maximum total weight of the queued commands. Further commands are refused as overloaded.
+/// The maximum total work of the queued commands. Further commands are refused as overloaded.
 const MAX_WAITING: usize = 32 * MAX_SUBMIT;
 /// The maximum size of a log entry. A follower receives an entry in one frame, so it must fit the frame size limit.
 const MAX_ENTRY_BYTES: usize = 20 << 20;
@@ -155,11 +157,34 @@ impl Proposals {
         Ok((blocked.complete(downgrade.complete(answers, revision), revision), timing))
     }
 
-    async fn commit(&self, commands: Vec<Command>, deadline: Instant) -> Result<Committed, Refusal> {
-        // A command that carries many items counts as several commands.
-        let weight = commands.iter().map(|command| command.action.weight()).sum::<usize>().max(1);
+    async fn commit(&self, mut commands: Vec<Command>, deadline: Instant) -> Result<Committed, Refusal> {
+        let work = self.state.work_of(&commands);
+        let mut committed = Committed::default();
+        loop {
+            let (count, weight) = first_entry(&work[committed.0.len()..]);
+            let rest = commands.split_off(count);
+            match self.commit_entry(commands, weight, deadline).await {
+                Ok(entry) if committed.0.is_empty() => committed = entry,
+                Ok((answers, _)) => committed.0.extend(answers),
+                Err(refusal) if committed.0.is_empty() => return Err(refusal),
+                // Any other refusal would claim that the earlier entries had no effect.
+                Err(_) => return Err(Refusal::Unknown),
+            }
+            if rest.is_empty() {
+                return Ok(committed);
+            }
+            commands = rest;
+        }
+    }
+
+    async fn commit_entry(
+        &self,
+        commands: Vec<Command>,
+        weight: usize,
+        deadline: Instant,
+    ) -> Result<Committed, Refusal> {
         let submission = (self.metrics.stages.now(), commands);
-        self.waiting.run_weighing(weight, submission, deadline).await.map_err(|reason| match reason {
+        self.waiting.run_weighing(weight.max(1), submission, deadline).await.map_err(|reason| match reason {
             NoResult::Full => Refusal::Overloaded,
             NoResult::NotSent => Refusal::Unavailable("not proposed by the deadline".to_owned()),
             NoResult::InFlight => Refusal::Unknown,
@@ -220,6 +245,18 @@ impl Proposals {
     pub async fn close(&self) {
         self.waiting.close().await;
     }
+}
+
+/// How many of the commands with this `work` fit into one entry, and their total work. The first always fits.
+fn first_entry(work: &[usize]) -> (usize, usize) {
+    let mut total = 0;
+    for (count, one) in work.iter().enumerate() {
+        if count > 0 && total + one > MAX_SUBMIT {
+            return (count, total);
+        }
+        total += one;
+    }
+    (work.len(), total)
 }
 
 /// Proposes `submissions` in one log entry, and returns the answers to each submission.
