@@ -69,7 +69,7 @@ impl Firewall {
 /// The tables that `rules` declare and do not delete again, each with its family.
 fn tables(rules: &str) -> BTreeSet<String> {
     let mut tables = BTreeSet::new();
-    for line in rules.lines() {
+    for line in rules.replace("\\\n", " ").lines() {
         let unquoted = String::from_iter(line.split('"').step_by(2));
         for statement in unquoted.split('#').next().unwrap_or_default().split([';', '{', '}']) {
             let words = Vec::from_iter(statement.split_whitespace());
@@ -110,6 +110,7 @@ mod tests {
                 "table ip a",
                 Firewall::Loaded,
             ),
+            ("table a {}\ntable inet \\\n b {}", "table ip a", Firewall::Missing),
             ("include \"/etc/shop.nft\"", "table ip filter", Firewall::Unknown),
         ] {
             assert_eq!(Firewall::compare(rules, listed), state, "{rules}");
