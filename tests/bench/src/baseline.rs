@@ -66,13 +66,30 @@ pub async fn run(settings: &Settings, folder: &Path, driver: &Driver, report: &m
     Ok(())
 }
 
-/// Compares keyed orders from few and many clients. They should be no slower than those of any baseline.
+/// Compares keyed orders from few and many clients, and at random times. They should be no slower than those of any
+/// baseline.
 pub async fn orders(settings: &Settings, folder: &Path, driver: &Driver, report: &mut Report) -> anyhow::Result<()> {
     let pair = Pair::start(folder, 1_000).await?;
     for clients in [1, 64, 256] {
         pair.compare("baseline-orders", (Workload::Order, Some(1.0)), clients, settings, driver, report).await?;
     }
+    for per_second in [1_000, 3_000] {
+        let arrivals = (Workload::Arrivals(per_second), None);
+        pair.compare("baseline-orders", arrivals, 256, settings, driver, report).await?;
+    }
     Ok(())
+}
+
+/// Compares cached and linearizable reads.
+pub async fn reads(settings: &Settings, folder: &Path, driver: &Driver, report: &mut Report) -> anyhow::Result<()> {
+    let pair = Pair::start(folder, ITEMS).await?;
+    for store in &pair.stores {
+        store.until_idle().await?;
+    }
+    for work in [Workload::Item, Workload::Page, Workload::Search, Workload::Linearizable] {
+        pair.compare("baseline-reads", (work, None), 64, settings, driver, report).await?;
+    }
+    pair.compare("baseline-reads", (Workload::Linearizable, None), 256, settings, driver, report).await
 }
 
 /// Compares keyed orders in stores that have a large ledger.
@@ -128,7 +145,7 @@ impl Pair {
         let [current, baseline] =
             alternate(settings, async |side| ours(&self.stores[side], driver, case, 1).await).await?;
         let target = |bound: Option<Bound>| bound.filter(|_| self.has_targets || row == "baseline-orders");
-        let figure = Figure::new(row, case.to_string(), case.at(), "/s", current);
+        let figure = Figure::new(row, case.to_string(), case.at(), case.unit(), current);
         report.add(figure.beside(&self.name, baseline, target(min_ratio.map(Bound::AtLeast))))?;
         if work == Workload::Order && row != "baseline-orders" {
             let [current, baseline] = alternate(settings, async |side| {

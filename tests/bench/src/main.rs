@@ -88,6 +88,8 @@ async fn measure(settings: &Settings, folder: Arc<Folder>, driver: &Driver, repo
         report.attempt("baseline", async |report| baseline::run(settings, programs, driver, report).await).await;
         let orders = async |report: &mut Report| baseline::orders(settings, programs, driver, report).await;
         report.attempt("baseline-orders", orders).await;
+        let reads = async |report: &mut Report| baseline::reads(settings, programs, driver, report).await;
+        report.attempt("baseline-reads", reads).await;
         let large = async |report: &mut Report| baseline::large_ledger(settings, programs, driver, report).await;
         report.attempt("baseline-ledger", large).await;
     }

@@ -81,7 +81,9 @@ pub async fn ours(store: &Store, driver: &Driver, case: Case, seconds: u32) -> a
     let (address, connections) = (store.front(), case.connections);
     let cached = format!("/lookup/{CACHED}");
     let spec = match case.work {
-        Workload::Lookup | Workload::Item | Workload::Stock => RequestSpec::get(case.work.cached_path()),
+        Workload::Lookup | Workload::Item | Workload::Stock | Workload::Page | Workload::Search => {
+            RequestSpec::get(case.work.cached_path())
+        }
         Workload::Order | Workload::Arrivals(_) => {
             return write(shop::buyers(store, connections).await?, case, seconds).await;
         }

@@ -10,9 +10,10 @@ use crate::{
 };
 
 /// All rows, each with its groups.
-pub static ROWS: [(&str, &[&str]); 46] = [
+pub static ROWS: [(&str, &[&str]); 48] = [
     ("item", &["peers", "shop"]),
     ("stock", &["peers", "shop"]),
+    ("lists", &["peers", "shop"]),
     ("order", &["peers", "shop"]),
     ("databases", &["peers", "shop"]),
     ("arrivals", &["peers", "shop"]),
@@ -56,6 +57,7 @@ pub static ROWS: [(&str, &[&str]); 46] = [
     ("cost", &[]),
     ("baseline", &[]),
     ("baseline-orders", &[]),
+    ("baseline-reads", &[]),
     ("baseline-ledger", &[]),
 ];
 
@@ -73,7 +75,7 @@ pub struct Load {
     pub beside: &'static [(Kind, Workload, f64)],
 }
 
-pub static LOADS: [Load; 26] = {
+pub static LOADS: [Load; 28] = {
     use {Kind as K, Workload as W};
     const fn load(row: &'static str, work: W, connections: &'static [u32], beside: &'static [(K, W, f64)]) -> Load {
         Load { row, kind: K::Ours, work, connections, beside }
@@ -86,6 +88,8 @@ pub static LOADS: [Load; 26] = {
     [
         load("item", W::Item, &[64], &[(K::Nginx, W::Item, 1.2)]),
         load("stock", W::Stock, &[64], &[(K::Nginx, W::Stock, 1.2)]),
+        load("lists", W::Page, &[64], &[(K::Nginx, W::Page, 1.0)]),
+        load("lists", W::Search, &[64], &[(K::Nginx, W::Search, 1.0)]),
         load("order", W::Order, &[64], &[(K::Etcd, W::Buy, 2.0)]),
         load("order", W::Order, &[256], &[(K::Etcd, W::Buy, 1.5)]),
         load("order", W::Order, &[1], &[(K::Etcd, W::Buy, 1.0)]),
@@ -145,6 +149,10 @@ pub enum Workload {
     Item,
     /// The stock of that item.
     Stock,
+    /// A cached page of 24 items of one topic.
+    Page,
+    /// The first 24 results of a cached search.
+    Search,
     /// Buys of one item, or a peer's closest equivalent.
     Buy,
     /// Orders of one item on `/v1`, each with a key and a customer.
@@ -165,13 +173,15 @@ pub enum Workload {
 
 impl Workload {
     /// The reads that nginx is compared on.
-    pub const CACHED: [Self; 3] = [Self::Lookup, Self::Item, Self::Stock];
+    pub const CACHED: [Self; 5] = [Self::Lookup, Self::Item, Self::Stock, Self::Page, Self::Search];
 
     /// The path of one of [`Workload::CACHED`].
     pub fn cached_path(self) -> String {
         match self {
             Self::Item => format!("/v1/items/{CACHED}"),
             Self::Stock => format!("/v1/items/{CACHED}/stock"),
+            Self::Page => "/v1/items?topic=Topic_7&limit=24".to_owned(),
+            Self::Search => "/v1/items?q=book&limit=24".to_owned(),
             _ => format!("/lookup/{CACHED}"),
         }
     }
@@ -245,6 +255,8 @@ impl fmt::Display for Case {
             (_, Workload::Lookup) => "cached lookup",
             (_, Workload::Item) => "GET /v1/items/{n}",
             (_, Workload::Stock) => "GET /v1/items/{n}/stock",
+            (_, Workload::Page) => "GET /v1/items?topic=…&limit=24",
+            (_, Workload::Search) => "GET /v1/items?q=…&limit=24",
             (_, Workload::Order) => "POST /v1/orders with key and customer",
             (_, Workload::SpreadOrder) => "POST /v1/orders of random items",
             (_, Workload::Checkout) => "checkout: a hold and its purchase",

@@ -40,7 +40,7 @@ pub struct Settings {
     #[arg(long)]
     pub loadgen: bool,
     /// A folder with the programs of another version. Adds the row `baseline`, which compares with them.
-    #[arg(long, required_if_eq_any([("only", "baseline"), ("only", "baseline-orders"), ("only", "baseline-ledger")]))]
+    #[arg(long, required_if_eq_any(["baseline", "baseline-orders", "baseline-reads", "baseline-ledger"].map(|row| ("only", row))))]
     pub baseline: Option<PathBuf>,
     /// The folder for the results.
     #[arg(long, default_value = "run/bench")]

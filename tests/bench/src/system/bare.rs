@@ -4,7 +4,7 @@ use std::path::Path;
 
 use local_cluster::launch::free_addresses;
 use serde_json::{Value, json};
-use tests::{Client, TestCluster};
+use tests::{Client, TestCluster, eventually};
 use tokio::{net::TcpStream, process::Command};
 
 use super::Peer;
@@ -27,7 +27,9 @@ pub async fn responses(cluster: &TestCluster) -> String {
 
 async fn cached_response(cluster: &TestCluster, path: &str) -> Value {
     let (http, url) = (Client::new(), format!("{}{path}", cluster.front()));
-    http.get(&url).await.expect(200);
+    // A search is refused until the replicas have indexed the items.
+    eventually(path, || async { Some(http.get(&url).await.status).filter(|status| *status == 200).ok_or("not yet") })
+        .await;
     let response = http.get(&url).await.expect(200);
     let headers = response.headers.iter().filter(|(name, _)| !GENERATED_HEADERS.contains(&name.as_str()));
     let headers: Vec<_> =
