@@ -221,7 +221,8 @@ impl Writes {
     /// Whether the cluster may have been reset or restored. An order server can discover the new Raft group before this
     /// front end does, so this function asks the leader. It also returns true if that request fails.
     async fn was_reset(&self, deadline: Instant) -> bool {
-        self.catalog.read_index(deadline).await.is_err() || self.catalog.group() != self.group
+        // Boxed because this is rare, and every order's future would otherwise need room for the whole call.
+        Box::pin(self.catalog.read_index(deadline)).await.is_err() || self.catalog.group() != self.group
     }
 
     async fn change(&self, command: Command, deadline: Instant, timing: &mut Timing) -> Decided {
