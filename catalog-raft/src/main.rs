@@ -184,8 +184,7 @@ fn run(args: server::Args, pod: Pod, restore: Option<PathBuf>, is_new_store: boo
         std::process::abort();
     }));
     describe_panics_in_rules();
-    server::raise_file_limit();
-    server_kit::memory::watch_limit();
+    server::watch_limits();
     let runtime = server::blocking_runtime(&layout)?;
     if pod.host.is_some() {
         // The task's error can be ignored: it means unusable certificates, which the replica itself reports.

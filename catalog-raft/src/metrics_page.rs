@@ -143,6 +143,8 @@ impl MetricsPage {
         page.gauge("catalog_database_bytes", "Bytes of the database's table files.", db.table_bytes());
         let help = "Free bytes on the disk, not counting the replica's reserve file.";
         page.gauge("catalog_disk_free_bytes", help, db.space().free());
+        let help = "Free inodes on the disk. It is infinite if the file system has no fixed number of them.";
+        page.number("catalog_disk_free_inodes", help, db.space().free_inodes().map_or(f64::INFINITY, |it| it as f64));
         let scrubbed = scrub::scrubbed(db);
         page.gauge("catalog_scrubbed_index", "Revision of the last erasure removed from the disk's files.", scrubbed);
         let is_pending = self.state.erased_at() > scrubbed;

@@ -362,7 +362,7 @@ async fn open(name: &str, data: &Path, tail: usize) -> anyhow::Result<(Db, LogSt
         match try_open(name, data, tail) {
             Err(error) if disk::is_full_disk_error(&error) => {
                 if !is_logged {
-                    tracing::error!("the disk is full, {name} starts once there is space: {error:#}");
+                    tracing::error!("{}, {name} starts once there is space: {error:#}", Space::lack_of(data));
                     is_logged = true;
                 }
                 Space::release_reserve(data);

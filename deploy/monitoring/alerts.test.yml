@@ -147,6 +147,32 @@ tests:
         exp_samples:
           - {labels: '{alertname="CatalogDiskAlmostFull", cluster="bad"}', value: 1}
 
+  - name: a disk has few inodes left, and another loses 60,000 an hour
+    interval: 1m
+    input_series:
+      - {series: 'catalog_disk_free_inodes{cluster="bad", instance="a"}', values: 4000x30}
+      - {series: 'catalog_disk_free_inodes{cluster="bad", instance="b"}', values: 900000-1000x30}
+      - {series: 'catalog_disk_free_inodes{cluster="good", instance="y"}', values: 900000-10x30}
+      - {series: 'catalog_disk_free_inodes{cluster="good", instance="z"}', values: +Inf +Inf +Inf}
+    promql_expr_test:
+      - {eval_time: 14m, exp_samples: [], expr: *firing}
+      - eval_time: 20m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CatalogInodesLow", cluster="bad"}', value: 2}
+
+  - name: a front end has no ephemeral ports
+    interval: 1m
+    input_series:
+      - {series: 'process_exhausted{cluster="bad", instance="a", job="catalog-store", resource="ports"}', values: 1x9}
+      - {series: 'process_exhausted{cluster="good", instance="z", job="catalog-store", resource="ports"}', values: 0 1 0 0}
+    promql_expr_test:
+      - {eval_time: 0m, exp_samples: [], expr: *firing}
+      - eval_time: 2m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CatalogServerExhausted", cluster="bad"}', value: 1}
+
   - name: backups have stopped
     interval: 1m
     input_series:

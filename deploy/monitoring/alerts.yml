@@ -119,6 +119,14 @@ groups:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory limit."
           runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#memory-is-short
 
+      - alert: CatalogServerExhausted
+        expr: process_exhausted{job="catalog-store"} == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has run out of {{ $labels.resource }}."
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-server-has-run-out-of-files-threads-or-ports
+
       - alert: CatalogServerRestarting
         expr: changes(process_start_time_seconds{job="catalog-store"}[30m]) >= 3
         labels: {severity: warning}
@@ -147,6 +155,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has only {{ $value | humanize1024 }}B of disk space left."
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-disk-is-full
+
+      - alert: CatalogInodesLow
+        expr: catalog_disk_free_inodes < 4096 or predict_linear(catalog_disk_free_inodes[6h], 24 * 3600) < 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has few inodes left, or at this rate none within a day."
           runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-disk-is-full
 
       - alert: CatalogBackupTooOld

@@ -23,7 +23,7 @@ use crate::{
 };
 
 /// The maximum number of client connections, and the time limit for a request's head.
-const LIMITS: http::Limits = http::Limits { connections: 16_384, head: Duration::from_secs(75) };
+const LIMITS: http::Limits = http::Limits { connections: 16_384, quarters_of_files: 3, head: Duration::from_secs(75) };
 
 /// Serves requests until `stop` completes. Then stops accepting connections, and returns once all open requests are
 /// answered or the request deadline has passed.

@@ -7,8 +7,8 @@ use anyhow::Context;
 use server_kit::{
     security::Security,
     server::{
-        Args, bind, check, check_config, dev_store, ended, notify_listening, permanent, raise_file_limit, runtime,
-        start_log, terminated,
+        Args, bind, check, check_config, dev_store, ended, notify_listening, permanent, runtime, start_log, terminated,
+        watch_limits,
     },
 };
 
@@ -37,8 +37,7 @@ fn run() -> anyhow::Result<()> {
     let _log = start_log(&args, &node.name, layout.log_format)?;
     dev_store::end_with_launcher(&args)?;
     let security = Security::start(&layout, &node.name, &args.run_dir)?;
-    raise_file_limit();
-    server_kit::memory::watch_limit();
+    watch_limits();
     runtime(&layout)?.block_on(async {
         let listener = bind(&layout, &node.listen).await?;
         let signal = terminated();

@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// The limits on HTTP connections. Each front end needs only a few; the rest are for clients that order here directly.
-const LIMITS: http::Limits = http::Limits { connections: 4_096, head: Duration::from_secs(30) };
+const LIMITS: http::Limits = http::Limits { connections: 4_096, quarters_of_files: 3, head: Duration::from_secs(30) };
 /// How long the stopping server keeps responding, while refusing orders, before it closes its port. This lets front
 /// ends see at `/readyz` that it is shutting down.
 const NOTICE: Duration = Duration::from_millis(600);

@@ -35,7 +35,7 @@ async fn begin(name: &str) -> Option<(Trial, Vec<Volume>, Restarter)> {
     })
     .await;
     let trial = Trial::begin(cluster, tests::seed(), CLIENTS).await.expect("a cluster that serves");
-    let restarter = trial.cluster.restart_after_full_disks();
+    let restarter = trial.cluster.restart_exhausted();
     Some((trial, volumes, restarter))
 }
 
@@ -227,5 +227,40 @@ async fn no_free_byte_on_any_disk_loses_nothing() {
         volumes.iter().for_each(|volume| volume.clear().expect("it is cleared"));
         buys_again(&mut trial).await;
     }
+    check_promises(trial, volumes).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_lack_of_inodes_is_named_early_and_counts_as_a_full_disk() {
+    let Some((mut trial, volumes, _restarter)) = begin("no-inodes").await else { return };
+    let leader = trial.cluster.leader().await;
+    let volume = &volumes[place(&trial, &leader)];
+    volume.leave_inodes(3_000).unwrap();
+    eventually("status warns", || async {
+        let warnings = server_kit::security::inspect::warnings(&trial.cluster.cluster.layout).await.join("\n");
+        let is_said = warnings.starts_with(&format!("{leader}: the disk has fewer than 4096 free inodes"));
+        if is_said { Ok(()) } else { Err(warnings) }
+    })
+    .await;
+    volume.leave_inodes(200).unwrap();
+    trial.cluster.wait_for_log(&leader, "inodes are left: handing over").await;
+    buys_again(&mut trial).await;
+
+    volumes.iter().for_each(|volume| volume.leave_inodes(200).unwrap());
+    eventually("a write is refused for the lack of inodes", || async {
+        let order = r#"{"lines": [{"item_number": 2, "quantity": 900000000}]}"#;
+        let request = Request::post(format!("{}/v1/orders", trial.cluster.front()), order);
+        let answer = Client::new().try_send(request).await?;
+        anyhow::ensure!(answer.status == 503 && answer.text().contains("out of inodes"), "{}", answer.text());
+        Ok(())
+    })
+    .await;
+    volumes.iter().for_each(|volume| volume.leave_inodes(0).unwrap());
+    let began = Instant::now();
+    while began.elapsed() < FULL {
+        reads_go_on(&trial.cluster).await;
+    }
+    volumes.iter().for_each(|volume| volume.leave_inodes(100_000).unwrap());
+    buys_again(&mut trial).await;
     check_promises(trial, volumes).await;
 }

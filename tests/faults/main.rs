@@ -5,6 +5,7 @@ mod clock;
 mod counts;
 mod damage;
 mod disk;
+mod exhaustion;
 mod full_disk;
 mod hostile;
 mod network;

@@ -57,7 +57,7 @@ fn rows() -> Vec<(&'static str, Vec<u64>)> {
         front("server", "connections"),
         value("order/src", "server", "connections"),
         value(REPLICA, "serve/http", "connections"),
-        2 * value(KIT, "http", "CONNECTION_BYTES"),
+        2 * value(KIT, "http/places", "CONNECTION_BYTES"),
     ];
     vec![
         ("items", vec![value(REPLICA, "seed/file", "MAX_ROWS")]),

@@ -1,9 +1,10 @@
-//! Servers with ports from the range that the kernel uses for outgoing connections, like those of the default layout.
+//! Servers with ports from the range that the kernel uses for outgoing connections, like those of the default layout,
+//! and a machine on which that range is used up.
 
 use std::path::Path;
 
 use cluster_config::Layout;
-use tests::cluster;
+use tests::{Options, TestCluster, cluster, shop::Shop};
 
 use tests::lab::{Lab, unavailable};
 
@@ -42,4 +43,36 @@ async fn outgoing_connections_do_not_take_a_servers_port() {
         run(&[&program, "restart", "all"]);
     }
     run(&[&program, "down"]);
+}
+
+#[test]
+fn a_server_without_ephemeral_ports_says_so() {
+    if let Some(why) = unavailable() {
+        return tests::skip(why);
+    }
+    let lab = Lab::new(&[("one", &["192.0.2.1/24"])]);
+    lab.run_on("one", async {
+        let cluster = TestCluster::start("no-ports", Options::new()).await;
+        let leader = cluster.leader().await;
+        let follower = cluster.followers().await.remove(0);
+        // The only port of the range has a listener, so no program on this host can connect any more.
+        let listener = std::net::TcpListener::bind("0.0.0.0:0").unwrap();
+        let port = listener.local_addr().unwrap().port();
+        let range = "/proc/sys/net/ipv4/ip_local_port_range";
+        let usual = std::fs::read_to_string(range).unwrap();
+        std::fs::write(range, format!("{port} {port}")).unwrap();
+        cluster.kill_at_once(std::slice::from_ref(&follower));
+        cluster.wait_for_log("frontend-1", "this server has run out of ephemeral ports").await;
+        cluster.wait_for_log(&leader, &format!("{leader} is sick: it has run out of ephemeral ports")).await;
+
+        std::fs::write(range, usual).unwrap();
+        cluster.restart(&follower).await;
+        cluster.wait_for_log(&leader, "no longer short of ports").await;
+        Shop::new(&cluster).order_with_retries("after", 1).await;
+
+        // Without a source address, the kernel gives the same error as without a port.
+        std::fs::write("/proc/sys/net/ipv6/conf/all/disable_ipv6", "1").unwrap();
+        let error = catalog_net::connect("[::1]:9").await.unwrap_err();
+        assert!(error.kind() == std::io::ErrorKind::AddrNotAvailable && error.raw_os_error().is_some(), "{error}");
+    });
 }

@@ -102,7 +102,7 @@ async fn an_idle_connection_ends_with_close_notify() {
     let gate = http::Gate::new(layout, Security::start(layout, "order-1", &cluster.cluster.run_dir).unwrap(), None);
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
-    let limits = http::Limits { connections: 1, head: Duration::from_millis(100) };
+    let limits = http::Limits { connections: 1, quarters_of_files: 3, head: Duration::from_millis(100) };
     let service = hyper::service::service_fn(async |_| Ok::<_, Infallible>(hyper::Response::new(String::new())));
     tokio::spawn(async move { http::serve(listener, service, limits, &gate, Gauge::default(), pending()).await });
     let (Stream::Tls(mut stream), _) = operator(layout).connect("order-1", &address).await.unwrap() else {

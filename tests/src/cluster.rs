@@ -30,6 +30,7 @@ use crate::{
 };
 
 mod acts;
+pub mod file_limit;
 mod guard;
 pub mod restarter;
 mod states;

@@ -13,6 +13,8 @@ pub(crate) const IS_SICK: &str = "is sick:";
 
 /// The codes of the findings that mean that a replica's machine or network is sick.
 pub const SYMPTOMS: [&str; 5] = ["large_packets_lost", "no_commits", "slow_responses", "slow_disk", "unreliable"];
+/// The codes of the symptoms that a replica has run out of something. The replica itself is the source of each.
+pub const SHORTAGES: [&str; 3] = ["out_of_files", "out_of_threads", "out_of_ports"];
 /// The code of the finding that a replica's clock differs from those of the other replicas.
 pub const WRONG_CLOCK: &str = "wrong_clock";
 
@@ -49,7 +51,11 @@ impl Finding {
 
     /// Whether the finding says that the machine or network of its subject is sick.
     pub fn is_symptom(&self) -> bool {
-        SYMPTOMS.contains(&self.code.as_str())
+        SYMPTOMS.contains(&self.code.as_str()) || self.is_shortage()
+    }
+
+    fn is_shortage(&self) -> bool {
+        SHORTAGES.contains(&self.code.as_str())
     }
 }
 
@@ -72,11 +78,13 @@ pub struct Unready {
     pub why: String,
     /// The replica's own symptoms, all of which `why` mentions.
     pub findings: Vec<Finding>,
+    /// Whether the request timed out, in which case the server may still be serving others.
+    pub is_silent: bool,
 }
 
 impl Unready {
     pub fn new(state: &'static str, why: impl ToString) -> Self {
-        Self { state: Some(state), why: why.to_string(), findings: Vec::new() }
+        Self { state: Some(state), why: why.to_string(), ..Self::default() }
     }
 
     /// The body of a replica's 503 for `/readyz`.
@@ -92,7 +100,8 @@ impl Unready {
         let why = ["error", "detail", "why"].iter().find_map(|field| document[field].as_str()).unwrap_or(text.trim());
         let why = if why.is_empty() { "not ready" } else { why }.to_owned();
         let state = [STARTING, STALLED, SICK, HALTED, UNREADY].into_iter().find(|known| document["state"] == *known);
-        Self { state, why, findings: Deserialize::deserialize(&document["findings"]).unwrap_or_default() }
+        let findings = Deserialize::deserialize(&document["findings"]).unwrap_or_default();
+        Self { state, why, findings, is_silent: false }
     }
 }
 

@@ -15,6 +15,7 @@ pub mod long_responses;
 mod resolver;
 pub mod round_trips;
 pub mod route;
+pub mod shortage;
 #[cfg_attr(feature = "simulation", path = "simulated.rs")]
 mod sockets;
 mod stream;

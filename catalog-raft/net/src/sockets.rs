@@ -1,6 +1,11 @@
 //! The operating system's sockets and clock. `simulated.rs` replaces this module in simulations.
 
-use std::{io, net::SocketAddr, sync::OnceLock, time::Duration};
+use std::{
+    io,
+    net::{SocketAddr, UdpSocket},
+    sync::OnceLock,
+    time::Duration,
+};
 
 pub use tokio::net::{
     TcpListener, TcpStream,
@@ -8,7 +13,10 @@ pub use tokio::net::{
 };
 use tokio::{net::TcpSocket, time::Instant};
 
-use crate::resolver::resolve;
+use crate::{
+    resolver::resolve,
+    shortage::{Resource, is_out_of_files},
+};
 
 /// How long sent data may stay unacknowledged before the connection is closed. This allows two retransmissions within a
 /// data centre.
@@ -21,12 +29,31 @@ const ACKNOWLEDGED: Duration = Duration::from_millis(500);
 pub async fn connect(address: &str) -> io::Result<TcpStream> {
     let mut failed = io::Error::new(io::ErrorKind::InvalidInput, format!("{address} resolves to nothing"));
     for at in resolve(address).await? {
-        match connect_by(socket_for(at)?, at).await {
+        match connect_by(socket_for(at).map_err(|error| explained(error, at))?, at).await {
             Ok(stream) => return Ok(stream),
-            Err(error) => failed = error,
+            Err(error) => failed = explained(error, at),
         }
     }
     Err(failed)
+}
+
+/// If a connection to `at` failed because this process has run out of something, records that, and returns an error
+/// that says so. The kernel's own words would seem to blame the peer.
+fn explained(error: io::Error, at: SocketAddr) -> io::Error {
+    let lacking = match error.kind() {
+        io::ErrorKind::AddrNotAvailable if has_address_for(at) => Resource::Ports,
+        _ if is_out_of_files(&error) => Resource::Files,
+        _ => return error,
+    };
+    lacking.note_failure();
+    io::Error::new(error.kind(), format!("the connecting program {lacking}"))
+}
+
+/// Whether this machine has a source address for `peer`. The lack of one, as without IPv6, gives the same error as a
+/// lack of ports. Connecting a UDP socket chooses that address, takes no TCP port, and sends nothing.
+fn has_address_for(peer: SocketAddr) -> bool {
+    let any = if peer.is_ipv4() { "0.0.0.0:0" } else { "[::]:0" };
+    UdpSocket::bind(any).and_then(|socket| socket.connect(peer)).is_ok()
 }
 
 /// Looks up the host of `host:port`, so that a later [`connect`] does not wait for the name service. A failure is

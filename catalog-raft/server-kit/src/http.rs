@@ -8,6 +8,7 @@ mod ids;
 mod origins;
 mod over_limit;
 mod parse_errors;
+mod places;
 mod refusal;
 mod request_log;
 mod revocation;
@@ -18,7 +19,7 @@ pub mod trace;
 
 use std::{convert::Infallible, error::Error, future::Future, net::SocketAddr, pin::pin, sync::Arc, time::Duration};
 
-use catalog_net::{Port, Stream, TcpListener, TcpStream};
+use catalog_net::{Port, Stream, TcpListener, TcpStream, shortage};
 use cluster_tls::Peer;
 use futures::TryFutureExt;
 use hyper::{
@@ -28,9 +29,9 @@ use hyper::{
     service::{Service, service_fn},
 };
 use hyper_util::{rt::TokioIo, server::graceful::GracefulShutdown};
-use rustix::process::{Resource, getrlimit};
 use tokio::{
-    sync::{Semaphore, watch},
+    sync::watch,
+    task::yield_now,
     time::{sleep, timeout},
 };
 use tracing::Instrument;
@@ -39,27 +40,27 @@ pub use self::gate::Gate;
 
 use self::{
     fairness::{ConnectionFairness, Queue},
-    idle::{Activity, Answer},
+    idle::Answer,
     over_limit::OverLimit,
     parse_errors::{ExplainedErrors, MAX_HEAD},
+    places::Places,
     rights::Caller,
     trace::Trace,
 };
-use crate::{memory::Usage, metrics::Gauge};
+use crate::metrics::Gauge;
 
 /// The pause after `accept` fails, which most likely means that the process is out of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 /// How long a client may take to complete the TLS handshake.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The memory budgeted for each connection. An idle connection uses about 19 KiB without TLS.
-const CONNECTION_BYTES: u64 = 32 << 10;
-
 /// The limits on a server's HTTP connections.
 #[derive(Debug, Clone, Copy)]
 pub struct Limits {
-    /// The maximum number of open connections. Further connections get a 503 response.
+    /// The maximum number of open connections. A further connection replaces an idle one, or else gets a 503 response.
     pub connections: usize,
+    /// How many quarters of the process's file descriptors the connections may take. The rest is for its other work.
+    pub quarters_of_files: usize,
     /// How long a connection may be idle or take to send a request's headers. The connection is closed after this time,
     /// or up to 25% later.
     pub head: Duration,
@@ -102,30 +103,31 @@ where
     B::Error: Into<Box<dyn Error + Send + Sync>>,
 {
     let connections = GracefulShutdown::new();
-    let limit = limits.connections.min(file_limit()).min(memory_limit(Usage::now()));
-    let places = Arc::new(Semaphore::new(limit));
+    let mut places = Places::new(limits);
     let queue = Queue::default();
-    let mut over_limit = OverLimit::new(limit);
+    let mut over_limit = OverLimit::new();
     let mut http = http1::Builder::new();
     http.max_buf_size(MAX_HEAD);
     // This sender is dropped when the server stops accepting, which also cancels unfinished TLS handshakes.
     let is_accepting = watch::Sender::new(());
     let accepting = async {
-        loop {
+        'accepting: loop {
             let (socket, from) = match listener.accept().await {
                 Ok(accepted) => accepted,
                 Err(error) => {
-                    tracing::warn!(%error, "an HTTP connection could not be accepted: check the limit on open files");
+                    shortage::note_failed_accept(&error);
+                    places.make_room();
                     sleep(ACCEPT_PAUSE).await;
                     continue;
                 }
             };
-            let place = tokio::select! {
-                biased;
-                Ok(place) = places.clone().acquire_owned() => place,
-                Ok(turn) = over_limit.turns.clone().acquire_owned() => {
-                    over_limit.refuse(gate.clone(), socket, turn);
-                    continue;
+            let place = loop {
+                if let Some(place) = places.take() {
+                    break place;
+                }
+                if let Some(turn) = over_limit.turn().await {
+                    over_limit.serve(gate.clone(), service.clone(), places.limit(), (socket, from), turn);
+                    continue 'accepting;
                 }
             };
             let gate = gate.clone();
@@ -140,15 +142,15 @@ where
                     biased;
                     greeted = handshake(&gate, socket, from) => greeted,
                     _ = stopped.changed() => None,
+                    () = place.activity.displaced() => None,
                 };
                 let Some((stream, peer)) = greeted else { return };
                 let caller =
                     Caller { from, is_plain: stream.is_plain(), holder: peer.as_ref().map(|peer| peer.holder) };
-                let activity = Activity::default();
+                let activity = &place.activity;
                 let trace = Arc::new(Trace::new(gate.request_log().logs_all));
                 let service = service_fn({
                     let fairness = fairness.clone();
-                    let activity = activity.clone();
                     let service = gate.before(service, caller);
                     let gate = &gate;
                     let trace = &*trace;
@@ -182,8 +184,12 @@ where
                         None => tracing::debug!("an idle or stalled connection was closed"),
                     }
                 }
-                drop((place, counted));
+                drop(counted);
             });
+            // Let a displaced connection close before the next one is accepted, so that its descriptor is free.
+            if places.is_full() {
+                yield_now().await;
+            }
         }
     };
     tokio::select! {
@@ -191,18 +197,6 @@ where
         () = accepting => {}
     }
     Open(connections)
-}
-
-/// The connection limit that the file descriptor limit allows. A quarter of the descriptors is reserved for other uses.
-fn file_limit() -> usize {
-    let files = getrlimit(Resource::Nofile).current.and_then(|files| usize::try_from(files).ok());
-    files.map_or(usize::MAX, |files| files / 4 * 3)
-}
-
-/// The number of connections that fit into half of the cgroup's memory limit. The kernel kills a server that exceeds
-/// the memory limit.
-fn memory_limit(usage: Option<Usage>) -> usize {
-    usage.and_then(|usage| usize::try_from(usage.limit / 2 / CONNECTION_BYTES).ok()).unwrap_or(usize::MAX)
 }
 
 async fn handshake(gate: &Gate, socket: TcpStream, from: SocketAddr) -> Option<(Stream, Option<Peer>)> {

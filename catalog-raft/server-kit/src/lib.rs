@@ -19,6 +19,7 @@ pub mod output;
 pub mod port;
 pub mod priority;
 pub mod probe;
+mod resources;
 pub mod security;
 pub mod server;
 pub mod table;

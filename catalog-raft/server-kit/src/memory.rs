@@ -18,7 +18,7 @@ static ALLOCATOR_OPTIONS: &u8 = &b"background_thread:true,max_background_threads
     tcache_nslots_small_min:64,tcache_gc_incr_bytes:524288\0"[0];
 
 /// The percentage of the memory limit at which a warning is logged. It repeats only after use falls below `CLEAR_AT`.
-const WARN_AT: u64 = 80;
+pub(crate) const WARN_AT: u64 = 80;
 const CLEAR_AT: u64 = 70;
 /// The interval between memory checks. Without a limit, `CHECK_UNLIMITED` applies, because a limit may be set later.
 const CHECK: Duration = Duration::from_millis(250);
@@ -74,7 +74,7 @@ impl Usage {
 }
 
 /// Starts a thread that logs a warning whenever memory use comes close to the cgroup's limit.
-pub fn watch_limit() {
+pub(crate) fn watch_limit() {
     if let Err(error) = thread::Builder::new().name("memory".to_owned()).spawn(keep_checking) {
         tracing::warn!("cannot start the thread that warns of low memory: {error}; check the limit on threads");
     }

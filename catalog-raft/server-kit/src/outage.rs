@@ -14,14 +14,30 @@ pub struct Server<'a> {
     pub answers: bool,
     /// Whether the server is a replica that has halted because it cannot apply a log entry.
     pub has_halted: bool,
+    /// Whether the server has itself said that it is ready.
+    pub is_ready: bool,
+    /// Whether a request to the server timed out, and nothing else shows that the server is down. It may still serve
+    /// the connections that it has, or machines that are on another network.
+    pub is_silent: bool,
 }
 
-/// Explains why nothing can be bought and what to do, or returns `None` if orders work. `is_led` is whether a majority
-/// of the replicas agrees on a leader. `is_installed` is whether the servers run as systemd services, even on loopback.
+/// Explains why nothing can be bought and what to do, or that this is unknown. Returns `None` if orders work. `is_led`
+/// is whether a majority of the replicas agrees on a leader. `is_installed` is whether the servers run as systemd
+/// services, even on loopback.
 pub fn explain(servers: &[Server<'_>], is_led: bool, is_installed: bool) -> Option<String> {
     let of_kind = |kind| Vec::from_iter(servers.iter().filter(|server| server.name.starts_with(kind)).copied());
     let catalogs = of_kind("catalog-");
     let orders = of_kind("order-");
+    let fronts = of_kind("frontend-");
+    // A replica or front end is ready only if a leader has a majority, even a leader that does not respond here.
+    let is_led = is_led || (silent(&catalogs).is_some() && catalogs.iter().chain(&fronts).any(|it| it.is_ready));
+    let is_confirmed = fronts.iter().any(|front| front.answers && !front.is_silent);
+    if !is_led
+        && !is_confirmed
+        && let Some(unknown) = silent(&catalogs)
+    {
+        return Some(unknown);
+    }
     let all = catalogs.len();
     let needed = catalogs.len() / 2 + 1;
     let lost = down(&catalogs);
@@ -44,11 +60,22 @@ pub fn explain(servers: &[Server<'_>], is_led: bool, is_installed: bool) -> Opti
         let also = if halted > 0 { format!(", {halted} cannot apply a log entry") } else { String::new() };
         (format!("{} of {all} catalogs {are} down{also}, and {needed} must be up", lost.len()), lost)
     } else if !orders.is_empty() && down(&orders).len() == orders.len() {
+        if let Some(unknown) = silent(&orders) {
+            return Some(unknown);
+        }
         ("no order server is up".to_owned(), orders)
     } else {
         return None;
     };
     Some(format!("nothing can be bought: {what}; {}", start(&lost, is_installed)))
+}
+
+/// If some of `servers` are silent, says that the state of the store is unknown because of them.
+fn silent(servers: &[Server<'_>]) -> Option<String> {
+    let names = Vec::from_iter(servers.iter().filter(|server| server.is_silent).map(|server| server.name)).join(", ");
+    (!names.is_empty()).then(|| {
+        format!("cannot tell whether orders work: no response from {names}; check their machines, logs and firewalls")
+    })
 }
 
 fn down<'a>(of: &[Server<'a>]) -> Vec<Server<'a>> {
@@ -80,16 +107,31 @@ fn is_here(address: &str) -> bool {
 mod tests {
     use super::*;
 
-    /// Servers at `host`. Those whose name ends in `!` are down, and with `?` they have halted.
+    /// Servers at `host`. Those whose name ends in `!` are down, with `?` they have halted, with `~` they are silent,
+    /// and with `+` ready.
     fn told(names: &str, host: &str, is_led: bool) -> Option<String> {
         let address = format!("{host}:1");
         let server = |name: &'static str| Server {
-            name: name.trim_end_matches(['!', '?']),
+            name: name.trim_end_matches(['!', '?', '~', '+']),
             address: &address,
-            answers: !name.ends_with('!'),
+            answers: !name.ends_with(['!', '~']),
             has_halted: name.ends_with('?'),
+            is_ready: name.ends_with('+'),
+            is_silent: name.ends_with('~'),
         };
         explain(&names.to_owned().leak().split(' ').map(server).collect::<Vec<_>>(), is_led, false)
+    }
+
+    #[test]
+    fn silence_is_not_taken_for_an_outage() {
+        let told = |names, is_led| told(names, "10.1.0.11", is_led).unwrap_or_default();
+        assert_eq!(told("catalog-1~ catalog-2+ catalog-3+ order-1 frontend-1", false), "");
+        assert_eq!(told("catalog-1~ catalog-2~ catalog-3~ order-1 frontend-1+", false), "");
+        let unknown = told("catalog-1~ catalog-2~ catalog-3 order-1 frontend-1~", false);
+        assert!(unknown.starts_with("cannot tell whether orders work: no response from catalog-1, catalog-2;"));
+        assert!(told("catalog-1+ order-1! order-2~ frontend-1+", true).contains("no response from order-2;"));
+        let confirmed = told("catalog-1~ catalog-2~ catalog-3 order-1 frontend-1", false);
+        assert!(confirmed.starts_with("nothing can be bought: 2 of 3 catalogs are down"), "{confirmed}");
     }
 
     #[test]
@@ -128,6 +170,8 @@ mod tests {
             address: "127.0.0.1:1",
             answers: false,
             has_halted: false,
+            is_ready: false,
+            is_silent: false,
         });
         assert_eq!(start(&down, true), "systemctl start catalog-raft@4 order@1 starts catalog-4, order-1");
     }

@@ -94,7 +94,7 @@ async fn succeeds(layout: &Layout, node: &str, path: &str) -> Result<(), Unready
         // With `[roles]` but without TLS this program cannot authenticate, so a 401 counts as ready.
         Ok(Some(answer)) if answer.status == StatusCode::UNAUTHORIZED => Ok(()),
         Ok(Some(answer)) => Err(older_peers::unready(answer.text.as_bytes())),
-        Ok(None) => Err("no answer yet".into()),
+        Ok(None) => Err(Unready { is_silent: true, .."no answer yet".into() }),
         Err(error)
             if error.is::<hyper::Error>() || error.downcast_ref().is_some_and(|error| !is_certificate_error(error)) =>
         {

@@ -27,7 +27,7 @@ pub use self::{
     systemd::{notify_listening, permanent, settings_digest, status_text},
 };
 
-use crate::arguments;
+use crate::{arguments, memory, resources};
 
 /// A server of the catalog store.
 #[derive(Debug, Clone, clap::Parser)]
@@ -83,7 +83,8 @@ pub fn ended(program: &str, result: anyhow::Result<()>) -> ExitCode {
     match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
-            last_words(format!("{program}: {error:#}"));
+            let lacks = String::from_iter(resources::lacking().map(|resource| format!("; this server {resource}")));
+            last_words(format!("{program}: {error:#}{lacks}"));
             systemd::exit_code(&error)
         }
     }
@@ -108,6 +109,13 @@ pub fn blocking_runtime(layout: &Layout) -> std::io::Result<Runtime> {
 fn threads(layout: &Layout) -> usize {
     let processors = std::thread::available_parallelism().map_or(1, usize::from);
     if layout.threads == 0 { (processors / 2).max(1) } else { layout.threads }
+}
+
+/// Raises the limit on open files, and starts to watch how near the server is to its limits.
+pub fn watch_limits() {
+    raise_file_limit();
+    memory::watch_limit();
+    resources::watch();
 }
 
 /// Raises the limit on open files to the hard limit. Each connection needs a file descriptor, and a server without free

@@ -12,6 +12,7 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
+use catalog_net::shortage::Resource;
 use rocksdb::{Cache, ColumnFamily, ColumnFamilyDescriptor, DB, FlushOptions, Options, WriteBatch};
 
 use super::{
@@ -36,6 +37,8 @@ const BATCH_BYTES: usize = 512;
 const NO_SPACE: &str = "No space left on device";
 /// RocksDB's message for an exhausted disk quota.
 const NO_QUOTA: &str = "Disk quota exceeded";
+/// RocksDB's message for a lack of file descriptors.
+const NO_FILES: &str = "Too many open files";
 /// RocksDB's message when it refuses to start a sync because an earlier write to the file failed.
 const NOT_BEGUN: &str = "Writer has previous error";
 
@@ -171,7 +174,7 @@ impl Db {
     pub fn write(&self, batch: WriteBatch) {
         self.inner.space.wait_for_some();
         if let Err(error) = self.inner.db.write(batch).and_then(|()| self.inner.db.flush_wal(false)) {
-            failed("a write to the database failed", &error);
+            failed("a write to the database failed", &error, self.dir());
         }
     }
 
@@ -185,7 +188,7 @@ impl Db {
     pub fn sync(&self) {
         let _running = self.syncs().begin();
         if let Err(error) = self.inner.db.flush_wal(true) {
-            failed("a sync of the write-ahead log failed", &error);
+            failed("a sync of the write-ahead log failed", &error, self.dir());
         }
         if self.inner.anchor.get().is_some_and(Anchor::is_lost) {
             let what = format!("the data folder {} was deleted, moved or replaced", self.dir().display());
@@ -194,11 +197,17 @@ impl Db {
     }
 }
 
-/// Ends the process after a RocksDB error. If the cause seems to be a full disk, the message says what to do.
-fn failed(what: &str, error: &rocksdb::Error) -> ! {
+/// Ends the process after a RocksDB error. If the replica seems to have run out of something, the message says what to
+/// do.
+fn failed(what: &str, error: &rocksdb::Error, dir: &Path) -> ! {
     let why = match error.as_ref() {
-        message if is_out_of_space(message) => "the disk is full, or its quota is used up",
-        message if message.contains(NOT_BEGUN) => "the disk has refused a write before, and may be full",
+        message if is_out_of_space(message) => &format!("{}, or its quota is used up", Space::lack_of(dir)),
+        message if message.contains(NO_FILES) => {
+            fatal(&format!("{what}, since this server {}", Resource::Files), error)
+        }
+        message if message.contains(NOT_BEGUN) => {
+            "the disk has refused a write before, and may be full or out of inodes"
+        }
         _ => fatal(what, error),
     };
     fatal(&format!("{what}, since {why}: free space; the next start waits until there is enough"), error)

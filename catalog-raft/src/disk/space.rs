@@ -4,6 +4,8 @@
 //! leadership to a replica with space ([`Space::is_low`]). Then it accepts no more entries from the leader
 //! ([`Space::is_out`]). Finally, writes block instead of failing. Votes, heartbeats and reads continue, and everything
 //! resumes once there is space. A write that still hits the full disk ends the process (`db.rs`).
+//!
+//! A lack of inodes takes the first two steps too. It never blocks a write, because only a new file needs an inode.
 
 use std::{
     fmt, fs, io,
@@ -36,6 +38,8 @@ const OUT: u64 = 24 * MIB;
 const LAST: u64 = 4 * MIB;
 /// Above this much free space, a write skips its own measurement: no disk fills this much between two periodic checks.
 const PLENTY: u64 = 4096 * MIB;
+/// The free space that one free inode counts as. RocksDB needs a few dozen new files to flush all write buffers.
+const INODE_BYTES: u64 = MIB / 4;
 /// How often the free space is measured.
 const CHECK: Duration = Duration::from_millis(100);
 /// The name of the reserve file in the replica's data folder.
@@ -46,6 +50,8 @@ pub const FILE: &str = "reserve";
 pub struct Space {
     dir: PathBuf,
     free: AtomicU64,
+    /// `u64::MAX` if the file system has no fixed number of inodes.
+    free_inodes: AtomicU64,
     low: AtomicBool,
     out: AtomicBool,
     may_wait: AtomicBool,
@@ -68,6 +74,7 @@ impl Space {
         Arc::new(Self {
             dir: dir.to_owned(),
             free: AtomicU64::new(u64::MAX),
+            free_inodes: AtomicU64::new(u64::MAX),
             low: AtomicBool::new(false),
             out: AtomicBool::new(false),
             may_wait: AtomicBool::new(true),
@@ -140,6 +147,28 @@ impl Space {
         self.free.load(Relaxed)
     }
 
+    /// The free inodes at the last measurement. `None` if the file system has no fixed number of them.
+    pub fn free_inodes(&self) -> Option<u64> {
+        Some(self.free_inodes.load(Relaxed)).filter(|inodes| *inodes != u64::MAX)
+    }
+
+    /// Measures the disk of `dir`, and says what it lacks after an operation has failed with "no space left".
+    pub fn lack_of(dir: &Path) -> &'static str {
+        // The folder itself is missing if there was no inode for it.
+        let space = Self::new(dir.ancestors().find(|folder| folder.exists()).unwrap_or(Path::new(".")));
+        space.free.store(space.measure(), Relaxed);
+        if space.lacks_inodes() { "the disk has no free inodes" } else { "the disk is full" }
+    }
+
+    /// Whether the disk is short of inodes and not of bytes. Some file systems make inodes from free bytes.
+    fn lacks_inodes(&self) -> bool {
+        self.inode_bytes() < RESUME && self.free() >= RESUME
+    }
+
+    fn inode_bytes(&self) -> u64 {
+        self.free_inodes.load(Relaxed).saturating_mul(INODE_BYTES)
+    }
+
     /// Stops writes from waiting for disk space: each write then succeeds or ends the process. A waiting write could
     /// otherwise keep a shutdown from starting.
     pub fn stop_waiting(&self) {
@@ -176,14 +205,16 @@ impl Space {
                 Err(error) => tracing::error!("cannot delete the disk space reserve `{FILE}`: {error}: check the disk"),
             }
             free = self.measure();
-        } else if *reserve == Reserve::Released && may_take && free >= RESERVE + RESUME {
+        } else if *reserve == Reserve::Released && may_take && free >= RESERVE + RESUME && self.inode_bytes() >= RESUME
+        {
             *reserve = take_reserve(&self.dir.join(FILE));
             free = self.measure();
         }
         self.free.store(free, Relaxed);
-        self.out.store(free < OUT, Relaxed);
+        let room = free.min(self.inode_bytes());
+        self.out.store(room < OUT, Relaxed);
         let enough = if self.is_low() { RESUME } else { LOW };
-        let low = free < enough || *reserve == Reserve::Released;
+        let low = room < enough || *reserve == Reserve::Released;
         drop(reserve);
         if self.low.swap(low, Relaxed) != low {
             if low {
@@ -195,17 +226,22 @@ impl Space {
         free
     }
 
-    /// Returns the free bytes. If the file system does not report them, returns the last value; should that be too
-    /// high, writes will fail.
+    /// Records the free inodes, and returns the free bytes. If the file system does not report them, the last values
+    /// stay; should those be too high, writes will fail.
     fn measure(&self) -> u64 {
-        statvfs(&self.dir).map_or(self.free(), |found| found.f_bavail.saturating_mul(found.f_frsize))
+        let Ok(found) = statvfs(&self.dir) else { return self.free() };
+        self.free_inodes.store(if found.f_files == 0 { u64::MAX } else { found.f_favail }, Relaxed);
+        found.f_bavail.saturating_mul(found.f_frsize)
     }
 }
 
 impl fmt::Display for Space {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let dir = self.dir.display();
-        if self.is_low() {
+        if self.is_low() && self.lacks_inodes() {
+            let left = self.free_inodes.load(Relaxed);
+            write!(f, "the disk is out of inodes: delete files on that of {dir} (see df -i), {left} inodes are left")
+        } else if self.is_low() {
             write!(f, "the disk is full: free space on that of {dir}, {} MiB are left", self.free() / MIB)
         } else {
             write!(f, "{} MiB are free on the disk of {dir}", self.free() / MIB)

@@ -14,7 +14,10 @@ use std::{
 };
 
 use catalog_model::NodeId;
-use catalog_net::next_tick;
+use catalog_net::{
+    next_tick,
+    shortage::{self, Resource},
+};
 use http_api::symptoms;
 use openraft::async_runtime::watch::WatchReceiver;
 
@@ -37,6 +40,7 @@ pub enum Symptom {
     SlowDisk(Duration),
     /// Probes are often late or lost. The value is the percentage of bad probes.
     Unreliable(usize),
+    Exhausted(Resource),
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -63,12 +67,16 @@ pub struct Symptoms {
 impl Symptom {
     pub fn label(self) -> &'static str {
         let [large_packets_lost, no_commits, slow_responses, slow_disk, unreliable] = symptoms::SYMPTOMS;
+        let [out_of_files, out_of_threads, out_of_ports] = symptoms::SHORTAGES;
         match self {
             Self::LargePacketsLost => large_packets_lost,
             Self::NoCommits(_) => no_commits,
             Self::SlowResponses(_) => slow_responses,
             Self::SlowDisk(_) => slow_disk,
             Self::Unreliable(_) => unreliable,
+            Self::Exhausted(Resource::Files) => out_of_files,
+            Self::Exhausted(Resource::Threads) => out_of_threads,
+            Self::Exhausted(Resource::Ports) => out_of_ports,
         }
     }
 
@@ -79,6 +87,7 @@ impl Symptom {
             Self::LargePacketsLost => PROBE_TIMEOUT,
             Self::NoCommits(_) | Self::Unreliable(_) => Duration::from_secs(1),
             Self::SlowResponses(_) | Self::SlowDisk(_) => Duration::from_secs(10),
+            Self::Exhausted(_) => Duration::ZERO,
         }
     }
 }
@@ -100,6 +109,7 @@ impl Finding {
             Symptom::Unreliable(percent) => {
                 format!("probes are late or lost {percent} % of the time: check for packet loss and processor load")
             }
+            Symptom::Exhausted(resource) => format!("it {resource}"),
         };
         symptoms::Finding::new(self.symptom.label(), &self.replica, detail)
     }
@@ -150,11 +160,18 @@ impl Symptoms {
     fn examine(&self, histories: &mut BTreeMap<NodeId, History>) -> Vec<Finding> {
         let members = self.failover.raft().metrics().borrow_watched().membership_config.clone();
         histories.retain(|id, _| members.membership().get_node(id).is_some());
-        let others = members.nodes().filter(|(id, _)| **id != self.reads.id());
-        let links = others.map(|(id, peer)| (peer.name.as_str(), self.of_link(*id, histories.entry(*id).or_default())));
+        let others = || members.nodes().filter(|(id, _)| **id != self.reads.id());
+        // A replica without file descriptors cannot be asked for its status, so the others pass on what it tells them.
+        let exhausted = Vec::from_iter(others().filter_map(|(id, peer)| {
+            let resource = self.failover.links().get(*id).exhausted()?;
+            Some(Finding { replica: peer.name.clone(), symptom: Symptom::Exhausted(resource) })
+        }));
+        let links =
+            others().map(|(id, peer)| (peer.name.as_str(), self.of_link(*id, histories.entry(*id).or_default())));
         let mut findings = blame(self.reads.name(), &Vec::from_iter(links));
         let own = |symptom| Finding { replica: self.reads.name().to_owned(), symptom };
         findings.extend(self.failover.stuck_for().map(Symptom::NoCommits).map(own));
+        findings.extend(exhausted.into_iter().chain(shortage::exhausted().map(Symptom::Exhausted).map(own)));
         let sync = self.reads.state().db().syncs().recent();
         findings.extend((sync > SLOW_SYNC).then(|| own(Symptom::SlowDisk(sync))));
         findings

@@ -47,7 +47,7 @@ use tokio::{
 use super::{advice::NextStep, note};
 use crate::{log::LogStore, metrics_page::write_halted, raft::Membership, state};
 
-const LIMITS: http::Limits = http::Limits { connections: 256, head: Duration::from_secs(30) };
+const LIMITS: http::Limits = http::Limits { connections: 256, quarters_of_files: 3, head: Duration::from_secs(30) };
 /// The maximum number of connections to the peer port that are handled at once. Others wait in the kernel's backlog.
 const MAX_PEERS: usize = 64;
 /// The pause between two rounds of querying the other replicas, and after a failure to accept a connection.

@@ -2,9 +2,10 @@
 //!
 //! Raft's election timeout must be long enough for a busy leader, and never expires while heartbeats arrive, even from
 //! a leader that commits nothing. So followers look for evidence instead: the leader's host refuses a probe
-//! (`probes.rs`), the leader's liveness messages ("pulses") have stopped (`silence.rs`), or a majority without the
-//! leader would be much faster (`slowness.rs`). A follower with evidence polls the other voters (`succession.rs`). The
-//! followers decide, because a sick leader cannot be relied on to hand over.
+//! (`probes.rs`), the leader's liveness messages ("pulses") have stopped (`silence.rs`), a majority without the
+//! leader would be much faster (`slowness.rs`), or the leader reports that it has run out of file descriptors, threads
+//! or ports. A follower with evidence polls the other voters (`succession.rs`). The followers decide, because a sick
+//! leader cannot be relied on to hand over.
 //!
 //! # Invariants
 //!
@@ -30,7 +31,7 @@ use std::{
 };
 
 use catalog_model::NodeId;
-use catalog_net::next_tick;
+use catalog_net::{next_tick, shortage};
 use openraft::{Instant as _, ServerState, async_runtime::watch::WatchReceiver};
 use tokio::{
     sync::{Notify, SetOnce, oneshot},
@@ -195,9 +196,12 @@ impl Failover {
     /// The current evidence that the leader of `vote` has failed, as a phrase for the log.
     fn evidence(&self, vote: Vote) -> Option<&'static str> {
         let (_, since) = self.watched().leader.filter(|(watched, _)| *watched == vote)?;
-        match self.links().get(StoredVote::from(vote).node).failure {
+        let link = self.links().get(StoredVote::from(vote).node);
+        match link.failure {
             Some((ErrorKind::ConnectionRefused, at)) if at >= since => Some("refuses connections"),
             _ if self.silence.has_evidence(vote) => Some("has fallen silent"),
+            // If the followers are no better off, the leader stays and serves the connections that it has.
+            _ if link.exhausted().is_some() && self.is_fit_to_lead() => Some("has run out of a resource"),
             _ => self.watched().slowness.is_evidence().then_some("is much slower than a majority without it"),
         }
     }
@@ -222,7 +226,7 @@ impl Failover {
     }
 
     fn is_fit_to_lead(&self) -> bool {
-        self.db().is_fit_to_lead() && self.damage.get().is_none()
+        self.db().is_fit_to_lead() && self.damage.get().is_none() && shortage::exhausted().is_none()
     }
 
     fn pace_without(&self, left_out: NodeId) -> Option<Pace> {
@@ -248,6 +252,7 @@ impl Failover {
             stuck: self.progress.stuck_for(),
             is_preferred: self.is_preferred.load(Relaxed),
             is_transferring: self.elections.own.transfers.is_active(),
+            exhausted: shortage::exhausted().map_or(0, |resource| resource as u8 + 1),
         }
     }
 

@@ -9,6 +9,7 @@ use std::{
 };
 
 use catalog_model::NodeId;
+use catalog_net::shortage::Resource;
 use tokio::time::Instant;
 
 use super::wire::Condition;
@@ -44,6 +45,11 @@ impl Link {
         let mut sorted = self.recent;
         sorted.sort_unstable();
         sorted[1]
+    }
+
+    /// What the other replica has run out of, if it has answered the last probe.
+    pub fn exhausted(&self) -> Option<Resource> {
+        if self.failure.is_none() { self.condition.exhausted() } else { None }
     }
 
     /// The latest round-trip time, or the age of an unanswered probe if that is longer.

@@ -7,6 +7,7 @@ use catalog_model::{
     encoding::{decode, decode_first, encode},
     frame::Frame,
 };
+use catalog_net::shortage::Resource;
 use openraft::raft::{
     AppendEntriesRequest, AppendError, AppendResult, TransferLeaderRequest, VoteRequest, VoteResponse,
 };
@@ -75,7 +76,8 @@ pub const PROBE_BYTES: usize = 1_500;
 /// appends reads as zero.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Condition {
-    /// Whether the replica's disk has space and is responsive. Releases up to 1.2.0 send only this field.
+    /// Whether the replica could lead: its disk has space and is responsive, and it has run out of nothing else.
+    /// Releases up to 1.2.0 send only this field.
     pub is_fit: bool,
     /// How long the replica's disk syncs currently take.
     pub sync: Duration,
@@ -85,9 +87,16 @@ pub struct Condition {
     pub is_preferred: bool,
     /// Whether the replica is sending large appends or a snapshot, which delays its other messages a little.
     pub is_transferring: bool,
+    /// What the replica has run out of: 0 for nothing, as earlier releases always send, or else a position in
+    /// [`Resource::ALL`] counted from 1.
+    pub exhausted: u8,
 }
 
 impl Condition {
+    pub fn exhausted(&self) -> Option<Resource> {
+        Resource::ALL.get(usize::from(self.exhausted).checked_sub(1)?).copied()
+    }
+
     pub fn encode(&self) -> Vec<u8> {
         let mut bytes = encode(self);
         bytes.resize(PROBE_BYTES, 0);

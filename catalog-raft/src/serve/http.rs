@@ -45,8 +45,9 @@ use crate::{
     metrics_page::MetricsPage,
 };
 
-/// The limits for HTTP clients. Other servers use the peer port, and do not count against them.
-const LIMITS: http::Limits = http::Limits { connections: 4_096, head: Duration::from_secs(30) };
+/// The limits for HTTP clients. Other servers use the peer port, and do not count against them. Most file
+/// descriptors are left to those servers and to RocksDB, which ends the replica if it cannot open a file.
+const LIMITS: http::Limits = http::Limits { connections: 4_096, quarters_of_files: 1, head: Duration::from_secs(30) };
 /// The timeout for a readiness check to get a read index from the leader and to catch up with it. Round-trip times are
 /// added, but tools wait only a second in total.
 const READY_TIMEOUT: Duration = Duration::from_millis(500);

@@ -14,6 +14,7 @@ use catalog_model::v2::FIRST_LEVEL;
 use catalog_net::{
     Port, Stream, TcpListener, TcpStream,
     frame::{self, HELLO_TIMEOUT, Hello, Purpose, Welcome},
+    shortage,
 };
 use cluster_tls::Principal;
 use openraft::async_runtime::watch::WatchReceiver;
@@ -97,7 +98,7 @@ pub async fn serve(peers: Arc<Peers>, listener: TcpListener) {
             }
             Err(error) => {
                 // Most likely the process is out of file descriptors. Pause until closing connections free some.
-                tracing::warn!("cannot accept a connection: {error}: check the limit on open files");
+                shortage::note_failed_accept(&error);
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
         }

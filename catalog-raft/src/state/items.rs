@@ -19,9 +19,14 @@ pub(super) fn read(db: &Db, count: usize) -> io::Result<Vec<ItemRange>> {
     thread::scope(|scope| {
         let mut reads: Vec<_> = starts.zip(&ends).map(|(from, to)| move || read_range(db, from, *to)).collect();
         let last = reads.pop().expect("the last range has no end");
-        let others: Vec<_> = reads.into_iter().map(|read| scope.spawn(read)).collect();
+        let start = |read| (read, thread::Builder::new().spawn_scoped(scope, read));
+        let others: Vec<_> = reads.into_iter().map(start).collect();
         let last = last();
-        let others = others.into_iter().map(|read| read.join().expect("reading does not panic"));
+        let others = others.into_iter().map(|(read, started)| match started {
+            Ok(thread) => thread.join().expect("reading does not panic"),
+            // The process is at its limit of threads.
+            Err(_) => read(),
+        });
         others.chain([last]).collect()
     })
 }

@@ -3,14 +3,24 @@
 use std::{io, num::NonZero, sync::mpsc, thread, time::Duration};
 
 use server_kit::priority;
-use tokio::sync::oneshot;
+use tokio::{sync::oneshot, task::spawn_blocking, time::timeout};
 
 /// Whether this is a simulation.
 pub const IS_SIMULATED: bool = false;
 
-/// Runs `work` on tokio's pool for blocking tasks.
+/// How often unfinished blocking work makes sure that a thread has been started for it.
+const RETRY_START: Duration = Duration::from_secs(1);
+
+/// Runs `work` on tokio's pool for blocking tasks. If no thread can be started, the work waits until one can.
 pub async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> io::Result<T> {
-    Ok(tokio::task::spawn_blocking(work).await?)
+    let mut task = spawn_blocking(work);
+    loop {
+        match timeout(RETRY_START, &mut task).await {
+            Ok(result) => return Ok(result?),
+            // tokio tries again to start a thread only when it gets another task.
+            Err(_) => drop(spawn_blocking(|| ())),
+        }
+    }
 }
 
 /// How many threads can run at once.
@@ -70,11 +80,14 @@ pub async fn spawn_until_ready<T: Send + 'static>(
     Ok(result)
 }
 
-/// Runs `work` on a thread of low priority and waits for its result.
+/// Runs `work` on a thread of low priority and waits for its result. If no thread can be started, runs it on this one.
 pub fn at_low_priority<T: Send>(work: impl FnOnce() -> T + Send) -> T {
-    let work = || {
+    let mut work = Some(work);
+    let mut run = || work.take().expect("the work runs once")();
+    let lowered = || {
         priority::lower();
-        work()
+        run()
     };
-    thread::scope(|scope| scope.spawn(work).join()).expect("the work does not panic")
+    let joined = thread::scope(|scope| thread::Builder::new().spawn_scoped(scope, lowered).map(|it| it.join()));
+    joined.map_or_else(|_| run(), |result| result.expect("the work does not panic"))
 }

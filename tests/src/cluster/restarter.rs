@@ -1,4 +1,5 @@
-//! Starts replicas again that a full disk has ended, as systemd would. Any other exit stays visible.
+//! Starts replicas again that a full disk or a lack of file descriptors has ended, as systemd would. Any other exit
+//! stays visible.
 
 use std::{
     sync::{
@@ -14,7 +15,7 @@ use local_cluster::launch::Cluster;
 use super::TestCluster;
 
 const POLL: Duration = Duration::from_millis(100);
-const LAST_WORDS: &str = "the next start waits until there is enough";
+const LAST_WORDS: [&str; 2] = ["the next start waits until there is enough", "Too many open files"];
 /// Each start logs one of these.
 const FIRST_WORDS: [&str; 2] = [", incarnation ", "starts once there is space"];
 
@@ -25,21 +26,21 @@ pub struct Restarter {
 }
 
 impl TestCluster {
-    pub fn has_exited_for_space(&self, node: &str) -> bool {
-        has_exited_for_space(&self.cluster, node)
+    pub fn has_exited_exhausted(&self, node: &str) -> bool {
+        has_exited_exhausted(&self.cluster, node)
     }
 
     /// A replica may also exit just after space has returned, at its first write after a failed flush.
-    pub fn restart_after_full_disks(&self) -> Restarter {
+    pub fn restart_exhausted(&self) -> Restarter {
         let cluster = self.cluster.clone();
         let catalogs = self.catalogs();
         let overrides = self.overrides.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let (stop, stopped) = mpsc::channel();
         thread::spawn(move || {
             while stopped.recv_timeout(POLL) == Err(RecvTimeoutError::Timeout) {
-                for node in catalogs.iter().filter(|node| has_exited_for_space(&cluster, node)) {
+                for node in catalogs.iter().filter(|node| has_exited_exhausted(&cluster, node)) {
                     let started = cluster.start_with(node, &overrides.get(node).cloned().unwrap_or_default());
-                    println!("{node} has exited on a full disk, and is started again: {started:?}");
+                    println!("{node} has exited for lack of space or files, and is started again: {started:?}");
                 }
             }
         });
@@ -47,8 +48,11 @@ impl TestCluster {
     }
 }
 
-fn has_exited_for_space(cluster: &Cluster, node: &str) -> bool {
-    let says_so = |log: String| FIRST_WORDS.iter().all(|first| log.rfind(LAST_WORDS) > log.rfind(first));
+fn has_exited_exhausted(cluster: &Cluster, node: &str) -> bool {
+    let says_so = |log: String| {
+        let last_of = |words: [&str; 2]| words.iter().filter_map(|one| log.rfind(one)).max();
+        last_of(LAST_WORDS) > last_of(FIRST_WORDS)
+    };
     cluster.process(node).is_none()
         && std::fs::read_to_string(cluster.run_dir.join(format!("{node}.log"))).is_ok_and(says_so)
 }

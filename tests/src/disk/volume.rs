@@ -62,6 +62,15 @@ impl Volume {
         Ok(took)
     }
 
+    /// Sets the number of inodes so that `free` of them are left.
+    pub fn leave_inodes(&self, free: u64) -> anyhow::Result<()> {
+        let found = rustix::fs::statvfs(&self.path)?;
+        let option = format!("remount,nr_inodes={}", found.f_files - found.f_ffree + free);
+        let output = Command::new("mount").args(["-o", &option]).arg(&self.path).output()?;
+        ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr).trim());
+        Ok(())
+    }
+
     pub fn clear(&self) -> io::Result<()> {
         fs::remove_file(self.path.join(FILLER))
     }

@@ -46,6 +46,8 @@ pub struct Effect {
     pub older: Vec<String>,
     /// Servers with a full disk.
     pub full: Vec<String>,
+    /// Servers without a free file descriptor. They end if RocksDB needs one.
+    pub without_files: Vec<String>,
     /// Servers that get garbage from strangers.
     pub garbage_targets: Vec<String>,
     /// Servers with many more clients.
@@ -223,6 +225,7 @@ impl Effect {
             Kind::OldFolder => Self { copied: victim_alone(), ..Self::default() },
             Kind::FullOne => Self { full: victim_alone(), ..Self::default() },
             Kind::FullAll => Self { full: servers.catalogs.clone(), ..Self::default() },
+            Kind::NoFiles => Self { without_files: victim_alone(), ..Self::default() },
             Kind::Strangers => Self { garbage_targets: servers.all(), ..Self::default() },
             Kind::HungSync => Self { hung: victim_alone(), ..Self::default() },
             Kind::BlockedLog => Self { blocked_logs: servers.all(), ..Self::default() },
@@ -258,7 +261,12 @@ impl Effect {
 
     /// Servers that may end by themselves during the fault.
     pub fn may_exit(&self) -> impl Iterator<Item = &String> {
-        self.failing.iter().chain(&self.dying_in_snapshot).chain(&self.damaged).chain(&self.older)
+        self.failing
+            .iter()
+            .chain(&self.dying_in_snapshot)
+            .chain(&self.damaged)
+            .chain(&self.older)
+            .chain(&self.without_files)
     }
 
     pub fn links(pairs: Vec<Pair>, link: Link) -> Self {

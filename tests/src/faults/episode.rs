@@ -12,7 +12,7 @@ use std::{
 use serde::Serialize;
 use tokio::time::sleep;
 
-use super::{Plan, backups, certificates, disks, disks::Disks, injector::FaultInjector, plan::Step};
+use super::{Kind, Plan, backups, certificates, disks, disks::Disks, injector::FaultInjector, plan::Step};
 use crate::{
     checks::Violation,
     cluster::TestCluster,
@@ -136,7 +136,7 @@ async fn run(plan: Plan, folder: Arc<Mutex<Option<PathBuf>>>) -> Episode {
         both = futures::future::join(inject(&trial, &disks, &plan), exchanging) => both,
         () = backups::keep_making(&trial, &mut made) => unreachable!("it goes on for ever"),
     };
-    let _restarter = plan.small_disks.then(|| trial.cluster.restart_after_full_disks());
+    let _restarter = (plan.small_disks || plan.has(Kind::NoFiles)).then(|| trial.cluster.restart_exhausted());
     note(&run_dir, log);
     trial.excused = excused;
     clocks.into_iter().for_each(|(start, end, differs)| trial.clocks_were_set(start, end, differs));

@@ -24,7 +24,13 @@ use super::{
     plan::{Plan, Planned},
     strangers::Strangers,
 };
-use crate::{checks::Violation, cluster::TestCluster, disk::Disk, net::Cut, watcher::direct_client};
+use crate::{
+    checks::Violation,
+    cluster::{TestCluster, file_limit::FileLimit},
+    disk::Disk,
+    net::Cut,
+    watcher::direct_client,
+};
 
 /// What a replica that ends because of a damaged disk must say: one of these.
 const SAYS_WHAT_TO_DO: [&str; 2] = ["new id", "this replica exits"];
@@ -47,6 +53,9 @@ pub struct FaultInjector<'a> {
     paused: BTreeSet<String>,
     pause_limits: BTreeMap<String, PauseLimit>,
     full: BTreeSet<String>,
+    file_limits: BTreeMap<String, FileLimit>,
+    /// Servers that have lacked file descriptors. They may end even afterwards, at their next write.
+    lacked_files: BTreeSet<String>,
     /// Clocks that are wrong, and by how many milliseconds.
     wrong_clocks: BTreeMap<String, i64>,
     /// Between which moments clocks were set, and whether any is wrong from then on.
@@ -78,6 +87,8 @@ impl<'a> FaultInjector<'a> {
             paused: BTreeSet::new(),
             pause_limits: BTreeMap::new(),
             full: BTreeSet::new(),
+            file_limits: BTreeMap::new(),
+            lacked_files: BTreeSet::new(),
             wrong_clocks: BTreeMap::new(),
             clocks: Vec::new(),
             log_length: 0,
@@ -269,7 +280,8 @@ impl<'a> FaultInjector<'a> {
         let Effect { powerless, links, slow, clocks, garbage_targets, overloaded, .. } = effect;
         let nobody = powerless.is_empty() && garbage_targets.is_empty() && overloaded.is_empty();
         let stalls = !(effect.hung.is_empty() && effect.blocked_logs.is_empty() && effect.slow_dns.is_empty());
-        let stalls = stalls || !effect.starved.is_empty();
+        let stalls =
+            stalls || !effect.starved.is_empty() || effect.without_files.iter().any(|it| !self.down.contains(it));
         ends || fills || stalls || !(nobody && links.is_empty() && slow.is_empty() && clocks.is_empty())
     }
 

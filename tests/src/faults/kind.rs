@@ -84,6 +84,8 @@ pub enum Kind {
     SnapshotStall,
     /// The leader hands over to a follower, which is killed before it has asked for votes.
     LostSuccessor,
+    /// A catalog cannot open a file or a socket. It keeps those that it has.
+    NoFiles,
     /// These have episodes of their own, so [`Kind::ALL`] lacks them.
     Sick(Sickness),
 }
@@ -99,7 +101,7 @@ pub enum Needs {
 }
 
 impl Kind {
-    pub const ALL: [Self; 38] = [
+    pub const ALL: [Self; 39] = [
         Self::KillOne,
         Self::KillTwo,
         Self::KillAll,
@@ -138,6 +140,7 @@ impl Kind {
         Self::BlockedLog,
         Self::SnapshotStall,
         Self::LostSuccessor,
+        Self::NoFiles,
     ];
 
     /// Name in tables of faults.
@@ -181,6 +184,7 @@ impl Kind {
             Self::BlockedLog => "blocked log",
             Self::SnapshotStall => "stalled disk within a snapshot",
             Self::LostSuccessor => "handover whose target dies",
+            Self::NoFiles => "no file descriptors at a catalog",
             Self::Sick(sickness) => sickness.name(),
         }
     }
@@ -213,7 +217,7 @@ impl Kind {
             Self::OldFolder | Self::SnapshotStall => Duration::from_millis(5000),
             Self::FullOne | Self::FullAll | Self::Overload => Duration::from_millis(800),
             Self::SyncFails | Self::LostSuccessor => Duration::from_millis(400),
-            Self::SlowDns | Self::HungSync | Self::BlockedLog => Duration::from_millis(1500),
+            Self::SlowDns | Self::HungSync | Self::BlockedLog | Self::NoFiles => Duration::from_millis(1500),
             _ => Duration::from_millis(60),
         }
     }

@@ -32,7 +32,11 @@ impl fmt::Display for Diagnosis {
 pub fn diagnose(reports: &[(&str, Vec<Finding>)]) -> Vec<Diagnosis> {
     let findings = reports.iter().flat_map(|(witness, findings)| findings.iter().map(|finding| (*witness, finding)));
     let symptoms = findings.filter(|(_, finding)| finding.is_symptom());
-    let (own, of_others): (Vec<_>, Vec<_>) = symptoms.partition(|(witness, finding)| *witness == finding.subject);
+    // Other replicas only pass on what a replica says of its own shortage.
+    let symptoms = symptoms.map(|(witness, it)| (if it.is_shortage() { it.subject.as_str() } else { witness }, it));
+    let (mut own, of_others): (Vec<_>, Vec<_>) = symptoms.partition(|(witness, finding)| *witness == finding.subject);
+    own.sort_by_key(|(name, finding)| (*name, &finding.code));
+    own.dedup_by(|(_, one), (_, other)| is_same(one, other));
     let is_named_by_most = |replica: &str| {
         let witnesses = of_others.iter().filter(|(_, finding)| finding.subject == replica).count();
         // A single witness may itself be the sick replica.
@@ -89,6 +93,14 @@ mod tests {
         }
         assert_eq!(lines(&["de", "de", "de", "", "a"]), ["d is sick: 0 ms", "e is sick: 0 ms"]);
         assert_eq!(lines(&["c", "c", "C"]), ["c is sick: 0 ms", "c is sick: disk"]);
+    }
+
+    #[test]
+    fn a_shortage_that_others_pass_on_names_its_replica_once() {
+        let told = || vec![Finding::new("out_of_files", "c", "files")];
+        for reports in [&[("a", told())][..], &[("a", told()), ("b", told()), ("c", told())]] {
+            assert_eq!(Vec::from_iter(diagnose(reports).iter().map(ToString::to_string)), ["c is sick: files"]);
+        }
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Closes connections that are idle, or whose client has stopped reading.
+//! Closes connections that are idle for too long or must make room, and those whose client has stopped reading.
 //!
 //! hyper's own timer (`header_read_timeout`) is not used, because it also runs while a client is still reading a
 //! response that hyper has buffered, and would cut that response off.
@@ -14,7 +14,10 @@ use std::{
 };
 
 use hyper::body::{Body, Frame, SizeHint};
-use tokio::time::sleep;
+use tokio::{
+    sync::Notify,
+    time::{Instant, sleep},
+};
 
 use super::revocation::Revocation;
 
@@ -22,14 +25,24 @@ use super::revocation::Revocation;
 const CHECKS: u32 = 4;
 /// How long a response may wait for a client that reads nothing.
 pub(super) const WRITE_TIMEOUT: Duration = Duration::from_secs(300);
+/// How long a connection must have been idle before it is closed to make room, so that a client which sends one request
+/// after the other keeps its connection.
+const MIN_IDLE: Duration = Duration::from_millis(100);
+/// The same for a connection that has sent no request yet, and may be in its TLS handshake.
+const MIN_AGE: Duration = Duration::from_secs(1);
 
 /// Tracks a connection's activity for the idle timeout. The bytes of an incomplete request do not count as activity, so
 /// a client cannot keep a connection open by sending slowly.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone)]
 pub(super) struct Activity(Arc<State>);
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct State {
+    opened: Instant,
+    /// When the last response was finished, in microseconds since `opened`.
+    answered_us: AtomicU64,
+    /// Notified when the connection must make room for another.
+    must_close: Notify,
     /// The number of requests received plus the number of responses finished. Odd while a request is being handled.
     steps: AtomicU64,
     /// Whether a write is blocked until the client reads more.
@@ -51,6 +64,40 @@ pub(super) struct Answer<B> {
 }
 
 impl Activity {
+    pub fn new() -> Self {
+        Self(Arc::new(State {
+            opened: Instant::now(),
+            answered_us: AtomicU64::new(0),
+            must_close: Notify::new(),
+            steps: AtomicU64::new(0),
+            is_write_waiting: AtomicBool::new(false),
+            has_written: AtomicBool::new(false),
+        }))
+    }
+
+    fn is_idle(&self) -> bool {
+        self.0.steps.load(Relaxed).is_multiple_of(2) && !self.0.is_write_waiting.load(Relaxed)
+    }
+
+    /// From when the connection may be closed to make room for another. `None` while it is in use.
+    pub fn closable_from(&self) -> Option<Instant> {
+        let answered = Duration::from_micros(self.0.answered_us.load(Relaxed));
+        let wait = if self.0.steps.load(Relaxed) == 0 { MIN_AGE } else { answered + MIN_IDLE };
+        self.is_idle().then(|| self.0.opened + wait)
+    }
+
+    pub fn close_when_idle(&self) {
+        self.0.must_close.notify_one();
+    }
+
+    /// Returns once the connection must make room for another. A request that has arrived meanwhile is answered first.
+    pub async fn displaced(&self) {
+        self.0.must_close.notified().await;
+        while !self.is_idle() {
+            sleep(MIN_IDLE).await;
+        }
+    }
+
     pub fn begin_answer(&self) -> Answering {
         self.0.steps.fetch_add(1, Relaxed);
         Answering(self.clone())
@@ -72,12 +119,13 @@ impl Activity {
     }
 
     /// Runs `connection` to completion. Returns `None` instead if the connection has been idle for `limit` (or up to
-    /// 25% longer), or if its client has read nothing for `WRITE_TIMEOUT`.
+    /// 25% longer), if it must make room, or if its client has read nothing for `WRITE_TIMEOUT`.
     pub async fn drive<C: Future>(&self, connection: C, limit: Duration) -> Option<C::Output> {
         tokio::select! {
             biased;
             ended = connection => Some(ended),
             () = self.idle_for(limit) => None,
+            () = self.displaced() => None,
         }
     }
 
@@ -88,8 +136,7 @@ impl Activity {
         while idle_checks < CHECKS && stalled < WRITE_TIMEOUT {
             sleep(limit / CHECKS).await;
             let steps = self.0.steps.load(Relaxed);
-            let is_idle = steps == seen && steps.is_multiple_of(2) && !self.0.is_write_waiting.load(Relaxed);
-            idle_checks = if is_idle { idle_checks + 1 } else { 0 };
+            idle_checks = if steps == seen && self.is_idle() { idle_checks + 1 } else { 0 };
             seen = steps;
             let is_stalled = !self.0.has_written.swap(false, Relaxed) && self.0.is_write_waiting.load(Relaxed);
             stalled = if is_stalled { stalled + limit / CHECKS } else { Duration::ZERO };
@@ -99,7 +146,9 @@ impl Activity {
 
 impl Drop for Answering {
     fn drop(&mut self) {
-        self.0.0.steps.fetch_add(1, Relaxed);
+        let state = &self.0.0;
+        state.answered_us.store(state.opened.elapsed().as_micros() as u64, Relaxed);
+        state.steps.fetch_add(1, Relaxed);
     }
 }
 

@@ -10,20 +10,28 @@ use std::{
 };
 
 use cluster_config::Layout;
+use http_body_util::BodyExt;
 use hyper::{Response, service::service_fn};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     time::{Instant, timeout},
 };
 
-use super::*;
+use super::{idle::Activity, places::memory_limit, *};
+use crate::memory::Usage;
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// A server that answers `served`. Returns its address.
+/// A server that answers `served`, except that a request for `/busy` never ends. Returns its address.
 async fn server(connections: usize) -> String {
-    let service = service_fn(async |_| Ok(Response::new("served".to_owned())));
-    start(Limits { connections, head: TIMEOUT }, service).await
+    let service = service_fn(async |request: Request<Incoming>| {
+        if request.uri().path() == "/busy" {
+            // Reading the body tells the client to send it, which shows that its request has arrived.
+            let _ = request.into_body().collect().await;
+        }
+        Ok(Response::new("served".to_owned()))
+    });
+    start(Limits { connections, quarters_of_files: 3, head: TIMEOUT }, service).await
 }
 
 async fn start<S>(limits: Limits, service: S) -> String
@@ -94,9 +102,14 @@ async fn beyond_the_limit_of_connections_clients_are_told_at_once_and_the_log_on
     let mut held = Vec::new();
     for _ in 0..2 {
         let mut stream = TcpStream::connect(&address).await.expect("the port is open");
-        stream.write_all(b"GET / HTTP/1.1\r\nhost: x\r\n\r\n").await.expect("it is open");
+        let busy = b"POST /busy HTTP/1.1\r\nhost: x\r\nexpect: 100-continue\r\ncontent-length: 1\r\n\r\n";
+        stream.write_all(busy).await.expect("it is open");
         timeout(TIMEOUT, stream.read_exact(&mut [0; 12])).await.expect("an answer in time").expect("an answer");
         held.push(stream);
+    }
+    for probe in ["/livez", "/readyz?t=1", "/metrics", "/v1/status"] {
+        let answer = ask(&address, &get(probe, "")).await;
+        assert!(answer.starts_with("HTTP/1.1 200 ") && answer.ends_with("served"), "{probe}: {answer}");
     }
     for (path, kind) in [("/lookup/1", "application/json"), ("/v1/items", "application/problem+json")].repeat(5) {
         let answer = ask(&address, &get(path, "")).await;
@@ -167,7 +180,7 @@ async fn slow_server(length: usize) -> String {
         sleep(IDLE * 3).await;
         Ok(Response::new("a".repeat(length)))
     });
-    start(Limits { connections: 10, head: IDLE }, service).await
+    start(Limits { connections: 10, quarters_of_files: 3, head: IDLE }, service).await
 }
 
 /// Reads until the server closes, and returns the length of the answer's body.
@@ -196,7 +209,7 @@ async fn an_answer_that_is_read_slowly_is_not_cut_off() {
 
 #[tokio::test(start_paused = true)]
 async fn idle_connections_are_closed_at_most_a_quarter_late() {
-    let activity = Activity::default();
+    let activity = Activity::new();
     for busy in [0, 1, 3, 4, 9].map(|tenths| IDLE * tenths / 10) {
         let began = tokio::time::Instant::now();
         let connection = async {
@@ -224,7 +237,7 @@ async fn sending_a_head_slowly_does_not_keep_a_connection_open() {
 
 #[tokio::test(start_paused = true)]
 async fn a_client_that_stops_reading_is_disconnected_and_a_slow_one_is_not() {
-    let ((mut client, server), activity) = (tokio::io::duplex(1024), Activity::default());
+    let ((mut client, server), activity) = (tokio::io::duplex(1024), Activity::new());
     let service = service_fn(async |_| Ok::<_, Infallible>(Response::new("a".repeat(1 << 20))));
     let stream = ExplainedErrors::new(TokioIo::new(server), activity.clone(), false);
     let serving = async {

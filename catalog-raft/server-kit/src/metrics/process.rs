@@ -6,6 +6,7 @@ use std::{
     time::{Duration, SystemTime},
 };
 
+use catalog_net::shortage;
 use prometheus_client::metrics::counter::ConstCounter;
 use rustix::{
     param::{clock_ticks_per_second, page_size},
@@ -41,6 +42,9 @@ pub(crate) fn write(page: &mut Exposition<'_>) {
     ] {
         page.single(name, help, value.map(gauge));
     }
+    let help = "Whether the server has run out of file descriptors, threads or ephemeral ports.";
+    let exhausted = shortage::Resource::ALL.map(|resource| (resource.label(), resource.is_exhausted().into()));
+    page.gauges("process_exhausted", help, "resource", exhausted);
     let started = field(22).map(|ticks| {
         *STARTED.get_or_init(|| {
             let boot = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().saturating_sub(clock(ClockId::Boottime));

@@ -67,11 +67,8 @@ pub async fn fresh_reports<'a>(layout: &'a Layout, transport: &Transport) -> Vec
     join_all(layout.http_addresses().map(async |(node, address)| (node, fresh(node, address).await))).await
 }
 
-/// Returns the security warnings about all servers that respond, and about this tool's own certificate.
+/// Returns the warnings about all servers that respond, and about this tool's own certificate.
 pub async fn warnings(layout: &Layout) -> Vec<String> {
-    if layout.tls.is_none() && layout.roles.is_none() {
-        return Vec::new();
-    }
     let Ok(transport) = transport::of_tool(layout) else { return Vec::new() };
     let reports = reports(layout, &transport, None).await.into_iter();
     let reports: Vec<_> = reports.filter_map(|(node, report)| Some((node, report.ok()?))).collect();

@@ -10,7 +10,7 @@ use cluster_config::{Layout, Right};
 use cluster_tls::{Certificate, CertificateKind};
 
 use super::{Security, token_file, token_report, tokens::Tokens};
-use crate::{firewall::Firewall, metrics::Exposition};
+use crate::{firewall::Firewall, metrics::Exposition, resources};
 
 /// The warning for a layout whose `[roles]` has `anyone = ["read"]`.
 pub(super) const ORDERS_PUBLIC: &str = "anyone = [\"read\"] shows all orders and holds, with customers and notes, without a \
@@ -91,6 +91,8 @@ pub struct Report {
     pub firewall: Option<Firewall>,
     /// The id of the Raft group, if the server is a replica.
     pub group: Option<String>,
+    /// What the server has run out of, or soon will.
+    pub shortages: Vec<String>,
 }
 
 /// The labels and value of each sample in `metrics` whose metric is called `<server>_<name>`.
@@ -146,11 +148,12 @@ impl Report {
                 .find_map(|(_, age)| Duration::try_from_secs_f64(age).ok()),
             firewall: raised("firewall_info").find_map(|labels| Some(Firewall::from_label(&label(labels, "state")?))),
             group: raised("group_info").find_map(|labels| label(labels, "group")),
+            shortages: resources::warnings(|name| samples(metrics, name).collect()),
         }
     }
 }
 
-/// A security problem that an operator should fix.
+/// A problem that an operator should fix.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Warning {
     pub nodes: Vec<String>,
@@ -183,6 +186,10 @@ pub fn warnings(layout: Option<&Layout>, reports: &[(&str, Report)]) -> Vec<Warn
     for file in failing {
         let text = format!("the {file} file cannot be reloaded, so its earlier contents stay in use; the log says why");
         warn(&|report| report.failing.contains(file), &text);
+    }
+    let shortages: BTreeSet<_> = reports.iter().flat_map(|(_, report)| &report.shortages).collect();
+    for text in shortages {
+        warn(&|report| report.shortages.contains(text), text);
     }
     let removed: BTreeSet<_> = reports.iter().flat_map(|(_, report)| &report.removed_tokens).collect();
     for name in removed {

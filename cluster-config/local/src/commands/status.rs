@@ -49,7 +49,7 @@ pub async fn status(cluster: &Cluster, json: bool) -> anyhow::Result<()> {
     if json {
         say!("{}", shown_json(&serde_json::to_string_pretty(&states)?));
     } else {
-        print(&states);
+        print(&states, &missing);
         let told = states.iter().filter_map(|node| Some((&node.node, node.catalog.as_ref()?)));
         // Skip replicas that have detected a state mismatch themselves: they print their own warning.
         let told = told.filter(|(_, status)| status.role != DIFFERS);
@@ -81,6 +81,8 @@ pub async fn status(cluster: &Cluster, json: bool) -> anyhow::Result<()> {
             address: address.as_deref().unwrap_or_default(),
             answers: *state == "up" || is_unready(state),
             has_halted: *state == HALTED,
+            is_ready: !missing.contains_key(node),
+            is_silent: missing.get(node).is_some_and(|unready| unready.is_silent),
         });
         if let Some(why) = outage::explain(&servers.collect::<Vec<_>>(), leader.is_some(), cluster.is_installed) {
             say!("{why}");
@@ -123,7 +125,7 @@ fn state_of(
     NodeState { state, pid: process.map(|process| process.pid()), address, why, is_supervised, lag, catalog, node }
 }
 
-fn print(states: &[NodeState]) {
+fn print(states: &[NodeState], missing: &BTreeMap<String, Unready>) {
     fn shown(value: Option<impl ToString>) -> String {
         value.map_or("-".into(), |value| value.to_string())
     }
@@ -143,6 +145,10 @@ fn print(states: &[NodeState]) {
     }));
     say!("{}", table(["NODE", "STATE", "ROLE", "TERM", "APPLIED", "LAG", "PID", "ADDRESS", "STATE HASH"], &rows));
     for node in states.iter().filter(|node| is_unready(node.state) || (node.state == "down" && node.is_supervised)) {
-        say!("{} does not serve: {}", node.node, node.why.as_deref().unwrap_or("not ready"));
+        if missing.get(&node.node).is_some_and(|unready| unready.is_silent) {
+            say!("{} runs, but does not respond to a new connection: see its log", node.node);
+        } else {
+            say!("{} does not serve: {}", node.node, node.why.as_deref().unwrap_or("not ready"));
+        }
     }
 }

@@ -30,7 +30,8 @@ use self::{
     evidence::Evidence,
     findings::Verdict,
     servers::{
-        LastBackup, QUICK, Replica, Server, answers, disagreement, findings, is_electing, is_led, look, reported,
+        Contact, LastBackup, QUICK, Replica, Server, answers, disagreement, findings, is_electing, is_led, look,
+        reported,
     },
 };
 use super::Tools;
@@ -162,6 +163,9 @@ fn outage(tools: &Tools, servers: &[Server]) -> Option<String> {
         address: &one.address,
         answers: answers(one),
         has_halted: one.state == HALTED,
+        is_ready: one.contact == Contact::Responds && one.unready.is_none(),
+        // A front end that is too slow for `/readyz` has still told of the replicas.
+        is_silent: one.contact == Contact::Silent || (one.contact == Contact::ThroughFront && one.replica.is_some()),
     });
     let seen: Vec<_> = seen.collect();
     if !servers.iter().any(answers) {
@@ -211,6 +215,11 @@ fn print(tools: &mut Tools, servers: &[Server]) -> Result<(), Failure> {
     for server in servers.iter().filter(|server| is_unready(server.state)) {
         let why = server.why.as_deref().unwrap_or("not ready");
         tools.out.line(format_args!("{} does not serve: {why}", server.node))?;
+    }
+    let indirect = Vec::from_iter(servers.iter().filter(|it| it.contact == Contact::ThroughFront).map(|it| &*it.node));
+    if !indirect.is_empty() {
+        let names = indirect.join(", ");
+        tools.out.line(format_args!("no response from {names} here: the table has what the front ends report"))?;
     }
     if let Some(why) = disagreement(servers) {
         tools.out.line(why)?;

@@ -16,7 +16,10 @@ use super::{
     FaultInjector,
     pause_limit::PauseLimit,
 };
-use crate::{checks::Violation, cluster::STOP_TIMEOUT};
+use crate::{
+    checks::Violation,
+    cluster::{STOP_TIMEOUT, file_limit::NO_FILES},
+};
 
 /// Folder of snapshots, and about how many changes one snapshot makes to it.
 pub(super) const SNAPSHOTS: (&str, f64) = ("snapshots", 8.0);
@@ -53,6 +56,7 @@ impl FaultInjector<'_> {
         };
         let (down, paused) = (wanted(|effect| &effect.down), wanted(|effect| &effect.paused));
         let full = wanted(|effect| &effect.full);
+        let without_files = wanted(|effect| &effect.without_files);
         let start: Vec<String> = self.down.iter().chain(hit).filter(|node| !down.contains(*node)).cloned().collect();
         let wrong: BTreeMap<String, i64> =
             self.active.values().flat_map(|effect| effect.clocks.iter().cloned()).collect();
@@ -68,6 +72,7 @@ impl FaultInjector<'_> {
                 }
             }
             failed.extend(self.fill_disks(&full));
+            self.limit_files(without_files);
             self.set_disks();
             for (nth, node) in start.iter().enumerate() {
                 if self.mixed && self.servers.catalogs.contains(node) {
@@ -144,6 +149,19 @@ impl FaultInjector<'_> {
         filled.chain(cleared).filter_map(|(node, result)| Some((node, result.err()?))).collect()
     }
 
+    /// Takes the file descriptors from those of `nodes` that run, and gives them back to all others.
+    fn limit_files(&mut self, nodes: BTreeSet<String>) {
+        self.file_limits.retain(|node, _| nodes.contains(node));
+        for node in nodes {
+            if !self.file_limits.contains_key(&node)
+                && let Some(limit) = self.cluster.limit_files(&node, NO_FILES)
+            {
+                self.lacked_files.insert(node.clone());
+                self.file_limits.insert(node, limit);
+            }
+        }
+    }
+
     /// Stops the servers of `down` that still run.
     fn stop_servers(&self, down: &BTreeSet<String>, hit: &[String]) -> Vec<(String, anyhow::Error)> {
         let cluster = &self.cluster.cluster;
@@ -177,7 +195,8 @@ impl FaultInjector<'_> {
             disk.set(node, slow.unwrap_or_default(), off.unwrap_or_default(), fails);
             disk.hang_syncs(node, effects().any(|effect| effect.hung.contains(node)));
             // The last words of a server that may end are checked.
-            disk.block_log(node, effects().any(|effect| effect.blocked_logs.contains(node)) && !self.may_exit(node));
+            let may_end = self.may_exit(node) || self.lacked_files.contains(node);
+            disk.block_log(node, effects().any(|effect| effect.blocked_logs.contains(node)) && !may_end);
             let lookups = effects().flat_map(|effect| &effect.slow_dns).filter(|(slow, _)| slow == node);
             disk.slow_dns(node, lookups.map(|(_, lookup)| *lookup).max().unwrap_or_default());
         }
@@ -224,7 +243,8 @@ impl FaultInjector<'_> {
             let last = lines[lines.len().saturating_sub(LAST_WORDS)..].join(" | ");
             let what = format!("{node} ended by itself before {} ms: {last}", now.as_millis());
             self.note(now, &what);
-            if self.disks.volume(&node).is_none() || !self.cluster.has_exited_for_space(&node) {
+            let may_have_run_out = self.disks.volume(&node).is_some() || self.lacked_files.contains(&node);
+            if !may_have_run_out || !self.cluster.has_exited_exhausted(&node) {
                 self.violations.push(Violation { property: "no_exit", what });
             }
             // Restarts it at the next step, as an operator would. The rest of the episode needs it.

@@ -46,6 +46,21 @@ struct ServerView {
     #[serde(default)]
     halted: bool,
     why: Option<String>,
+    /// Whether the server is known only from the layout, because no front end has reported on it.
+    #[serde(skip)]
+    is_unseen: bool,
+}
+
+/// What came of catalogctl's own request to a server.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Contact {
+    Responds,
+    /// The server does not respond here, but a front end reaches it.
+    ThroughFront,
+    /// The request timed out, and no front end has reported on the server.
+    Silent,
+    /// The connection failed, or the front ends do not reach the server either.
+    Failed,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -95,6 +110,8 @@ pub(super) struct Server {
     /// The response of `/readyz`, if it was an error.
     #[serde(skip)]
     pub unready: Option<Unready>,
+    #[serde(skip)]
+    pub contact: Contact,
     /// The number of the leader's log entries that this replica has not applied yet.
     pub lag: Option<u64>,
     /// Warnings about the server's certificates, tokens, roles, clock or snapshots.
@@ -127,6 +144,7 @@ pub(super) async fn look(tools: &Tools) -> Vec<Server> {
     let not_seen = |node: &str, address: &str| ServerView {
         node: node.to_owned(),
         address: address.to_owned(),
+        is_unseen: true,
         ..ServerView::default()
     };
     if let Some(layout) = &asked.layout {
@@ -151,6 +169,7 @@ pub(super) async fn look(tools: &Tools) -> Vec<Server> {
                 if seen.active || seen.halted || before.node.is_empty() {
                     *before = seen;
                 }
+                before.is_unseen = false;
             }
         }
     }
@@ -184,8 +203,14 @@ async fn replica(http: &Client, scheme: &str, seen: ServerView) -> Server {
 /// Checks a server's `/readyz`. If the server cannot be reached from this machine, the front ends' view (`seen`) is
 /// used instead.
 async fn server(http: &Client, scheme: &str, seen: ServerView) -> Server {
-    let ServerView { node, address, active, halted, why: reported_why, .. } = seen;
+    let ServerView { node, address, active, halted, why: reported_why, is_unseen, .. } = seen;
     let sent = http.get(format!("{scheme}://{address}/readyz")).timeout(QUICK).send().await;
+    let contact = match &sent {
+        Ok(_) => Contact::Responds,
+        Err(_) if active => Contact::ThroughFront,
+        Err(error) if error.is_timeout() && is_unseen => Contact::Silent,
+        Err(_) => Contact::Failed,
+    };
     let (state, unready) = match sent {
         Ok(answer) if answer.status().is_success() => ("up", None),
         Ok(answer) => {
@@ -197,7 +222,7 @@ async fn server(http: &Client, scheme: &str, seen: ServerView) -> Server {
         Err(_) => ("down", None),
     };
     let why = unready.as_ref().map(ToString::to_string);
-    Server { node, state, address, why, unready, lag: None, warnings: Vec::new(), replica: None }
+    Server { node, state, address, why, unready, contact, lag: None, warnings: Vec::new(), replica: None }
 }
 
 async fn get<T: DeserializeOwned>(http: &Client, front: &str, path: &str) -> Option<T> {

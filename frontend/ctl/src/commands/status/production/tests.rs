@@ -4,7 +4,10 @@ use std::time::Duration;
 
 use server_kit::security::report::Report;
 
-use super::{super::servers::Status, *};
+use super::{
+    super::servers::{Contact, Status},
+    *,
+};
 
 const THREE: &[&str] = &["a", "b", "c"];
 
@@ -31,7 +34,17 @@ impl Store {
         let replica = Some(Replica::Reported(Box::new(Status { archive, ..Status::default() })));
         let servers = layout.http_addresses().map(|(node, address)| {
             let (node, address, replica) = (node.into(), address.into(), replica.clone());
-            Server { node, address, replica, state: "up", why: None, unready: None, lag: None, warnings: Vec::new() }
+            Server {
+                node,
+                address,
+                replica,
+                state: "up",
+                why: None,
+                unready: None,
+                contact: Contact::Responds,
+                lag: None,
+                warnings: Vec::new(),
+            }
         });
         let report = |node: &str| Report {
             version: Some(version::RELEASE.into()),
