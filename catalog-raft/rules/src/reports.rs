@@ -5,8 +5,9 @@
 //! simpler, but would slow every sale.
 //!
 //! The indexes cover all revisions below a stored watermark. The revisions from the watermark on are the "tail". A
-//! query takes candidates from an index, scans the tail, and checks each candidate against its filters. If the tail is
-//! too long, the query waits for the indexer.
+//! query takes the candidates on which the indexes of all its filters agree, scans the tail, and checks each candidate
+//! against its filters. If the tail is too long, the query waits for the indexer. A query of unshipped orders never
+//! waits, because `apply` itself writes the list of those orders.
 //!
 //! # Invariants
 //!
@@ -18,16 +19,23 @@ mod channels;
 mod figures;
 mod indexer;
 mod journal;
+mod journal_plan;
+mod marks;
 mod names;
+mod order_plan;
 mod orders;
 mod periods;
 mod postings;
 mod sales;
 mod scan;
+mod seek;
 mod shipments;
 mod waiting_orders;
 
-use std::{cell::Cell, io};
+use std::{
+    cell::{Cell, OnceCell},
+    io,
+};
 
 use catalog_model::{
     Revision,
@@ -42,7 +50,7 @@ pub use self::{
     postings::{erased_rows, is_erased},
     sales::check_sales_query,
 };
-use self::{indexer::Progress, scan::Span};
+use self::{indexer::Progress, order_plan::RecentChange, scan::Span};
 use crate::{
     items::view::View,
     level::Feature,
@@ -90,6 +98,8 @@ pub struct Reports<'a> {
     progress: Progress,
     pub(crate) bounds: Bounds,
     bytes_read: Cell<usize>,
+    /// The tail's journal entries about orders, once a filter has needed them. `None` if there are too many.
+    recent_changes: OnceCell<Option<Vec<RecentChange>>>,
     /// The first read error. It ends the scan in which it occurred, and [`Reports::finish`] returns it instead of the
     /// result.
     error: Cell<Option<io::Error>>,
@@ -98,9 +108,18 @@ pub struct Reports<'a> {
 impl<'a> Reports<'a> {
     /// Starts a query or an indexer step. `revision` and `meta` must describe the state in `tables`.
     pub fn new(tables: &'a dyn Tables, revision: Revision, meta: Meta) -> Self {
-        let (shop, progress, bounds, bytes_read, error) = Default::default();
-        let shortages = Shortages::default();
-        let mut reports = Self { tables, revision, meta, shop, shortages, progress, bounds, bytes_read, error };
+        let mut reports = Self {
+            tables,
+            revision,
+            meta,
+            shop: Shop::default(),
+            shortages: Shortages::default(),
+            progress: Progress::default(),
+            bounds: Bounds::default(),
+            bytes_read: Cell::new(0),
+            recent_changes: OnceCell::new(),
+            error: Cell::new(None),
+        };
         reports.progress = reports.get(Table::Postings, &postings::PROGRESS_KEY).unwrap_or_default();
         reports.shop = reports.get(Table::Shop, &[]).unwrap_or_default();
         reports
@@ -138,7 +157,7 @@ impl<'a> Reports<'a> {
 
     /// Whether queries have to wait for the indexer.
     pub fn is_far_behind(&self) -> bool {
-        self.tail_within(self.bounds.tail) != self.tail()
+        self.batch_within(self.tail(), self.bounds.tail) != self.tail()
     }
 
     fn with_index(&mut self, at_least: Revision, read: impl FnOnce(&Self) -> Data) -> Data {
@@ -148,7 +167,6 @@ impl<'a> Reports<'a> {
             }
             self.revision = self.progress.watermark - 1;
         }
-        self.bytes_read.set(0);
         read(self)
     }
 

@@ -4,16 +4,12 @@
 //! The index rows are stored in the customer index table, under separately seeded hashes. A row is not deleted when a
 //! later version makes it obsolete, so queries must verify each candidate.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::sync::Arc;
 
 use catalog_model::{ItemNumber, OrderId, Version, v2::EntryKind};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-use super::{
-    Reports,
-    postings::key_of,
-    scan::{Scan, Span},
-};
+use super::{Reports, postings::key_of, scan::Span, seek::Seek};
 use crate::{
     channels::lines::units_of,
     level::Feature,
@@ -48,12 +44,17 @@ pub(super) fn channel_of(extras: &OrderExtras) -> Option<&Arc<str>> {
     extras.terms.as_ref()?.channel.as_ref()
 }
 
+/// The items on the lines of a channel order, with its kits expanded into their parts.
+pub(super) fn reported_items(extras: &OrderExtras) -> impl Iterator<Item = ItemNumber> {
+    let lines = extras.report.iter().flat_map(|report| report.order.all_lines());
+    lines.flat_map(|line| units_of(line, 0)).map(|line| line.item_number)
+}
+
 /// The channel index rows for the current state of an order.
 pub(super) fn channel_rows(extras: &OrderExtras, order: Version) -> impl Iterator<Item = RowWrite> {
     let reported = extras.report.as_ref().map(|report| &report.order);
-    let items = reported.into_iter().flat_map(|order| order.all_lines()).flat_map(|line| units_of(line, 0));
     let terms = channel_of(extras).map(|code| ChannelTerm::Channel(code)).into_iter();
-    let terms = terms.chain(items.map(|line| ChannelTerm::Item(line.item_number)));
+    let terms = terms.chain(reported_items(extras).map(ChannelTerm::Item));
     let terms = terms.chain(kits_in(extras.terms.as_deref()).map(|kit| ChannelTerm::Item(kit.item_number)));
     let terms =
         terms.chain(reported.filter(|order| order.awaits_item(extras.cancelled)).map(|_| ChannelTerm::Unmatched));
@@ -72,16 +73,7 @@ impl Reports<'_> {
         channel_of(&self.extras(version)).cloned()
     }
 
-    pub(super) fn versions_of_channel_term(&self, term: ChannelTerm<'_>, span: Span) -> Scan<'_, Version> {
-        Box::new(self.rows(Table::CustomerOrders, &term.hash(), span).map(|(version, _)| version))
-    }
-
-    /// Adds to `versions` the channel orders in `span` that were changed by a report that is not indexed yet.
-    pub(super) fn with_reported<'s>(&'s self, versions: Scan<'s, Version>, span: Span) -> Scan<'s, Version> {
-        let mut changed = BTreeSet::new();
-        for (_, row) in self.journal_rows(self.tail()) {
-            changed.extend(self.reported_orders(&row).filter(|version| span.contains(*version)));
-        }
-        span.union(versions, Box::new(span.directed(Vec::from_iter(changed)).into_iter()))
+    pub(super) fn seek_channel_term(&self, term: ChannelTerm<'_>, span: Span) -> Seek<'_> {
+        self.seek_hash(term.hash(), span)
     }
 }

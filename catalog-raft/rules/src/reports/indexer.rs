@@ -12,14 +12,19 @@ use serde::{Deserialize, Serialize};
 use super::{
     Reports,
     channels::{channel_of, channel_rows},
+    marks::NewMarks,
+    order_plan::RETURNS,
     periods::{NewSales, Sale},
     postings::{ItemPosting, PROGRESS_KEY, Term, bucket_of, customer_key, reference_row},
     scan::Span,
 };
 use crate::{
     level::Feature,
-    rows::{OrderExtras, RowWrite, Table},
+    rows::{JournalRow, OrderExtras, RowWrite, Table, id_key},
 };
+
+/// A row of an inverted index is closed once it has this many entries, because each seek decodes a whole row.
+const ROW_POSTINGS: usize = 256;
 
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 pub(super) struct Progress {
@@ -48,14 +53,16 @@ impl Reports<'_> {
         let tails =
             [(Table::Orders, self.tail()), (Table::Journal, self.tail()), (Table::Journal, self.shipment_tail())];
         let has_rows = |(table, tail)| self.rows(table, &[], tail).next().is_some();
-        let is_due = self.meta.level.has(Feature::Journal) && tails.into_iter().any(has_rows);
-        self.finish(is_due.then(|| self.index(self.tail_within(self.bounds.batch))))
+        let lacks_marks = || self.unmarked().first().is_some();
+        let is_due = self.meta.level.has(Feature::Journal) && (tails.into_iter().any(has_rows) || lacks_marks());
+        self.finish(is_due.then(|| self.index(self.batch_within(self.tail(), self.bounds.batch))))
     }
 
     fn index(&self, span: Span) -> IndexBatch {
         let mut progress = Progress { watermark: span.end.revision, ..self.progress };
         let mut postings = NewPostings::default();
         let mut sales = NewSales::default();
+        let mut marks = NewMarks::default();
         let mut returned = BTreeSet::new();
         let mut customers = Vec::new();
         let mut references = Vec::new();
@@ -78,6 +85,7 @@ impl Reports<'_> {
                         postings.add_item(ItemPosting { version, item: line.item_number, kind: entry.kind });
                     }
                 }
+                marks.add_journal_row(self, version, &row);
                 self.sales_in(&row).for_each(|sale| sales.add(sale));
                 returned.extend(self.returned_orders(&row));
                 reported.extend(self.reported_orders(&row));
@@ -87,6 +95,7 @@ impl Reports<'_> {
                 all_extras.next();
             }
             let extras = all_extras.peek().filter(|(at, _)| *at == version).map(|(_, extras)| extras);
+            marks.add_order(version, extras);
             if extras.is_some_and(|extras| extras.report.is_some()) {
                 progress.orders += 1;
                 sales.add_order(order.time_ms, version);
@@ -112,6 +121,7 @@ impl Reports<'_> {
         let mut rows = sales.into_rows(self);
         rows.extend(postings.into_rows());
         rows.extend(references);
+        rows.extend(marks.into_rows(self, progress.watermark));
         for order in returned.into_iter().filter_map(self.order_finder()) {
             let version = order.version;
             let state = self.extras(version).into_details(Arc::new(order), &self.shop).state();
@@ -121,6 +131,12 @@ impl Reports<'_> {
         let (shipments, watermark) = self.index_shipments();
         rows.extend(shipments);
         IndexBatch { customers, rows, revision: progress.watermark.min(watermark) - 1 }
+    }
+
+    /// The ledger versions of the orders whose state the journal `row` may have changed.
+    fn returned_orders(&self, row: &JournalRow) -> impl Iterator<Item = Version> {
+        let returns = row.entries.iter().filter(|entry| RETURNS.contains(&entry.kind));
+        returns.filter_map(|entry| self.get(Table::OrderIds, &id_key(entry.order?)))
     }
 }
 
@@ -143,8 +159,21 @@ impl NewPostings {
         }
     }
 
-    fn into_rows(self) -> impl Iterator<Item = RowWrite> {
-        let buckets = self.buckets.into_iter().map(|(bucket, list)| Term::bucket(bucket).row(list[0].version, &list));
-        buckets.chain(self.kinds.into_iter().map(|(kind, list)| Term::kind(kind).row(list[0], &list)))
+    fn into_rows(self) -> Vec<RowWrite> {
+        let buckets =
+            self.buckets.iter().flat_map(|(bucket, list)| rows_of(Term::bucket(*bucket), list, |it| it.version));
+        buckets.chain(self.kinds.iter().flat_map(|(kind, list)| rows_of(Term::kind(*kind), list, |it| *it))).collect()
     }
+}
+
+/// Splits a term's postings into rows. The postings of one version stay together, because a row's key is a version.
+fn rows_of<T: Serialize>(term: Term, list: &[T], version_of: fn(&T) -> Version) -> impl Iterator<Item = RowWrite> {
+    let mut count = 0;
+    let fits = move |last: &T, next: &T| {
+        count += 1;
+        let fits = count < ROW_POSTINGS || version_of(last) == version_of(next);
+        count = if fits { count } else { 0 };
+        fits
+    };
+    list.chunk_by(fits).map(move |row| term.row(version_of(&row[0]), row))
 }

@@ -14,8 +14,8 @@ use catalog_model::{
 use super::{
     Reports,
     channels::channel_of,
+    journal_plan::wants,
     orders::sku_of,
-    postings::Term,
     scan::{Scan, Span},
 };
 use crate::{
@@ -23,12 +23,12 @@ use crate::{
     currencies::currency_of,
     journal::{add_change, share_changes},
     level::is_of_group,
-    rows::{JournalRow, OrderExtras, Table, id_key, version_key},
+    rows::{JournalRow, OrderExtras, Table, id_key},
     warehouse::locations::main,
 };
 
 /// The version of one command, with the journal row and the order that the command wrote, if any.
-type Change = (Version, Option<JournalRow>, Option<Order>);
+type Change = (Version, (Option<JournalRow>, Option<Order>));
 
 impl Reports<'_> {
     pub(super) fn journal(&mut self, query: &JournalQuery, at_least: Revision) -> Data {
@@ -61,7 +61,9 @@ impl Reports<'_> {
     fn journal_page(&self, query: &JournalQuery) -> JournalPage {
         let all = self.whole_journal(query.newest_first);
         let span = query.after.map_or(all, |after| all.starting_at(after.version));
-        let candidates = self.journal_candidates(query, span).flat_map(|change| span.directed(entries_of(change)));
+        let changes = self.candidates(span, self.journal_seeks(query, span), |span| self.changes(span));
+        let candidates = changes.flat_map(|change| span.directed(entries_of(change)));
+        self.bytes_read.set(0);
         let start = query.after.unwrap_or(Cursor::START);
         let limit = CHUNK.min(query.limit as usize);
         let mut entries = Vec::new();
@@ -95,30 +97,9 @@ impl Reports<'_> {
         JournalPage::new(entries, next, false)
     }
 
-    fn changes(&self, span: Span) -> impl Iterator<Item = Change> {
-        span.join(self.journal_rows(span), self.orders(span))
-    }
-
-    /// The changes in `span` that may match `query`. The caller must still apply the filters.
-    fn journal_candidates<'s>(&'s self, query: &'s JournalQuery, span: Span) -> Scan<'s, Change> {
-        let indexed = span.within(self.indexed());
-        let versions = match query.item {
-            Some(item) => Some(self.versions_of_item(item, &query.kinds, indexed)),
-            None if wants(query, EntryKind::Order) => None,
-            None => {
-                let kinds = EntryKind::ALL.iter().filter(|kind| wants(query, **kind));
-                kinds.map(|kind| self.versions_of_term(Term::kind(*kind), indexed)).reduce(|a, b| span.union(a, b))
-            }
-        };
-        let Some(versions) = versions else {
-            let in_time = self.orders(span.within(self.indexed_in_time(query.from_ms, query.to_ms)));
-            let orders = span.chain(in_time, self.orders(span.within(self.tail())));
-            return Box::new(span.join(self.journal_rows(span), orders));
-        };
-        let mut find = self.order_finder();
-        let found =
-            versions.map(move |version| (version, self.get(Table::Journal, &version_key(version)), find(version)));
-        span.chain(found, self.changes(span.within(self.tail())))
+    fn changes(&self, span: Span) -> Scan<'_, Change> {
+        let changes = span.join(self.journal_rows(span), self.orders(span));
+        Box::new(changes.map(|(version, row, order)| (version, (row, order))))
     }
 
     /// Fills in a journal entry's remaining fields. For an order this needs a lookup, so call it only after the entry
@@ -212,11 +193,7 @@ fn has_stock(kind: EntryKind) -> bool {
     !matches!(kind, EntryKind::Price | EntryKind::ItemShipping | EntryKind::Refund | EntryKind::Correction)
 }
 
-fn wants(query: &JournalQuery, kind: EntryKind) -> bool {
-    query.kinds.is_empty() || query.kinds.contains(&kind)
-}
-
-fn entries_of((version, row, order): Change) -> Vec<JournalEntry> {
+fn entries_of((version, (row, order)): Change) -> Vec<JournalEntry> {
     let mut entries = Vec::new();
     if let Some(row) = row {
         for (step, stored) in (0..).zip(row.entries) {

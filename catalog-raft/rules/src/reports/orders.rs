@@ -1,29 +1,16 @@
 //! Pages of orders, with or without filters.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::{cell::RefCell, rc::Rc, sync::Arc};
 
 use catalog_model::{
-    ItemNumber, Order, Version,
+    ItemNumber, Order,
     protocol::CHUNK,
-    v2::{
-        Allocation, BasketLine, Data, EntryKind, Fulfilment, LineSkus, OrderDetails, OrderQuery, OrderState,
-        SALES_STEP_MS, is_channel_order_id,
-    },
+    v2::{Allocation, BasketLine, Data, Fulfilment, LineSkus, OrderDetails, OrderQuery, is_channel_order_id},
 };
 
-use super::{
-    Reports,
-    channels::ChannelTerm,
-    figures::Column,
-    postings::Term,
-    scan::{Scan, Span},
-    shipments::has_reference,
-    waiting_orders::WaitingOrders,
-};
+use super::{Reports, scan::Span, shipments::has_reference, waiting_orders::WaitingOrders};
 use crate::{
-    currencies::present_era,
     level::Feature,
-    rows::{JournalRow, Table, id_key},
     units::{Units, kits_in},
     warehouse::locations::or_main,
 };
@@ -80,13 +67,16 @@ impl Reports<'_> {
         let is_filtered = is_filtered(query);
         let mut orders = Vec::new();
         let mut examined = None;
-        let mut waiting = WaitingOrders::new(self);
-        for (version, order) in self.order_candidates(query, span) {
+        let waiting = Rc::new(RefCell::new(WaitingOrders::new(self)));
+        let seeks = self.order_seeks(query, span, &waiting);
+        // The tail has a bound of its own. Counting it towards the page could leave no budget for the orders.
+        self.bytes_read.set(0);
+        for (version, order) in self.candidates(span, seeks, |span| self.orders(span)) {
             if is_filtered && examined.is_some() && self.is_page_spent() {
                 return Data::Orders { orders, more: true, resume: examined };
             }
-            let mut found = order.and_then(|order| self.matching(order, query));
-            found.iter_mut().for_each(|details| waiting.mark(details));
+            let mut found = self.matching(order, query);
+            found.iter_mut().for_each(|details| waiting.borrow_mut().mark(details));
             if let Some(details) = found.filter(|details| fits_readiness(details, query)) {
                 // Released clients continue after the last order of a page, so an unfiltered page must contain at least
                 // one order.
@@ -128,67 +118,5 @@ impl Reports<'_> {
                 })
                 && fits_warehouse(details, query)
         })
-    }
-
-    /// The orders in `span` that may match `query`, from the index that is likely to be the most selective. The caller
-    /// must still apply the filters.
-    fn order_candidates(&self, query: &OrderQuery, span: Span) -> Scan<'_, (Version, Option<Order>)> {
-        let scan = |span| self.orders(span).map(|(version, order)| (version, Some(order)));
-        if !is_filtered(query) {
-            return Box::new(scan(span));
-        }
-        if wants_unshipped(query) {
-            let mut find = self.order_finder();
-            return Box::new(self.rows(Table::Unshipped, &[], span).map(move |(version, _)| (version, find(version))));
-        }
-        if let Some(reference) = &query.shipment_reference {
-            let mut find = self.order_finder();
-            return Box::new(self.versions_of_shipment(reference, span).map(move |version| (version, find(version))));
-        }
-        let indexed = span.within(self.indexed_in_time(query.from_ms, query.to_ms));
-        let tail = scan(span.within(self.tail()));
-        let of_term = |term| self.versions_of_channel_term(term, indexed);
-        let versions = match (&query.reference, &query.customer, query.state, query.item, &query.channel) {
-            (Some(reference), ..) => self.versions_of_reference(reference, indexed),
-            (_, Some(customer), ..) => self.with_reported(self.versions_of_customer(customer, indexed), indexed),
-            _ if query.unmatched => self.with_reported(of_term(ChannelTerm::Unmatched), indexed),
-            (_, _, Some(state), ..) if state != OrderState::Placed => self.versions_of_state(state, indexed),
-            (.., Some(item), _) => {
-                let own = self.versions_of_item(item, &[EntryKind::Order], indexed);
-                self.with_reported(indexed.union(own, of_term(ChannelTerm::Item(item))), indexed)
-            }
-            (.., Some(channel)) => of_term(ChannelTerm::Channel(channel)),
-            _ => return span.chain(scan(indexed), tail),
-        };
-        let mut find = self.order_finder();
-        span.chain(versions.map(move |version| (version, find(version))), tail)
-    }
-
-    /// A range of versions that contains all indexed orders placed between `from_ms` and `to_ms`.
-    pub(super) fn indexed_in_time(&self, from_ms: Option<u64>, to_ms: Option<u64>) -> Span {
-        if from_ms.is_none() && to_ms.is_none() {
-            return self.indexed();
-        }
-        let quarters = from_ms.unwrap_or(0) / SALES_STEP_MS..to_ms.unwrap_or(u64::MAX).div_ceil(SALES_STEP_MS);
-        let eras: Vec<_> = (0..=present_era(&self.shop)).collect();
-        let orders = self.summary(&eras, None, Column::Goods, quarters).orders;
-        orders.map_or(Span::of_revisions(0..0), |(first, last)| Span::inclusive(first, last))
-    }
-
-    /// The indexed orders in `span` that may have `state`. Includes orders with a return that is not indexed yet, which
-    /// may have changed their state.
-    fn versions_of_state(&self, state: OrderState, span: Span) -> Scan<'_, Version> {
-        let mut changed = BTreeSet::new();
-        for (_, row) in self.journal_rows(self.tail()) {
-            changed.extend(self.returned_orders(&row).filter(|version| span.contains(*version)));
-        }
-        let changed = span.directed(changed.into_iter().collect());
-        span.union(self.versions_of_term(Term::state(state), span), Box::new(changed.into_iter()))
-    }
-
-    pub(super) fn returned_orders(&self, row: &JournalRow) -> impl Iterator<Item = Version> {
-        let kinds = [EntryKind::Return, EntryKind::Cancel, EntryKind::ChannelOrder];
-        let returns = row.entries.iter().filter(move |entry| kinds.contains(&entry.kind));
-        returns.filter_map(|entry| self.get(Table::OrderIds, &id_key(entry.order?)))
     }
 }

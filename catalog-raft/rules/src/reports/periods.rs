@@ -1,5 +1,7 @@
 //! [`Table::Sales`]: sales totals by quarter hour, rolled up into longer periods so that a long range reads few rows.
 //! The same totals are kept for each channel's orders, in [`Table::CustomerOrders`].
+//!
+//! The same periods also say where in the ledger and in the journal their orders and entries are.
 
 use std::{collections::BTreeMap, ops::Range, sync::Arc};
 
@@ -9,7 +11,7 @@ use catalog_model::{
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-use super::{Reports, channels::ChannelTerm, figures::Column, postings::bucket_of};
+use super::{Reports, channels::ChannelTerm, figures::Column, postings::bucket_of, scan::Span};
 use crate::{
     currencies::Era,
     rows::{RowWrite, Table, read_value},
@@ -34,6 +36,9 @@ pub(super) struct Book {
 }
 
 impl Book {
+    /// The series of [`Part::Entries`], which are not divided by currency, channel or column.
+    const JOURNAL: Self = Self { era: 0, channel: None, column: Column::Goods };
+
     pub fn new(era: Era, channel: Option<&str>, column: Column) -> Self {
         Self { era, column, channel: channel.map(|code| ChannelTerm::Sales(code).hash()) }
     }
@@ -45,6 +50,9 @@ enum Part {
     Summary = 0,
     /// The rows that hold [`ItemTotals`] for each period and each bucket of items.
     Items = 1,
+    /// The rows that hold one [`Summary`] without totals for each period, with the versions of its first and last
+    /// stored journal entry. The number is above those of all columns' parts.
+    Entries = 128,
 }
 
 /// The table and key of a row of sales totals. A period's number needs fewer than six bytes, so the currency era is
@@ -101,6 +109,10 @@ pub(super) struct Summary {
 }
 
 impl Summary {
+    pub fn versions(self) -> Span {
+        self.orders.map_or(Span::of_revisions(0..0), |(first, last)| Span::inclusive(first, last))
+    }
+
     fn plus(mut self, other: Self) -> Self {
         self.totals += other.totals;
         self.orders = self.orders.into_iter().chain(other.orders).reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)));
@@ -143,16 +155,38 @@ impl NewSales {
                 lists.entry(key(Part::Items, tier, book, quarter, bucket)).or_default().extend(&items);
             }
         }
-        let summaries = summaries.into_iter().map(|((table, key), summary)| {
-            RowWrite::put(table, &key, &summary.plus(reports.get(table, &key).unwrap_or_default()), 64)
-        });
         let lists = lists.into_iter().map(|((table, key), mut items)| {
             items.extend(reports.get::<ItemTotals>(table, &key).unwrap_or_default());
             sum_by_item(&mut items);
             RowWrite::put(table, &key, &items, 16 * (1 + items.len()))
         });
-        summaries.chain(lists).collect()
+        summary_rows(reports, summaries).chain(lists).collect()
     }
+}
+
+/// The stored journal entries of one index batch, by quarter hour.
+#[derive(Default)]
+pub(super) struct NewEntryTimes(BTreeMap<Key, Summary>);
+
+impl NewEntryTimes {
+    pub fn add(&mut self, time_ms: u64, entry: Version) {
+        for tier in 0..LENGTHS.len() {
+            let summary =
+                self.0.entry(key(Part::Entries, tier, Book::JOURNAL, time_ms / SALES_STEP_MS, 0)).or_default();
+            *summary = summary.plus(Summary { totals: Totals::default(), orders: Some((entry, entry)) });
+        }
+    }
+
+    pub fn into_rows(self, reports: &Reports<'_>) -> Vec<RowWrite> {
+        summary_rows(reports, self.0).collect()
+    }
+}
+
+/// The index rows that result from adding `summaries` to the stored ones.
+fn summary_rows(reports: &Reports<'_>, summaries: BTreeMap<Key, Summary>) -> impl Iterator<Item = RowWrite> {
+    summaries.into_iter().map(|((table, key), summary)| {
+        RowWrite::put(table, &key, &summary.plus(reports.get(table, &key).unwrap_or_default()), 64)
+    })
 }
 
 fn sum_by_item(items: &mut ItemTotals) {
@@ -172,6 +206,12 @@ impl Reports<'_> {
         let periods =
             eras.iter().flat_map(|era| self.periods(Part::Summary, Book::new(*era, channel, column), quarters.clone()));
         periods.fold(Summary::default(), Summary::plus)
+    }
+
+    /// A range of versions that contains the stored journal entries of the time range `quarters`, as far as their
+    /// revisions have [marks](super::marks).
+    pub(super) fn entries_in_time(&self, quarters: Quarters) -> Span {
+        self.periods(Part::Entries, Book::JOURNAL, quarters).fold(Summary::default(), Summary::plus).versions()
     }
 
     /// The indexed sales in the time range `quarters`, by item. An item may appear several times.

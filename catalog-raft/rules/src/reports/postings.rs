@@ -5,7 +5,7 @@ use std::{io, sync::Arc};
 
 use catalog_model::{
     ItemNumber, Version,
-    v2::{EntryKind, OrderState},
+    v2::{EntryKind, Fulfilment, OrderState},
 };
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
@@ -13,6 +13,7 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 use super::{
     Reports, Tables,
     scan::{Scan, Span},
+    seek::{Seek, SeekingScan},
 };
 use crate::rows::{OrderExtras, RowWrite, Table, read_value, version_key};
 
@@ -27,6 +28,9 @@ const BUCKETS: u64 = 251;
 pub(super) struct Term([u8; 2]);
 
 impl Term {
+    /// The index term for [`Mark::UnlistedUnits`](super::marks::Mark::UnlistedUnits).
+    pub const UNLISTED_UNITS: Self = Self([5, 0]);
+
     /// The index term for a bucket of items. Its rows list [`ItemPosting`]s.
     pub fn bucket(bucket: u8) -> Self {
         Self([1, bucket])
@@ -40,6 +44,21 @@ impl Term {
     /// The index term for an order state. Each of its rows holds the version of one order that has or had this state.
     pub fn state(state: OrderState) -> Self {
         Self([3, state as u8])
+    }
+
+    /// The index term for the marks of a fulfilment. Its rows are empty.
+    pub fn fulfilment(fulfilment: Fulfilment) -> Self {
+        Self([4, fulfilment as u8])
+    }
+
+    /// The index term for the marks of a location or a channel. Its rows are empty. Two codes can share a term, which
+    /// only adds candidates. The top bit keeps these terms apart from all others.
+    pub fn hashed(hash: u64) -> Self {
+        Self((hash as u16 | 0x8000).to_be_bytes())
+    }
+
+    pub fn prefix(&self) -> &[u8] {
+        &self.0
     }
 
     pub fn row<T: Serialize>(self, first: Version, list: &[T]) -> RowWrite {
@@ -100,35 +119,40 @@ pub fn is_erased(tables: &dyn Tables, row: &RowWrite) -> io::Result<bool> {
 }
 
 impl Reports<'_> {
-    pub(super) fn versions_of_term(&self, term: Term, span: Span) -> Scan<'_, Version> {
-        self.elements(Table::Postings, &term.0, span, |version| *version)
+    pub(super) fn seek_term(&self, term: Term, span: Span) -> Seek<'_> {
+        self.seek_in(span, move |span| {
+            Box::new(self.elements(Table::Postings, &term.0, span, |version| *version).map(|version| (version, ())))
+        })
     }
 
-    pub(super) fn versions_of_customer(&self, customer: &str, span: Span) -> Scan<'_, Version> {
-        Box::new(self.rows(Table::CustomerOrders, &customer_hash(customer), span).map(|(version, _)| version))
+    /// Finds the orders that have a row under `hash` in the customer index table.
+    pub(super) fn seek_hash(&self, hash: [u8; HASH_BYTES], span: Span) -> Seek<'_> {
+        self.seek_in(span, move |span| self.rows(Table::CustomerOrders, &hash, span))
     }
 
-    pub(super) fn versions_of_reference(&self, reference: &str, span: Span) -> Scan<'_, Version> {
-        Box::new(self.rows(Table::CustomerOrders, &reference_hash(reference), span).map(|(version, _)| version))
+    pub(super) fn seek_customer(&self, customer: &str, span: Span) -> Seek<'_> {
+        self.seek_hash(customer_hash(customer), span)
+    }
+
+    pub(super) fn seek_reference(&self, reference: &str, span: Span) -> Seek<'_> {
+        self.seek_hash(reference_hash(reference), span)
     }
 
     pub(super) fn postings_of_bucket(&self, bucket: u8, span: Span) -> Scan<'_, ItemPosting> {
         self.elements(Table::Postings, &Term::bucket(bucket).0, span, |posting: &ItemPosting| posting.version)
     }
 
-    /// The versions of the changes in `span` that concern `item` and have one of `kinds` (any kind if empty). Once the
-    /// page's read budget is used up, changes of other items are yielded too, so that the caller can end the page
-    /// there.
-    pub(super) fn versions_of_item<'s>(
-        &'s self,
-        item: ItemNumber,
-        kinds: &'s [EntryKind],
-        span: Span,
-    ) -> Scan<'s, Version> {
-        let wanted = self.postings_of_bucket(bucket_of(item), span).filter(move |posting| {
-            (posting.item == item && (kinds.is_empty() || kinds.contains(&posting.kind))) || self.is_page_spent()
+    /// Finds the indexed changes that concern `item` and have one of `kinds` (any kind if empty). The seek advances by
+    /// only one change of another item in the bucket, so that a narrower index can skip the rest.
+    pub(super) fn seek_item<'s>(&'s self, item: ItemNumber, kinds: &'s [EntryKind], span: Span) -> Seek<'s> {
+        let is_wanted = move |it: ItemPosting| it.item == item && (kinds.is_empty() || kinds.contains(&it.kind));
+        let mut scan = SeekingScan::new(self, span, move |span| {
+            Box::new(self.postings_of_bucket(bucket_of(item), span).map(move |it| (it.version, is_wanted(it))))
         });
-        let mut last = None;
-        Box::new(wanted.map(|posting| posting.version).filter(move |version| last.replace(*version) != Some(*version)))
+        Box::new(move |from| {
+            let postings = scan.starting_at(from);
+            while postings.next_if_eq(&(from, false)).is_some() {}
+            postings.peek().map(|(version, _)| *version)
+        })
     }
 }

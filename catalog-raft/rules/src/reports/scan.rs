@@ -49,6 +49,11 @@ impl Span {
         if self.backwards { Self { end: self.end.min(at), ..self } } else { Self { start: self.start.max(at), ..self } }
     }
 
+    /// The first version in the span's direction. `None` if the span is empty.
+    pub fn first(self) -> Option<Version> {
+        (self.start < self.end).then(|| if self.backwards { predecessor(self.end) } else { self.start })
+    }
+
     pub fn contains(self, version: Version) -> bool {
         (self.start..self.end).contains(&version)
     }
@@ -63,14 +68,6 @@ impl Span {
             ascending.reverse();
         }
         ascending
-    }
-
-    pub fn chain<'a, T: 'a>(
-        self,
-        older: impl Iterator<Item = T> + 'a,
-        newer: impl Iterator<Item = T> + 'a,
-    ) -> Scan<'a, T> {
-        if self.backwards { Box::new(newer.chain(older)) } else { Box::new(older.chain(newer)) }
     }
 
     /// The full outer join, by version, of two scans that are sorted in this span's direction.
@@ -89,15 +86,14 @@ impl Span {
             Some((next, a.map(|head| head.1), b.map(|head| head.1)))
         })
     }
-
-    pub fn union<'a>(self, left: Scan<'a, Version>, right: Scan<'a, Version>) -> Scan<'a, Version> {
-        let keyed = |version| (version, ());
-        Box::new(self.join(left.map(keyed), right.map(keyed)).map(|(version, ..)| version))
-    }
 }
 
 fn successor(Version { revision, n }: Version) -> Version {
     n.checked_add(1).map_or(Version { revision: revision.saturating_add(1), n: 0 }, |n| Version { revision, n })
+}
+
+fn predecessor(Version { revision, n }: Version) -> Version {
+    n.checked_sub(1).map_or_else(|| Version { revision: revision - 1, n: u32::MAX }, |n| Version { revision, n })
 }
 
 impl Reports<'_> {
@@ -125,11 +121,8 @@ impl Reports<'_> {
 
     /// Scans the rows whose key is `prefix` followed by a version in `span`.
     pub(super) fn rows(&self, table: Table, prefix: &[u8], span: Span) -> Scan<'_, (Version, Box<[u8]>)> {
-        if span.start >= span.end {
-            return Box::new(iter::empty());
-        }
-        let rows = self.seek(table, prefix, if span.backwards { span.end } else { span.start }, span.backwards);
-        Box::new(rows.skip_while(move |row| row.0 == span.end).take_while(move |row| span.contains(row.0)))
+        let Some(first) = span.first() else { return Box::new(iter::empty()) };
+        Box::new(self.seek(table, prefix, first, span.backwards).take_while(move |row| span.contains(row.0)))
     }
 
     /// Scans the list elements whose version is in `span`. Each row must hold an ascending list, keyed by `prefix` and
@@ -141,13 +134,21 @@ impl Reports<'_> {
         span: Span,
         version_of: fn(&T) -> Version,
     ) -> Scan<'_, T> {
-        if span.start >= span.end {
-            return Box::new(iter::empty());
-        }
-        let start = self.seek(table, prefix, span.start, true).next().map_or(span.start, |row| row.0);
-        let lists = self.rows(table, prefix, Span { start, ..span }).map_while(|row| self.ok(read_value(&row.1)));
+        let Some(first) = span.first() else { return Box::new(iter::empty()) };
+        // The list that contains the first version may have a key before that version.
+        let first_row = self.seek(table, prefix, first, true).next();
+        let rest = match &first_row {
+            Some((key, _)) if span.backwards => Span { start: Version { revision: 0, n: 0 }, ..span }.after(*key),
+            None if span.backwards => return Box::new(iter::empty()),
+            _ => span.after(first),
+        };
+        // Most seeks need only the first list, so the scan of the others is opened late.
+        let prefix = prefix.to_vec();
+        let rows = first_row.into_iter().chain(iter::once(rest).flat_map(move |rest| self.rows(table, &prefix, rest)));
+        let lists = rows.map_while(|row| self.ok(read_value(&row.1)));
         let elements = lists.flat_map(move |list: Vec<T>| span.directed(list));
-        Box::new(elements.filter(move |element| span.contains(version_of(element))))
+        let elements = elements.skip_while(move |element| span.precedes(version_of(element), first));
+        Box::new(elements.take_while(move |element| span.contains(version_of(element))))
     }
 
     pub(super) fn values<T: DeserializeOwned>(&self, table: Table, span: Span) -> impl Iterator<Item = (Version, T)> {
@@ -185,10 +186,15 @@ impl Reports<'_> {
         }
     }
 
-    /// The oldest unindexed revisions, up to and including the revision at which the ledger's or the journal's rows
+    /// The first revisions of `span`, up to and including the revision at which the ledger's or the journal's rows
     /// exceed `bytes`.
-    pub(super) fn tail_within(&self, bytes: usize) -> Span {
-        self.start_within(self.start_within(self.tail(), Table::Orders, bytes), Table::Journal, bytes)
+    pub(super) fn batch_within(&self, span: Span, bytes: usize) -> Span {
+        self.start_within(self.start_within(span, Table::Orders, bytes), Table::Journal, bytes)
+    }
+
+    /// Whether the journal has few enough rows in `span` for a query to scan them all.
+    pub(super) fn is_short_journal(&self, span: Span) -> bool {
+        self.start_within(span, Table::Journal, self.bounds.tail) == span
     }
 
     /// The first revisions of `span`, up to and including the revision at which the rows of `table` exceed `bytes`.
@@ -198,6 +204,7 @@ impl Reports<'_> {
             sum += value.len();
             sum > bytes
         });
-        last.map_or(span, |(version, _)| span.within(Span::of_revisions(0..version.revision + 1)))
+        let Some((Version { revision, .. }, _)) = last else { return span };
+        span.within(Span::of_revisions(if span.backwards { revision..Revision::MAX } else { 0..revision + 1 }))
     }
 }

@@ -2,19 +2,13 @@
 //!
 //! This index has its own watermark, because a disk that was indexed by release 1.1.0 does not have the index.
 
-use std::collections::BTreeSet;
-
 use catalog_model::{
     Revision, Version,
     v2::{Data, OrderQuery, Shipping},
 };
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-use super::{
-    Reports,
-    postings::key_of,
-    scan::{Scan, Span},
-};
+use super::{Reports, postings::key_of, scan::Span, seek::Seek};
 use crate::rows::{JournalRow, RowWrite, Table, id_key};
 
 /// The key in [`Table::Postings`] that stores the first revision missing from the shipment index. No index term has
@@ -51,24 +45,24 @@ impl Reports<'_> {
     /// Answers a query by shipment reference. Like `with_index`, but checks the progress of the shipment index.
     pub(super) fn orders_by_shipment(&mut self, query: &OrderQuery, at_least: Revision) -> Data {
         let tail = self.shipment_tail();
-        if self.start_within(tail, Table::Journal, self.bounds.tail) != tail {
+        if !self.is_short_journal(tail) {
             if tail.start.revision <= at_least {
                 return Data::IndexNotReady { percent: (tail.start.revision * 100 / tail.end.revision) as u8 };
             }
             self.revision = tail.start.revision - 1;
         }
-        self.bytes_read.set(0);
         self.order_page(query)
     }
 
-    /// The orders with a shipment that has or had this reference.
-    pub(super) fn versions_of_shipment(&self, reference: &str, span: Span) -> Scan<'_, Version> {
-        let recent =
-            self.journal_rows(self.shipment_tail()).filter(|(_, row)| row.reference.as_deref() == Some(reference));
-        let recent: BTreeSet<_> =
-            recent.filter_map(|(_, row)| self.order_of(&row)).filter(|order| span.contains(*order)).collect();
-        let indexed = self.rows(Table::CustomerOrders, &hash(reference), span).map(|(version, _)| version);
-        span.union(Box::new(indexed), Box::new(span.directed(Vec::from_iter(recent)).into_iter()))
+    /// Finds the orders with a shipment that has or had this reference. If this index is far behind, finds every order.
+    pub(super) fn seek_shipment(&self, reference: &str, span: Span) -> Seek<'_> {
+        let tail = self.shipment_tail();
+        if !self.is_short_journal(tail) {
+            return Box::new(Some);
+        }
+        let recent = self.journal_rows(tail).filter(|(_, row)| row.reference.as_deref() == Some(reference));
+        let recent = span.seek_set(recent.filter_map(|(_, row)| self.order_of(&row)).collect());
+        span.seek_any([recent, self.seek_hash(hash(reference), span)])
     }
 
     fn order_of(&self, row: &JournalRow) -> Option<Version> {

@@ -119,9 +119,9 @@ tables! {
     /// this index, as well as `Postings` and `Sales`.
     CustomerOrders = 16 { name: "customer_orders", key_length: 20, hash: None, access: Seek, load: Nothing, since: Six }
     /// An index term (a bucket of items, a kind of journal entry or an order state) and a version → the term's changes
-    /// from that version on.
+    /// from that version on. For the terms of fulfilments, locations and channels, a row only marks its revision.
     Postings = 17 { name: "postings", key_length: 14, hash: None, access: Seek, load: Nothing, since: Six }
-    /// A period → its sales, in total and by item.
+    /// A period → its sales, in total and by item, and where its orders and journal entries are.
     Sales = 18 { name: "sales", key_length: 11, hash: None, access: Seek, load: Nothing, since: Six }
     /// Item number → [`StoredShelves`](super::StoredShelves).
     Shelves = 19 { name: "shelves", key_length: 8, hash: Some(Selling), access: InMemory, load: All, since: Seven }

@@ -14,12 +14,21 @@ use crate::{catalogue::Catalogue, items::view::View, selling::Selling};
 #[derive(Debug, Clone, Default)]
 pub struct Shortages {
     pub(crate) revision: Revision,
-    pub(crate) units: BTreeMap<(ItemNumber, LocationCode), u64>,
+    pub(crate) shelves: BTreeMap<ShelfId, ShortShelf>,
+}
+
+pub(crate) type ShelfId = (ItemNumber, LocationCode);
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct ShortShelf {
+    pub missing: u64,
+    /// Whether all of the shelf's committed units are missing.
+    pub is_empty: bool,
 }
 
 impl Shortages {
     pub fn is_empty(&self) -> bool {
-        self.units.is_empty()
+        self.shelves.is_empty()
     }
 }
 
@@ -45,9 +54,10 @@ impl Catalogue {
 
     fn shortages_at<'a>(&self, shelves: impl Iterator<Item = (ItemNumber, &'a LocationCode)>) -> Shortages {
         let short = shelves.filter_map(|(item_number, code)| {
-            let units = self.selling.shortage_at(&self.view, item_number, code);
-            (units > 0).then(|| ((item_number, code.clone()), units))
+            let missing = self.selling.shortage_at(&self.view, item_number, code);
+            let is_empty = || missing == self.selling.stock_at(&self.view, item_number, code).committed;
+            (missing > 0).then(|| ((item_number, code.clone()), ShortShelf { missing, is_empty: is_empty() }))
         });
-        Shortages { revision: self.applied(), units: short.collect() }
+        Shortages { revision: self.applied(), shelves: short.collect() }
     }
 }
