@@ -2,7 +2,7 @@
 
 pub(crate) mod by_token;
 pub(crate) mod held_stock;
-mod page;
+pub(crate) mod page;
 pub(crate) mod rules;
 pub(crate) mod set;
 pub(crate) mod tally;

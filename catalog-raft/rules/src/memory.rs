@@ -78,6 +78,11 @@ impl MemoryStore {
         &self.ledger
     }
 
+    #[cfg(test)]
+    pub(crate) fn ledger(&self) -> &dyn Ledger {
+        &self.ledger
+    }
+
     pub(crate) fn reports(&self) -> Reports<'_> {
         Reports::new(self.tables(), self.catalogue.applied(), Meta { level: self.level, ..self.catalogue.meta() })
             .with_shortages(self.catalogue.shortages())

@@ -31,6 +31,7 @@ mod past_orders;
 mod pauses;
 mod physical;
 mod profiles;
+mod queries;
 mod random;
 mod reconcile;
 mod refund_shares;

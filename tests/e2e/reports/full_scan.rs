@@ -37,7 +37,10 @@ pub async fn assert_reports_agree(shop: &Shop<'_>) {
         let customer = order["customer"].as_str().map(|customer| ("customer", customer.to_owned()));
         let others = [("state", text(&order["state"]).to_owned()), ("from", format!("{0}&to={0}", day(order)))];
         let ready = list(&order["to_ship"]).next().map(|_| ("ready", order["waiting_for"].is_null().to_string()));
-        add_matches(&mut of_orders, order, customer.into_iter().chain(ready).chain(others));
+        // The filter `fulfilment=unshipped` also lists partly shipped orders, so it differs from the field.
+        let shipped = order["fulfilment"].as_str().filter(|state| *state != "unshipped");
+        let shipped = shipped.map(|state| ("fulfilment", state.to_owned()));
+        add_matches(&mut of_orders, order, customer.into_iter().chain(ready).chain(shipped).chain(others));
     }
     for entry in &entries {
         add_matches(&mut of_entries, entry, [("kind", text(&entry["kind"]).to_owned())].into_iter());

@@ -11,7 +11,7 @@ use catalog_model::{
 use crate::{catalogue::Catalogue, units::Units};
 
 /// The maximum number of ids scanned for one page, because the scan blocks `apply`. An index would slow every checkout.
-const MAX_SCAN: usize = 5_000;
+pub(crate) const MAX_SCAN: usize = 5_000;
 
 impl Catalogue {
     /// A page of the holds or waiting-list entries that match `query`, in order of id.
