@@ -94,6 +94,8 @@ fn rows() -> Vec<(&'static str, Vec<u64>)> {
         ("`sku`; `product`", ["MAX_SKUS", "MAX_PRODUCTS"].map(|name| value(API, "items/query", name)).into()),
         ("a search", vec![model("words", "MAX_QUERY"), model("words", "MAX_QUERY_WORDS")]),
         ("rows scanned", vec![value(RULES, "reports", "page")]),
+        ("holds scanned", vec![value(RULES, "holds/page", "MAX_SCAN")]),
+        ("short shelves", vec![value(RULES, "reports/waiting_orders", "MAX_SOUGHT_SHELVES")]),
         ("connections |", connections),
         ("connections between", vec![value(REPLICA, "serve/peers", "MAX_CONNECTIONS")]),
         ("queued orders", vec![layout("queue")]),
@@ -111,7 +113,11 @@ fn rows() -> Vec<(&'static str, Vec<u64>)> {
 fn each_number_in_the_limits_is_its_constant() {
     let page = read("docs/limits.md");
     let mut expected = rows().into_iter();
-    for row in page.lines().filter_map(|line| line.strip_prefix("| ")).filter(|row| !row.starts_with("what |")) {
+    let (before, queries) = page.split_once("## Queries that grow").unwrap();
+    let (queries, after) = queries.split_once("\n## ").unwrap();
+    assert!(queries.contains(&format!("divided by {} ", value(RULES, "reports/postings", "BUCKETS"))));
+    let lines = before.lines().chain(after.lines());
+    for row in lines.filter_map(|line| line.strip_prefix("| ")).filter(|row| !row.starts_with("what |")) {
         let (start, constants) = expected.next().unwrap_or_else(|| panic!("add this row's constants here: {row}"));
         assert!(row.starts_with(start), "expected the row of {start}, and found: {row}");
         assert_eq!(numbers(row.split('|').nth(1).unwrap()), constants, "{row}");
