@@ -6,6 +6,10 @@ use tokio::time::Instant;
 
 use super::{gather::Gather, limits::Limits, pace::Pace};
 
+/// A batch of this weight is never delayed to collect more. Otherwise all clients end up in one batch, and the servers
+/// take turns with it while the other processors are idle. With smaller batches, their fixed cost outweighs that gain.
+const ENOUGH: usize = 64;
+
 #[derive(Debug)]
 pub(super) struct Flights {
     limits: Limits,
@@ -53,7 +57,7 @@ impl Flights {
         if self.batches > 0 && !has_room {
             return Some(Wait::ForRoom);
         }
-        let weight = self.held.0.min(batch);
+        let weight = self.held.0.min(batch).min(ENOUGH);
         let until = self.held.1;
         (queued < weight && now < until).then_some(Wait::ForMoreItems(weight, until))
     }

@@ -1,4 +1,4 @@
-//! Delays a batch briefly so that a pool of closed-loop clients stays in one batch.
+//! Delays a batch briefly so that a small pool of closed-loop clients stays in one batch.
 //!
 //! Clients that send a new request after each response tend to split into groups. Each batch is then a fraction of its
 //! possible size, at the same cost. So when the last batch in flight completes, the next batch waits for the clients

@@ -3,8 +3,8 @@
 //! A batch costs the servers as much as dozens of orders, so a delay that collects more orders pays off when CPU time
 //! is the bottleneck. When network latency is the bottleneck, a delay only adds time. As in TCP's BBR, the shortest
 //! recent call estimates the network latency, and the time above it estimates queueing. The delay is proportional to
-//! the queueing time, and to the ratio of the queueing time to the shortest call. So on one busy machine a batch waits
-//! for the batch in flight, and between zones it is sent immediately.
+//! the queueing time, and to the ratio of the queueing time to the shortest call. So on one busy machine a small batch
+//! waits for the batch in flight, and between zones it is sent immediately.
 //!
 //! Slow disks look like queueing, because a call takes between one and two syncs. But one sync serves any number of
 //! batches, and a delayed batch may miss the next sync. So the delay has an upper bound.

@@ -332,8 +332,8 @@ async fn no_batch_waits_for_distance() {
     }
 }
 
-#[tokio::test(start_paused = true)]
-async fn batches_grow_where_the_processor_is_the_limit() {
+/// The mean size of an item's batch, if `clients` send 100 items each to a server whose processor is the limit.
+async fn mean_batch(clients: u32) -> usize {
     let batcher = served(Duration::ZERO, CALL);
     let client = async |number: u32| {
         let mut sizes = 0;
@@ -343,8 +343,15 @@ async fn batches_grow_where_the_processor_is_the_limit() {
         }
         sizes
     };
-    let mean = futures::future::join_all((0..64).map(client)).await.into_iter().sum::<usize>() / 6_400;
+    futures::future::join_all((0..clients).map(client)).await.into_iter().sum::<usize>() / (100 * clients as usize)
+}
+
+#[tokio::test(start_paused = true)]
+async fn batches_grow_where_the_processor_is_the_limit_but_a_crowd_gets_several() {
+    let mean = mean_batch(64).await;
     assert!(mean >= 48, "of 64 clients, {mean} travel together");
+    let mean = mean_batch(256).await;
+    assert!((48..=128).contains(&mean), "of 256 clients, {mean} travel together");
 }
 
 /// The server responds to the first call after `first`, if given, and to no other. Returns the sizes of the batches in
