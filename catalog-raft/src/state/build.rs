@@ -10,6 +10,7 @@ use std::{
     sync::Arc,
 };
 
+use catalog_net::shortage::Resource;
 use catalog_rules::{View, rows::Table};
 use openraft::RaftSnapshotBuilder;
 use rocksdb::ReadOptions;
@@ -21,7 +22,7 @@ use super::{
     snapshot::{self, SnapshotFile, SnapshotWriter},
 };
 use crate::{
-    disk::{Db, fatal},
+    disk::Db,
     raft::TypeConfig,
     state::{Snapshot, State, column_family, read_applied},
     threads,
@@ -59,9 +60,11 @@ pub(super) async fn start(state: &State, folder: &Path) -> oneshot::Receiver<io:
     let items = state.read_lock().view();
     let target = folder.to_owned();
     let write = move |frozen: &dyn Fn()| write_snapshot(&db, items, &target, frozen);
-    threads::spawn_until_ready("snapshot", write)
-        .await
-        .unwrap_or_else(|error| fatal("no thread for a snapshot: check the limit on threads", &error))
+    threads::spawn_until_ready("snapshot", write).await.unwrap_or_else(|error| {
+        let (failed, result) = oneshot::channel();
+        let _ = failed.send(Err(io::Error::new(error.kind(), format!("this server {}", Resource::Threads))));
+        result
+    })
 }
 
 impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {

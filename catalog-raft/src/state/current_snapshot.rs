@@ -14,7 +14,7 @@ use catalog_model::Revision;
 use tokio::time::Instant;
 
 use super::snapshot::{self, Header, SnapshotFile};
-use crate::{disk::fatal, threads};
+use crate::threads;
 
 const RENEW_AFTER: Duration = Duration::from_secs(24 * 60 * 60);
 /// How long after startup a replica without any snapshot writes its first.
@@ -133,8 +133,12 @@ impl CurrentSnapshot {
         current.is_verifying = true;
         drop(current);
         let this = self.clone();
-        threads::spawn_low_priority("verify", move || this.verify(&file))
-            .unwrap_or_else(|error| fatal("no thread to verify a snapshot: check the limit on threads", &error));
+        let suspect = file.clone();
+        if threads::spawn_low_priority("verify", move || this.verify(&file)).is_err() {
+            // The process is at its limit of threads, which it reports itself. The next call tries again.
+            suspect.suspect();
+            self.lock().is_verifying = false;
+        }
     }
 
     fn verify(&self, file: &SnapshotFile) {

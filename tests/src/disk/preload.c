@@ -172,15 +172,7 @@ static void before_write(int fd, const struct stat *st, uint64_t offset, uint64_
     uint64_t old = offset < (uint64_t)st->st_size ? (uint64_t)st->st_size - offset : 0;
     if (old > length) old = length;
     void *bytes = old ? malloc(old) : NULL;
-    int reader = fd;
-    if (old) {
-        /* The program may have opened the file without the right to read. */
-        char self[64];
-        snprintf(self, sizeof self, "/proc/self/fd/%d", fd);
-        reader = syscall(SYS_openat, AT_FDCWD, self, O_RDONLY | O_CLOEXEC);
-        if (reader < 0 || syscall(SYS_pread64, reader, bytes, old, offset) != (ssize_t)old) broken(fds[fd].path);
-        syscall(SYS_close, reader);
-    }
+    if (old && syscall(SYS_pread64, fd, bytes, old, offset) != (ssize_t)old) broken(fds[fd].path);
     record(WRITE, st->st_ino, offset, length, st->st_size, fds[fd].path, NULL, bytes, old);
     free(bytes);
 }
@@ -227,14 +219,10 @@ ssize_t pwritev64(int fd, const struct iovec *parts, int count, off64_t offset) 
     return do_write(fd, parts, count, offset, 1);
 }
 
-static void before_truncate(uint64_t inode, const char *path, uint64_t size, uint64_t length) {
+static void before_truncate(int fd, uint64_t inode, const char *path, uint64_t size, uint64_t length) {
     uint64_t lost = length < size ? size - length : 0;
     char *bytes = lost ? malloc(lost) : NULL;
-    if (lost) {
-        int fd = syscall(SYS_openat, AT_FDCWD, path, O_RDONLY | O_CLOEXEC);
-        if (fd < 0 || syscall(SYS_pread64, fd, bytes, lost, length) != (ssize_t)lost) broken(path);
-        syscall(SYS_close, fd);
-    }
+    if (lost && syscall(SYS_pread64, fd, bytes, lost, length) != (ssize_t)lost) broken(path);
     record(TRUNCATE, inode, length, 0, size, path, NULL, bytes, lost);
     free(bytes);
 }
@@ -248,7 +236,7 @@ int ftruncate(int fd, off_t length) {
         fstat(fd, &st);
         char self[64];
         snprintf(self, sizeof self, "/proc/self/fd/%d", fd);
-        if (length != st.st_size) before_truncate(st.st_ino, self, st.st_size, length);
+        if (length != st.st_size) before_truncate(fd, st.st_ino, self, st.st_size, length);
     }
     int done = syscall(SYS_ftruncate, fd, length), error = errno;
     if (is_ours) pthread_mutex_unlock(&lock);
@@ -324,11 +312,16 @@ static int do_open(int dir, const char *path, int flags, mode_t mode) {
         pthread_mutex_lock(&lock);
         is_new = !inode_of(full, &st);
     }
-    if (!is_new && flags & O_TRUNC && st.st_size > 0) before_truncate(st.st_ino, full, st.st_size, 0);
-    int fd = syscall(SYS_openat, dir, path, flags, mode), error = errno;
+    /* The layer reads what a write replaces through the same descriptor, because the server may have no other. */
+    if ((flags & O_ACCMODE) == O_WRONLY) flags = (flags & ~O_ACCMODE) | O_RDWR;
+    int fd = syscall(SYS_openat, dir, path, flags & ~O_TRUNC, mode), error = errno;
     if (fd >= 0) {
         if (fd >= MAX_FDS) broken("a file descriptor beyond the table");
         fstat(fd, &st);
+        if (flags & O_TRUNC && st.st_size > 0) {
+            before_truncate(fd, st.st_ino, full, st.st_size, 0);
+            if (syscall(SYS_ftruncate, fd, 0)) broken(full);
+        }
         if (is_new && flags & O_CREAT) record(CREATE, st.st_ino, 0, 0, 0, full, NULL, NULL, 0);
         fds[fd].inode = st.st_ino;
         fds[fd].is_dir = S_ISDIR(st.st_mode);
