@@ -53,6 +53,7 @@ fn rows() -> Vec<(&'static str, Vec<u64>)> {
     let front_batches = value("order/link/src", "orders", "IN_FLIGHT") * value("order/link/src", "lib", "MAX_BATCH");
     let file = [("api/import", "MAX_FILE"), ("api/import", "UPLOAD_TIMEOUT"), ("file_reader", "MAX_TIME")];
     let file = file.into_iter().chain([("file_reader", "MAX_MEMORY"), ("file_reader", "MAX_OUTPUT")]);
+    let submit = model("protocol", "MAX_SUBMIT");
     let connections = vec![
         front("server", "connections"),
         value("order/src", "server", "connections"),
@@ -101,6 +102,7 @@ fn rows() -> Vec<(&'static str, Vec<u64>)> {
         ("queued orders", vec![layout("queue")]),
         ("orders in flight", vec![front_batches, order_batches, value(NET, "batch/pace", "MAX_IN_FLIGHT")]),
         ("commands queued", vec![value(REPLICA, "group/proposals", "MAX_WAITING")]),
+        ("the work of", vec![submit, value(RULES, "work", "TITLE_BYTES"), value(RULES, "work", "STORED_ORDER")]),
         ("streams of `/v1/watch`", vec![front("front", "MAX_WATCHERS")]),
         ("streams of `/v1/cluster`", vec![front("front", "MAX_LOOKERS")]),
         ("streams of `/v1/journal`", vec![front("front", "MAX_JOURNAL_STREAMS")]),

@@ -160,6 +160,11 @@ impl<'a> Reports<'a> {
         self.batch_within(self.tail(), self.bounds.tail) != self.tail()
     }
 
+    /// Whether some revisions that an older release has indexed still lack their marks, so that queries scan them.
+    pub fn lacks_marks(&self) -> bool {
+        self.unmarked().first().is_some()
+    }
+
     fn with_index(&mut self, at_least: Revision, read: impl FnOnce(&Self) -> Data) -> Data {
         if self.is_far_behind() {
             if self.progress.watermark <= at_least {

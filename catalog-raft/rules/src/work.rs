@@ -3,7 +3,7 @@
 //! titles are all copied into the order.
 
 use catalog_model::{
-    ItemNumber, MAX_LINES,
+    ItemNumber,
     v2::{Action, HoldPurchase, NewHold, Purchase},
 };
 
@@ -11,6 +11,8 @@ use crate::{Catalogue, items::profiles::Identifier};
 
 /// A row of an order counts once more for each so many bytes of its title.
 const TITLE_BYTES: usize = 512;
+/// The work that is assumed for a command whose outcome contains a stored order, of which only the disk knows the size.
+const STORED_ORDER: usize = 16;
 
 impl Catalogue {
     /// The estimated work of applying `action` and of sending its outcome, where a plain order of one line counts as 1.
@@ -25,8 +27,7 @@ impl Catalogue {
                 let lines = self.selling.holds.get(*hold).into_iter().flat_map(|hold| &hold.lines);
                 lines.map(|line| work_of_row(&line.title)).sum()
             }
-            // The outcome contains the whole order, whose size only the disk knows.
-            Action::Return(_) | Action::Cancel(_) | Action::Refund(_) => MAX_LINES,
+            Action::Return(_) | Action::Cancel(_) | Action::Refund(_) => STORED_ORDER,
             _ => 0,
         };
         rows.max(action.weight())

@@ -116,7 +116,7 @@ where
                 Ok(accepted) => accepted,
                 Err(error) => {
                     shortage::note_failed_accept(&error);
-                    places.make_room();
+                    places.free_a_descriptor();
                     sleep(ACCEPT_PAUSE).await;
                     continue;
                 }

@@ -165,7 +165,10 @@ impl Proposals {
             let rest = commands.split_off(count);
             match self.commit_entry(commands, weight, deadline).await {
                 Ok(entry) if committed.0.is_empty() => committed = entry,
-                Ok((answers, _)) => committed.0.extend(answers),
+                Ok((answers, timing)) => {
+                    committed.0.extend(answers);
+                    committed.1.extend(&timing);
+                }
                 Err(refusal) if committed.0.is_empty() => return Err(refusal),
                 // Any other refusal would claim that the earlier entries had no effect.
                 Err(_) => return Err(Refusal::Unknown),

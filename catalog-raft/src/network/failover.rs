@@ -225,8 +225,12 @@ impl Failover {
         membership.voter_ids().filter(|id| has_slow_disk(*id) || self.excess(*id) > tolerance(*election_min)).collect()
     }
 
+    fn has_sound_disk(&self) -> bool {
+        self.db().is_fit_to_lead() && self.damage.get().is_none()
+    }
+
     fn is_fit_to_lead(&self) -> bool {
-        self.db().is_fit_to_lead() && self.damage.get().is_none() && shortage::exhausted().is_none()
+        self.has_sound_disk() && shortage::exhausted().is_none()
     }
 
     fn pace_without(&self, left_out: NodeId) -> Option<Pace> {
@@ -247,7 +251,7 @@ impl Failover {
     /// This replica's health, which is sent in response to a probe.
     pub(super) fn condition(&self) -> Condition {
         Condition {
-            is_fit: self.is_fit_to_lead(),
+            is_fit: self.has_sound_disk(),
             sync: self.db().syncs().recent(),
             stuck: self.progress.stuck_for(),
             is_preferred: self.is_preferred.load(Relaxed),
@@ -269,13 +273,13 @@ impl Failover {
         }
     }
 
-    /// Whether the replica `id` would make a good leader: it is reachable, not slow enough to be replaced, and its disk
-    /// is not much slower than this replica's.
+    /// Whether the replica `id` would make a good leader: it is reachable, lacks no resource, is not slow enough to be
+    /// replaced, and its disk is not much slower than this replica's.
     pub fn could_lead(&self, id: NodeId) -> bool {
         let link = self.links().get(id);
         let tolerance = tolerance(self.elections.election_min);
         let has_good_disk = link.condition.is_fit && link.condition.sync <= self.db().syncs().recent() * 2 + tolerance;
-        link.failure.is_none() && has_good_disk && self.excess(id) <= tolerance
+        link.failure.is_none() && link.exhausted().is_none() && has_good_disk && self.excess(id) <= tolerance
     }
 
     /// Whether to grant `candidate` a pre-vote that Raft has approved. False during another election, and briefly for a

@@ -76,8 +76,7 @@ pub const PROBE_BYTES: usize = 1_500;
 /// appends reads as zero.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Condition {
-    /// Whether the replica could lead: its disk has space and is responsive, and it has run out of nothing else.
-    /// Releases up to 1.2.0 send only this field.
+    /// Whether the replica's disk has space and is responsive. Releases up to 1.2.0 send only this field.
     pub is_fit: bool,
     /// How long the replica's disk syncs currently take.
     pub sync: Duration,

@@ -53,8 +53,7 @@ impl Reports<'_> {
         let tails =
             [(Table::Orders, self.tail()), (Table::Journal, self.tail()), (Table::Journal, self.shipment_tail())];
         let has_rows = |(table, tail)| self.rows(table, &[], tail).next().is_some();
-        let lacks_marks = || self.unmarked().first().is_some();
-        let is_due = self.meta.level.has(Feature::Journal) && (tails.into_iter().any(has_rows) || lacks_marks());
+        let is_due = self.meta.level.has(Feature::Journal) && (tails.into_iter().any(has_rows) || self.lacks_marks());
         self.finish(is_due.then(|| self.index(self.batch_within(self.tail(), self.bounds.batch))))
     }
 

@@ -53,7 +53,7 @@ fn parts_and_rows_are_limited() {
 fn the_work_of_an_order_counts_the_parts_of_its_kits() {
     let mut shop = Shop::new(&[50; MAX_PARTS]);
     shop.ok(kits(100..101, MAX_PARTS as u64));
-    let work = |lines: &[(u64, u64)]| shop.replica.catalog.work_of(&buy(lines));
+    let work = |lines: &[(u64, u64)]| shop.replica.catalogue.work_of(&buy(lines));
     assert_eq!([work(&[(1, 9)]), work(&[(1, 1), (2, 1)]), work(&[(999, 1)])], [1, 2, 1]);
     assert_eq!(work(&[(100, 1), (1, 1)]), MAX_PARTS + 2);
 }

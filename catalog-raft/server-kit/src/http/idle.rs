@@ -90,7 +90,8 @@ impl Activity {
         self.0.must_close.notify_one();
     }
 
-    /// Returns once the connection must make room for another. A request that has arrived meanwhile is answered first.
+    /// Returns once the connection must make room for another. A request that has arrived meanwhile is answered first,
+    /// but no later one, because the place is already taken.
     pub async fn displaced(&self) {
         self.0.must_close.notified().await;
         while !self.is_idle() {

@@ -60,7 +60,7 @@ impl Places {
 
     /// A place for a new connection. `None` if all places are in use by connections that are not idle.
     pub fn take(&mut self) -> Option<Place> {
-        if !self.make_room() {
+        if !self.make_room(self.limit()) {
             return None;
         }
         self.next += 1;
@@ -69,9 +69,15 @@ impl Places {
         Some(Place { taken: self.taken.clone(), number: self.next, activity })
     }
 
-    /// Closes idle connections until one more connection fits, and returns whether it does.
-    pub fn make_room(&mut self) -> bool {
-        let limit = self.limit();
+    /// Closes at least one idle connection, if there is any. Other files may have used up the descriptors, or the limit
+    /// may have been lowered.
+    pub fn free_a_descriptor(&mut self) {
+        let open = lock(&self.taken).len();
+        self.make_room(self.limit().min(open));
+    }
+
+    /// Closes idle connections until fewer than `limit` are open, and returns whether that has succeeded.
+    fn make_room(&mut self, limit: usize) -> bool {
         let mut taken = lock(&self.taken);
         while taken.len() >= limit {
             let Some((from, number)) = self.idle.pop() else {
@@ -150,6 +156,15 @@ mod tests {
         newcomers.push(places.take().unwrap());
         assert_eq!([0, 1, 3].map(|at| is_closed(&open[at])), [false, false, true]);
         assert!(places.take().is_none(), "all others are busy, new, or just used");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_lack_of_descriptors_closes_an_idle_connection_below_the_limit_too() {
+        let mut places = places(9);
+        let open = [(); 2].map(|()| places.take().unwrap());
+        advance(Duration::from_secs(2)).await;
+        places.free_a_descriptor();
+        assert_eq!(open.each_ref().map(is_closed), [true, false]);
     }
 
     #[tokio::test(start_paused = true)]
