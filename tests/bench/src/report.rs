@@ -42,13 +42,10 @@ impl Report {
         results.busy = results.busy.max(busy);
         let mut rows = settings.rows()?;
         rows.retain(|row| *row != "baseline" && (!row.starts_with("baseline") || settings.baseline.is_some()));
-        rows.extend(
-            settings
-                .baseline
-                .as_ref()
-                .filter(|_| settings.only != ["cost"] && settings.only != ["baseline-orders"])
-                .map(|_| "baseline"),
-        );
+        let has_own_baseline = |row: &String| row == "cost" || row.starts_with("baseline-");
+        if settings.baseline.is_some() && (settings.only.is_empty() || !settings.only.iter().all(has_own_baseline)) {
+            rows.push("baseline");
+        }
         rows.retain(|row| !results.is_complete(row));
         rows.iter().for_each(|row| results.forget(row));
         if !rows.is_empty() {

@@ -7,6 +7,8 @@ use clap::{Parser, value_parser};
 
 use crate::{highlights, rows::ROWS};
 
+const NEED_BASELINE: [&str; 4] = ["baseline", "baseline-orders", "baseline-reads", "baseline-ledger"];
+
 /// Benchmarks the store: against its peers, at large sizes, and while replicas fail.
 #[derive(Debug, Clone, Parser)]
 #[command(name = "bench", version)]
@@ -40,7 +42,7 @@ pub struct Settings {
     #[arg(long)]
     pub loadgen: bool,
     /// A folder with the programs of another version. Adds the row `baseline`, which compares with them.
-    #[arg(long, required_if_eq_any(["baseline", "baseline-orders", "baseline-reads", "baseline-ledger"].map(|row| ("only", row))))]
+    #[arg(long, required_if_eq_any(NEED_BASELINE.map(|row| ("only", row))))]
     pub baseline: Option<PathBuf>,
     /// The folder for the results.
     #[arg(long, default_value = "run/bench")]
