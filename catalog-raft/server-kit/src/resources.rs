@@ -61,3 +61,17 @@ pub(crate) fn warnings<'a>(samples: impl Fn(&'static str) -> Vec<(&'a str, f64)>
     }
     warnings
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::security::report::Report;
+
+    #[test]
+    fn a_server_near_its_memory_limit_is_named_and_one_without_a_limit_is_not() {
+        let warnings = |used, limit| {
+            Report::parse(&format!("process_memory_used_bytes {used}\nprocess_memory_limit_bytes {limit}")).shortages
+        };
+        assert_eq!(warnings(80, "100.0"), ["over 80 % of the memory limit is in use: raise the limit"]);
+        assert!(warnings(79, "100.0").is_empty() && warnings(80, "+Inf").is_empty());
+    }
+}
