@@ -10,10 +10,18 @@ const PAUSE: Duration = Duration::from_secs(2);
 
 /// Renews the certificates and exchanges the authority in turn, until `is_over`. Returns how often each succeeded. A
 /// fault may keep an exchange from going on; the next one finishes it.
-pub async fn keep_exchanging(cluster: &TestCluster, is_over: impl Fn() -> bool) -> [(&'static str, u64); 2] {
+///
+/// With `keeps_authority`, it only renews. An exchange ends all connections, as it must, so with one every few seconds
+/// no message that takes longer could ever arrive.
+pub async fn keep_exchanging(
+    cluster: &TestCluster,
+    keeps_authority: bool,
+    is_over: impl Fn() -> bool,
+) -> [(&'static str, u64); 2] {
     let mut counts = [("renew", 0), ("new-authority", 0)];
+    let commands = if keeps_authority { 1 } else { counts.len() };
     while !is_over() {
-        for (command, count) in &mut counts {
+        for (command, count) in &mut counts[..commands] {
             sleep(PAUSE).await;
             if is_over() {
                 break;

@@ -131,7 +131,9 @@ async fn run(plan: Plan, folder: Arc<Mutex<Option<PathBuf>>>) -> Episode {
         office.connect(partner);
     }
     let mut made = Vec::new();
-    let exchanging = certificates::keep_exchanging(&trial.cluster, || !plan.secure || trial.now() > plan.lasts);
+    let times_a_transfer = plan.demands.as_ref().is_some_and(|demands| demands.catch_up.is_some());
+    let exchanging =
+        certificates::keep_exchanging(&trial.cluster, times_a_transfer, || !plan.secure || trial.now() > plan.lasts);
     let (FaultInjector { log, violations: exits, counts, clocks, excused, .. }, exchanged) = tokio::select! {
         both = futures::future::join(inject(&trial, &disks, &plan), exchanging) => both,
         () = backups::keep_making(&trial, &mut made) => unreachable!("it goes on for ever"),
