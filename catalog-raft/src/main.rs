@@ -3,10 +3,12 @@
 use std::{
     path::PathBuf,
     process::ExitCode,
+    thread,
     time::{Duration, SystemTime},
 };
 
 use anyhow::{Context, ensure};
+use catalog_net::shortage::Resource;
 use catalog_raft::{
     hosted, new_store,
     recover::{self, Recovered},
@@ -20,6 +22,10 @@ use server_kit::{arguments, server};
 
 /// How long the process waits for blocking tasks after the replica has shut down.
 const BLOCKING_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// How many threads RocksDB runs at once while it opens a database. If it cannot start one, it aborts the process
+/// without naming the cause.
+const ROCKSDB_THREADS: usize = 16;
 
 /// The exit status of a rescue or recovery whose backup may lack acknowledged writes, and of a drill (a trial recovery)
 /// that could not read the bucket.
@@ -185,6 +191,7 @@ fn run(args: server::Args, pod: Pod, restore: Option<PathBuf>, is_new_store: boo
     }));
     describe_panics_in_rules();
     server::watch_limits();
+    ensure!(can_start_threads(ROCKSDB_THREADS), "this replica {}", Resource::Threads);
     let runtime = server::blocking_runtime(&layout)?;
     if pod.host.is_some() {
         // The task's error can be ignored: it means unusable certificates, which the replica itself reports.
@@ -200,6 +207,12 @@ fn run(args: server::Args, pod: Pod, restore: Option<PathBuf>, is_new_store: boo
     // A snapshot installation may still be running. It is safe to abandon, since the next start repeats it.
     runtime.shutdown_timeout(BLOCKING_TIMEOUT);
     result.map_err(|error| if replica::is_permanent(&error) { server::permanent(error) } else { error })
+}
+
+/// Whether the process may have `count` more threads at once.
+fn can_start_threads(count: usize) -> bool {
+    let start = || thread::Builder::new().spawn(move || can_start_threads(count - 1));
+    count == 0 || start().is_ok_and(|thread| thread.join().unwrap_or(false))
 }
 
 /// The layout's entry for the replica that `-i` selects.

@@ -157,7 +157,7 @@ impl ProcessLimit {
             Some(PathBuf::from(format!("{root}{path}")))
         };
         let parent = of_version(":pids:", "/sys/fs/cgroup/pids").or_else(|| of_version("0::", "/sys/fs/cgroup"))?;
-        let limit = Self { folder: parent.join(format!("catalog-store-test-{}", std::process::id())), parent };
+        let limit = Self { folder: parent.join(cluster.cluster.run_dir.file_name()?), parent };
         fs::create_dir(&limit.folder).ok()?;
         for node in nodes {
             fs::write(limit.folder.join("cgroup.procs"), cluster.cluster.process(node)?.pid().to_string()).ok()?;
@@ -202,4 +202,18 @@ async fn servers_that_cannot_start_threads_say_so_and_the_leader_is_replaced() {
     })
     .await;
     cluster.wait_equal_hashes().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_replica_with_too_few_threads_to_start_names_the_limit() {
+    let cluster = TestCluster::prepare("few-threads", &Options::single()).await;
+    let Some(limit) = ProcessLimit::reached_by(&cluster, &[]) else {
+        return tests::skip("no control group with a limit on processes can be made here");
+    };
+    fs::write(limit.folder.join("pids.max"), "16").unwrap();
+    let script = r#"echo $$ >"$0/cgroup.procs" && exec bin/catalog-raft -c layout.toml --run-dir ."#;
+    let mut replica = Command::new("sh");
+    replica.args(["-c", script]).arg(&limit.folder).current_dir(&cluster.cluster.run_dir).kill_on_drop(true);
+    let said = String::from_utf8(replica.output().await.unwrap().stderr).unwrap();
+    assert!(said.contains("this replica cannot start threads: raise its limit of processes"), "{said}");
 }
