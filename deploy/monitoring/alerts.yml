@@ -125,7 +125,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has run out of {{ $labels.resource }}."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-server-has-run-out-of-files-threads-or-ports
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-server-has-run-out-of-a-resource
 
       - alert: CatalogServerRestarting
         expr: changes(process_start_time_seconds{job="catalog-store"}[30m]) >= 3

@@ -12,8 +12,8 @@ use crate::{
 /// All rows, each with its groups.
 pub static ROWS: [(&str, &[&str]); 48] = [
     ("item", &["peers", "shop"]),
-    ("stock", &["peers", "shop"]),
     ("lists", &["peers", "shop"]),
+    ("stock", &["peers", "shop"]),
     ("order", &["peers", "shop"]),
     ("databases", &["peers", "shop"]),
     ("arrivals", &["peers", "shop"]),
