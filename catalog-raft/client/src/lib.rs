@@ -95,13 +95,13 @@ pub mod v2 {
         MAX_KITS_OF_PART, MAX_LINE_ID, MAX_LOCATION_CODE, MAX_LOCATION_CODES, MAX_LOCATIONS, MAX_NAMED_TEXTS,
         MAX_OPTION_BYTES, MAX_PARTS, MAX_PLACES, MAX_REASON, MAX_REFERENCES, MAX_ROWS, MAX_SHIPMENT_LINES,
         MAX_SHIPMENTS, MAX_SUMMARY_TOPICS, MAX_WAIT_SECONDS, MAX_WARNINGS, MatchedLine, NamedTexts, NewHold, NewItem,
-        NewPart, Opening, OrderDetails, OrderQuery, OrderState, OrderWarning, Outcome, Profile, ProfilePatch, Purchase,
-        QuantityUpdate, REQUEST, RESPONSE, ReadAnswer, ReadScope, Reallocation, Refund, Request, Response,
-        RetentionStatus, Return, RowFault, SALES_STEP_MS, SaleFilter, SaleState, Sales, SalesQuery, Sells, ShelfChange,
-        Shipment, ShipmentChange, ShipmentRecord, Shipping, Shop, ShopPatch, SkuLine, Sort, SortField, Sourcing,
-        StockCount, Submitted, Sum, Terms, Totals, Transfer, Transferred, UnrecognizedOutcome, Wait, WaitingList,
-        WarehouseCount, WarehouseFault, WarehouseRefusal, WarehouseStock, WarningKind, Withdrawal, channel_order_id,
-        is_location_code,
+        NewPart, Opening, OrderDetails, OrderQuery, OrderState, OrderWarning, Outcome, PastShelf, PastStock,
+        PastStockQuery, Profile, ProfilePatch, Purchase, QuantityUpdate, REQUEST, RESPONSE, ReadAnswer, ReadScope,
+        Reallocation, Refund, Request, Response, RetentionStatus, Return, RowFault, SALES_STEP_MS, SaleFilter,
+        SaleState, Sales, SalesQuery, Sells, ShelfChange, Shipment, ShipmentChange, ShipmentRecord, Shipping, Shop,
+        ShopPatch, SkuLine, Sort, SortField, Sourcing, StockCount, Submitted, Sum, Terms, Totals, Transfer,
+        Transferred, UnrecognizedOutcome, Wait, WaitingList, WarehouseCount, WarehouseFault, WarehouseRefusal,
+        WarehouseStock, WarningKind, Withdrawal, channel_order_id, is_location_code,
     };
 
     /// Conversions between the `v2` types and the frozen types in the crate's root.

@@ -19,6 +19,7 @@ mod locations;
 mod message;
 mod notes;
 mod outcome;
+mod past_stock;
 mod profile;
 mod query;
 mod read;
@@ -56,6 +57,7 @@ pub use self::{
     message::{REQUEST, RESPONSE, ReadAnswer, Request, Response, Submitted},
     notes::{Notes, ShortLine},
     outcome::{Annotated, Answer, Blocked, Outcome, RowFault, UnrecognizedOutcome},
+    past_stock::{PastShelf, PastStock, PastStockQuery},
     profile::{
         MAX_ATTRIBUTE_BYTES, MAX_FORMER_CURRENCIES, MAX_IDENTIFIER, MAX_NAMED_TEXTS, MAX_OPTION_BYTES, NamedTexts,
         Profile, ProfilePatch, Shop, ShopPatch,

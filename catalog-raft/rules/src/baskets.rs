@@ -9,6 +9,7 @@
 
 pub(crate) mod account;
 pub(crate) mod amounts;
+pub(crate) mod discounts;
 mod refund_shares;
 pub(crate) mod rows;
 pub(crate) mod selection;

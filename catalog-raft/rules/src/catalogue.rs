@@ -38,7 +38,7 @@ use crate::{
     level::{Feature, Level},
     limits::Limits,
     progress::Progress,
-    rows::{self, Hashes, IdempotencyKeys, JournalStart, Meta, RowWrite},
+    rows::{self, Hashes, IdempotencyKeys, Meta, RowWrite},
     selling::Selling,
     waiting::{WaitingCounts, advance::advance, pause::pause_sales},
     warehouse::quantity_update,
@@ -159,12 +159,9 @@ impl Catalogue {
         if level.has(Feature::GroupId) && self.group == 0 {
             self.group = group_id(index, time_ms, commands);
         }
-        if level.has(Feature::Journal) && self.selling.journal.since == 0 {
-            self.selling.journal = JournalStart { since: index, opened_to: Some(0) };
-        }
-        if level.has(Feature::ShelvesInJournal) && self.selling.shelves_since == 0 {
-            self.selling.shelves_since = index;
-        }
+        // Raft's internal entries have no timestamp, which new holds and journal entries need.
+        let has_time = time_ms > 0 || !commands.is_empty();
+        self.begin_journal(index, has_time.then_some(time_ms));
         let mut changes = EntryChanges::new(index, time_ms, level);
         if self.selling.must_pause_sales && time_ms > 0 {
             let mut context = self.context(&mut changes, ledger);
@@ -186,8 +183,7 @@ impl Catalogue {
             answers.push(answer);
         }
         observe(Progress::AfterCommands);
-        // Skip Raft's internal entries: they have no timestamp, which new holds and journal entries need.
-        if level.has(Feature::Journal) && (time_ms > 0 || !commands.is_empty()) {
+        if level.has(Feature::Journal) && has_time {
             changes.version.n = first_n + commands.len() as u32;
             self.take_steps(&mut changes, ledger)?;
         }
@@ -269,6 +265,7 @@ impl Catalogue {
             erased_at: self.selling.erased_at,
             retention: self.selling.retention,
             shelves_since: self.selling.shelves_since,
+            shelves_since_ms: self.selling.shelves_since_ms,
             shipments_since: self.selling.shipments_since,
             must_pause_sales: self.selling.must_pause_sales,
             parent_group: self.parent_group,

@@ -96,6 +96,7 @@ pub(crate) fn report(context: &mut Context<'_>, report: &ChannelReport) -> Resul
     let version = order.as_ref().map_or(context.changes.version, |order| order.version);
     count_for_limits(context, version, &before, &now)?;
     plan.apply(context, id, &mut now, entries, true);
+    money::book_discounts(context, &before, &mut now);
     if !is_level_nine {
         let warnings = warnings::of_version(context, version, &before, &mut now)?;
         context.warn(id, &mut now, warnings);

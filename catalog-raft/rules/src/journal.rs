@@ -6,11 +6,12 @@
 //! has passed it, or if it has changed since the journal began.
 
 use catalog_model::{
-    Item, ItemNumber, OrderId,
+    Item, ItemNumber, OrderId, Revision,
     v2::{EntryKind, JournalLine, LocationCode, MAIN, ShipmentRecord},
 };
 
 use crate::{
+    catalogue::Catalogue,
     context::Context,
     items::stock::stock_of,
     level::Feature,
@@ -71,6 +72,23 @@ pub(crate) fn share_changes(whole: &JournalLine, rows: &mut [JournalLine]) {
     }
 }
 
+impl Catalogue {
+    /// Records from when on the journal and its shelf changes are written, if the log entry `index` is the first of a
+    /// feature level that has them.
+    pub(crate) fn begin_journal(&mut self, index: Revision, time_ms: Option<u64>) {
+        let Self { selling, view, level, .. } = self;
+        if level.has(Feature::Journal) && selling.journal.since == 0 {
+            selling.journal = JournalStart { since: index, opened_to: Some(0) };
+        }
+        if level.has(Feature::ShelvesInJournal) && selling.shelves_since == 0 {
+            selling.shelves_since = index;
+        }
+        if level.has(Feature::ShelvesInJournal) && selling.shelves_since_ms.is_none() {
+            selling.shelves_since_ms = time_ms.map(|time_ms| if view.was_ever_filled() { time_ms } else { 0 });
+        }
+    }
+}
+
 impl Context<'_> {
     /// Adds a journal entry for the current command. Does nothing at feature levels without a journal.
     pub fn journal(&mut self, kind: EntryKind, order: Option<OrderId>, mut lines: Vec<JournalLine>) {
@@ -110,6 +128,16 @@ impl Context<'_> {
             && let Some(row) = self.changes.journal.get_mut(&self.changes.version)
         {
             row.withdrawn = Some((item.title.clone(), options.unwrap_or_default()));
+        }
+    }
+
+    /// Notes in the current command's journal row that the item was untracked until now, so that a report of past stock
+    /// can mark it.
+    pub fn journal_untracked(&mut self, item_number: ItemNumber) {
+        if self.has(Feature::ShelvesInJournal)
+            && let Some(row) = self.changes.journal.get_mut(&self.changes.version)
+        {
+            row.were_untracked.push(item_number);
         }
     }
 

@@ -4,14 +4,14 @@ use std::{collections::BTreeMap, io, sync::Arc};
 
 use catalog_model::{
     CommandId, KeyOrigin, Order, OrderId, Revision,
-    v2::{Action, Command, Data, ReadScope, legacy::Downgrade},
+    v2::{Action, Command, Data, PastStockQuery, ReadScope, legacy::Downgrade},
 };
 
 use crate::{
     catalogue::{Applied, Catalogue},
     ledger::{IdempotencyKeyRow, Ledger},
     level::Level,
-    reports::{IndexBatch, Reports, Rows, Tables, erased_rows},
+    reports::{IndexBatch, LaterChanges, Reports, Rows, Tables, erased_rows},
     rows::{self, Meta, RowWrite, Table},
 };
 
@@ -127,6 +127,7 @@ impl MemoryStore {
             ReadScope::Orders(_) | ReadScope::Journal(_) | ReadScope::Sales(_) | ReadScope::ErasurePreview(_) => {
                 self.reports().read(scope, catalogue.applied(), Some(catalogue.items())).expect(INTACT).1
             }
+            ReadScope::PastStock(query) => self.past_stock(query),
             ReadScope::Hold(id) => Data::Hold(catalogue.hold(*id, ledger).expect(INTACT).map(Box::new)),
             ReadScope::Holds(query) => catalogue.hold_page(query),
             ReadScope::WaitingList(number) => Data::WaitingList(catalogue.waiting_list(*number)),
@@ -138,6 +139,18 @@ impl MemoryStore {
             ReadScope::Changes(query) => Data::Changes(catalogue.items().changes(catalogue.group(), query)),
             ReadScope::Webhooks => Data::Webhooks(catalogue.webhooks().map(|it| it.webhook.clone()).collect()),
             _ => unreachable!("the lint above keeps this match complete"),
+        }
+    }
+
+    fn past_stock(&self, query: &PastStockQuery) -> Data {
+        let present = self.catalogue.present_shelves(query.after);
+        let mut changes = LaterChanges::new(query.time_ms);
+        loop {
+            let step = self.reports().past_stock(query, &present, &mut changes).expect(INTACT);
+            match step.expect("nothing else advances the changes").1 {
+                Data::PastStock(page) if page.percent < 100 => {}
+                data => return data,
+            }
         }
     }
 }

@@ -16,19 +16,23 @@
 
 mod aged_orders;
 mod channels;
+mod discounts;
 mod figures;
 mod indexer;
 mod journal;
 mod journal_plan;
+mod later_changes;
 mod marks;
 mod names;
 mod order_plan;
 mod orders;
+mod past_stock;
 mod periods;
 mod postings;
 mod sales;
 mod scan;
 mod seek;
+mod shelf_changes;
 mod shipments;
 mod waiting_orders;
 
@@ -47,10 +51,12 @@ pub(crate) use self::postings::bucket_of;
 pub use self::{
     aged_orders::new_survey,
     indexer::IndexBatch,
+    later_changes::LaterChanges,
     postings::{erased_rows, is_erased},
     sales::check_sales_query,
 };
 use self::{indexer::Progress, order_plan::RecentChange, scan::Span};
+pub use crate::stock::PresentShelves;
 use crate::{
     items::view::View,
     level::Feature,
@@ -149,7 +155,9 @@ impl<'a> Reports<'a> {
             ReadScope::Orders(query) if query.shipment_reference.is_some() => self.orders_by_shipment(query, at_least),
             ReadScope::Orders(query) => self.with_index(at_least, |reports| reports.order_page(query)),
             ReadScope::Journal(query) => self.journal(query, at_least),
-            ReadScope::Sales(query) => self.with_index(at_least, |reports| Data::Sales(reports.sales(query, items))),
+            ReadScope::Sales(query) => self.with_index(at_least, |reports| {
+                reports.wait_for_discounts().unwrap_or_else(|| Data::Sales(reports.sales(query, items)))
+            }),
             _ => return Err(io::ErrorKind::InvalidInput.into()),
         };
         self.finish((self.revision, data))
@@ -160,9 +168,9 @@ impl<'a> Reports<'a> {
         self.batch_within(self.tail(), self.bounds.tail) != self.tail()
     }
 
-    /// Whether some revisions that an older release has indexed still lack their marks, so that queries scan them.
-    pub fn lacks_marks(&self) -> bool {
-        self.unmarked().first().is_some()
+    /// Whether some revisions that an older release has indexed still lack their marks or their discounts.
+    pub fn has_older_gaps(&self) -> bool {
+        [self.unmarked(), self.unindexed_discounts(self.progress.watermark)].iter().any(|gap| gap.first().is_some())
     }
 
     fn with_index(&mut self, at_least: Revision, read: impl FnOnce(&Self) -> Data) -> Data {

@@ -265,6 +265,7 @@ impl Restore {
         catalogue.selling.clock = meta.clock;
         catalogue.selling.retention = meta.retention;
         catalogue.selling.shelves_since = meta.shelves_since;
+        catalogue.selling.shelves_since_ms = meta.shelves_since_ms;
         catalogue.selling.shipments_since = meta.shipments_since;
         catalogue.selling.journal = meta.journal;
         catalogue.selling.erased_at = meta.erased_at;

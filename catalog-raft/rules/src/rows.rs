@@ -17,7 +17,7 @@ mod webhook;
 mod write;
 
 pub use encoding::FORMAT;
-pub use journal::{JournalRow, JournalStart, StoredEntry};
+pub use journal::{DiscountShare, JournalRow, JournalStart, StoredEntry};
 pub use keys::{
     customer_key, id_key, item_key, read_id_key, read_item_key, read_revision_key, read_version_key, revision_key,
     version_key,

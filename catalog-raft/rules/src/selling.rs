@@ -36,6 +36,7 @@ pub(super) struct Selling {
     pub waiting: Waiting,
     pub journal: JournalStart,
     pub shelves_since: Revision,
+    pub shelves_since_ms: Option<u64>,
     pub shipments_since: Option<Version>,
     pub erased_at: Revision,
     pub retention: Option<Retention>,

@@ -34,6 +34,7 @@ mod holds;
 mod loading;
 mod movement;
 mod permit;
+mod present;
 mod quantities;
 mod shelf_set;
 mod tracking;
@@ -41,6 +42,7 @@ mod unsettled;
 mod untracked;
 mod withdrawal;
 
+pub use self::present::PresentShelves;
 pub(crate) use self::{
     accounts::{Account, Cause, Movement},
     permit::Permit,

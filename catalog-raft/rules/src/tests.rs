@@ -26,6 +26,7 @@ mod kit_limits;
 mod level_five;
 mod merchant;
 mod model;
+mod month_end;
 mod open_orders;
 mod past_orders;
 mod pauses;

@@ -56,6 +56,7 @@ pub fn is_bulk(scope: &ReadScope) -> bool {
         ReadScope::Orders(_)
         | ReadScope::Journal(_)
         | ReadScope::Sales(_)
+        | ReadScope::PastStock(_)
         | ReadScope::Changes(_)
         | ReadScope::ErasurePreview(_)
         | ReadScope::ItemSummary(_) => true,

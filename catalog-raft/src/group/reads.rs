@@ -2,6 +2,7 @@
 //! revision, or linearizably, from a state that includes every acknowledged write.
 
 mod parts;
+mod past_stock;
 mod reports;
 
 use std::{
@@ -27,6 +28,7 @@ use server_kit::bulk::{BulkPool, is_bulk};
 use tokio::time::{Instant, timeout_at};
 
 pub use self::parts::Parts;
+use self::past_stock::OpenReports;
 use crate::{
     disk::Stall,
     group::{
@@ -54,6 +56,7 @@ pub struct Reads {
     state: Arc<State>,
     bulk: BulkPool,
     indexer: Indexer,
+    open_reports: OpenReports,
     /// The client that a follower uses to reach the leader for linearizable reads.
     peers: CatalogClient,
     fault: Arc<Fault>,
@@ -83,7 +86,20 @@ impl Reads {
         let indexer = Indexer::start(&state);
         let fault = integrity.fault();
         let clocks = integrity.clocks().clone();
-        Self { name: name.into(), bulk, indexer, raft, leadership, state, peers, fault, clocks, is_loaded, load_error }
+        Self {
+            name: name.into(),
+            bulk,
+            indexer,
+            open_reports: OpenReports::start(),
+            raft,
+            leadership,
+            state,
+            peers,
+            fault,
+            clocks,
+            is_loaded,
+            load_error,
+        }
     }
 
     /// Records that the first items are loaded.

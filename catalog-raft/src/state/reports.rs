@@ -7,12 +7,12 @@ mod tests;
 use std::{io, sync::atomic::Ordering::SeqCst};
 
 use catalog_model::{
-    OrderId, Revision,
-    v2::{Absence, Data, ErasureStep, OrderDetails, ReadScope},
+    ItemNumber, OrderId, Revision,
+    v2::{Absence, Data, ErasureStep, OrderDetails, PastStockQuery, ReadScope},
 };
 use catalog_rules::{
     Shortages, View,
-    reports::{Reports, Rows, Tables},
+    reports::{LaterChanges, PresentShelves, Reports, Rows, Tables},
     rows::Table,
 };
 use rocksdb::{Direction, IteratorMode, Snapshot};
@@ -69,6 +69,23 @@ impl State {
         shortages: Shortages,
     ) -> Result<(Revision, Data), Installing> {
         Ok(or_fatal(self.tables()?.reports().with_shortages(shortages).read(scope, at_least, items)))
+    }
+
+    /// The shelves of the items above `after`, at a revision that the database has too.
+    pub fn present_shelves(&self, after: ItemNumber) -> Result<PresentShelves, Installing> {
+        let catalog = self.readable()?;
+        self.write_deferred();
+        Ok(catalog.present_shelves(after))
+    }
+
+    /// See [`Reports::past_stock`].
+    pub fn past_stock(
+        &self,
+        query: &PastStockQuery,
+        present: &PresentShelves,
+        changes: &mut LaterChanges,
+    ) -> Result<Option<(Revision, Data)>, Installing> {
+        Ok(or_fatal(self.tables()?.reports().past_stock(query, present, changes)))
     }
 
     /// See [`Reports::next_erasure_step`]. The rows of the previous step must be [written](State::written_revision).

@@ -8,6 +8,7 @@ use super::{
     changes::ChangeQuery,
     journal::{EntryKind, JournalQuery},
     locations::LocationCode,
+    past_stock::PastStockQuery,
     retention::ErasurePreviewQuery,
     sales::SalesQuery,
     sorting::Sort,
@@ -58,6 +59,8 @@ pub enum ReadScope {
     /// The hashes of the API tokens that have been revoked.
     #[doc(hidden)]
     RemovedTokens(RemovedTokenQuery),
+    /// A page of the stock that was on each shelf at a past time.
+    PastStock(PastStockQuery),
 }
 
 impl ReadScope {
@@ -78,6 +81,7 @@ impl ReadScope {
             Self::RemovedTokens(query) => query.min_level().max(10),
             Self::ErasurePreview(query) => query.min_level().max(10),
             Self::Retention | Self::Holders => 10,
+            Self::PastStock(query) => query.min_level().max(11),
             Self::ItemSummary(query) => query.min_level().max(7),
             Self::Item(_) | Self::Order(_) | Self::Hold(_) | Self::Stock(_) | Self::Shop | Self::WaitingList(_) => 0,
         }

@@ -11,6 +11,7 @@ use super::{
     hold_release::Holder,
     journal::{Cursor, JournalPage},
     kits::KitPart,
+    past_stock::PastStock,
     profile::{NamedTexts, Profile, Shop},
     query::OrderState,
     retention::{ErasureSurvey, RetentionStatus},
@@ -99,6 +100,8 @@ pub enum Data {
     /// The hashes of the API tokens that have been revoked.
     #[doc(hidden)]
     RemovedTokens(Vec<TokenHash>),
+    /// A page of the stock at a past time.
+    PastStock(Box<PastStock>),
 }
 
 /// The maximum number of topics in an [`ItemSummary`].

@@ -84,6 +84,8 @@ record! {
         /// Later adjustments of the item's sales amount: price corrections by sales channels, and shares of refunds
         /// that moved between items.
         corrected: i128 = (tag 5, level 10),
+        /// The item's share of the orders' discounts. The sold amount is what was left after them.
+        discounted: i128 = (tag 6, level 11),
     }
 }
 
@@ -108,5 +110,8 @@ record! {
         refunded: Vec<u128> = (tag 3, level 10),
         /// The net amount of price corrections in each period. Empty if no period has a correction.
         corrected: Vec<i128> = (tag 4, level 10),
+        /// The discounts of each period, which the sold amounts already exclude. Negative if sales channels took back
+        /// more discounts than were given. Empty if no period has a discount, and below feature level 11.
+        discounted: Vec<i128> = (tag 5, level 11),
     }
 }

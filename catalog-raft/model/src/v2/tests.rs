@@ -246,6 +246,7 @@ fn reads_keep_their_bytes() {
         (ReadScope::Retention, "0f"),
         (ReadScope::Holders, "10"),
         (ReadScope::RemovedTokens(RemovedTokenQuery::new(5)), "110500"),
+        (ReadScope::PastStock(PastStockQuery::new(1, 2, 5)), "1201020500"),
     ]);
     variants_keep(&[
         (Data::Item(None), "0000"),
@@ -272,6 +273,10 @@ fn reads_keep_their_bytes() {
         ),
         (Data::Holders(vec![Holder::new(None, 1, 2, 3)]), "13010001020300"),
         (Data::RemovedTokens(vec![]), "1400"),
+        (
+            Data::PastStock(Box::new(PastStock::new(vec![PastShelf::new(7, "a".into(), 2, 3)], Some(7), 100))),
+            "150107016102030001076400",
+        ),
     ]);
     keeps(&ItemDetails { stock: Some(STOCK), ..item() }, "07016101620102030401010401020300");
 }

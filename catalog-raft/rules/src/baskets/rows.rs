@@ -49,7 +49,7 @@ pub(crate) fn prices_of(line: &BasketLine, part: usize, units: Range<u64>) -> Ve
     prices.filter(|units| units.quantity > 0).collect()
 }
 
-fn weights_of(parts: &[OrderLine]) -> Vec<u64> {
+pub(super) fn weights_of(parts: &[OrderLine]) -> Vec<u64> {
     let are_free = parts.iter().all(|part| part.unit_cost == 0);
     parts.iter().map(|part| if are_free { part.quantity } else { part.quantity * part.unit_cost }).collect()
 }

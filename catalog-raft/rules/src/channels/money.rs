@@ -15,9 +15,12 @@ use super::{
 use crate::{
     baskets::{
         amounts::{checked_sum, worth},
+        discounts::{difference, discounts_of},
         rows::{basket_of, prices_of},
     },
+    context::Context,
     items::view::View,
+    level::Feature,
     rows::OrderExtras,
     sale::price::take_off,
     units::Units,
@@ -99,6 +102,25 @@ pub(super) fn update_basket(view: &View, extras: &mut OrderExtras) -> Result<(),
     let (basket, _) = basket_of(lines)?;
     Arc::make_mut(extras.terms.get_or_insert_default()).basket = needs_basket.then(|| Box::new(basket));
     Ok(())
+}
+
+/// Adds the change of the order's discount to the journal row of its new version. As in any order, a cancellation
+/// leaves the discount as it was. A version after a cancellation sells everything again, and so has its whole discount.
+pub(super) fn book_discounts(context: &mut Context<'_>, before: &OrderExtras, now: &mut OrderExtras) {
+    if !context.has(Feature::DiscountsInSales) {
+        return;
+    }
+    let earlier = discounts_of(before);
+    let current = discounts_of(now);
+    if earlier.is_empty() && current.is_empty() {
+        return;
+    }
+    if let Some(row) = context.changes.journal.get_mut(&context.changes.version)
+        && !(now.cancelled && before.stored_report().has_sales)
+    {
+        row.discounts = difference(if before.cancelled { &[] } else { &earlier }, &current);
+    }
+    now.report.as_mut().expect("it has a report").first_discounts.get_or_insert(earlier);
 }
 
 /// Records the order's returned units and credits. Call this after its stock sources are updated. A cancellation

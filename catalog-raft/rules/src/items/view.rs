@@ -168,6 +168,19 @@ impl View {
         self.rows.above(after).filter_map(|(_, kept)| kept.row.live())
     }
 
+    /// The numbers above `after` of all items, including withdrawn ones, in order.
+    pub(crate) fn numbers_above(&self, after: ItemNumber) -> impl Iterator<Item = ItemNumber> {
+        self.rows.above(after).map(|(item_number, _)| item_number)
+    }
+
+    /// The revision of the item's withdrawal, unless the item is live or was withdrawn below feature level 7.
+    pub(crate) fn withdrawn_at(&self, item_number: ItemNumber) -> Option<Revision> {
+        match self.rows.get(item_number)?.row {
+            Row::WithdrawnAt(revision) => Some(revision),
+            Row::Live(_) | Row::Withdrawn => None,
+        }
+    }
+
     /// The time at which the item's sale opens, or `None` if it is already open.
     pub(crate) fn opens_at_ms(&self, item_number: ItemNumber) -> Option<u64> {
         self.profiles.get(item_number)?.opens_at_ms()

@@ -136,4 +136,6 @@ features! {
     ChangedParts: Eleven,
     /// A channel's cancellation is recorded even if its discount is too large or it lacks prices.
     UnpricedCancellations: Eleven,
+    /// The journal records how each version of a channel order changes its discount, and sales reports sum discounts.
+    DiscountsInSales: Eleven,
 }

@@ -8,6 +8,8 @@ use catalog_model::{
     v2::{EntryKind, JournalLine, Sum, Totals},
 };
 
+use crate::rows::DiscountShare;
+
 /// One kind of sales total. The discriminants are part of stored keys, so they must not change.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Column {
@@ -20,6 +22,9 @@ pub(super) enum Column {
     Corrections = 6,
     CorrectionsByKit = 7,
     CorrectionsInKits = 8,
+    Discounts = 9,
+    DiscountsByKit = 10,
+    DiscountsInKits = 11,
 }
 
 impl Column {
@@ -32,15 +37,18 @@ impl Column {
                 Goods,
                 Refunds,
                 Corrections,
+                Discounts,
                 GoodsByKit,
                 RefundsByKit,
                 CorrectionsByKit,
+                DiscountsByKit,
                 GoodsInKits,
                 RefundsInKits,
                 CorrectionsInKits,
+                DiscountsInKits,
             ]
         } else {
-            &[Goods, Refunds, Corrections]
+            &[Goods, Refunds, Corrections, Discounts]
         }
     }
 }
@@ -73,12 +81,25 @@ pub(super) fn bookings(
     bookings.into_iter().flatten().filter(|(_, _, totals)| *totals != Totals::default())
 }
 
+/// Like [`bookings`], for a share of a discount. A discount that is lowered is put in `Totals::returned`.
+pub(super) fn discount_bookings(share: &DiscountShare) -> impl Iterator<Item = (Column, ItemNumber, Totals)> + use<> {
+    let sum = |amount: i64| Sum { units: 0, amount: amount.max(0).unsigned_abs().into() };
+    let totals = Totals { sold: sum(share.amount), returned: sum(-share.amount) };
+    let bookings = [
+        Some((Column::Discounts, share.item_number, totals)),
+        share.kit.map(|kit| (Column::DiscountsByKit, kit, totals)),
+        share.kit.map(|_| (Column::DiscountsInKits, share.item_number, totals)),
+    ];
+    bookings.into_iter().flatten()
+}
+
 /// The totals in one row of a sales report.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Figures {
     pub totals: Totals,
     pub refunded: u128,
     pub corrected: i128,
+    pub discounted: i128,
 }
 
 impl Figures {
@@ -98,6 +119,8 @@ impl Figures {
             Column::RefundsInKits => self.refunded -= totals.returned.amount,
             Column::Corrections | Column::CorrectionsByKit => self.corrected += balance,
             Column::CorrectionsInKits => self.corrected -= balance,
+            Column::Discounts | Column::DiscountsByKit => self.discounted += balance,
+            Column::DiscountsInKits => self.discounted -= balance,
         }
     }
 }

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     Reports,
     channels::{channel_of, channel_rows},
+    discounts::first_discounts,
     marks::NewMarks,
     order_plan::RETURNS,
     periods::{NewSales, Sale},
@@ -53,7 +54,8 @@ impl Reports<'_> {
         let tails =
             [(Table::Orders, self.tail()), (Table::Journal, self.tail()), (Table::Journal, self.shipment_tail())];
         let has_rows = |(table, tail)| self.rows(table, &[], tail).next().is_some();
-        let is_due = self.meta.level.has(Feature::Journal) && (tails.into_iter().any(has_rows) || self.lacks_marks());
+        let is_due =
+            self.meta.level.has(Feature::Journal) && (tails.into_iter().any(has_rows) || self.has_older_gaps());
         self.finish(is_due.then(|| self.index(self.batch_within(self.tail(), self.bounds.batch))))
     }
 
@@ -76,6 +78,7 @@ impl Reports<'_> {
         // Order extras are large, so index them while streaming instead of collecting them.
         let mut all_extras = self.values::<OrderExtras>(Table::OrderExtras, span).inspect(&mut add_extras).peekable();
         let mut reported = BTreeSet::new();
+        let mut has_discounts = false;
         for (version, row, order) in span.join(self.journal_rows(span), self.orders(span)) {
             if let Some(row) = row {
                 for entry in &row.entries {
@@ -85,6 +88,7 @@ impl Reports<'_> {
                     }
                 }
                 marks.add_journal_row(self, version, &row);
+                has_discounts |= !row.discounts.is_empty();
                 self.sales_in(&row).for_each(|sale| sales.add(sale));
                 returned.extend(self.returned_orders(&row));
                 reported.extend(self.reported_orders(&row));
@@ -105,6 +109,7 @@ impl Reports<'_> {
                 sales.add(Sale { channel: extras.and_then(channel_of).cloned(), ..sale });
             }
             if let Some(extras) = extras {
+                has_discounts |= !first_discounts(extras).is_empty();
                 self.kit_sales_of(&order, extras).into_iter().for_each(|sale| sales.add(sale));
             }
         }
@@ -117,7 +122,9 @@ impl Reports<'_> {
         customers.sort_unstable();
         let customers = customers.iter().map(|key| RowWrite::put(Table::CustomerOrders, key, &(), 24)).collect();
 
+        let discounts = self.index_discounts(&mut sales, span, has_discounts);
         let mut rows = sales.into_rows(self);
+        rows.extend(discounts);
         rows.extend(postings.into_rows());
         rows.extend(references);
         rows.extend(marks.into_rows(self, progress.watermark));

@@ -1,12 +1,10 @@
 //! Pages of the journal: the stored entries, merged with the orders of the ledger.
 
-use std::collections::BTreeMap;
-
 use catalog_model::{
     Order, OrderLine, Revision, Version,
     protocol::CHUNK,
     v2::{
-        Cursor, Data, EntryKind, JournalEntry, JournalLine, JournalPage, JournalQuery, LocationCode, MAIN, ShelfChange,
+        Cursor, Data, EntryKind, JournalEntry, JournalLine, JournalPage, JournalQuery, LocationCode, MAIN,
         is_channel_order_id,
     },
 };
@@ -17,6 +15,7 @@ use super::{
     journal_plan::wants,
     orders::sku_of,
     scan::{Scan, Span},
+    shelf_changes::shelves_of_sale,
 };
 use crate::{
     baskets::rows::label_rows,
@@ -172,20 +171,7 @@ fn complete_rows(extras: &OrderExtras, rows: &mut [JournalLine]) {
 fn add_shelves(extras: &OrderExtras, rows: &mut [JournalLine]) {
     for rows in rows.chunk_by_mut(|one, other| one.item_number == other.item_number) {
         let item_number = rows[0].item_number;
-        if extras.unstocked.contains(&item_number) {
-            let stored = extras.shelf_changes.iter().filter(|(number, _)| *number == item_number);
-            rows[0].shelves = stored.map(|(_, change)| change.clone()).collect();
-            continue;
-        }
-        let mut taken = BTreeMap::<LocationCode, i64>::new();
-        for (code, change) in rows.iter().flat_map(|row| &row.locations) {
-            *taken.entry(code.clone()).or_default() -= change;
-        }
-        let change = |(code, units): (LocationCode, i64)| match extras.committed_items.contains(&item_number) {
-            true => ShelfChange::new(code, 0, units),
-            false => ShelfChange::new(code, -units, 0),
-        };
-        rows[0].shelves = taken.into_iter().map(change).collect();
+        rows[0].shelves = shelves_of_sale(extras, item_number, rows.iter().map(|row| row.quantity).sum());
     }
 }
 

@@ -129,9 +129,11 @@ impl Reports<'_> {
                 tail.extend(self.kit_sales_of(&order, &self.extras(version)));
             }
         }
+        let is_of_channel = |sale: &Sale| channel.is_none() || sale.channel == query.channel;
         for (_, row) in self.journal_rows(self.tail()) {
-            tail.extend(self.sales_in(&row).filter(|sale| channel.is_none() || sale.channel == query.channel));
+            tail.extend(self.sales_in(&row).filter(is_of_channel));
         }
+        tail.extend(self.discounts_in(self.unindexed_discounts(self.revision + 1)).into_iter().filter(is_of_channel));
         tail.retain(|sale| whole.contains(&(sale.time_ms / SALES_STEP_MS)));
 
         let is_indexed =
@@ -177,6 +179,7 @@ impl Reports<'_> {
             let mut row = ItemSales::new(item, figures.totals);
             row.refunded = figures.refunded;
             row.corrected = figures.corrected;
+            row.discounted = figures.discounted;
             row
         });
         let mut sales = Sales::new(periods.iter().map(|period| period.totals).collect(), listed.collect(), more);
@@ -185,6 +188,9 @@ impl Reports<'_> {
         }
         if periods.iter().any(|period| period.corrected != 0) || sales.items.iter().any(|row| row.corrected != 0) {
             sales.corrected = periods.iter().map(|period| period.corrected).collect();
+        }
+        if periods.iter().any(|period| period.discounted != 0) || sales.items.iter().any(|row| row.discounted != 0) {
+            sales.discounted = periods.iter().map(|period| period.discounted).collect();
         }
         self.name_items(&mut sales.items, items);
         sales.currency = currency;

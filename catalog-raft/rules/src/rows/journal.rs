@@ -38,6 +38,10 @@ record! {
         reference: Option<Arc<str>> = (tag 4, level 7),
         /// The id of the shipment that the command recorded or changed.
         shipment: Option<u64> = (tag 5, level 8),
+        /// The untracked items that the command began to track, or withdrew.
+        were_untracked: Vec<ItemNumber> = (tag 6, level 11),
+        /// How the command changed the discount of its channel order.
+        discounts: Vec<DiscountShare> = (tag 7, level 11),
     }
 }
 
@@ -50,4 +54,13 @@ pub struct StoredEntry {
     /// The entry's lines, sorted by item. Below feature level 8, the cancellation of a fully returned order has no
     /// lines.
     pub lines: Vec<JournalLine>,
+}
+
+/// An item's share of an order's discount, or a change of that share.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DiscountShare {
+    pub item_number: ItemNumber,
+    /// The kit in which the item was sold.
+    pub kit: Option<ItemNumber>,
+    pub amount: i64,
 }

@@ -51,6 +51,9 @@ record! {
         shelves_since: Revision = (tag 6, level 11),
         /// The version of the last change that turned shipments on. Recorded from feature level 11.
         shipments_since: Option<Version> = (tag 7, level 11),
+        /// The time from which the journal records shelf changes, in milliseconds since the Unix epoch. 0 if the store
+        /// had no items before.
+        shelves_since_ms: Option<u64> = (tag 8, level 11),
     }
 }
 

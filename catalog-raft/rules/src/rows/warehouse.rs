@@ -110,6 +110,8 @@ record! {
         /// Whether the order's `no_shipping` list is filled in. False until the order's first version at feature level
         /// 11.
         has_shipping_settings: bool = (tag 3, level 11),
+        /// The order's discount before the first change that the journal records. `None` until such a change.
+        first_discounts: Option<Vec<super::DiscountShare>> = (tag 4, level 11),
     }
 }
 

@@ -14,12 +14,15 @@ use catalog_model::{
 use super::{
     Movement,
     unsettled::{Figures, Observed},
+    untracked::shelf_balance,
 };
 use crate::{
     context::Context,
+    items::view::View,
     journal::{changes_stock, name_location},
     level::Feature,
     rows::StoredEntry,
+    selling::Selling,
     warehouse::locations::{codes_of, main},
 };
 
@@ -138,26 +141,30 @@ impl Context<'_> {
     }
 
     fn figures(&self, item_number: ItemNumber, code: &LocationCode) -> Figures {
-        let stock = self.selling.stock_at(self.view, item_number, code);
-        let [available, held, committed, promised, owed] =
-            [stock.available, stock.held, stock.committed, stock.promised, stock.owed].map(u64::cast_signed);
-        let mut figures = Figures::default();
-        figures.accounts.committed = committed;
-        if self.view.item(item_number).is_none() {
-            // A withdrawn item's shelf only holds the units that remain for its unshipped orders.
-            let remaining = self.view.shelves.remaining(item_number, code);
-            figures.accounts.shelf = remaining.map_or(committed, |units| stock.committed.min(units).cast_signed());
-        } else if self.view.is_stocked(item_number) {
-            figures.is_stocked = true;
-            figures.on_hand = available + held;
-            figures.accounts =
-                Movement { shelf: available + held + committed - promised - owed, promised, committed, held };
-        } else if !self.view.is_kit(item_number) {
-            figures.on_hand = available;
-            figures.accounts.shelf = self.shelf_balance(item_number, code);
-        }
-        figures
+        figures_of(self.view, self.selling, item_number, code)
     }
+}
+
+pub(super) fn figures_of(view: &View, selling: &Selling, item_number: ItemNumber, code: &LocationCode) -> Figures {
+    let stock = selling.stock_at(view, item_number, code);
+    let [available, held, committed, promised, owed] =
+        [stock.available, stock.held, stock.committed, stock.promised, stock.owed].map(u64::cast_signed);
+    let mut figures = Figures::default();
+    figures.accounts.committed = committed;
+    if view.item(item_number).is_none() {
+        // A withdrawn item's shelf only holds the units that remain for its unshipped orders.
+        let remaining = view.shelves.remaining(item_number, code);
+        figures.accounts.shelf = remaining.map_or(committed, |units| stock.committed.min(units).cast_signed());
+    } else if view.is_stocked(item_number) {
+        figures.is_stocked = true;
+        figures.on_hand = available + held;
+        figures.accounts =
+            Movement { shelf: available + held + committed - promised - owed, promised, committed, held };
+    } else if !view.is_kit(item_number) {
+        figures.on_hand = available;
+        figures.accounts.shelf = shelf_balance(view, selling, item_number, code);
+    }
+    figures
 }
 
 impl Unexplained {

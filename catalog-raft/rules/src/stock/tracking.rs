@@ -74,6 +74,7 @@ impl Context<'_> {
         }
         line.quantity = self.on_hand(item_number);
         self.journal(EntryKind::Count, None, vec![line]);
+        self.journal_untracked(item_number);
         self.record_debts(None);
     }
 

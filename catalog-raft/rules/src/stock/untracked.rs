@@ -14,11 +14,22 @@ use super::figures::set_units;
 use crate::{
     catalogue::Catalogue,
     context::Context,
+    items::view::View,
     level::Feature,
+    selling::Selling,
     warehouse::locations::{locations_of, main, or_main_if_gone},
 };
 
 const MAX_DRIFT: i64 = MAX_NUMBER.cast_signed();
+
+/// The units on an item's shelf, whether the item is tracked or not. Negative if more units have left than were on
+/// record.
+pub(super) fn shelf_balance(view: &View, selling: &Selling, item_number: ItemNumber, code: &LocationCode) -> i64 {
+    let stock = selling.stock_at(view, item_number, code);
+    let shelves = &view.shelves;
+    let known = (stock.available + stock.held + stock.committed).saturating_sub(shelves.undeducted(item_number, code));
+    known.cast_signed() + shelves.drift_at(item_number, code) - (stock.owed + stock.promised).cast_signed()
+}
 
 impl Context<'_> {
     /// Whether the item is untracked, but the store still keeps count of its shelves.
@@ -48,14 +59,9 @@ impl Context<'_> {
         locations_of(&self.selling.shop).iter().map(|location| self.shelf_balance(item_number, &location.code)).sum()
     }
 
-    /// The units on an item's shelf, whether the item is tracked or not. Negative if more units have left than were on
-    /// record.
+    /// See [`shelf_balance`].
     pub fn shelf_balance(&self, item_number: ItemNumber, code: &LocationCode) -> i64 {
-        let stock = self.selling.stock_at(self.view, item_number, code);
-        let shelves = &self.view.shelves;
-        let known =
-            (stock.available + stock.held + stock.committed).saturating_sub(shelves.undeducted(item_number, code));
-        known.cast_signed() + shelves.drift_at(item_number, code) - (stock.owed + stock.promised).cast_signed()
+        shelf_balance(self.view, self.selling, item_number, code)
     }
 
     /// The units that were returned to an untracked item's shelf, and that can cover its holds when tracking starts.

@@ -34,6 +34,9 @@ impl Context<'_> {
             }
         }
         self.journal(EntryKind::Withdrawn, None, vec![line]);
+        if !self.view.is_tracked(item_number) && !self.view.is_kit(item_number) {
+            self.journal_untracked(item_number);
+        }
         self.changes.withdraws(item);
         self.view.withdraw(item_number, row, Permit(()));
         for shelf in self.view.shelves.of(item_number).to_vec() {

@@ -79,6 +79,7 @@ impl Parts {
                 reads.read_reports(view, deadline).await?
             }
             ReadScope::ErasurePreview(query) => reads.preview_erasure(query.clone(), deadline).await?,
+            ReadScope::PastStock(query) => reads.read_past_stock(query, deadline).await?,
             ReadScope::Order(id) => reads.read_order(*id, deadline).await?,
             ReadScope::Changes(query) => reads.read_changes(query, deadline).await?,
             _ => return Self::read(state, view, replica),
@@ -114,6 +115,7 @@ impl Parts {
             ReadScope::Orders(_)
             | ReadScope::Journal(_)
             | ReadScope::Sales(_)
+            | ReadScope::PastStock(_)
             | ReadScope::Changes(_)
             | ReadScope::ErasurePreview(_)
             | ReadScope::ItemSummary(_) => {

@@ -88,7 +88,7 @@ impl State {
     /// Indexes one batch, if one is due, and returns its last revision.
     pub(super) fn index_step(&self, is_urgent: bool, takes_short_tail: bool) -> Option<Revision> {
         let tables = self.tables().ok()?;
-        if !takes_short_tail && !tables.reports().is_far_behind() && !tables.reports().lacks_marks() {
+        if !takes_short_tail && !tables.reports().is_far_behind() && !tables.reports().has_older_gaps() {
             return None;
         }
         let compute = || or_fatal(tables.reports().next_batch());

@@ -96,6 +96,7 @@ impl ReadScope {
             | Self::Retention
             | Self::RemovedTokens(_)
             | Self::Holders
+            | Self::PastStock(_)
             | Self::ItemSummary(_) => Old::Item(0),
             Self::Order(id) => Old::FullOrder(id),
             Self::Orders(OrderQuery { after, limit, newest_first: false, .. }) => Old::FullOrders { after, limit },
@@ -112,7 +113,7 @@ impl ReadScope {
     /// `UpgradeRequired` if v1 cannot serve the scope.
     pub(super) fn narrow(&self, data: Data) -> Data {
         match (self, data) {
-            (Self::Journal(_) | Self::Sales(_) | Self::ErasurePreview(_) | Self::Retention, _)
+            (Self::Journal(_) | Self::Sales(_) | Self::ErasurePreview(_) | Self::Retention | Self::PastStock(_), _)
             | (Self::RemovedTokens(_) | Self::Holders | Self::Changes(_) | Self::Webhooks | Self::ItemSummary(_), _)
             | (Self::Items(ItemQuery { max_quantity: Some(_), .. }), _) => Data::UpgradeRequired,
             (Self::Items(query), _) if query.fuzzy || query.by_relevance || query.sort.is_some() || query.in_stock => {
@@ -195,6 +196,7 @@ impl Data {
                 | Self::Retention(_)
                 | Self::RemovedTokens(_)
                 | Self::Holders(_)
+                | Self::PastStock(_)
                 | Self::UpgradeRequired,
                 _,
             ) => Old::Item(None),
