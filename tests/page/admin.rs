@@ -15,6 +15,7 @@ mod orders;
 mod packing;
 mod product_form;
 mod products;
+mod reports;
 mod retention;
 mod scan;
 mod screen_pairs;

@@ -2,6 +2,7 @@
 
 import { many, setText } from "../dom.js";
 import { currency } from "../settings.js";
+import { optionsCell, textCell } from "./csv-cells.js";
 import { runDownload } from "./dialogs.js";
 import { saveCsv } from "./files.js";
 import { daysAgo, decimal, localTime } from "./format.js";
@@ -15,12 +16,6 @@ const HEADER = "\uFEFForder,time,state,customer,note,item_number,sku,title,quant
 const PAGE_SIZE = 1000;
 /** Enough retries to outlast a leader election in the store. */
 const RETRIES = 6;
-
-/**
- * Quotes text for a CSV cell, and inserts an apostrophe wherever a spreadsheet would see the start of a formula. In
- * many locales, spreadsheets split at semicolons and ignore the quotes, so a cell can also start inside the text.
- */
-const textCell = (text = "") => text && `"${text.replace(/(^|[;\t\r\n])(?=[\s"]*[=+\-@＝＋－＠])/g, "$1'").replaceAll('"', '""')}"`;
 
 /** @typedef {import("./purchases.js").OrderLine & {takenBack?: number, paidBack?: number}} Row */
 
@@ -52,7 +47,7 @@ function rowsOf(order) {
     order.id, order.time, order.state, textCell(order.customer), textCell(order.note),
     line.item_number, textCell(line.sku), textCell(line.title), line.quantity, line.returned,
     decimal(line.unit_cost, decimals), decimal(BigInt(line.unit_cost) * BigInt(line.quantity), decimals), code,
-    textCell(Object.entries(line.options ?? {}).map(([name, value]) => `${name}: ${value}`).join(", ")), day,
+    optionsCell(line.options), day,
     order.to_ship ? toShip(line) : "",
     textCell(order.reference), line.list_cost === undefined ? "" : decimal(line.list_cost, decimals), textCell(order.channel),
     textCell(line.line), ...kitCells(line), ...sums.map((amount) => decimal(index === 0 ? amount : 0, decimals)),

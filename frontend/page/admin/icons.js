@@ -9,6 +9,7 @@ const PATHS = {
   tray: "M3 11l2-7h10l2 7v5H3zM3 11h4l1 2h4l1-2h4",
   parcel: "M10 2.5l7 3.5v8l-7 3.5L3 14V6zM3 6l7 3.5L17 6M10 9.5v8M6.5 4.3l7 3.5",
   clock: "M10 3a7 7 0 100 14 7 7 0 000-14zM10 6v4l3 2",
+  bars: "M3 3v14h14M7 14v-4M11 14V5M15 14V8",
   upload: "M3 13v4h14v-4M10 13V3M6 7l4-4 4 4",
   bolt: "M11 2l-7 9h5v7l7-9h-5z",
   sliders: "M3 5h14M3 10h14M3 15h14M7 3v4M13 8v4M8 13v4",

@@ -2,6 +2,7 @@
 //! bookmarks.
 
 import { count, h, many, setAttr, setText } from "../dom.js";
+import { channelFilter } from "./channel-filter.js";
 import { icon } from "./icons.js";
 import { Panel } from "./live.js";
 import { Problem } from "./requests.js";
@@ -32,7 +33,7 @@ export class Filters {
 
   /**
    * @param {Page} page
-   * @param {Panel[]} panels
+   * @param {{reload: () => void}[]} panels
    */
   constructor(page, ...panels) {
     this.page = page;
@@ -47,6 +48,12 @@ export class Filters {
     this.#typed = {};
     this.#drawCount();
     this.panels.forEach((panel) => panel.reload());
+  }
+
+  /** @param {Record<string, string>} changes filter values to apply at once */
+  set(changes) {
+    Object.assign(this.#typed, changes);
+    this.apply();
   }
 
   /**
@@ -89,12 +96,9 @@ export class Filters {
     return h("label", {}, label, this.#bind(name, h("input", { autocomplete: "off", ...attributes })));
   }
 
-  /**
-   * Creates the filter for a sales channel. It is a text field, because the store keeps no list of channels.
-   * @returns {HTMLElement}
-   */
+  /** @returns {Node} */
   channel() {
-    return this.input("channel", "Channel", { placeholder: "All", size: 10, maxlength: 64, autocapitalize: "off", spellcheck: "false" });
+    return channelFilter(this).element;
   }
 
   /**

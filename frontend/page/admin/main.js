@@ -16,6 +16,7 @@ import { orderPage } from "./order.js";
 import { ordersPage } from "./orders.js";
 import { overviewPage } from "./overview.js";
 import { isPacker, packingPage, toShipPage } from "./packing/to-ship.js";
+import { reportsPage } from "./reports/page.js";
 import { Problem } from "./requests.js";
 import { scanPage } from "./scan/page.js";
 import { settingsPage } from "./settings.js";
@@ -39,6 +40,7 @@ const SECTIONS = [
   { path: "orders", name: "Orders", symbol: "tray", rights: ["read", "buy"], list: ordersPage, detail: orderPage },
   { path: "pack", name: "To ship", symbol: "parcel", rights: ["read"], list: toShipPage, detail: packingPage, isOffered: hasShipments },
   { path: "holds", name: "Holds", symbol: "clock", rights: ["read"], list: holdsPage },
+  { path: "reports", name: "Reports", symbol: "bars", rights: ["read"], list: reportsPage, detail: reportsPage },
   { path: "import", name: "Import", symbol: "upload", rights: ["edit", "stock"], list: importPage },
   { path: "webhooks", name: "Webhooks", symbol: "bolt", rights: ["operate"], list: webhooksPage },
   { path: "settings", name: "Settings", symbol: "sliders", rights: ["browse"], list: settingsPage },
@@ -47,7 +49,8 @@ const SECTIONS = [
 const OVERVIEW = "overview";
 const RETRY_MS = 2000;
 
-const STYLES = ["/page/admin/admin.css", "/page/admin/scan/scan.css", "/page/admin/product-form/product-form.css", "/page/admin/packing/packing.css"];
+const STYLES = ["/page/admin/admin.css", "/page/admin/scan/scan.css", "/page/admin/product-form/product-form.css", "/page/admin/packing/packing.css",
+  "/page/admin/reports/reports.css"];
 const stylesLoaded = Promise.all(
   STYLES.map((href) => new Promise((resolve) => document.head.append(h("link", { rel: "stylesheet", href, onload: resolve, onerror: resolve })))),
 );

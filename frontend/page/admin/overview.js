@@ -3,17 +3,19 @@
 import { count, h, many } from "../dom.js";
 import { hasShipments, lowStock, money } from "../settings.js";
 import { locked, may } from "./access.js";
-import { salesChart } from "./chart.js";
 import { firstStepsOr } from "./first-steps.js";
-import { ZONE, balance, dayName, daysAgo, signedMoney } from "./format.js";
+import { ZONE, balance, signedMoney } from "./format.js";
 import { itemSearch } from "./item-search.js";
 import { Filters } from "./lists.js";
 import { Panel } from "./live.js";
 import { owedItems } from "./owed.js";
 import { recentWarnings } from "./recent-warnings.js";
+import { withSku } from "./reports/cells.js";
+import { lastDays } from "./reports/periods.js";
+import { chartOf, hasSales, otherCurrencies, salesColumns, salesTotals } from "./reports/sales-figures.js";
 import { get, getRows } from "./requests.js";
 import { toDoCard } from "./to-do.js";
-import { badge, blank, card, link, muted, stats, table, titleBar, variantLink } from "./widgets.js";
+import { actions, badge, blank, card, link, muted, table, titleBar } from "./widgets.js";
 
 /** @typedef {import("./page-types.js").Page} Page */
 
@@ -21,57 +23,21 @@ const PERIODS = [["1", "Today"], ["7", "Last 7 days"], ["", "Last 30 days"], ["9
 const ROWS = 8;
 const INTERVAL_MS = 5000;
 
-/**
- * Shows a link to an item with its SKU, which tells apart variants that share a title.
- * @param {{item_number: number, title?: string, sku?: string, options?: Record<string, string>}} item
- */
-const withSku = (item) => [variantLink(item), item.sku && h("div", { class: "hint" }, muted(item.sku))];
-
 /** @param {Page} page */
 function period({ query }) {
   const days = Number(PERIODS.find(([value]) => value === query.days)?.[0]) || 30;
-  return { from: daysAgo(days - 1), to: daysAgo(0), zone: ZONE, currency: query.currency, channel: query.channel?.toLowerCase() };
-}
-
-/**
- * Links to the period's sales in other currencies, because a sales report covers only one currency.
- * @type {(page: Page, currency?: string, others?: string[]) => HTMLElement[]}
- */
-function otherCurrencies({ query }, currency, others) {
-  const links = others?.flatMap((code) => [" ", link(`Show ${code}`, "", { ...query, currency: code })]);
-  return links ? [h("p", { class: "muted" }, `These are the sales in ${currency ?? "no currency"}. There are others in this period.`, links)] : [];
-}
-
-/** @typedef {import("./widgets.js").Column<import("./page-types.js").DaySales>} DayColumn */
-
-/** @type {(total: import("./types.js").SalesTotals, currency?: string, channel?: string) => DayColumn[]} */
-function dayColumns(total, currency, channel) {
-  /** @type {DayColumn} */
-  const refunds = ["Refunded", ({ refunded }) => money(refunded?.amount ?? 0, currency), "number"];
-  /** @type {DayColumn} */
-  const corrections = ["Corrected", ({ corrected }) => signedMoney(corrected?.amount ?? 0, currency), "number"];
-  return [
-    ["Day", ({ day }) => link(dayName(day), "orders", { from: day, to: day, channel })],
-    ["Net units", ({ net }) => count(net.units), "number extra"],
-    ["Sold", ({ sold }) => money(sold.amount, currency), "number"],
-    ["Returned", ({ returned }) => money(returned.amount, currency), "number"],
-    ...(total.refunded ? [refunds] : []),
-    ...(total.corrected ? [corrections] : []),
-    ["Net", ({ net }) => balance(net.amount, currency), "number"],
-  ];
+  return { ...lastDays(days), zone: ZONE, currency: query.currency, channel: query.channel?.toLowerCase() };
 }
 
 /** @type {(page: Page) => Panel} */
 const salesByDay = (page) => new Panel(page, async (signal) => {
-  const { rows, total, currency, other_currencies } = await get("/v1/sales", { ...period(page), by: "day" }, signal);
-  const totals = stats(["Net sales", balance(total.net.amount, currency)], ["Sold", money(total.sold.amount, currency)],
-    ["Returned", money(total.returned.amount, currency)], ["Refunded", total.refunded && money(total.refunded.amount, currency)],
-    ["Corrected", total.corrected && signedMoney(total.corrected.amount, currency)],
-    ["Net units", count(total.net.units)]);
-  const others = otherCurrencies(page, currency, other_currencies);
-  const hasSales = total.sold.units || total.returned.units || total.refunded || total.corrected;
-  if (!hasSales) return [...others, blank("No sales in this period.")];
-  return [totals, ...others, page.query.as === "table" ? table("Sales by day", dayColumns(total, currency, page.query.channel), rows.reverse(), ({ day }) => day) : salesChart(rows, currency)];
+  const query = period(page);
+  /** @type {import("./types.js").SalesReport} */
+  const report = await get("/v1/sales", { ...query, by: "day" }, signal);
+  const others = otherCurrencies(page, report);
+  if (!hasSales(report)) return [others, blank("No sales in this period.")];
+  const asTable = () => table("Sales by day", salesColumns(report, query), report.rows.reverse(), ({ day = "" }) => day);
+  return [salesTotals(report), others, page.query.as === "table" ? asTable() : chartOf(report)];
 }, INTERVAL_MS);
 
 /** @type {(page: Page) => Panel} */
@@ -119,5 +85,6 @@ export function overviewPage(page) {
   const controls = h("div", { class: "filters inline" },
     filters.select("days", "Period", PERIODS), filters.select("as", "View", [["", "Chart"], ["table", "Table"]]), filters.channel());
   const kits = h("div", { class: "filters inline" }, filters.select("kits", "Count kits", [["", "As their parts"], ["whole", "As kits"]]));
-  return [...top, ...firstStepsOr(page, ...work, card("Sales by day", controls, days.element), h("div", { class: "columns" }, card("Best sellers", kits, best.element), low))];
+  const reports = titleBar(actions(link("Sales of any month or year", "reports"), link("Stock on a day", "reports/stock")), muted(`Time zone: ${ZONE}`));
+  return [...top, ...firstStepsOr(page, ...work, card("Sales by day", controls, days.element, reports), h("div", { class: "columns" }, card("Best sellers", kits, best.element), low))];
 }

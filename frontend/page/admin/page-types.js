@@ -7,7 +7,6 @@
  */
 
 /** @typedef {Pick<import("./types.js").Order, "waiting_for" | "warnings">} Alerts */
-/** @typedef {import("./types.js").SalesRow & {day: string}} DaySales */
 /** @typedef {import("./types.js").SalesRow & {item_number: number}} ItemSales */
 
 /**

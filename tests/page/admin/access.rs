@@ -62,7 +62,7 @@ async fn it_offers_what_the_token_permits_and_signs_out() {
     admin.visit(&format!("orders/{order}"), "lovelace").await;
     admin.sees(VIEW, "Signed in as auditor").await;
     admin.picture("admin-signed-in.png", false).await;
-    assert_eq!(offers().await, json!(["Overview", "Products", "Orders", "Holds", "Settings"]));
+    assert_eq!(offers().await, json!(["Overview", "Products", "Orders", "Holds", "Reports", "Settings"]));
     admin.choose("Sign out").await;
     admin.sees(VIEW, "you need a token").await;
     let left =

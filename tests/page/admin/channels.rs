@@ -102,7 +102,7 @@ async fn a_channels_order_is_shown_once_under_its_number() {
     admin.click(".admin tbody a").await;
     admin.sees(VIEW, "Order ebay 1042").await;
     admin.visit("orders", "2 orders").await;
-    admin.fill("channel", "Etsy").await;
+    admin.select("known-channel", "etsy").await;
     admin.sees_rows(1).await;
     let rows = admin.download("Download CSV").await;
     assert_eq!(

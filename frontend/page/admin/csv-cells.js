@@ -1,0 +1,21 @@
+//! The cells of the CSV files that the page writes for spreadsheets.
+
+import { decimal } from "./format.js";
+
+/**
+ * Quotes text for a CSV cell, and inserts an apostrophe wherever a spreadsheet would see the start of a formula. In
+ * many locales, spreadsheets split at semicolons and ignore the quotes, so a cell can also start inside the text.
+ */
+export const textCell = (text = "") => text && `"${text.replace(/(^|[;\t\r\n])(?=[\s"]*[=+\-@＝＋－＠])/g, "$1'").replaceAll('"', '""')}"`;
+
+/**
+ * Formats a variant's options like "Color: Blue, Size: M".
+ * @type {(options?: Record<string, string>) => string}
+ */
+export const optionsCell = (options = {}) => textCell(Object.entries(options).map(([name, value]) => `${name}: ${value}`).join(", "));
+
+/**
+ * Formats minor units that may be negative. The cell is not quoted, so that a spreadsheet reads it as a number.
+ * @type {(minor: number, decimals: number) => string}
+ */
+export const amountCell = (minor, decimals) => `${minor < 0 ? "-" : ""}${decimal(Math.abs(minor), decimals)}`;

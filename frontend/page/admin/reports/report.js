@@ -1,0 +1,138 @@
+//! Reads a report once, with its progress and a way to stop. Unlike a panel, a report does not refresh itself, because
+//! reading it can be long work for the store, and its file must have the figures that are on the screen.
+
+import { h, many, setAttr, setText } from "../../dom.js";
+import { saveCsv } from "../files.js";
+import { isolateQuoted } from "../format.js";
+import { Problem, get, retrying } from "../requests.js";
+import { actions, blank, button, titleBar, toast } from "../widgets.js";
+
+/** @typedef {import("../page-types.js").Child} Child */
+
+/**
+ * What a report's reader works with. Both functions throw once the user has stopped or replaced the reading.
+ * @typedef {object} Reading
+ * @property {(path: string, query: import("../page-types.js").Query) => Promise<any>} get
+ * @property {(text: string, percent?: number) => void} progress
+ */
+
+/**
+ * A complete report.
+ * @typedef {object} Result
+ * @property {string} title
+ * @property {Child[]} content
+ * @property {{name: string, header: string, rows: () => (string | number)[][]}} [file] the CSV file, with its cells
+ *   already quoted
+ */
+
+/** Enough retries to outlast a leader election in the store. */
+const RETRIES = 6;
+const INDEX_PAUSE_MS = 2000;
+
+/** @param {NonNullable<Result["file"]>} file */
+function download({ name, header, rows }) {
+  const lines = rows().map((cells) => `${cells.join(",")}\r\n`);
+  // Without a byte order mark, Excel does not read the file as UTF-8.
+  saveCsv(`${name}.csv`, [`\uFEFF${header}\r\n`, lines.join("")]);
+  toast(`Downloaded ${many(lines.length, "row")}.`);
+}
+
+export class Report {
+  #status = h("p", { role: "status" });
+  #bar = h("progress", { max: 100, "aria-label": "Progress of the report", hidden: true });
+  #stop = button("Stop", () => this.#end("Stopped. Nothing is shown, because the report is not complete.", "Start again"));
+  #body = h("div", { class: "panel panel-body", tabindex: -1 });
+  /** @type {HTMLElement} */
+  element = h("div", { class: "stack" }, h("div", { class: "report-progress" }, this.#status, this.#stop, this.#bar), this.#body);
+  #reading = new AbortController();
+
+  /**
+   * @param {import("../page-types.js").Page} page
+   * @param {(reading: Reading) => Promise<Result | string>} read returns a message if the filters need a correction
+   */
+  constructor(page, read) {
+    this.page = page;
+    this.read = read;
+    page.signal.addEventListener("abort", () => this.#reading.abort());
+  }
+
+  /** Discards what is shown or being read, and reads the report that the filters now name. */
+  reload() {
+    this.#reading.abort();
+    this.#reading = new AbortController();
+    this.#draw("Reading…", null);
+    this.#run(this.#reading.signal).catch(reportError);
+  }
+
+  /** @param {AbortSignal} signal */
+  async #run(signal) {
+    try {
+      const result = await this.read(this.#readingUntil(signal));
+      if (signal.aborted) return;
+      if (typeof result === "string") this.#end(result);
+      else this.#show(result);
+    } catch (error) {
+      if (signal.aborted) return;
+      if (!(error instanceof Problem)) throw error;
+      this.#end(error.message, "Try again");
+      if (error.code === "token-needed" || error.code === "not-permitted") this.page.onRefused();
+    }
+  }
+
+  /** @type {(signal: AbortSignal) => Reading} */
+  #readingUntil(signal) {
+    /** @type {Reading["progress"]} */
+    const progress = (text, percent) => {
+      signal.throwIfAborted();
+      setText(this.#status, text);
+      setAttr(this.#bar, "value", percent);
+    };
+    /** @type {Reading["get"]} */
+    const patiently = async (path, query) => {
+      for (;;) {
+        try {
+          return await get(path, query, signal);
+        } catch (error) {
+          if (!(error instanceof Problem && error.code === "index-not-ready")) throw error;
+          progress(error.message, error.facts.percent);
+          await new Promise((resolve) => setTimeout(resolve, INDEX_PAUSE_MS));
+        }
+      }
+    };
+    return { progress, get: (path, query) => retrying(RETRIES, () => patiently(path, query)) };
+  }
+
+  /** @param {Result} result */
+  #show({ title, content, file }) {
+    const buttons = actions(button("Refresh", () => this.reload()), file && button("Download CSV", () => download(file), "primary"));
+    this.#draw(`${title} is ready.`, [titleBar(h("h2", {}, title), buttons), ...content]);
+    this.page.onState("live");
+  }
+
+  /**
+   * @param {string} message why there is no report
+   * @param {string} [retry] the label of a button that reads it again
+   */
+  #end(message, retry) {
+    this.#reading.abort();
+    const text = blank(message);
+    if (retry) text.append(button(retry, () => this.reload()));
+    this.#draw(message, [text]);
+  }
+
+  /**
+   * @param {string} status is visible only during the reading. Afterwards it is for screen readers
+   * @param {Child[] | null} content `null` during the reading
+   */
+  #draw(status, content) {
+    const hadFocus = this.element.contains(document.activeElement);
+    setText(this.#status, isolateQuoted(status));
+    setAttr(this.#status, "class", content && "unseen");
+    setAttr(this.#bar, "value", false);
+    this.#bar.hidden = content !== null;
+    this.#stop.hidden = content !== null;
+    setAttr(this.#body, "aria-busy", !content && "true");
+    this.#body.replaceChildren(...(content ?? []).filter(Boolean));
+    if (hadFocus) this.#body.focus({ preventScroll: true });
+  }
+}

@@ -1,0 +1,123 @@
+//! The stock on each shelf at the end of a day, and its CSV file.
+
+import { count, h, isolated, many } from "../../dom.js";
+import { currency, money } from "../../settings.js";
+import { amountCell, optionsCell, textCell } from "../csv-cells.js";
+import { ZONE, daysAgo } from "../format.js";
+import { Filters } from "../lists.js";
+import { locationFilter, locationName } from "../locations.js";
+import { badge, blank, stats } from "../widgets.js";
+import { narrowFigures, withSku } from "./cells.js";
+import { itemWords, longTable } from "./long-table.js";
+import { FIRST_DAY, dateName, isDay, monthsAgo } from "./periods.js";
+import { Report } from "./report.js";
+
+/** @typedef {import("../types.js").StockReport} StockReport */
+/** @typedef {import("../types.js").ShelfRow} Row */
+/** @typedef {import("../types.js").Location} Location */
+/** @typedef {import("./report.js").Reading} Reading */
+
+const HEADER = "day,item_number,sku,title,options,location,on_shelf,committed,list_price,currency,incomplete";
+const PAGE_SIZE = 1000;
+
+/**
+ * Reads all pages. They are empty while the store works backwards through its journal.
+ * @type {(reading: Reading, day: string, location?: string) => Promise<StockReport>}
+ */
+async function readStock({ get, progress }, day, location) {
+  /** @type {Row[]} */
+  const rows = [];
+  let incomplete = false;
+  for (let after; ;) {
+    /** @type {StockReport} */
+    const page = await get("/v1/stock", { day, zone: ZONE, location, limit: PAGE_SIZE, after });
+    rows.push(...page.rows);
+    incomplete ||= page.incomplete;
+    if (!page.next) return { ...page, rows, incomplete };
+    after = page.next;
+    if (page.percent < 100) progress(`Working out the stock of ${dateName(day)}: ${page.percent}% done`, page.percent);
+    else progress(`Reading the stock of ${dateName(day)}: ${many(rows.length, "row")} so far`);
+  }
+}
+
+/** @type {(report: StockReport, location?: string) => import("./report.js").Result["file"]} */
+function fileOf(report, location) {
+  const { code, decimals } = report.currency ? currency(report.currency) : { code: "", decimals: 0 };
+  const rows = () => report.rows.map((row) => [
+    report.day, row.item_number, textCell(row.sku), textCell(row.title), optionsCell(row.options), textCell(row.location), row.on_shelf, row.committed,
+    row.unit_cost === undefined ? "" : amountCell(row.unit_cost, decimals), code, textCell(row.incomplete),
+  ]);
+  return { name: ["stock", report.day, location].filter(Boolean).join("-"), header: HEADER, rows };
+}
+
+/**
+ * Says which figures are incomplete, and why.
+ * @type {(report: StockReport) => HTMLElement[]}
+ */
+function caveats({ rows, incomplete }) {
+  const untracked = new Set(rows.filter((row) => row.incomplete === "untracked").map((row) => row.item_number)).size;
+  const texts = [
+    incomplete && "This day is incomplete: it ended before the store began to record what is on each shelf. The figures are estimates, and items may be missing, so check them against a count.",
+    untracked && `${many(untracked, "item is", "items are")} marked “Not tracked”: the store was not counting the units on that day or at some time since, `
+      + "so the figures are only what is known.",
+  ];
+  return texts.flatMap((text) => (text ? [h("p", { class: "notice" }, text)] : []));
+}
+
+/** @type {(report: StockReport, locations: Location[]) => import("../widgets.js").Column<Row>[]} */
+function columnsOf({ rows, currency }, locations) {
+  const hasPlaces = locations.length > 1 || rows.some(({ location }) => location !== rows[0].location);
+  const hasCommitted = rows.some(({ committed }) => committed);
+  const place = (/** @type {Row} */ { location }) => locationName(locations, location);
+  const price = (/** @type {Row} */ { unit_cost }) => (unit_cost === undefined ? "Unknown" : currency ? money(unit_cost, currency) : count(unit_cost));
+  const item = (/** @type {Row} */ row) => [
+    ...withSku(row),
+    narrowFigures([hasPlaces && place(row), row.committed && `To ship ${count(row.committed)}`, `List price ${price(row)}`]),
+    row.incomplete && h("div", {}, badge(row.incomplete === "untracked" ? "Not tracked" : "Incomplete", "warn")),
+  ];
+  /** @type {(import("../widgets.js").Column<Row> | false)[]} */
+  const columns = [
+    ["Item", item, "text"],
+    hasPlaces && ["Location", place, "text wide place"],
+    ["On shelf", (row) => count(row.on_shelf), "number"],
+    hasCommitted && ["To ship", (row) => count(row.committed), "number wide"],
+    ["List price", price, "number wide"],
+  ];
+  return columns.flatMap((column) => (column ? [column] : []));
+}
+
+/** @type {(reading: Reading, filter: Record<string, string>) => Promise<import("./report.js").Result | string>} */
+async function readReport(reading, { day, location }) {
+  if (!isDay(day)) return "Enter the day whose stock you want, with a year after 1970.";
+  const report = await readStock(reading, day, location);
+  /** @type {{locations: Location[]}} */
+  const { locations } = await reading.get("/v1/locations", {});
+  const { rows } = report;
+  const isOver = report.day < daysAgo(0);
+  const where = location ? `, ${isolated(locationName(locations, location))}` : "";
+  const title = `Stock ${isOver ? "at the end of" : "so far on"} ${dateName(report.day)}${where}`;
+  const head = [h("p", { class: "muted" }, `The day ends at midnight in the time zone ${report.zone}.`), ...caveats(report)];
+  const file = fileOf(report, location);
+  if (!rows.length) return { title, file, content: [...head, blank(report.incomplete ? "No stock is known for that day." : "Nothing was on the shelves.")] };
+
+  const sum = (/** @type {"on_shelf" | "committed"} */ key) => rows.reduce((units, row) => units + row[key], 0);
+  const committed = sum("committed");
+  const totals = stats(
+    [rows.some((row) => row.incomplete) ? "Known units on shelf" : "Units on shelf", count(sum("on_shelf"))],
+    ["Units to ship", committed > 0 && count(committed)],
+    ["Items", count(new Set(rows.map((row) => row.item_number)).size)]);
+  const hint = `${committed ? "Units to ship were sold but had not left. Those that were in stock are part of On shelf. " : ""}`
+    + "The list price is that day’s selling price. To value the stock at cost, add your purchase prices to the CSV.";
+  const words = (/** @type {Row} */ row) => `${itemWords(row)} ${locationName(locations, row.location)}`;
+  return { title, file, content: [...head, totals, h("p", { class: "hint" }, hint), longTable("Stock", columnsOf(report, locations), rows, words)] };
+}
+
+/** @type {(page: import("../page-types.js").Page) => HTMLElement[]} */
+export function stockReport(page) {
+  page.query.day ??= monthsAgo(1).to;
+  const report = new Report(page, (reading) => readReport(reading, page.query));
+  const filters = new Filters(page, report);
+  report.reload();
+  const day = filters.input("day", "At the end of", { type: "date", min: FIRST_DAY, max: daysAgo(0) });
+  return [h("div", { class: "filters" }, day, locationFilter(filters)), report.element];
+}
