@@ -6,7 +6,7 @@ import { amountCell, optionsCell, textCell } from "../csv-cells.js";
 import { ZONE, daysAgo } from "../format.js";
 import { Filters } from "../lists.js";
 import { locationFilter, locationName } from "../locations.js";
-import { badge, blank, stats } from "../widgets.js";
+import { badge, blank, link, stats } from "../widgets.js";
 import { narrowFigures, withSku } from "./cells.js";
 import { itemWords, longTable } from "./long-table.js";
 import { FIRST_DAY, dateName, isDay, monthsAgo } from "./periods.js";
@@ -40,14 +40,14 @@ async function readStock({ get, progress }, day, location) {
   }
 }
 
-/** @type {(report: StockReport, location?: string) => import("./report.js").Result["file"]} */
-function fileOf(report, location) {
+/** @type {(report: StockReport, name: string) => import("./report.js").Result["file"]} */
+function fileOf(report, name) {
   const { code, decimals } = report.currency ? currency(report.currency) : { code: "", decimals: 0 };
   const rows = () => report.rows.map((row) => [
     report.day, row.item_number, textCell(row.sku), textCell(row.title), optionsCell(row.options), textCell(row.location), row.on_shelf, row.committed,
     row.unit_cost === undefined ? "" : amountCell(row.unit_cost, decimals), code, textCell(row.incomplete),
   ]);
-  return { name: ["stock", report.day, location].filter(Boolean).join("-"), header: HEADER, rows };
+  return { name, header: HEADER, rows };
 }
 
 /**
@@ -97,7 +97,10 @@ async function readReport(reading, { day, location }) {
   const where = location ? `, ${isolated(locationName(locations, location))}` : "";
   const title = `Stock ${isOver ? "at the end of" : "so far on"} ${dateName(report.day)}${where}`;
   const head = [h("p", { class: "muted" }, `The day ends at midnight in the time zone ${report.zone}.`), ...caveats(report)];
-  const file = fileOf(report, location);
+  if (location && !locations.some(({ code }) => code === location)) {
+    head.push(h("p", { class: "notice" }, `The shop has no location “${isolated(location)}” today. `, link("Show all locations", "reports/stock", { day })));
+  }
+  const file = fileOf(report, ["stock", report.day, !isOver && "so-far", location].filter(Boolean).join("-"));
   if (!rows.length) return { title, file, content: [...head, blank(report.incomplete ? "No stock is known for that day." : "Nothing was on the shelves.")] };
 
   const sum = (/** @type {"on_shelf" | "committed"} */ key) => rows.reduce((units, row) => units + row[key], 0);

@@ -38,11 +38,15 @@ pub async fn the_last_day_of_the_year(admin: &Admin, store: &DevStore) {
     admin.sees(REPORT, "Known units on shelf 41").await;
     admin.sees(REPORT, "<b>Stall</b> 5 0 €6.00").await;
 
+    store.visit(admin, "reports/stock?day=2041-01-10&location=attic", "The shop has no location “attic”").await;
+    admin.click(".report .notice a").await;
+    admin.sees(REPORT, "Stock so far on Jan 10, 2041 Refresh").await;
+    assert_eq!(admin.saves("stock-2041-01-10-so-far.csv").await, store.csv("stock --day 2041-01-10").await);
+
     for (day, text) in [
-        ("2041-01-10", "Stock so far on Jan 10, 2041"),
         ("2040-01-01", "Stock at the end of Jan 1, 2040"),
         ("", "Enter the day"),
-        ("2041-01-11", "Try again"),
+        ("2041-01-11", "2041-01-11 has not begun"),
     ] {
         admin.set_day("day", day).await;
         admin.sees(REPORT, text).await;
