@@ -158,6 +158,7 @@ async fn facts(cluster: &TestCluster) -> Value {
         read(cluster, "/v1/items/sku:LAMP/stock?read=linearizable").await["locations"],
         ranked(cluster, "q=mug").await,
         read(cluster, "/v1/sales").await["total"],
+        read(cluster, "/v1/stock").await["rows"],
         read(cluster, "/v1/shop").await,
     ])
 }

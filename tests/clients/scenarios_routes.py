@@ -67,6 +67,19 @@ class Routes(Scenario):
         self.call("customers.erase", customer)
         self.assertTrue(self.call("orders.get", order["id"])["erased"])
 
+    def test_the_month_end(self) -> None:
+        items = [cluster.new_item(), cluster.new_item()]
+        order = self.call("orders.create", lines(items[0]), key=new_key(), discount=7)
+        day = order["time"][:10]
+        sales = self.call("sales.get", period=day[:7], by="item", limit=1000)
+        discounts = {row.get("sku"): row["discounted"]["amount"] for row in sales["rows"]}
+        self.assertEqual(discounts[items[0]["sku"]], 7)
+        report = self.call("stock.report", day=day, limit=1)
+        shelves = {row["item_number"]: row["on_shelf"] - row["committed"] for row in report["rows"]}
+        self.assertEqual(shelves[items[0]["item_number"]], items[0]["quantity"] - order["lines"][0]["quantity"])
+        self.assertEqual(shelves[items[1]["item_number"]], items[1]["quantity"])
+        self.assertEqual([report["day"], report["next"], report["incomplete"]], [day, None, False])
+
     def test_baskets_kits_and_refunds(self) -> None:
         can = cluster.new_item(20, cost=349)
         key = new_key()

@@ -3,6 +3,7 @@
 mod clock;
 mod listen;
 mod losses;
+mod month_end;
 mod pairs;
 
 use std::{

@@ -132,6 +132,10 @@ async fn a_restore_keeps_the_journal_of_the_backup_and_refuses_later_cursors() {
     assert_reports_agree(shop).await;
     let kept = journal(shop, "").await;
     assert_eq!(journal(shop, "&item=1").await[0]["kind"], "opening");
+    for (query, reason) in [("day=2020-01-01", json!("before-level-11")), ("", json!(null))] {
+        let stock = shop.get(&format!("/v1/stock?{query}")).await.expect(200).json();
+        assert_eq!((&stock["rows"][0]["incomplete"], stock["incomplete"] == true), (&reason, reason.is_string()));
+    }
     let backup = cluster.data("level-6.backup");
     cluster.backup(&backup, "catalog-1").await;
     let dropped = adjust().await;

@@ -27,7 +27,10 @@ const TOKENS: [&str; 11] = [
 const OPERATIONS: [(&str, &str); 11] = [
     ("", "describeProblem getAccess isAlive isReady getDescription"),
     ("browse read", "listItems countItems getItem getStock getShop getWaitingList listLocations watchItems"),
-    ("read", "listChangedItems exportItems listOrders listHolds countHolds getRetention readJournal getSales"),
+    (
+        "read",
+        "listChangedItems exportItems listOrders listHolds countHolds getRetention readJournal getSales getPastStock",
+    ),
     ("read buy", "getOrder getHold listShipments getChannelOrder"),
     ("buy,stock buy,edit", "reportOrder"),
     ("buy,price buy,edit", "refundOrder"),

@@ -21,6 +21,7 @@ mod movements;
 mod order_batches;
 mod order_requests;
 mod orders;
+mod past_stock;
 mod preview;
 mod problem;
 mod profile;
@@ -40,9 +41,9 @@ mod webhooks;
 
 pub use self::{
     access::*, baskets::*, changes::*, channels::*, corrections::*, customers::*, holders::*, holds::*, imports::*,
-    items::*, journal::*, kits::*, movements::*, order_batches::*, order_requests::*, orders::*, preview::*,
-    problem::*, profile::Options, retention::*, sales::*, shipments::*, shop::*, stock::*, summary::*, time::Time,
-    waiting::*, warehouse::*, warnings::*, watch::*, webhooks::*,
+    items::*, journal::*, kits::*, movements::*, order_batches::*, order_requests::*, orders::*, past_stock::*,
+    preview::*, problem::*, profile::Options, retention::*, sales::*, shipments::*, shop::*, stock::*, summary::*,
+    time::Time, waiting::*, warehouse::*, warnings::*, watch::*, webhooks::*,
 };
 pub use crate::number::Integer;
 

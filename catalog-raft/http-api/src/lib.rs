@@ -23,6 +23,7 @@ pub mod older_peers;
 pub mod openapi;
 mod order_warnings;
 pub mod page;
+pub mod past_stock;
 pub mod path;
 pub mod problem;
 pub mod redact;

@@ -40,7 +40,7 @@ const OPEN_ENUM: &str = "x-extensible-enum";
         (name = "orders", description = "Orders, returns, refunds and cancellations."),
         (name = "holds", description = "Reservations of units for customers who are about to pay."),
         (name = "warehouse", description = "Locations, transfers and shipments."),
-        (name = "reports", description = "The journal of all stock movements, and sales reports."),
+        (name = "reports", description = "The journal of all stock movements, and reports of sales and of past stock."),
         (name = "changes", description = "Changes of items as they happen."),
         (name = "webhooks", description = "Subscriptions that send the store's events to your servers."),
         (name = "events", description = "The requests that the store sends to a webhook's receiver."),

@@ -10,10 +10,10 @@ use money::Currency;
 
 use crate::{
     channels::channel_filter,
-    json::{SalesGrouping, SalesReport, SalesRow, SalesTotals},
+    json::{SalesDiscounts, SalesGrouping, SalesReport, SalesRow, SalesTotals},
     page::{digits, parse_limit},
     problem::{Problem, bad_request},
-    time::{Period, end_of, rfc3339, start_of, to_millis},
+    time::{Period, end_of, parse_calendar_period, rfc3339, start_of, to_millis},
 };
 
 /// The length of the report's period, in days, if the request has no `from`.
@@ -25,6 +25,7 @@ pub struct SalesRequest {
     /// The query to send to a replica.
     pub query: SalesQuery,
     by: SalesGrouping,
+    /// The first day of each row. Empty for a report by item.
     days: Vec<Date>,
     zone: TimeZone,
 }
@@ -32,29 +33,38 @@ pub struct SalesRequest {
 impl SalesRequest {
     /// Parses the query of `GET /v1/sales`. `parameter` looks up a query parameter by name.
     pub fn parse<'a>(parameter: impl Fn(&str) -> Option<&'a str>, now: Timestamp) -> Result<Self, Problem> {
-        let Period { from, to, zone } = Period::parse(parameter("from"), parameter("to"), parameter("zone"))?;
+        let Period { mut from, mut to, zone } = Period::parse(parameter("from"), parameter("to"), parameter("zone"))?;
+        if let Some([first, last]) = parameter("period").map(parse_calendar_period).transpose()? {
+            if from.or(to).is_some() {
+                return Err(bad_request("period cannot be combined with from or to: leave out one or the other"));
+            }
+            from = Some(start_of(first, &zone));
+            to = Some(end_of(last, &zone));
+        }
         let day_of = |time| zone.to_datetime(time).date();
         let to = to.unwrap_or_else(|| end_of(day_of(now), &zone));
         let last_day = day_of(to.checked_sub(SignedDuration::from_nanos(1)).unwrap_or(to));
         let from = from.unwrap_or_else(|| start_of(last_day.saturating_sub((DEFAULT_DAYS - 1).days()), &zone));
-        let (days, bounds_ms) = split_into_days(from, to, &zone)?;
+        let by = match parameter("by") {
+            None | Some("day") => SalesGrouping::Day,
+            Some("month") => SalesGrouping::Month,
+            Some("item") => SalesGrouping::Item,
+            Some(_) => return Err(bad_request("by must be day, month or item")),
+        };
+        let (mut days, bounds_ms) = split(from, to, &zone, by)?;
 
         let limit = parameter("limit");
         let offset = parameter("offset");
-        let (by, mut query) = match parameter("by") {
-            None | Some("day") if limit.or(offset).is_some() => {
-                return Err(bad_request("limit and offset need by=item: choose days with from and to"));
-            }
-            None | Some("day") => (SalesGrouping::Day, SalesQuery::new(bounds_ms)),
-            Some("item") => {
-                let mut query = SalesQuery::new(vec![to_millis(from), to_millis(to)]);
-                query.item_limit = parse_limit(limit)?;
-                let offset = offset.map_or(Some(0), |text| digits(text)?.try_into().ok());
-                query.item_offset = offset.ok_or_else(|| bad_request("offset must be the number of items to skip"))?;
-                (SalesGrouping::Item, query)
-            }
-            Some(_) => return Err(bad_request("by must be day or item")),
-        };
+        let mut query = SalesQuery::new(bounds_ms);
+        if by == SalesGrouping::Item {
+            days.clear();
+            query.bounds_ms = vec![to_millis(from), to_millis(to)];
+            query.item_limit = parse_limit(limit)?;
+            let offset = offset.map_or(Some(0), |text| digits(text)?.try_into().ok());
+            query.item_offset = offset.ok_or_else(|| bad_request("offset must be the number of items to skip"))?;
+        } else if limit.or(offset).is_some() {
+            return Err(bad_request("limit and offset need by=item: choose days with from and to"));
+        }
         let code = |text| {
             Currency::from_code(text).ok_or_else(|| bad_request("currency must be an ISO 4217 code, such as EUR"))
         };
@@ -70,22 +80,27 @@ impl SalesRequest {
 
     /// Builds the report from the sums that a replica returned.
     pub fn report(&self, sales: &Sales, revision: Revision) -> SalesReport {
-        let has_refunds = !sales.refunded.is_empty();
-        let has_corrections = !sales.corrected.is_empty();
-        let day_row = |(at, (day, totals)): (usize, (&Date, &Totals))| SalesRow {
-            day: Some(day.to_string()),
-            ..row(*totals, sales.refunded.get(at).copied(), sales.corrected.get(at).copied())
+        let sums = |totals, refunded: u128, corrected: i128, discounted: i128| {
+            let refunded = (!sales.refunded.is_empty()).then_some(refunded);
+            let corrected = (!sales.corrected.is_empty()).then_some(corrected);
+            let discounted = (!sales.discounted.is_empty()).then_some(SalesDiscounts { amount: discounted });
+            SalesTotals { discounted, ..SalesTotals::new(totals, refunded, corrected) }
+        };
+        let period_row = |(at, (day, totals)): (usize, (&Date, &Totals))| SalesRow {
+            day: (self.by == SalesGrouping::Day).then(|| day.to_string()),
+            month: (self.by == SalesGrouping::Month).then(|| day.strftime("%Y-%m").to_string()),
+            ..row(sums(*totals, nth(&sales.refunded, at), nth(&sales.corrected, at), nth(&sales.discounted, at)))
         };
         let item_row = |item: &ItemSales| SalesRow {
             item_number: Some(item.item_number),
             title: item.title.as_deref().map(Into::into),
             sku: item.sku.as_deref().map(Into::into),
             options: (&item.options).into(),
-            ..row(item.totals, has_refunds.then_some(item.refunded), has_corrections.then_some(item.corrected))
+            ..row(sums(item.totals, item.refunded, item.corrected, item.discounted))
         };
         let (rows, more) = match self.by {
-            SalesGrouping::Day => (self.days.iter().zip(&sales.periods).enumerate().map(day_row).collect(), false),
             SalesGrouping::Item => (sales.items.iter().map(item_row).collect(), sales.more),
+            _ => (self.days.iter().zip(&sales.periods).enumerate().map(period_row).collect(), false),
         };
         let mut total = Totals::default();
         sales.periods.iter().for_each(|period| total += *period);
@@ -96,10 +111,11 @@ impl SalesRequest {
             zone: self.zone.iana_name().unwrap_or("UTC").to_owned(),
             by: self.by,
             rows,
-            total: SalesTotals::new(
+            total: sums(
                 total,
-                has_refunds.then(|| sales.refunded.iter().sum()),
-                has_corrections.then(|| sales.corrected.iter().sum()),
+                sales.refunded.iter().sum(),
+                sales.corrected.iter().sum(),
+                sales.discounted.iter().sum(),
             ),
             more,
             revision,
@@ -109,29 +125,37 @@ impl SalesRequest {
     }
 }
 
-fn row(totals: Totals, refunded: Option<u128>, corrected: Option<i128>) -> SalesRow {
-    let SalesTotals { sold, returned, net, refunded, corrected } = SalesTotals::new(totals, refunded, corrected);
-    SalesRow { sold, returned, net, refunded, corrected, ..SalesRow::default() }
+fn nth<T: Copy + Default>(amounts: &[T], at: usize) -> T {
+    amounts.get(at).copied().unwrap_or_default()
 }
 
-/// Splits a period into calendar days in `zone`. Returns the days, and their boundaries in Unix milliseconds, clipped
-/// to the period.
-fn split_into_days(from: Timestamp, to: Timestamp, zone: &TimeZone) -> Result<(Vec<Date>, Vec<u64>), Problem> {
+fn row(SalesTotals { sold, returned, net, refunded, corrected, discounted }: SalesTotals) -> SalesRow {
+    SalesRow { sold, returned, net, refunded, corrected, discounted, ..SalesRow::default() }
+}
+
+/// Splits a period into calendar days in `zone` for a report by day, and otherwise into months. Returns the first day
+/// of each part, and the parts' boundaries in Unix milliseconds, clipped to the period.
+fn split(from: Timestamp, to: Timestamp, zone: &TimeZone, by: SalesGrouping) -> Result<(Vec<Date>, Vec<u64>), Problem> {
     if from < Timestamp::UNIX_EPOCH || from >= to {
         return Err(bad_request("from must be after 1969, and before to, which is today unless it is given"));
     }
+    let is_daily = by == SalesGrouping::Day;
+    let first = zone.to_datetime(from).date();
     let mut days = Vec::new();
     let mut bounds_ms = vec![to_millis(from)];
     let mut reached = from;
-    for day in zone.to_datetime(from).date().series(1.day()) {
+    for day in if is_daily { first.series(1.day()) } else { first.first_of_month().series(1.month()) } {
         if reached == to {
             break;
         }
         if days.len() == CHUNK {
-            return Err(bad_request(format!("a report covers at most {CHUNK} days: ask for shorter periods")));
+            return Err(bad_request(match is_daily {
+                true => format!("a report by day covers at most {CHUNK} days: ask for shorter periods, or by month"),
+                false => format!("a report covers at most {CHUNK} months: ask for shorter periods"),
+            }));
         }
         // A day can be empty, because a time zone that moves across the date line skips a day.
-        let end = end_of(day, zone).min(to);
+        let end = end_of(if is_daily { day } else { day.last_of_month() }, zone).min(to);
         if end > reached {
             days.push(day);
             bounds_ms.push(to_millis(end));
@@ -163,6 +187,9 @@ mod tests {
             ("from=2026-03-07&to=2026-03-09&zone=America/New_York", "2026-03-07", vec![24, 23, 24]),
             ("from=2011-12-29&to=2011-12-31&zone=Pacific/Apia", "2011-12-29", vec![24, 24]),
             ("from=2020-01-01&to=2022-09-26", "2020-01-01", vec![24; 1000]),
+            ("period=2026-02&zone=Asia/Kathmandu", "2026-02-01", vec![24; 28]),
+            ("period=2026-Q1&by=month&zone=Europe/Berlin", "2026-01-01", vec![31 * 24, 28 * 24, 31 * 24 - 1]),
+            ("from=2026-01-31&to=2026-03-02&by=month", "2026-01-01", vec![24, 28 * 24, 48]),
         ] {
             let request = parse(query).unwrap();
             let lengths: Vec<_> = request.query.bounds_ms.windows(2).map(|day| (day[1] - day[0]) / 3_600_000).collect();
@@ -178,7 +205,10 @@ mod tests {
             ("from=2026-07-01", "today"),
             ("to=0000-01-01", "1969"),
             ("from=2026-06-01T10:05:00Z", "quarter hours"),
-            ("by=week", "day or item"),
+            ("from=1970-01-01&to=2053-05-01&by=item", "1000 months"),
+            ("period=2026&to=2026-03-01", "cannot be combined"),
+            ("by=week", "day, month or item"),
+            ("by=month&limit=5", "by=item"),
             ("limit=5", "by=item"),
             ("by=item&offset=-1", "offset"),
         ] {

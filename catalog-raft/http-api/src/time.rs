@@ -2,7 +2,7 @@
 
 use std::time::{Duration, UNIX_EPOCH};
 
-use jiff::{Timestamp, civil::Date, tz::TimeZone};
+use jiff::{Timestamp, ToSpan, civil::Date, tz::TimeZone};
 
 use crate::problem::{Problem, bad_request};
 
@@ -44,11 +44,34 @@ pub fn parse_zone(name: &str) -> Result<TimeZone, Problem> {
     zone.ok_or_else(|| bad_request("zone must be the IANA name of a time zone, such as Europe/Berlin or UTC"))
 }
 
+/// Parses a date such as `2026-12-01`.
+pub fn parse_day(text: &str) -> Option<Date> {
+    // jiff's date parser also accepts a time without an offset, and drops the hours.
+    text.parse().ok().filter(|_| text.len() == "2026-12-01".len())
+}
+
+/// The first and the last day of a year (`2026`), a quarter (`2026-Q4`), a month (`2026-12`) or a day (`2026-12-31`).
+pub fn parse_calendar_period(text: &str) -> Result<[Date; 2], Problem> {
+    let months = |first: String, count: i32| {
+        let first = parse_day(&first)?;
+        Some([first, first.checked_add((count - 1).months()).ok()?.last_of_month()])
+    };
+    let days = match text.to_ascii_uppercase().split_once("-Q") {
+        Some((year, quarter)) => {
+            let at = ["1", "2", "3", "4"].iter().position(|known| *known == quarter);
+            at.and_then(|at| months(format!("{year}-{:02}-01", 3 * at + 1), 3))
+        }
+        None => (parse_day(text).map(|day| [day, day]))
+            .or_else(|| months(format!("{text}-01"), 1))
+            .or_else(|| months(format!("{text}-01-01"), 12)),
+    };
+    days.ok_or_else(|| {
+        bad_request("period must be a year, a quarter, a month or a day, such as 2026, 2026-Q4, 2026-12 or 2026-12-31")
+    })
+}
+
 fn parse_bound(name: &str, text: &str, of_day: impl FnOnce(Date) -> Timestamp) -> Result<Timestamp, Problem> {
-    // Choose the format by length, because jiff's date parser also accepts a time without an offset, and drops the
-    // hours.
-    let bound = if text.len() == "2026-12-01".len() { text.parse().map(of_day) } else { text.parse() };
-    bound.map_err(|_| {
+    parse_day(text).map(of_day).or_else(|| text.parse().ok()).ok_or_else(|| {
         let hint = if text.contains(' ') { "; in a URL, write + as %2B" } else { "" };
         bad_request(format!("{name} must be a date such as 2026-12-01, or a time such as 2026-12-01T09:00:00Z{hint}"))
     })
@@ -97,6 +120,23 @@ mod tests {
         assert_eq!(times, ["2026-01-01T00:00:00.000Z", "2026-01-01T00:00:00.001Z"]);
         let [from, to] = bounds("0001-01-01", "9999-12-31", "UTC").unwrap();
         assert!(from.starts_with("1970-01-01") && to.starts_with("9999-12"), "{from} {to}");
+    }
+
+    #[test]
+    fn a_calendar_period_has_all_its_days() {
+        for (text, first, last) in [
+            ("2026", "2026-01-01", "2026-12-31"),
+            ("2026-Q1", "2026-01-01", "2026-03-31"),
+            ("2026-q4", "2026-10-01", "2026-12-31"),
+            ("2028-02", "2028-02-01", "2028-02-29"),
+            ("9999-12", "9999-12-01", "9999-12-31"),
+            ("2026-12-31", "2026-12-31", "2026-12-31"),
+        ] {
+            assert_eq!(parse_calendar_period(text).unwrap().map(|day| day.to_string()), [first, last]);
+        }
+        for text in ["", "26", "202612", "20261201", "2026-13", "2026-1", "2026-Q0", "2026-Q5", "12/2026", "December"] {
+            assert!(parse_calendar_period(text).is_err(), "{text}");
+        }
     }
 
     #[test]

@@ -7,7 +7,7 @@ const PROBE_INTERVAL = 1;
 const QUIET = 5;
 const LATENCY_DECAY = 0.9;
 /** Matches the routes that are slow even on a healthy store, and expensive to run twice. */
-export const HEAVY = /^[^?]*(\/v1\/sales|\/preview|:(batch|erase|export|import)|\/webhooks\/[^/]+\/test)(\?|$)/;
+export const HEAVY = /^[^?]*(\/v1\/(sales|stock)|\/preview|:(batch|erase|export|import)|\/webhooks\/[^/]+\/test)(\?|$)/;
 
 /**
  * One attempt of a call, sent to the front end at `index`. `halfway` is the time at which the attempt has used half of

@@ -105,6 +105,11 @@ export class Store {
      */
     batch(counts: T.StockRow[], options?: T.StockOptions & Key): Promise<T.Counted>;
     transfer(lines: T.ReturnLine[], options: T.TransferOptions & Key): Promise<T.Transfer>;
+    /**
+     * Returns the units on each shelf at the end of `day`, with the rows of all pages. `progress` is called after each
+     * page, with the percentage of the later changes that the store has read.
+     */
+    report(filters?: T.StockFilter & { progress?: (percent: number) => void } & CallOptions): Promise<T.StockReport>;
   };
 
   orders: {

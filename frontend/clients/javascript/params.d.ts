@@ -306,13 +306,14 @@ export interface SalesFilter {
   from?: string | Date;
   to?: string | Date;
   zone?: string;
-  by?: "day" | "item";
+  by?: "day" | "item" | "month";
   limit?: number;
   offset?: number;
   read?: "linearizable";
   currency?: string;
   channel?: string;
   kits?: "parts" | "whole";
+  period?: string;
   min_revision?: number | null;
 }
 
@@ -336,6 +337,16 @@ export interface StockCount {
   reason?: string | null;
   without_committed?: boolean | null;
   accept_shortage?: boolean | null;
+}
+
+export interface StockFilter {
+  day?: string;
+  zone?: string;
+  location?: string;
+  limit?: number;
+  after?: string | null;
+  read?: "linearizable";
+  min_revision?: number | null;
 }
 
 export interface StockOptions {

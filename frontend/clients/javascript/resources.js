@@ -76,6 +76,14 @@ export function resources(http) {
     count: async (item, { key, ...count }) => http.write("PUT", `${itemPath(item)}/stock`, members(count), key),
     batch: async (counts, { key, ...options } = {}) => http.write("POST", "/stock:batch", members({ ...options, counts }), key),
     transfer: async (lines, { key, ...options }) => http.write("POST", "/transfers", members({ ...options, lines }), key),
+    async report({ progress, ...filters } = {}) {
+      const pages = [];
+      for await (const page of http.pages("/stock", { limit: 1000, ...filters })) {
+        pages.push(page);
+        progress?.(page.percent);
+      }
+      return { ...pages.at(-1), rows: pages.flatMap((page) => page.rows) };
+    },
   };
 
   /** @type {Declared["orders"]} */

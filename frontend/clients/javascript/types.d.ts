@@ -432,6 +432,10 @@ export interface SalesCorrections {
   amount: number;
 }
 
+export interface SalesDiscounts {
+  amount: number;
+}
+
 export interface SalesRefunds {
   amount: number;
 }
@@ -451,6 +455,7 @@ export interface SalesReport {
 
 export interface SalesRow {
   day?: string;
+  month?: string;
   item_number?: number;
   title?: string;
   sku?: string;
@@ -460,6 +465,7 @@ export interface SalesRow {
   net: SalesSum;
   refunded?: SalesRefunds;
   corrected?: SalesCorrections;
+  discounted?: SalesDiscounts;
 }
 
 export interface SalesSum {
@@ -473,12 +479,25 @@ export interface SalesTotals {
   net: SalesSum;
   refunded?: SalesRefunds;
   corrected?: SalesCorrections;
+  discounted?: SalesDiscounts;
 }
 
 export interface ShelfChange {
   location: string;
   shelf_change: number;
   committed_change: number;
+}
+
+export interface ShelfRow {
+  item_number: number;
+  title?: string;
+  sku?: string;
+  options?: Record<string, string>;
+  location: string;
+  on_shelf: number;
+  committed: number;
+  unit_cost?: number;
+  incomplete?: string;
 }
 
 export interface Shipment {
@@ -524,6 +543,18 @@ export interface Stock {
   promised?: number;
   sellable?: number | null;
   unsold?: number;
+}
+
+export interface StockReport {
+  day: string;
+  zone: string;
+  time: string;
+  rows: Array<ShelfRow>;
+  next: string | null;
+  percent: number;
+  incomplete: boolean;
+  currency?: string;
+  revision: number;
 }
 
 export interface StockWarning {

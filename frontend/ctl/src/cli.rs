@@ -214,8 +214,10 @@ pub enum Command {
     Orders(Orders),
     /// List or follow every stock movement and price change, oldest first
     Journal(Journal),
-    /// Report the units and money sold, returned and refunded, by default for the last 30 days
+    /// Report the units and money sold, discounted, returned and refunded, by default for the last 30 days
     Sales(Sales),
+    /// Report the units on each shelf at the end of a day, as for the year's closing
+    Stock(PastStock),
     /// Set the price of an item
     SetCost {
         /// The item: its number, such as 7, or its SKU, such as sku:MUG

@@ -22,6 +22,7 @@ pub mod lookup;
 pub mod operate;
 pub mod order_list;
 pub mod orders;
+pub mod past_stock;
 mod reconciliation;
 pub mod refunds;
 pub mod reported;
@@ -173,6 +174,7 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Orders(args) => order_list::list(&mut tools, &args).await,
         Command::Journal(args) => journal::journal(&mut tools, &args).await,
         Command::Sales(args) => sales::sales(&mut tools, &args).await,
+        Command::Stock(args) => past_stock::past_stock(&mut tools, &args).await,
         Command::EraseCustomer { customer } => erase::erase_customer(&mut tools, customer).await,
         Command::EraseOrder { order } => erase::erase_order(&mut tools, &order).await,
         Command::Channel(action) => channels::channel(&mut tools, action).await,

@@ -24,7 +24,7 @@ pub enum Format {
     Table,
     /// One JSON document, or one document per line for long lists and streams
     Json,
-    /// CSV for spreadsheets. Only for journal, sales, and lists of orders and holds
+    /// CSV for spreadsheets. Only for journal, sales, stock, and lists of orders and holds
     Csv,
 }
 
@@ -104,6 +104,11 @@ pub fn rows_are(count: u64) -> String {
 pub fn bar(total: u64, what: &str) -> ProgressBar {
     let figures = "{bar:30} {human_pos} of {human_len}, {per_sec}, {eta} left {msg}";
     progress(Some(total), &format!("{what} {figures}"))
+}
+
+/// Returns a progress bar on standard error, whose position is a percentage.
+pub fn percent_bar(what: &str) -> ProgressBar {
+    progress(Some(100), &format!("{what} {{bar:30}} {{pos}} % {{msg}}"))
 }
 
 /// Returns a progress counter on standard error, for work whose total is unknown.

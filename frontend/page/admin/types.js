@@ -350,6 +350,11 @@
  */
 
 /**
+ * @typedef {object} SalesDiscounts
+ * @property {number} amount
+ */
+
+/**
  * @typedef {object} SalesRefunds
  * @property {number} amount
  */
@@ -371,6 +376,7 @@
 /**
  * @typedef {object} SalesRow
  * @property {string} [day]
+ * @property {string} [month]
  * @property {number} [item_number]
  * @property {string} [title]
  * @property {string} [sku]
@@ -380,6 +386,7 @@
  * @property {SalesSum} net
  * @property {SalesRefunds} [refunded]
  * @property {SalesCorrections} [corrected]
+ * @property {SalesDiscounts} [discounted]
  */
 
 /**
@@ -395,6 +402,7 @@
  * @property {SalesSum} net
  * @property {SalesRefunds} [refunded]
  * @property {SalesCorrections} [corrected]
+ * @property {SalesDiscounts} [discounted]
  */
 
 /**
@@ -402,6 +410,19 @@
  * @property {string} location
  * @property {number} shelf_change
  * @property {number} committed_change
+ */
+
+/**
+ * @typedef {object} ShelfRow
+ * @property {number} item_number
+ * @property {string} [title]
+ * @property {string} [sku]
+ * @property {Record<string, string>} [options]
+ * @property {string} location
+ * @property {number} on_shelf
+ * @property {number} committed
+ * @property {number} [unit_cost]
+ * @property {string} [incomplete]
  */
 
 /**
@@ -424,6 +445,19 @@
  * @property {Array<string>} [image_origins]
  * @property {boolean} [strict_stock]
  * @property {number} [erase_after_days]
+ */
+
+/**
+ * @typedef {object} StockReport
+ * @property {string} day
+ * @property {string} zone
+ * @property {string} time
+ * @property {Array<ShelfRow>} rows
+ * @property {string | null} next
+ * @property {number} percent
+ * @property {boolean} incomplete
+ * @property {string} [currency]
+ * @property {number} revision
  */
 
 /**

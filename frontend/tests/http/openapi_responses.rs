@@ -23,6 +23,7 @@ async fn answers_have_the_described_form() {
         ("/v1/shop", "/v1/shop"),
         ("/v1/journal", "/v1/journal"),
         ("/v1/sales", "/v1/sales"),
+        ("/v1/stock", "/v1/stock"),
         ("/v1/retention", "/v1/retention"),
         ("/v1/retention/{days}/preview", "/v1/retention/30/preview"),
         ("/v1/holds:summary", "/v1/holds:summary"),

@@ -17,10 +17,10 @@ pub struct SalesReport {
     pub to: String,
     /// The time zone that defines the report's days.
     pub zone: String,
-    /// Whether each row is a day or an item.
+    /// Whether each row is a day, a month or an item.
     pub by: SalesGrouping,
-    /// With `by=day`: one row for every day, oldest first. With `by=item`: the items that have sales or returns, sorted
-    /// by net units, highest first.
+    /// With `by=day` or `by=month`: one row for every day or month, oldest first. With `by=item`: the items that have
+    /// sales or returns, sorted by net units, highest first.
     #[schema(max_items = 1000)]
     pub rows: Vec<SalesRow>,
     /// The totals for the whole period, regardless of `limit` and `offset`.
@@ -40,7 +40,7 @@ pub struct SalesReport {
     pub other_currencies: Vec<String>,
 }
 
-/// Whether each row of a sales report is a day or an item.
+/// Whether each row of a sales report is a day, a month or an item.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum SalesGrouping {
@@ -48,15 +48,21 @@ pub enum SalesGrouping {
     Day,
     /// One row per item.
     Item,
+    /// One row per calendar month.
+    Month,
 }
 
-/// The sales of a day or of an item.
+/// The sales of a day, a month or an item.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SalesRow {
     /// The row's date. Present with `by=day`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = Date, nullable = false)]
     pub day: Option<String>,
+    /// The row's month, such as `2026-12`. Present with `by=month`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub month: Option<String>,
     /// The number of the row's item. Present with `by=item`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::ItemNumber)]
@@ -88,6 +94,11 @@ pub struct SalesRow {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub corrected: Option<SalesCorrections>,
+    /// The discounts that orders got. `sold` is what was left after them. Present if the period has any discount, and
+    /// the store is at level 11.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub discounted: Option<SalesDiscounts>,
 }
 
 /// The totals of a sales report over its whole period.
@@ -108,6 +119,11 @@ pub struct SalesTotals {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub corrected: Option<SalesCorrections>,
+    /// The discounts that orders got. `sold` is what was left after them. Present if the period has any discount, and
+    /// the store is at level 11.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub discounted: Option<SalesDiscounts>,
 }
 
 /// A number of units and their value. Net values can be negative.
@@ -137,6 +153,15 @@ pub struct SalesCorrections {
     pub amount: i128,
 }
 
+/// The sum of discounts. Discounts have an amount, but no units.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SalesDiscounts {
+    /// The sum of the discounts, in minor units of the currency. Negative if sales channels lowered earlier discounts
+    /// by more than was given.
+    #[schema(value_type = i64)]
+    pub amount: i128,
+}
+
 impl SalesTotals {
     /// Computes the net sales. `refunded` is `None` if the report has no refunds, and `corrected` is `None` if it has
     /// no corrections.
@@ -148,6 +173,7 @@ impl SalesTotals {
         let paid_back = returned.amount + refunded.map_or(0, |refunds| refunds.amount);
         let amount = sold.amount - paid_back + corrected.unwrap_or(0);
         let net = SalesSum { units: sold.units - returned.units, amount };
-        Self { sold, returned, net, refunded, corrected: corrected.map(|amount| SalesCorrections { amount }) }
+        let corrected = corrected.map(|amount| SalesCorrections { amount });
+        Self { sold, returned, net, refunded, corrected, discounted: None }
     }
 }

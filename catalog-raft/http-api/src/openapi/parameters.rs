@@ -127,8 +127,16 @@ parameters! {
     ToTime = Query("to", string());
     /// The IANA name of the time zone in which days begin, such as `Europe/Berlin`.
     Zone = Query("zone", string().default(Some("UTC".into())));
-    /// Whether the report has one row per day or one row per item. `limit` and `offset` need `by=item`.
-    GroupBy = Query("by", one_of(&["day", "item"]).default(Some("day".into())));
+    /// A calendar period, in place of `from` and `to`: a year (`2026`), a quarter (`2026-Q4`), a month (`2026-12`) or a
+    /// day (`2026-12-31`).
+    CalendarPeriod = Query("period", string());
+    /// The day at whose end the stock is reported, such as `2026-12-31`. The default is today, which gives the stock so
+    /// far.
+    StockDay = Query("day", string());
+    /// The `next` of the previous page.
+    AfterShelves = Query("after", string());
+    /// Whether the report has one row per day, per month or per item. `limit` and `offset` need `by=item`.
+    GroupBy = Query("by", one_of(&["day", "item", "month"]).default(Some("day".into())));
     /// How sales of kits are counted: under their `parts` (the default), or under the `whole` kits.
     KitsAs = Query("kits", one_of(&["parts", "whole"]));
     /// How many of the best-selling items to skip.

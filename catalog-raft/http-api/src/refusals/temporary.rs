@@ -16,7 +16,7 @@ refusals! {
 
     UPGRADE_REQUIRED = 409 "upgrade-required" {
         operations: "WRITES listItems countItems listChangedItems previewImport exportItems listOrders getRetention \
-            previewErasure listHolds countHolds readJournal getSales listWebhooks getWebhook",
+            previewErasure listHolds countHolds readJournal getSales getPastStock listWebhooks getWebhook",
         meaning: "The request uses a feature that needs a finished [upgrade](../operations/upgrade.md#levels). Nothing \
             was done, and the key is still unused.",
         remedy: "Retry after the operator has run `catalogctl upgrade finish`.",

@@ -1,4 +1,4 @@
-//! `/v1/journal` and `/v1/sales`.
+//! `/v1/journal`, `/v1/sales` and `/v1/stock`.
 
 use axum::http::{Method, header::VARY};
 use catalog_model::v2::{Data, ReadScope};
@@ -12,8 +12,9 @@ use crate::{
     backend::{LocalEndpoint, Read, request::Call},
     dev_store,
     journal::{parse_query, read_page},
-    json::{JournalPage, SalesReport},
+    json::{JournalPage, SalesReport, StockReport},
     openapi::parameters::*,
+    past_stock::PastStockRequest,
     response::{self, Handled, Refused},
     sales::SalesRequest,
 };
@@ -23,6 +24,7 @@ pub(super) fn routes() -> Vec<Route> {
     vec![
         with_events(Route::new(Access::Read, FRONTEND, routes!(journal)), &events),
         Route::new(Access::Read, FRONTEND, routes!(sales)),
+        Route::new(Access::Read, FRONTEND, routes!(past_stock)),
     ]
 }
 
@@ -68,12 +70,12 @@ async fn journal(call: Call) -> Handled {
 
 /// Sums the units and money that were sold, returned, refunded and corrected
 ///
-/// The period can have at most 1,000 days. The default is the 30 days that end today. Times must fall on quarter hours.
-/// A return or cancellation counts on the day on which it happened, at the prices of its order. A report covers one
-/// currency.
+/// The period can have at most 1,000 days with `by=day`, and otherwise 1,000 months. The default is the 30 days that
+/// end today. Times must fall on quarter hours. A return or cancellation counts on the day on which it happened, at the
+/// prices of its order. A report covers one currency.
 #[utoipa::path(
     get, path = "/v1/sales", operation_id = "getSales", tag = "reports",
-    params(FromTime, ToTime, Zone, GroupBy, Limit, Offset, Consistency, MinRevision, SalesCurrency, OfChannel, KitsAs),
+    params(FromTime, ToTime, Zone, GroupBy, Limit, Offset, Consistency, MinRevision, SalesCurrency, OfChannel, KitsAs, CalendarPeriod),
     responses((status = 200, description = "The report.", body = SalesReport)),
 )]
 async fn sales(call: Call) -> Handled {
@@ -83,4 +85,22 @@ async fn sales(call: Call) -> Handled {
     };
     let rows = sums.periods.len().max(sums.items.len());
     call.page_response(origin, rows, move |revision| request.report(&sums, revision)).await
+}
+
+/// Lists the units that were on each shelf at the end of a day
+///
+/// The store works back from the present stock through the journal, at low priority. Until that is done, pages are
+/// empty and `percent` is the progress. Request `next` at once, until it is null.
+#[utoipa::path(
+    get, path = "/v1/stock", operation_id = "getPastStock", tag = "reports",
+    params(StockDay, Zone, AtLocation, Limit, AfterShelves, Consistency, MinRevision),
+    responses((status = 200, description = "A page of the report.", body = StockReport)),
+)]
+async fn past_stock(call: Call) -> Handled {
+    let request = PastStockRequest::parse(|name| call.query(name), dev_store::now())?;
+    let scope = ReadScope::PastStock(request.query.clone());
+    let Read { data: Data::PastStock(page), origin } = call.read(scope).await? else {
+        return Err(Refused::unexpected_data());
+    };
+    call.page_response(origin, page.shelves.len(), move |revision| request.report(&page, revision)).await
 }

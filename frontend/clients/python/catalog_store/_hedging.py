@@ -13,7 +13,7 @@ TOKENS, CALLS_PER_TOKEN = 5, 10
 PROBE_INTERVAL, QUIET_SECONDS = 1, 5
 LATENCY_DECAY = 0.9
 # Matches the routes that are slow even on a healthy store, and expensive to run twice.
-HEAVY = re.compile(r"[^?]*(/v1/sales|/preview|:(batch|erase|export|import)|/webhooks/[^/]+/test)(\?|$)")
+HEAVY = re.compile(r"[^?]*(/v1/(sales|stock)|/preview|:(batch|erase|export|import)|/webhooks/[^/]+/test)(\?|$)")
 
 
 @dataclass(frozen=True)

@@ -316,13 +316,14 @@ class SalesFilter(TypedDict, total=False):
     from_: str | date
     to: str | date
     zone: str
-    by: Literal["day", "item"]
+    by: Literal["day", "item", "month"]
     limit: int
     offset: int
     read: Literal["linearizable"]
     currency: str
     channel: str
     kits: Literal["parts", "whole"]
+    period: str
     min_revision: int | None
 
 
@@ -346,6 +347,16 @@ class StockCount(TypedDict, total=False):
     reason: str | None
     without_committed: bool | None
     accept_shortage: bool | None
+
+
+class StockFilter(TypedDict, total=False):
+    day: str | date
+    zone: str
+    location: str
+    limit: int
+    after: str | None
+    read: Literal["linearizable"]
+    min_revision: int | None
 
 
 class StockOptions(TypedDict, total=False):

@@ -435,6 +435,10 @@ class SalesCorrections(Document):
     amount: int
 
 
+class SalesDiscounts(Document):
+    amount: int
+
+
 class SalesRefunds(Document):
     amount: int
 
@@ -454,6 +458,7 @@ class SalesReport(Document):
 
 class SalesRow(Document):
     day: str | None
+    month: str | None
     item_number: int | None
     title: str | None
     sku: str | None
@@ -463,6 +468,7 @@ class SalesRow(Document):
     net: SalesSum
     refunded: SalesRefunds | None
     corrected: SalesCorrections | None
+    discounted: SalesDiscounts | None
 
 
 class SalesSum(Document):
@@ -476,12 +482,25 @@ class SalesTotals(Document):
     net: SalesSum
     refunded: SalesRefunds | None
     corrected: SalesCorrections | None
+    discounted: SalesDiscounts | None
 
 
 class ShelfChange(Document):
     location: str
     shelf_change: int
     committed_change: int
+
+
+class ShelfRow(Document):
+    item_number: int
+    title: str | None
+    sku: str | None
+    options: dict[str, str] | None
+    location: str
+    on_shelf: int
+    committed: int
+    unit_cost: int | None
+    incomplete: str | None
 
 
 class Shipment(Document):
@@ -527,6 +546,18 @@ class Stock(Document):
     promised: int | None
     sellable: int | None
     unsold: int | None
+
+
+class StockReport(Document):
+    day: str
+    zone: str
+    time: str
+    rows: list[ShelfRow]
+    next: str | None
+    percent: int
+    incomplete: bool
+    currency: str | None
+    revision: int
 
 
 class StockWarning(Document):

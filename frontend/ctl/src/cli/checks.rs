@@ -14,9 +14,10 @@ impl Cli {
                 | Command::Holds(Holds { id: None, summary: false, .. })
                 | Command::Journal(_)
                 | Command::Sales(_)
+                | Command::Stock(_)
         );
         if self.output == Format::Csv && !has_csv {
-            return Err("-o csv is for journal, sales, and lists of orders and holds: for items use catalogctl export --for-spreadsheet".to_owned());
+            return Err("-o csv is for journal, sales, stock, and lists of orders and holds: for items use catalogctl export --for-spreadsheet".to_owned());
         }
         match &self.command {
             Command::Buy(Buy { lines, .. }) if line_count(lines) > MAX_LINES => Err(format!(

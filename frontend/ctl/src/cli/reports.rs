@@ -1,12 +1,12 @@
-//! Arguments of `orders`, `journal` and `sales`.
+//! Arguments of `orders`, `journal`, `sales` and `stock`.
 
 use catalog_model::v2::Cursor;
 use clap::{Args, builder::PossibleValuesParser, value_parser};
 use http_api::{
     json::schema::kind_names,
-    time::{Period, parse_zone},
+    time::{Period, parse_calendar_period, parse_zone},
 };
-use jiff::{Timestamp, ToSpan, tz::TimeZone};
+use jiff::{Timestamp, ToSpan, civil::Date, tz::TimeZone};
 use money::Currency;
 
 use super::{
@@ -20,7 +20,7 @@ use crate::{failure::Failure, output::note};
 pub struct Orders {
     /// The order to show: its id, or the idempotency key (--key) with which it was placed. Without it, orders are
     /// listed
-    #[arg(conflicts_with_all = ["limit", "after", "newest", "customer", "reference", "shipment_reference", "item", "state", "fulfilment", "location", "channel", "unmatched", "from", "to", "zone"])]
+    #[arg(conflicts_with_all = ["limit", "after", "newest", "customer", "reference", "shipment_reference", "item", "state", "fulfilment", "location", "channel", "unmatched", "period", "from", "to", "zone"])]
     pub id: Option<String>,
     /// List at most this many orders. By default, all are listed
     #[arg(long, value_name = "COUNT", value_parser = value_parser!(u64).range(1..))]
@@ -107,8 +107,8 @@ pub struct Journal {
 /// Arguments of `sales`.
 #[derive(Debug, Args)]
 pub struct Sales {
-    /// How to group the report: one row per day, or one row per item with the best sellers first
-    #[arg(long, default_value = "day", value_parser = ["day", "item"])]
+    /// How to group the report: one row per day, per month, or per item with the best sellers first
+    #[arg(long, default_value = "day", value_parser = ["day", "month", "item"])]
     pub by: String,
     /// How to count the sales of kits (bundles): under the items that they consist of (parts), or under the kits
     /// themselves (whole)
@@ -128,9 +128,35 @@ pub struct Sales {
     pub period: PeriodOptions,
 }
 
-/// The options `--from`, `--to` and `--zone`, which limit a list or report to a period.
+/// Arguments of `stock`.
+#[derive(Debug, Args)]
+pub struct PastStock {
+    /// The day at whose end the stock is reported: 2026-12-31, yesterday, or today for the stock so far
+    #[arg(long, value_name = "DAY", default_value = "today")]
+    pub day: String,
+    /// Report only the location with this code
+    #[arg(long, value_name = "CODE", value_parser = location_code)]
+    pub location: Option<String>,
+    /// The time zone in which the day ends, such as Europe/Berlin. By default, this machine's time zone
+    #[arg(long, value_name = "NAME")]
+    pub zone: Option<String>,
+}
+
+impl PastStock {
+    /// Returns the query parameters `day`, `zone` and `location`.
+    pub fn query(&self) -> Result<[(&'static str, Option<String>); 3], Failure> {
+        let (zone, today) = zone_and_today(self.zone.as_deref())?;
+        Ok([("day", Some(resolve_day(&self.day, today))), ("zone", Some(zone)), ("location", self.location.clone())])
+    }
+}
+
+/// The options `--period`, `--from`, `--to` and `--zone`, which limit a list or report to a period.
 #[derive(Debug, Args)]
 pub struct PeriodOptions {
+    /// A calendar period, in place of --from and --to: a month (2026-12, last-month), a quarter (2026-Q4) or a year
+    /// (2026, last-year)
+    #[arg(long, value_name = "PERIOD", conflicts_with_all = ["from", "to"])]
+    pub period: Option<String>,
     /// Start of the period, inclusive: a day (2026-12-01, today, yesterday) or a time (2026-12-01T09:00:00+01:00)
     #[arg(long, value_name = "DAY|TIME")]
     pub from: Option<String>,
@@ -153,31 +179,53 @@ impl PeriodOptions {
     /// Returns the query parameters `from`, `to` and `zone`, or nothing if no period was given, because older servers
     /// reject these parameters.
     pub fn filters(&self) -> Result<Vec<(&'static str, Option<String>)>, Failure> {
-        if self.from.is_none() && self.to.is_none() {
+        if self.period.is_none() && self.from.is_none() && self.to.is_none() {
             return Ok(Vec::new());
         }
         let period = self.query()?;
         if let ([.., (_, Some(zone))], None) = (&period, &self.zone) {
-            note(format_args!("the days of --from and --to are in the time zone {zone}"));
+            let options = if self.period.is_some() { "--period" } else { "--from and --to" };
+            note(format_args!("the days of {options} are in the time zone {zone}"));
         }
         Ok(period.into())
     }
 
     /// Validates the period, and returns it as the query parameters `from`, `to` and `zone`.
     pub fn query(&self) -> Result<[(&'static str, Option<String>); 3], Failure> {
-        let name = self.zone.clone().unwrap_or_else(local_zone);
-        let zone = parse_zone(&name).map_err(|problem| Failure::usage(format_args!("--{}", problem.detail)))?;
-        let today = zone.to_datetime(Timestamp::now()).date();
-        let resolve = |text: &str| match text {
-            "today" => today.to_string(),
-            "yesterday" => today.saturating_sub(1.day()).to_string(),
-            other => other.replace(' ', "T"),
+        let (name, today) = zone_and_today(self.zone.as_deref())?;
+        let [from, to] = match &self.period {
+            Some(period) => days_of(period, today)?.map(|day| Some(day.to_string())),
+            None => [&self.from, &self.to].map(|text| text.as_deref().map(|text| resolve_day(text, today))),
         };
-        let from = self.from.as_deref().map(resolve);
-        let to = self.to.as_deref().map(resolve);
         Period::parse(from.as_deref(), to.as_deref(), Some(&name)).map_err(|problem| Failure::usage(problem.detail))?;
         Ok([("from", from), ("to", to), ("zone", Some(name))])
     }
+}
+
+/// Returns the name of the time zone, which is this machine's unless one is `given`, and today's date there.
+fn zone_and_today(given: Option<&str>) -> Result<(String, Date), Failure> {
+    let name = given.map_or_else(local_zone, Into::into);
+    let zone = parse_zone(&name).map_err(|problem| Failure::usage(format_args!("--{}", problem.detail)))?;
+    Ok((name, zone.to_datetime(Timestamp::now()).date()))
+}
+
+fn resolve_day(text: &str, today: Date) -> String {
+    match text {
+        "today" => today.to_string(),
+        "yesterday" => today.saturating_sub(1.day()).to_string(),
+        other => other.replace(' ', "T"),
+    }
+}
+
+/// Returns the first and the last day of a calendar period.
+fn days_of(period: &str, today: Date) -> Result<[Date; 2], Failure> {
+    let period = match period {
+        "last-month" => today.saturating_sub(1.month()).strftime("%Y-%m").to_string(),
+        "last-year" => (today.year() - 1).to_string(),
+        other => resolve_day(other, today),
+    };
+    parse_calendar_period(&period)
+        .map_err(|problem| Failure::usage(format_args!("--{}, or last-month or last-year", problem.detail)))
 }
 
 fn local_zone() -> String {
@@ -192,4 +240,20 @@ fn cursor(text: &str) -> Result<String, String> {
         text.parse::<Cursor>().map_err(|error| error.to_string())?;
     }
     Ok(text.to_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn last_month_and_last_year_are_whole_calendar_periods() {
+        for (today, period, expected) in [
+            ("2027-03-31", "last-month", ["2027-02-01", "2027-02-28"]),
+            ("2027-01-01", "last-month", ["2026-12-01", "2026-12-31"]),
+            ("2027-12-31", "last-year", ["2026-01-01", "2026-12-31"]),
+        ] {
+            assert_eq!(days_of(period, today.parse().unwrap()).unwrap().map(|day| day.to_string()), expected);
+        }
+    }
 }

@@ -1,4 +1,4 @@
-//! `sales`: prints the sales report, by day or by item.
+//! `sales`: prints the sales report, by day, month or item.
 
 use std::collections::HashSet;
 
@@ -46,7 +46,8 @@ pub async fn sales(tools: &mut Tools, args: &Sales) -> Result<(), Failure> {
 
 /// Reads the complete sales report for one currency.
 async fn read(tools: &Tools, args: &Sales, currency: Option<String>) -> Result<SalesReport, Failure> {
-    let query = args.period.query()?.into_iter().chain([("currency", currency)]).chain(filters(args)).collect();
+    let chosen = [("currency", currency), ("by", (args.by == "month").then(|| args.by.clone()))];
+    let query = args.period.query()?.into_iter().chain(chosen).chain(filters(args)).collect();
     match (args.by.as_str(), args.limit) {
         ("item", limit) => read_by_item(tools, query, args, limit.unwrap_or(u64::MAX)).await,
         (_, Some(_)) => Err(Failure::usage("--limit needs --by item: choose days with --from and --to")),
@@ -111,31 +112,47 @@ fn caption(report: &SalesReport) -> String {
     format!("sales from {} to {}, time zone {}", shown(&report.from, false), shown(&report.to, true), report.zone)
 }
 
-/// Formats a sales report as a table. The columns for refunds and corrections appear only if the report has such
-/// amounts.
+/// Formats a sales report as a table. The columns for discounts, refunds and corrections appear only if the report has
+/// such amounts.
 fn table(report: &SalesReport, prices: Prices) -> String {
     let rows = report.rows.iter().map(|row| {
-        let name = row.item_number.map(|number| number.to_string()).or_else(|| row.day.clone());
+        let name = row.item_number.map(|number| number.to_string()).or_else(|| period_of(row).map(Into::into));
         let title = row.options.added_to(row.title.as_deref().unwrap_or_default());
-        let &SalesRow { sold, returned, net, refunded, corrected, .. } = row;
-        cells(&name.unwrap_or_default(), &SalesTotals { sold, returned, net, refunded, corrected }, &title, prices)
+        let &SalesRow { sold, returned, net, refunded, corrected, discounted, .. } = row;
+        let sums = SalesTotals { sold, returned, net, refunded, corrected, discounted };
+        cells(&name.unwrap_or_default(), &sums, &title, prices)
     });
     let remark = if report.more { "(with the items that are not listed)" } else { "" };
     let rows: Vec<_> = rows.chain([cells("total", &report.total, remark, prices)]).collect();
-    let texts = if report.by == SalesGrouping::Day { ["DAY", ""] } else { ["ITEM", "TITLE"] };
+    let texts = match report.by {
+        SalesGrouping::Day => ["DAY", ""],
+        SalesGrouping::Month => ["MONTH", ""],
+        SalesGrouping::Item => ["ITEM", "TITLE"],
+    };
     let [name, title] = texts.map(|heading| (heading, Align::Left));
-    let [sold, returned, refunded, corrected, net, amount] =
-        ["SOLD", "RETURNED", "REFUNDED", "CORRECTED", "NET", "AMOUNT"].map(|heading| (heading, Align::Right));
-    let columns = [name, sold, amount, returned, amount, refunded, corrected, net, amount, title];
-    match (report.total.refunded, report.total.corrected) {
-        (Some(_), Some(_)) => Columns::new(columns).part(&rows),
-        (Some(_), None) => table_without::<9>(&[corrected], columns, &rows),
-        (None, Some(_)) => table_without::<9>(&[refunded], columns, &rows),
-        (None, None) => table_without::<8>(&[refunded, corrected], columns, &rows),
+    let [sold, returned, refunded, corrected, net, amount, discounts] =
+        ["SOLD", "RETURNED", "REFUNDED", "CORRECTED", "NET", "AMOUNT", "DISCOUNTS"].map(|text| (text, Align::Right));
+    let columns = [name, sold, amount, returned, amount, refunded, corrected, net, amount, discounts, title];
+    let total = &report.total;
+    let unused = [
+        total.refunded.is_none().then_some(refunded),
+        total.corrected.is_none().then_some(corrected),
+        total.discounted.is_none().then_some(discounts),
+    ];
+    let hidden = Vec::from_iter(unused.into_iter().flatten());
+    match hidden.len() {
+        0 => Columns::new(columns).part(&rows),
+        1 => table_without::<10>(&hidden, columns, &rows),
+        2 => table_without::<9>(&hidden, columns, &rows),
+        _ => table_without::<8>(&hidden, columns, &rows),
     }
 }
 
-fn cells(name: &str, sums: &SalesTotals, title: &str, prices: Prices) -> [String; 10] {
+fn period_of(row: &SalesRow) -> Option<&str> {
+    row.day.as_deref().or(row.month.as_deref())
+}
+
+fn cells(name: &str, sums: &SalesTotals, title: &str, prices: Prices) -> [String; 11] {
     [
         name.to_owned(),
         sums.sold.units.to_string(),
@@ -146,6 +163,7 @@ fn cells(name: &str, sums: &SalesTotals, title: &str, prices: Prices) -> [String
         prices.format_sum(sums.corrected.map_or(0, |corrections| corrections.amount)),
         sums.net.units.to_string(),
         prices.format_sum(sums.net.amount),
+        prices.format_sum(sums.discounted.map_or(0, |discounts| discounts.amount)),
         title.to_owned(),
     ]
 }
@@ -153,8 +171,8 @@ fn cells(name: &str, sums: &SalesTotals, title: &str, prices: Prices) -> [String
 /// Formats the table without the `hidden` columns. `N` must be the number of remaining columns.
 fn table_without<const N: usize>(
     hidden: &[(&str, Align)],
-    columns: [(&str, Align); 10],
-    rows: &[[String; 10]],
+    columns: [(&str, Align); 11],
+    rows: &[[String; 11]],
 ) -> String {
     let shown: Vec<_> = (0..columns.len()).filter(|at| !hidden.contains(&columns[*at])).collect();
     let shown: [usize; N] = shown.try_into().expect("N columns are left");
@@ -163,11 +181,14 @@ fn table_without<const N: usize>(
 }
 
 fn csv_header(report: &SalesReport) -> CsvRow {
-    let (first, last) =
-        if report.by == SalesGrouping::Day { ("day", "") } else { ("item_number,sku,title", ",options") };
+    let (first, last) = match report.by {
+        SalesGrouping::Day => ("day", ""),
+        SalesGrouping::Month => ("month", ""),
+        SalesGrouping::Item => ("item_number,sku,title", ",options"),
+    };
     CsvRow::header(&format!(
         "{first},sold_units,sold_amount,returned_units,returned_amount,net_units,net_amount,currency{last},\
-         refunded_amount,corrected_amount"
+         refunded_amount,corrected_amount,discounted_amount"
     ))
 }
 
@@ -177,7 +198,7 @@ fn csv_rows(report: &SalesReport, prices: Prices) -> impl Iterator<Item = CsvRow
     report.rows.iter().map(move |row| {
         let mut cells = match row.item_number {
             Some(number) => CsvRow::default().number(number).text(row.sku.as_deref()).text(row.title.as_deref()),
-            None => CsvRow::default().text(row.day.as_deref()),
+            None => CsvRow::default().text(period_of(row)),
         };
         for sum in [row.sold, row.returned, row.net] {
             cells = cells.number(sum.units).number(prices.decimal(sum.amount));
@@ -187,5 +208,6 @@ fn csv_rows(report: &SalesReport, prices: Prices) -> impl Iterator<Item = CsvRow
         cells
             .number(prices.decimal(row.refunded.map_or(0, |refunds| refunds.amount)))
             .number(prices.decimal(row.corrected.map_or(0, |corrections| corrections.amount)))
+            .number(prices.decimal(row.discounted.map_or(0, |discounts| discounts.amount)))
     })
 }

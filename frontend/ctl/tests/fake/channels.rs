@@ -53,7 +53,11 @@ fn corrections_and_exchanges_add_up_in_all_reports() {
             ("channel report etsy 1 1x3 id=a total=3000 --shipped --order-version 1", 0, "a 1 3 €30.00"),
             ("channel report etsy 1 1x3 id=a total=3000 --shipped --discount 300 --order-version 2", 0, "total €27.00"),
             ("journal --kind correction", 0, "corrected by -€3.00"),
-            (SALES, 0, "RETURNED AMOUNT CORRECTED NET AMOUNT 1970-01-01 3 €30.00 0 €0.00 -€3.00 3 €27.00"),
+            (
+                SALES,
+                0,
+                "RETURNED AMOUNT CORRECTED NET AMOUNT DISCOUNTS 1970-01-01 3 €30.00 0 €0.00 -€3.00 3 €27.00 €3.00",
+            ),
             ("channel report till 2 1@900 2x-2@200 --shipped --order-version 1", 0, "back: 2 of item 2, for €4.00"),
             ("channel report till 3 2x-1 total=-150 --order-version 1", 0, "taken back: 1 of item 2, for €1.50"),
             ("orders", 0, "taken back: 2x2; till 2"),

@@ -5,7 +5,7 @@ An `item` argument is an item number or a SKU. An `id` argument is the id of an 
 that created it.
 """
 
-from collections.abc import Generator, Iterable, Sequence
+from collections.abc import Callable, Generator, Iterable, Sequence
 from contextlib import closing
 from typing import Literal
 
@@ -141,6 +141,20 @@ class Stock(Resource):
         self, lines: Sequence[params.ReturnLine], *, key: Key | None = None, **options: Unpack[params.TransferOptions]
     ) -> types.Transfer:
         return types.Transfer(self._http.write("POST", "/transfers", members(options, lines=lines), key))
+
+    def report(
+        self, *, progress: Callable[[int], object] | None = None, **filters: Unpack[params.StockFilter]
+    ) -> types.StockReport:
+        """Returns the units on each shelf at the end of `day`, with the rows of all pages.
+
+        `progress` is called after each page, with the percentage of the later changes that the store has read.
+        """
+        rows = []
+        for page in self._http.pages("/stock", {"limit": 1000, **filters}):
+            rows += page["rows"]
+            if progress:
+                progress(page["percent"])
+        return types.StockReport({**page, "rows": rows})
 
 
 class Orders(Resource):

@@ -1,0 +1,103 @@
+//! `stock`: prints the units on each shelf at the end of a day.
+
+use http_api::{
+    json::{Incompleteness, ShelfRow, StockReport},
+    page::MAX_PAGE,
+};
+use server_kit::table::{Align, Columns};
+
+use super::{Tools, lookup::Prices};
+use crate::{
+    cli::PastStock,
+    csv::CsvRow,
+    failure::Failure,
+    output::{Format, note, percent_bar},
+};
+
+const CSV_HEADER: &str = "day,item_number,sku,title,options,location,on_shelf,committed,list_price,currency,incomplete";
+
+pub async fn past_stock(tools: &mut Tools, args: &PastStock) -> Result<(), Failure> {
+    let report = read(tools, args).await?;
+    let prices = Prices::default().of_record(report.currency.as_deref());
+    let caption = format!("stock at the end of {}, time zone {}", report.day, report.zone);
+    match tools.out.format {
+        Format::Json => tools.out.json(&report)?,
+        Format::Table if report.rows.is_empty() => tools.out.line(format_args!("{caption}\nno shelf had units"))?,
+        Format::Table => tools.out.line(format_args!("{caption}\n{}", table(&report, prices)))?,
+        Format::Csv => {
+            note(caption);
+            tools.out.csv(CsvRow::header(CSV_HEADER))?;
+            report.rows.iter().try_for_each(|row| tools.out.csv(csv_row(&report.day, row, prices)))?;
+        }
+    }
+    tools.out.flush()?;
+    if report.incomplete {
+        note("this report is incomplete: the store was below level 11 on that day, so the figures are estimates");
+    } else if report.rows.iter().any(|row| row.incomplete.is_some()) {
+        note("the rows marked untracked are incomplete: the store may not have followed all units of those items");
+    }
+    Ok(())
+}
+
+/// Reads all pages before anything is printed, so that a failure leaves no partial file.
+async fn read(tools: &Tools, args: &PastStock) -> Result<StockReport, Failure> {
+    let filters = args.query()?;
+    let progress = percent_bar("reading the changes since that day");
+    let mut rows = Vec::new();
+    let mut after = None;
+    loop {
+        let query = filters.iter().cloned().chain([("limit", Some(MAX_PAGE.to_string())), ("after", after)]);
+        let page = tools.query::<StockReport>("/v1/stock", query.collect()).await;
+        let mut page = page.inspect_err(|_| progress.finish_and_clear())?;
+        rows.append(&mut page.rows);
+        progress.set_position(page.percent.into());
+        progress.set_message(format!("({} rows)", rows.len()));
+        after = page.next.take();
+        if after.is_none() {
+            progress.finish_and_clear();
+            return Ok(StockReport { rows, ..page });
+        }
+    }
+}
+
+fn reason(row: &ShelfRow) -> Option<&'static str> {
+    row.incomplete.map(|reason| match reason {
+        Incompleteness::BeforeLevel11 => "before-level-11",
+        Incompleteness::Untracked => "untracked",
+    })
+}
+
+fn table(report: &StockReport, prices: Prices) -> String {
+    let [item, on_shelf, committed, price] =
+        ["ITEM", "ON SHELF", "COMMITTED", "LIST PRICE"].map(|heading| (heading, Align::Right));
+    let [location, sku, title] = ["LOCATION", "SKU", "TITLE"].map(|heading| (heading, Align::Left));
+    let cells = |row: &ShelfRow| {
+        let title = row.options.added_to(row.title.as_deref().unwrap_or("-"));
+        [
+            row.item_number.to_string(),
+            row.location.clone(),
+            row.on_shelf.to_string(),
+            row.committed.to_string(),
+            row.unit_cost.map_or_else(|| "-".to_owned(), |cost| prices.format(cost)),
+            row.sku.clone().unwrap_or_else(|| "-".to_owned()),
+            reason(row).map_or_else(|| title.to_string(), |reason| format!("{title} (incomplete: {reason})")),
+        ]
+    };
+    let rows: Vec<_> = report.rows.iter().map(cells).collect();
+    Columns::new([item, location, on_shelf, committed, price, sku, title]).part(&rows)
+}
+
+fn csv_row(day: &str, row: &ShelfRow, prices: Prices) -> CsvRow {
+    CsvRow::default()
+        .text(day)
+        .number(row.item_number)
+        .text(row.sku.as_deref())
+        .text(row.title.as_deref())
+        .options(&row.options)
+        .text(row.location.as_str())
+        .number(row.on_shelf)
+        .number(row.committed)
+        .optional_number(row.unit_cost.map(|cost| prices.decimal(cost)))
+        .text(prices.code())
+        .text(reason(row))
+}
