@@ -22,7 +22,7 @@ use crate::{
     store::Store,
 };
 
-const ITEMS: u64 = 1_000;
+pub const ITEMS: u64 = 1_000;
 const BATCH_SIZE: u64 = 1_000;
 const DAYS: u32 = 30;
 const ORDER_AGE_MS: i64 = 40 * 86_400_000;
@@ -32,7 +32,7 @@ const TIMEOUT_PER_MILLION: Duration = Duration::from_secs(30 * 60);
 
 pub async fn run(settings: &Settings, report: &mut Report) -> anyhow::Result<()> {
     report.step("placing old orders");
-    let store = with_old_orders(settings.orders).await?;
+    let store = with_dated_orders("erasure", settings.orders, -ORDER_AGE_MS).await?;
     let catalog = store.catalog();
     report.step("erasing them");
     let work = async {
@@ -62,13 +62,14 @@ pub async fn run(settings: &Settings, report: &mut Report) -> anyhow::Result<()>
     report.add(figure("failed orders", "", orders.failed.into()).bound(Bound::AtMost(0.0)))
 }
 
-/// Places the orders with the replicas' clocks set back, and restarts the store without the layer that does that.
-async fn with_old_orders(count: u64) -> anyhow::Result<Store> {
-    let (store, _) = Store::start("erasure", ITEMS, Options::new()).await?;
+/// Places the orders with the replicas' clocks shifted by `shift_ms`, and restarts the store without the layer that
+/// does that.
+pub async fn with_dated_orders(name: &str, count: u64, shift_ms: i64) -> anyhow::Result<Store> {
+    let (store, _) = Store::start(name, ITEMS, Options::new()).await?;
     let cluster = &store.cluster;
     store.stop().await?;
     let disk = Disk::prepare(cluster)?;
-    cluster.catalogs().iter().for_each(|node| disk.shift_clock(node, -ORDER_AGE_MS));
+    cluster.catalogs().iter().for_each(|node| disk.shift_clock(node, shift_ms));
     cluster.start_all().await?;
     let catalog = store.catalog();
     for first in (0..count).step_by(BATCH_SIZE as usize) {

@@ -22,6 +22,7 @@ mod import_memory;
 mod ledger;
 mod machine;
 mod measure;
+mod month_end;
 mod narrow_import;
 mod outages;
 mod page;
@@ -114,6 +115,7 @@ async fn measure(settings: &Settings, folder: Arc<Folder>, driver: &Driver, repo
     report.attempt("watchers", async |report| watchers::run(settings, report).await).await;
     report.attempt("restore", async |report| backup::restore(settings, report).await).await;
     report.attempt("erasure", async |report| erasure::run(settings, report).await).await;
+    report.attempt("month-end", async |report| month_end::run(settings, report).await).await;
     report.attempt("archive", async |report| archive::rate(settings, report).await).await;
     report.attempt("archive-loss", async |report| archive::loss(settings, report).await).await;
     report.attempt("replay", async |report| archive::replay(settings, report).await).await;

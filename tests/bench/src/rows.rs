@@ -53,6 +53,7 @@ pub static ROWS: [(&str, &[&str]); 48] = [
     ("archive-loss", &["growth"]),
     ("replay", &["growth"]),
     ("erasure", &[]),
+    ("month-end", &[]),
     ("dev-store", &[]),
     ("cost", &[]),
     ("baseline", &[]),

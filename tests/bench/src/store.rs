@@ -18,7 +18,7 @@ use tokio::time::sleep;
 use crate::machine;
 
 /// Initial stock of each item, far more than a run buys.
-const STOCK: u64 = 1_000_000_000;
+pub const STOCK: u64 = 1_000_000_000;
 /// Start timeout of a small store. Each million items adds as much again.
 const START_TIMEOUT: Duration = Duration::from_secs(120);
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
