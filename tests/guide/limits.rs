@@ -107,6 +107,7 @@ fn rows() -> Vec<(&'static str, Vec<u64>)> {
         ("streams of `/v1/cluster`", vec![front("front", "MAX_LOOKERS")]),
         ("streams of `/v1/journal`", vec![front("front", "MAX_JOURNAL_STREAMS")]),
         ("expensive reads", vec![front("cache/fill", "MAX_BULK_CALLS"), value(KIT, "bulk", "MAX_QUEUED")]),
+        ("reports of", ["MAX_REPORTS", "IDLE"].map(|name| value(REPLICA, "group/reads/past_stock", name)).into()),
         ("long lists", vec![front("cache/fill", "MAX_STREAMS"), front("cache/response", "MAX_CACHED_ITEMS")]),
     ]
 }
