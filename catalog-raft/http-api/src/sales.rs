@@ -121,6 +121,7 @@ impl SalesRequest {
             revision,
             currency: sales.currency.as_deref().map(Into::into),
             other_currencies: sales.other_currencies.iter().map(ToString::to_string).collect(),
+            discounts_known: sales.discounts_known,
         }
     }
 }

@@ -121,7 +121,14 @@ fn the_json_of_the_shop_has_every_field() {
     // The rules' own bookkeeping.
     assert_uses_all_fields(
         |shop| json::to_vec(&documents(shop)),
-        &["former_currencies.0", "foreign_currencies", "former_locations", "locations_since", "locations.updating"],
+        &[
+            "former_currencies.0",
+            "currency_changes_ms",
+            "foreign_currencies",
+            "former_locations",
+            "locations_since",
+            "locations.updating",
+        ],
     );
 }
 

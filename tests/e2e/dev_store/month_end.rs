@@ -184,3 +184,25 @@ async fn an_item_is_marked_for_the_days_until_its_tracking_began_or_it_was_withd
     );
     assert_eq!(marks(&path).await, json!([[5, null], [0, "untracked"]]));
 }
+
+#[tokio::test]
+async fn a_day_has_the_currency_that_it_ended_with_and_a_mistyped_location_is_refused() {
+    let store = Dev::start(&["--currency", "EUR"]).await;
+    store.add(1).await;
+    let mut days = Vec::new();
+    for currency in ["EUR", "JPY", "USD"] {
+        store.begin_next_day().await;
+        store.send("PATCH /v1/shop", json!({"currency": currency})).await.expect(200);
+        let day = store.get(&format!("/v1/stock?zone={ZONE}")).await["day"].as_str().expect("a day").to_owned();
+        days.push((day, currency));
+    }
+    for (day, currency) in days {
+        assert_eq!(store.get(&format!("/v1/stock?day={day}&zone={ZONE}")).await["currency"], currency, "{day}");
+    }
+
+    store.send("PUT /v1/locations/stall", json!({})).await.expect(200);
+    assert!(store.send("DELETE /v1/locations/stall", Value::Null).await.status < 300);
+    store.send("GET /v1/stock?location=stall", Value::Null).await.expect(200);
+    let refusal = store.send("GET /v1/stock?location=stal", Value::Null).await.expect(404).json();
+    assert_eq!(refusal["type"], "/problems/no-such-location");
+}

@@ -38,6 +38,9 @@ pub struct SalesReport {
     /// Other currencies that have sales or returns in the period. Request a separate report for each with `currency`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub other_currencies: Vec<String>,
+    /// True if the report sums discounts, so that an absent `discounted` means none. Absent below level 11.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub discounts_known: bool,
 }
 
 /// Whether each row of a sales report is a day, a month or an item.
@@ -94,8 +97,7 @@ pub struct SalesRow {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub corrected: Option<SalesCorrections>,
-    /// The discounts that orders got. `sold` is what was left after them. Present if the period has any discount, and
-    /// the store is at level 11.
+    /// The discounts that orders got. `sold` is what was left after them. Present if the period has any discount.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub discounted: Option<SalesDiscounts>,
@@ -119,8 +121,7 @@ pub struct SalesTotals {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub corrected: Option<SalesCorrections>,
-    /// The discounts that orders got. `sold` is what was left after them. Present if the period has any discount, and
-    /// the store is at level 11.
+    /// The discounts that orders got. `sold` is what was left after them. Present if the period has any discount.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub discounted: Option<SalesDiscounts>,

@@ -15,6 +15,7 @@ use crate::{
     json::{JournalPage, SalesReport, StockReport},
     openapi::parameters::*,
     past_stock::PastStockRequest,
+    refusals::no_such_location,
     response::{self, Handled, Refused},
     sales::SalesRequest,
 };
@@ -102,5 +103,8 @@ async fn past_stock(call: Call) -> Handled {
     let Read { data: Data::PastStock(page), origin } = call.read(scope).await? else {
         return Err(Refused::unexpected_data());
     };
+    if let Some(code) = request.query.location.as_ref().filter(|_| page.is_location_unknown) {
+        return Err(no_such_location(code).into());
+    }
     call.page_response(origin, page.shelves.len(), move |revision| request.report(&page, revision)).await
 }

@@ -42,6 +42,8 @@ record! {
         currency: Option<Arc<str>> = (tag 1, level 11),
         /// Whether the store was below feature level 11 at that time, so that the figures are estimates.
         is_estimate: bool = (tag 2, level 11),
+        /// Whether the shop has never had the query's location. The page is then empty.
+        is_location_unknown: bool = (tag 3, level 11),
     }
 }
 

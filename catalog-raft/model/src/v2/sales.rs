@@ -111,7 +111,9 @@ record! {
         /// The net amount of price corrections in each period. Empty if no period has a correction.
         corrected: Vec<i128> = (tag 4, level 10),
         /// The discounts of each period, which the sold amounts already exclude. Negative if sales channels took back
-        /// more discounts than were given. Empty if no period has a discount, and below feature level 11.
+        /// more discounts than were given. Empty if no period has a discount.
         discounted: Vec<i128> = (tag 5, level 11),
+        /// Whether the store sums discounts, which it does from feature level 11 on.
+        discounts_known: bool = (tag 6, level 11),
     }
 }

@@ -208,6 +208,7 @@ pub(crate) fn change_shop(context: &mut Context<'_>, patch: &ShopPatch) -> Outco
             return Outcome::TooLarge;
         }
         shop.former_currencies.push((context.changes.version, former));
+        shop.currency_changes_ms.extend(context.has(Feature::CurrencyTimes).then_some(context.changes.time_ms));
     }
     shop.strict_stock = patch.strict_stock.unwrap_or(shop.strict_stock);
     shop.shipments = patch.shipments.unwrap_or(shop.shipments);

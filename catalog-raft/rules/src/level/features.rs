@@ -138,4 +138,6 @@ features! {
     UnpricedCancellations: Eleven,
     /// The journal records how each version of a channel order changes its discount, and sales reports sum discounts.
     DiscountsInSales: Eleven,
+    /// The shop stores when its currency changed.
+    CurrencyTimes: Eleven,
 }

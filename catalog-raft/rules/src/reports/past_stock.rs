@@ -8,7 +8,7 @@ use std::{collections::BTreeMap, io, sync::Arc};
 use catalog_model::{
     ItemNumber, Revision,
     protocol::CHUNK,
-    v2::{Data, EntryKind, LocationCode, PastShelf, PastStock, PastStockQuery, ShelfChange},
+    v2::{Data, EntryKind, LocationCode, PastShelf, PastStock, PastStockQuery, ShelfChange, Shop},
 };
 
 use super::{
@@ -17,7 +17,11 @@ use super::{
     scan::Span,
 };
 use crate::{
-    currencies::currency_of, items::view::View, level::Feature, stock::PresentShelves, warehouse::locations::main,
+    currencies::{Era, code_of, currency_of, present_era},
+    items::view::View,
+    level::Feature,
+    stock::PresentShelves,
+    warehouse::locations::{codes_of, main},
 };
 
 impl Reports<'_> {
@@ -37,6 +41,12 @@ impl Reports<'_> {
         if !self.meta.level.has(Feature::Journal) {
             return Ok(Some((self.revision, Data::UpgradeRequired)));
         }
+        let is_known = |code| codes_of(&self.shop).contains(code) || self.shop.former_locations.contains(code);
+        if !query.location.as_ref().is_none_or(is_known) {
+            let mut page = PastStock::new(Vec::new(), None, 100);
+            page.is_location_unknown = true;
+            return Ok(Some((self.revision, Data::PastStock(Box::new(page)))));
+        }
         if changes.is_beyond(self.meta.group, self.revision) {
             return Ok(None);
         }
@@ -45,7 +55,7 @@ impl Reports<'_> {
         if page.percent == 100 {
             list_shelves(&mut page, query, present, changes);
             self.name_withdrawn(&mut page.shelves, &present.view);
-            page.currency = self.past_currency(query.time_ms, changes);
+            page.currency = self.past_currency(query.time_ms, page.is_estimate, changes);
         }
         self.finish(Some((self.revision, Data::PastStock(Box::new(page)))))
     }
@@ -74,11 +84,14 @@ impl Reports<'_> {
         }
     }
 
-    /// A change of the currency has no stored time, so this takes the currency of the last change before `time_ms`.
-    /// That is the currency of the prices too, because a change of a price is in the journal.
-    fn past_currency(&self, time_ms: u64, changes: &LaterChanges) -> Option<Arc<str>> {
-        if self.shop.former_currencies.is_empty() || self.meta.clock.time_ms < time_ms {
-            return self.shop.currency.clone();
+    /// Changes of the currency from below feature level 11 have no time. An estimate therefore takes the currency of the
+    /// last journal entry before `time_ms`.
+    fn past_currency(&self, time_ms: u64, is_estimate: bool, changes: &LaterChanges) -> Option<Arc<str>> {
+        let Shop { former_currencies, currency_changes_ms, .. } = &self.shop;
+        let later = currency_changes_ms.iter().filter(|changed_ms| **changed_ms >= time_ms).count();
+        let is_dated = !is_estimate || currency_changes_ms.len() == former_currencies.len();
+        if is_dated || self.meta.clock.time_ms < time_ms {
+            return code_of(&self.shop, present_era(&self.shop) - later as Era);
         }
         let all = Span { backwards: true, ..Span::of_revisions(0..self.revision + 1) };
         let earlier = changes.first.map_or(all, |first| all.after(first));
@@ -116,7 +129,7 @@ fn past_shelves(view: &View, item_number: ItemNumber, now: &[ShelfChange], later
     }
     figures.retain(|_, (shelf, committed)| *shelf > 0 || *committed > 0);
     let untracked = later.was_untracked || !view.is_tracked(item_number);
-    if untracked && figures.is_empty() && !view.is_kit(item_number) {
+    if figures.is_empty() && (later.was_untracked || (untracked && !view.is_kit(item_number))) {
         figures.insert(main(), (0, 0));
     }
     let item = view.item(item_number);

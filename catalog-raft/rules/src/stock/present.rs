@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use catalog_model::{ItemNumber, protocol::CHUNK, v2::ShelfChange};
 
 use super::books::figures_of;
-use crate::{catalogue::Catalogue, items::view::View, warehouse::locations::codes_of};
+use crate::{catalogue::Catalogue, items::view::View, warehouse::locations::main};
 
 /// The shelves of consecutive items at one revision.
 #[derive(Debug)]
@@ -16,20 +16,27 @@ pub struct PresentShelves {
 }
 
 impl Catalogue {
-    /// The shelves of the first [`CHUNK`] items above `after`.
+    /// The shelves of the first items above `after`. Writes wait for this copy, so it ends after [`CHUNK`] shelves.
     pub fn present_shelves(&self, after: ItemNumber) -> PresentShelves {
         let Self { view, selling, .. } = self;
-        let codes = codes_of(&selling.shop);
-        let shelves_of = |item_number| {
-            // A removed location can still have a drift.
-            let with_balance = view.shelves.balances(item_number).iter().map(|balance| &balance.location);
-            let shelves = BTreeSet::from_iter(codes.iter().chain(with_balance)).into_iter().filter_map(|code| {
+        let mut items = Vec::new();
+        let mut visited = 0;
+        for item_number in view.numbers_above(after) {
+            let mut codes = BTreeSet::from([main()]);
+            codes.extend(view.shelves.of(item_number).iter().map(|shelf| &shelf.location));
+            codes.extend(view.shelves.balances(item_number).iter().map(|balance| &balance.location));
+            codes.extend(selling.holds.held_elsewhere(item_number).map(|(code, _)| code));
+            visited += codes.len();
+            let shelves = codes.into_iter().filter_map(|code| {
                 let accounts = figures_of(view, selling, item_number, code).accounts;
                 let is_used = accounts.shelf != 0 || accounts.committed != 0;
                 is_used.then(|| ShelfChange::new(code.clone(), accounts.shelf, accounts.committed))
             });
-            (item_number, shelves.collect())
-        };
-        PresentShelves { view: view.clone(), items: view.numbers_above(after).take(CHUNK).map(shelves_of).collect() }
+            items.push((item_number, shelves.collect()));
+            if visited >= CHUNK {
+                break;
+            }
+        }
+        PresentShelves { view: view.clone(), items }
     }
 }

@@ -268,6 +268,7 @@ fn each_period_has_the_discounts_of_its_orders_and_of_their_later_versions() {
         loop {
             for whole_kits in [false, true] {
                 let mut sales = trade.sales(whole_kits);
+                assert!(sales.discounts_known);
                 sales.discounted.resize(expected.len(), 0);
                 assert_eq!(sales.discounted, expected, "seed {seed}");
                 assert_eq!(sales.items.iter().map(|item| item.discounted).sum::<i128>(), sum, "seed {seed}");
@@ -284,7 +285,7 @@ fn each_period_has_the_discounts_of_its_orders_and_of_their_later_versions() {
 fn after_an_upgrade_a_report_waits_for_the_older_discounts() {
     let mut trade = Trade::upgraded_at(2, ENTRIES + 1);
     while trade.index() {}
-    assert_eq!(trade.sales(false).discounted, []);
+    assert!(trade.sales(false).discounted.is_empty() && !trade.sales(false).discounts_known);
 
     trade.step();
     trade.bounds.tail = 1;

@@ -131,9 +131,9 @@ pub struct Sales {
 /// Arguments of `stock`.
 #[derive(Debug, Args)]
 pub struct PastStock {
-    /// The day at whose end the stock is reported: 2026-12-31, yesterday, or today for the stock so far
-    #[arg(long, value_name = "DAY", default_value = "today")]
-    pub day: String,
+    /// The day at whose end the stock is reported: 2026-12-31 or yesterday. By default, today's stock so far
+    #[arg(long, value_name = "DAY")]
+    pub day: Option<String>,
     /// Report only the location with this code
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     pub location: Option<String>,
@@ -146,7 +146,8 @@ impl PastStock {
     /// Returns the query parameters `day`, `zone` and `location`.
     pub fn query(&self) -> Result<[(&'static str, Option<String>); 3], Failure> {
         let (zone, today) = zone_and_today(self.zone.as_deref())?;
-        Ok([("day", Some(resolve_day(&self.day, today))), ("zone", Some(zone)), ("location", self.location.clone())])
+        let day = self.day.as_deref().map(|day| resolve_day(day, today));
+        Ok([("day", day), ("zone", Some(zone)), ("location", self.location.clone())])
     }
 }
 

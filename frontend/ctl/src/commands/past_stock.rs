@@ -19,7 +19,8 @@ const CSV_HEADER: &str = "day,item_number,sku,title,options,location,on_shelf,co
 pub async fn past_stock(tools: &mut Tools, args: &PastStock) -> Result<(), Failure> {
     let report = read(tools, args).await?;
     let prices = Prices::default().of_record(report.currency.as_deref());
-    let caption = format!("stock at the end of {}, time zone {}", report.day, report.zone);
+    let place = args.location.as_ref().map(|code| format!(" of {code}")).unwrap_or_default();
+    let caption = format!("stock{place} at the end of {}, time zone {}", report.day, report.zone);
     match tools.out.format {
         Format::Json => tools.out.json(&report)?,
         Format::Table if report.rows.is_empty() => tools.out.line(format_args!("{caption}\nno shelf had units"))?,
@@ -41,17 +42,19 @@ pub async fn past_stock(tools: &mut Tools, args: &PastStock) -> Result<(), Failu
 
 /// Reads all pages before anything is printed, so that a failure leaves no partial file.
 async fn read(tools: &Tools, args: &PastStock) -> Result<StockReport, Failure> {
-    let filters = args.query()?;
+    let [mut day, zone, location] = args.query()?;
     let progress = percent_bar("reading the changes since that day");
     let mut rows = Vec::new();
     let mut after = None;
     loop {
-        let query = filters.iter().cloned().chain([("limit", Some(MAX_PAGE.to_string())), ("after", after)]);
-        let page = tools.query::<StockReport>("/v1/stock", query.collect()).await;
+        let query = vec![day, zone.clone(), location.clone(), ("limit", Some(MAX_PAGE.to_string())), ("after", after)];
+        let page = tools.query::<StockReport>("/v1/stock", query).await;
         let mut page = page.inspect_err(|_| progress.finish_and_clear())?;
         rows.append(&mut page.rows);
         progress.set_position(page.percent.into());
         progress.set_message(format!("({} rows)", rows.len()));
+        // Name the day from now on, because today may end between two pages.
+        day = ("day", Some(page.day.clone()));
         after = page.next.take();
         if after.is_none() {
             progress.finish_and_clear();

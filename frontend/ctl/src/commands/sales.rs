@@ -23,6 +23,9 @@ pub async fn sales(tools: &mut Tools, args: &Sales) -> Result<(), Failure> {
     let prices = tools.prices().await;
     if tools.out.format == Format::Csv {
         note(caption(&first));
+        if !first.discounts_known {
+            note("discounted_amount is empty, because the store sums discounts only from level 11 on");
+        }
         tools.out.csv(csv_header(&first))?;
     }
     let mut reports = vec![first];
@@ -203,11 +206,12 @@ fn csv_rows(report: &SalesReport, prices: Prices) -> impl Iterator<Item = CsvRow
         for sum in [row.sold, row.returned, row.net] {
             cells = cells.number(sum.units).number(prices.decimal(sum.amount));
         }
+        let discounted = row.discounted.map_or(0, |discounts| discounts.amount);
         let cells = cells.text(prices.code());
         let cells = if row.item_number.is_some() { cells.options(&row.options) } else { cells };
         cells
             .number(prices.decimal(row.refunded.map_or(0, |refunds| refunds.amount)))
             .number(prices.decimal(row.corrected.map_or(0, |corrections| corrections.amount)))
-            .number(prices.decimal(row.discounted.map_or(0, |discounts| discounts.amount)))
+            .optional_number(report.discounts_known.then(|| prices.decimal(discounted)))
     })
 }
