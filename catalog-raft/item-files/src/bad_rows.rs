@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, HashSet};
 
 use crate::{
-    Faults, For, Remedy, WARNING,
+    Faults, For, Places, Remedy, WARNING,
     write::{end, write_names, write_spreadsheet_text},
 };
 
@@ -22,6 +22,8 @@ pub(crate) enum Cause {
     PriceWords,
     NoPrice,
     UnknownStatus,
+    /// The row repeats an earlier row exactly.
+    Identical,
     /// The row has no key, or repeats the key of an earlier row.
     NoOwnKey,
     /// An error that no import option can work around. The user must correct the file, or skip the row.
@@ -41,6 +43,7 @@ impl Cause {
             Self::PriceWords => ("--price-words", "ignore", "if buyers pay these amounts, with nothing added"),
             Self::NoPrice => ("--bad-values", "clear", "to import these rows without a price, not on sale"),
             Self::UnknownStatus => ("--unknown-status", "hide", "to import these rows as not on sale"),
+            Self::Identical => ("--identical-rows", "once", "if it is the same item, whose units count once"),
             Self::NoOwnKey => ("--separate-rows", "yes", "if they are separate items"),
             Self::Other => return None,
         };
@@ -77,6 +80,7 @@ impl From<String> for RowError {
 #[derive(Debug, Default)]
 pub struct BadRows {
     are_skipped: bool,
+    pub(crate) places: Places,
     /// The remedies that tell the import to skip the column it took for the stock, the price or the status,
     /// respectively.
     pub(crate) wrong_stock: Option<Remedy>,
@@ -87,8 +91,8 @@ pub struct BadRows {
 }
 
 impl BadRows {
-    pub(crate) fn new(are_skipped: bool) -> Self {
-        Self { are_skipped, ..Self::default() }
+    pub(crate) fn new(are_skipped: bool, places: Places) -> Self {
+        Self { are_skipped, places, ..Self::default() }
     }
 
     pub(crate) fn add(&mut self, line: u64, item: &str, error: impl Into<RowError>) {
@@ -101,6 +105,7 @@ impl BadRows {
     pub(crate) fn skips_too(&mut self, line: u64, item: &str, bad_line: Option<&u64>) -> bool {
         match bad_line {
             Some(bad) if self.are_skipped => {
+                let bad = self.places.line(*bad);
                 self.add(line, item, format!("all rows of this item are left out, because line {bad} has an error"));
                 true
             }
@@ -155,6 +160,7 @@ impl BadRows {
             Cause::Fraction | Cause::StockWords | Cause::NoQuantity => self.wrong_stock.clone(),
             Cause::PriceWords | Cause::NoPrice => self.wrong_price.clone(),
             Cause::UnknownStatus => self.wrong_status.clone(),
+            Cause::Identical => Cause::NoOwnKey.repair(),
             Cause::ExtraCells | Cause::TooPrecise | Cause::NoOwnKey | Cause::Other => None,
         }
     }
@@ -162,22 +168,28 @@ impl BadRows {
     /// A warning that counts the skipped rows and lists the first `most`. `None` if there are no bad rows.
     pub fn warning(&self, most: usize) -> Option<String> {
         let mut text = format!("{WARNING}rows with errors, skipped: {}", self.rows.len());
-        text.extend(self.rows.iter().take(most).map(|(line, (_, error))| format!("\n  line {line}: {}", error.why)));
+        text.extend(
+            self.rows
+                .iter()
+                .take(most)
+                .map(|(line, (_, error))| format!("\n  line {}: {}", self.places.line(*line), error.why)),
+        );
         (!self.rows.is_empty()).then_some(text)
     }
 
     /// Whether a file that begins with `start` is a list of bad rows, as [`BadRows::csv`] writes it.
     pub fn is_list(start: &[u8]) -> bool {
-        start.starts_with(&header())
+        [false, true].into_iter().any(|has_sheets| start.starts_with(&header(has_sheets)))
     }
 
     /// A CSV list of the bad rows and their errors, for a spreadsheet. It is not an importable item file, because a
     /// variant's row is meaningless without the rows around it.
     pub fn csv(&self) -> Option<String> {
-        let mut csv = header();
+        let mut csv = header(!self.places.is_empty());
         for (line, (item, RowError { why, .. })) in &self.rows {
+            let (sheet, line) = self.places.split(*line);
             csv.extend(line.to_string().bytes());
-            for text in [item, why] {
+            for text in [&**item, why].into_iter().chain(sheet) {
                 csv.push(b',');
                 write_spreadsheet_text(&mut csv, text);
             }
@@ -187,8 +199,8 @@ impl BadRows {
     }
 }
 
-fn header() -> Vec<u8> {
+fn header(has_sheets: bool) -> Vec<u8> {
     let mut header = Vec::new();
-    write_names(&mut header, For::Spreadsheets, &["line", "label", "error"]);
+    write_names(&mut header, For::Spreadsheets, &["line", "label", "error", "sheet"][..3 + usize::from(has_sheets)]);
     header
 }

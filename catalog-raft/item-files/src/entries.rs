@@ -18,7 +18,10 @@ mod texts;
 mod unsold;
 mod variants;
 
-use std::collections::{HashMap, HashSet};
+use std::{
+    cell::LazyCell,
+    collections::{HashMap, HashSet},
+};
 
 use catalog_model::v2::Sells;
 use money::Currency;
@@ -27,8 +30,12 @@ pub(crate) use self::entry::Debt;
 pub use self::entry::Entry;
 use self::{composites::Composites, locations::RowJoiner, numbers::Separators, own_keys::Claims, reader::Reader};
 use crate::{
-    AllLocations, BadRows, Faults, Options, Remedy, Sheet, WARNING, bad_rows::RowError, field::Field, notes::Notes,
-    summary::Totals, table::Line,
+    AllLocations, BadRows, Faults, Options, Remedy, Sheet, WARNING,
+    bad_rows::{Cause, RowError},
+    field::Field,
+    notes::Notes,
+    summary::Totals,
+    table::Line,
 };
 
 /// How prices are read.
@@ -56,7 +63,7 @@ pub struct Entries {
     /// shows that the row is outdated.
     pub former_prices: HashSet<(u64, u64)>,
     /// Questions about the file that do not stop a script: see [`Plan::doubts`](crate::Plan::doubts).
-    pub(crate) doubts: Vec<Faults>,
+    pub doubts: Vec<Faults>,
     pub(crate) options: Options,
     /// The rows that were skipped because of errors.
     pub bad_rows: BadRows,
@@ -109,7 +116,7 @@ impl Sheet {
         let mapping = &self.mapping;
         let header = self.header.0;
         let mut notes = Notes::default();
-        let mut bad_rows = BadRows::new(self.options.skips_bad_rows);
+        let mut bad_rows = BadRows::new(self.options.skips_bad_rows, mapping.places.clone());
         let composites = Composites::find(mapping, &self.lines, &mut notes);
         let variants = self.variants(composites.as_ref(), &mut notes, &mut bad_rows)?;
         mapping.check_doubts(header, &self.lines)?;
@@ -134,10 +141,14 @@ impl Sheet {
         }
         let mut bad_keys = HashMap::new();
         let mut skipped = Vec::new();
+        let identical = LazyCell::new(|| mapping.identical_rows(&self.lines));
         for variant in variants {
             let mut add = |entry| -> Result<(), RowError> {
-                let first =
-                    if let Some(joiner) = &mut joiner { joiner.join(&mut entries, entry)? } else { Some(entry) };
+                let first = if let Some(joiner) = &mut joiner {
+                    joiner.join(&mut entries, entry, &mapping.places)?
+                } else {
+                    Some(entry)
+                };
                 // A delivery needs no unique keys: an item may come in several cartons, and a row without a key is
                 // matched by barcode.
                 if !mapping.is_delivery {
@@ -149,7 +160,10 @@ impl Sheet {
             let mut entry = Entry { line: variant.line.number, ..Entry::default() };
             let identified = reader.identify(variant, &mut entry).map_err(RowError::from);
             let read = identified.and_then(|()| reader.complete(variant, entry.clone()));
-            if let Err(why) = read.and_then(&mut add) {
+            if let Err(mut why) = read.and_then(&mut add) {
+                if why.cause == Cause::NoOwnKey && identical.contains(&entry.line) {
+                    why.cause = Cause::Identical;
+                }
                 bad_rows.add(entry.line, mapping.label(variant.line), why);
                 bad_keys.insert(entry.key(), entry.line);
                 skipped.push(entry);
@@ -167,7 +181,9 @@ impl Sheet {
         bad_rows.wrong_price = self.skipping(Field::Price, "is not the price");
         bad_rows.wrong_status =
             reader.unknown_status.and_then(|field| self.skipping(field, "does not say what is on sale"));
-        bad_rows.check(!entries.is_empty())?;
+        // A row that looks like a heading is better left out as one than repaired.
+        let headings = self.headings.iter().find(|doubt| bad_rows.has(doubt.first[0].0));
+        bad_rows.check(!entries.is_empty()).map_err(|faults| headings.cloned().unwrap_or(faults))?;
         for entry in &mut entries {
             entry.locations.retain(|(_, units)| units.is_some() && mapping.all_locations == Some(AllLocations::Each));
             if let (Ok(Some(code)), Some(_)) = (&mapping.destination, entry.on_hand) {
@@ -175,11 +191,13 @@ impl Sheet {
             }
         }
         let settings = self.location_settings()?;
-        let mut doubts = self.doubts.clone();
-        doubts.extend(mapping.doubt_about_trade_prices(header, &self.lines));
-        doubts.extend(mapping.doubt_about_parts(header, &self.lines));
+        let doubts: Vec<_> = self.doubts.iter().chain(&self.headings).cloned().collect();
         let warnings = warning?.into_iter().chain(doubts.iter().map(|doubt| format!("{WARNING}{}", doubt.first[0].1)));
-        let notes = warnings.chain(reader.notes.sentences()).chain(reader.remarks.sentences()).collect();
+        let warnings = warnings.chain(mapping.warnings(&self.lines));
+        let notes = warnings
+            .chain(reader.notes.sentences(&mapping.places))
+            .chain(reader.remarks.sentences(&mapping.places))
+            .collect();
         Ok(Entries {
             summary: self.summary(&entries, pricing),
             ambiguous_quantities: mapping.ambiguous_quantities(),
@@ -262,7 +280,7 @@ impl Sheet {
         }
         for Variant { line, parent, .. } in &variants {
             if bad_rows.has(parent.number) && !bad_rows.has(line.number) {
-                let why = format!("its product in line {} cannot be read", parent.number);
+                let why = format!("its product in line {} cannot be read", self.mapping.places.line(parent.number));
                 bad_rows.add(line.number, self.mapping.label(line), why);
             }
         }

@@ -1,5 +1,7 @@
 //! Collects the errors of a file, to report the first ones with their lines.
 
+use crate::Places;
+
 /// The maximum number of errors that are listed.
 pub const TOLD: usize = 20;
 /// Up to this many rows with the same error are listed on a line each. More are summarised in one line.
@@ -96,18 +98,23 @@ impl Faults {
     /// Formats the listed errors as `file:line: message`, one per line, followed by a count of the unlisted ones. An
     /// error that repeats in many rows is summarised.
     pub fn lines(&self, file: &str) -> String {
+        self.lines_in(file, &Places::default())
+    }
+
+    /// As [`Faults::lines`], for a file of which several sheets may have been read.
+    pub fn lines_in(&self, file: &str, places: &Places) -> String {
         let mut lines = Vec::new();
         let mut unlisted = self.count - self.first.len() as u64;
         for (line, why) in &self.first {
             let alike = self.first.iter().filter(|(_, other)| self.has_one_cause || other == why);
-            let alike: Vec<_> = alike.map(|(line, _)| line.to_string()).collect();
+            let alike: Vec<_> = alike.map(|(line, _)| places.line(*line)).collect();
             if alike.len() <= FEW {
-                lines.push(format!("{file}:{line}: {why}"));
-            } else if alike[0] == line.to_string() {
+                lines.push(format!("{}: {why}", places.in_file(file, *line)));
+            } else if alike[0] == places.line(*line) {
                 let unnamed = if self.has_one_cause { std::mem::take(&mut unlisted) } else { 0 };
                 let count = alike.len() as u64 - 1 + unnamed;
                 let end = if unnamed > 0 { ", ..." } else { "" };
-                lines.push(format!("{file}:{line}: {why}"));
+                lines.push(format!("{}: {why}", places.in_file(file, *line)));
                 lines.push(format!("... likewise in {count} more rows: lines {}{end}", alike[1..].join(", ")));
             }
         }
@@ -117,7 +124,7 @@ impl Faults {
         if self.cut_short {
             lines.push("the rest of the file was not checked".to_owned());
         }
-        lines.extend(self.further.iter().map(|other| other.lines(file)));
+        lines.extend(self.further.iter().map(|other| other.lines_in(file, places)));
         lines.join("\n")
     }
 }

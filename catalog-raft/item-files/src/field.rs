@@ -2,7 +2,7 @@
 
 use std::str::FromStr;
 
-use crate::plain_fields;
+use crate::{header::plain, plain_fields};
 
 /// The meaning of a column.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -149,7 +149,18 @@ fn named() -> impl Iterator<Item = (Field, &'static str)> {
     NAMES.into_iter().chain(plain_columns())
 }
 
+/// The fields that `--column` can name, besides `option:NAME`, `attribute:NAME` and `none`.
+pub fn field_names() -> impl Iterator<Item = &'static str> {
+    named().map(|(_, name)| name)
+}
+
 impl Field {
+    /// The field with this name in `--column`, however a heading spells it.
+    pub fn called(heading: &str) -> Option<Self> {
+        let heading = plain(heading);
+        named().find(|(_, name)| plain(name) == heading).map(|(field, _)| field)
+    }
+
     pub fn name(self) -> Option<&'static str> {
         named().find(|(field, _)| *field == self).map(|(_, name)| name)
     }
@@ -160,9 +171,12 @@ pub enum Target {
     Field(Field),
     Option(String),
     Attribute(String),
+    /// The column gets no meaning by its heading or its values, and raises no question.
+    Nothing,
 }
 
-/// A parsed value of `--column`: `title=Bezeichnung` (by heading), `title=2` (by position), or `title=` (no column).
+/// A parsed value of `--column`: `title=Bezeichnung` (by heading), `title=2` (by position), `title=` (no column), or
+/// `none=Notes` (no meaning).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ColumnChoice {
     pub(crate) target: Target,
@@ -180,13 +194,16 @@ impl FromStr for ColumnChoice {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let usage = || {
-            let fields = named().map(|(_, name)| name).collect::<Vec<_>>().join(", ");
-            format!("write FIELD=COLUMN, as in title=Name or title=2; fields are {fields}, option:NAME, attribute:NAME")
+            let fields = field_names().collect::<Vec<_>>().join(", ");
+            format!(
+                "write FIELD=COLUMN, as in title=Name or title=2; fields are {fields}, option:NAME, attribute:NAME, none"
+            )
         };
         let (target, column) = text.split_once('=').ok_or_else(usage)?;
         let target = match target.split_once(':').filter(|(_, name)| !name.is_empty()) {
             Some(("option", name)) => Target::Option(name.to_owned()),
             Some(("attribute", name)) => Target::Attribute(name.to_owned()),
+            _ if target == "none" => Target::Nothing,
             _ => Target::Field(named().find(|(_, name)| name.eq_ignore_ascii_case(target)).ok_or_else(usage)?.0),
         };
         Ok(Self { target, column: column.trim().to_owned() })

@@ -3,11 +3,7 @@
 
 use std::cmp::Reverse;
 
-use crate::{
-    header::MAX_ABOVE,
-    mapping::looks::is_price,
-    table::{Kind, Line},
-};
+use crate::{header::MAX_ABOVE, table::Line};
 
 /// The number of lines that are sampled to find the usual size of a row.
 const SAMPLE: usize = 200;
@@ -26,11 +22,10 @@ pub fn find(lines: &[Line], score: impl Fn(&Line) -> usize) -> Option<(usize, bo
 /// and category headings have fewer cells than the header.
 fn by_shape(lines: &[Line]) -> Option<usize> {
     let size = |line: &Line| line.filled().count();
-    let has_number = |line: &Line| line.filled().any(|cell| cell.kind == Kind::Number || is_price(cell.text()));
-    let mut sizes: Vec<_> = lines.iter().take(SAMPLE).filter(|line| has_number(line)).map(size).collect();
+    let mut sizes: Vec<_> = lines.iter().take(SAMPLE).filter(|line| line.has_number()).map(size).collect();
     sizes.sort_unstable();
     let usual = *sizes.get(sizes.len() / 2)?;
-    let first_item = lines.iter().position(|line| has_number(line) && size(line) * 2 > usual)?;
-    let candidates = (0..first_item.min(MAX_ABOVE + 1)).filter(|at| !has_number(&lines[*at]) && size(&lines[*at]) > 1);
+    let first_item = lines.iter().position(|line| line.has_number() && size(line) * 2 > usual)?;
+    let candidates = (0..first_item.min(MAX_ABOVE + 1)).filter(|at| !lines[*at].has_number() && size(&lines[*at]) > 1);
     candidates.max_by_key(|at| (size(&lines[*at]), Reverse(*at)))
 }

@@ -1,5 +1,6 @@
 //! Decides what each column means, from the format's declaration and the user's choices.
 
+mod assignment;
 mod choices;
 mod description;
 mod destination;
@@ -14,14 +15,14 @@ mod offers;
 mod support;
 mod variants;
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 
-use catalog_model::v2::{self, LocationCode, MAX_NAMED_TEXTS};
+use catalog_model::v2::{self, LocationCode};
 
 pub use self::locations::LocationColumns;
 use crate::{
-    AllLocations, ColumnChoice, Faults, Options, Outline, Unreadable,
-    field::{Field, Target, plain_columns},
+    AllLocations, ColumnChoice, Faults, Options, Outline, Places, Unreadable,
+    field::{Field, Target},
     formats::{FORMATS, Format, Rule, UNREADABLE, Variants, woocommerce},
     header::plain,
     remarks::shown,
@@ -33,6 +34,17 @@ use crate::{
 pub enum OptionName {
     Fixed(String),
     Column(usize),
+}
+
+/// The headings of a file's columns.
+#[derive(Debug, Clone)]
+pub struct Headings {
+    pub names: Vec<String>,
+    /// The header's line number.
+    pub line: u64,
+    /// How many of the last `names` are columns that the import has added.
+    pub added: usize,
+    pub places: Places,
 }
 
 /// The meanings of a file's columns.
@@ -47,6 +59,17 @@ pub struct Mapping {
     is_probe: bool,
     pub names: Vec<String>,
     normalized: Vec<String>,
+    pub places: Places,
+    /// The columns that get a meaning only from the user, and raise no question.
+    ignored: Vec<usize>,
+    /// The remarks in the barcode columns, each with its number of cells.
+    pub false_barcodes: HashMap<String, usize>,
+    /// The column that would have been the items' key as their SKU, if its values did not repeat.
+    repeating_sku: Option<usize>,
+    /// The columns whose fields a file without titles does not change.
+    unchanged: Vec<usize>,
+    /// Sentences about what was decided by the rows' values.
+    remarks: Vec<String>,
     pub fields: BTreeMap<Field, usize>,
     /// Further columns for a field, which supply its value in rows where its main column is empty.
     fallbacks: BTreeMap<Field, Vec<usize>>,
@@ -95,10 +118,9 @@ pub fn normalize(name: &str) -> String {
 
 impl Mapping {
     /// Recognises the format and assigns meanings to the columns. If only one location is read, removes the rows of
-    /// other locations from `lines`. `header` is the line number of `names`.
+    /// other locations from `lines`.
     pub fn new(
-        names: Vec<String>,
-        header: u64,
+        Headings { names, line: header, added, places }: Headings,
         lines: &mut Vec<Line>,
         options: &Options,
         store: &[v2::Location],
@@ -132,8 +154,14 @@ impl Mapping {
             product_titles: HashSet::new(),
             is_delivery: options.is_delivery,
             is_probe: options.is_probe,
+            ignored: (names.len() - added..names.len()).collect(),
             names,
             normalized,
+            places,
+            false_barcodes: HashMap::new(),
+            repeating_sku: None,
+            unchanged: Vec::new(),
+            remarks: Vec::new(),
             fields: BTreeMap::new(),
             fallbacks: BTreeMap::new(),
             options: Vec::new(),
@@ -150,47 +178,31 @@ impl Mapping {
             location: None,
             left_out: None,
         };
-        mapping.declare().map_err(refuse)?;
-        if format.is_generic() {
-            if options.translates {
-                mapping.translate();
-            }
-            mapping.disambiguate(lines, options).map_err(refuse)?;
-        }
-        if options.location.is_none() && options.locations.is_none() && !(store.len() > 1 && mapping.has_stock()) {
-            mapping.settle_location(lines);
-        }
-        options.columns.iter().try_for_each(|choice| mapping.choose(choice)).map_err(refuse)?;
-        if format.is_generic() {
-            mapping.find_variants(lines);
-        }
-        if options.is_delivery {
-            mapping.chosen.extend([Field::Price, Field::SalePrice, Field::OnSale, Field::Tracked]);
-        }
-        // Fill in the outline now, so that a question about locations or keys comes with the meanings found so far.
-        mapping.fill_in(outline);
+        let assigned = mapping.assign(lines, options, store);
+        let is_unusual = outline.needs_review || assigned.is_err();
+        let fill_in = |mapping: &Self, outline: &mut Outline| {
+            mapping.fill_in(outline);
+            outline.needs_review = format.is_generic() && (is_unusual || !mapping.has_usual_columns(options, outline));
+        };
+        // Fill in the outline now, so that an error or a question comes with the meanings found so far.
+        fill_in(&mapping, outline);
+        assigned.map_err(refuse)?;
         let ask = |(why, remedies)| Faults::question(header, why, remedies);
         let options = &mapping.with_store_locations(lines, options, store);
         outline.locations = mapping.location_names(lines);
         mapping.locate(lines, options).map_err(ask)?;
         mapping.destination = mapping.find_destination(options, store).map_err(ask);
         mapping.settle_count(options).map_err(refuse)?;
-        mapping.find_key(lines).map_err(|why| {
-            mapping.ask_for_key(header, format!("{why}; the columns are: {}", mapping.found()), lines)
-        })?;
+        if format.is_generic() {
+            mapping.settle_sku(lines, options);
+            mapping.find_false_barcodes(lines);
+        }
+        mapping.find_key(lines).map_err(|why| refuse(format!("{why}; the columns are: {}", mapping.found())))?;
         mapping.settle_parts(lines);
         mapping.limit_if_delivery();
         mapping.limit_if_partial();
-        mapping.fill_in(outline);
+        fill_in(&mapping, outline);
         Ok(mapping)
-    }
-
-    fn fill_in(&self, outline: &mut Outline) {
-        let fields = self.fields.iter().filter_map(|(field, column)| Some((field.name()?.to_owned(), *column)));
-        let attributes = self.attributes.iter().map(|(name, columns)| (format!("attribute:{name}"), columns[0]));
-        outline.is_translated = self.is_translated;
-        outline.format = Some(self.format.name);
-        outline.meanings = fields.chain(attributes).collect();
     }
 
     pub fn is_chosen(&self, field: Field) -> bool {
@@ -230,7 +242,7 @@ impl Mapping {
     }
 
     /// The columns of a field, the preferred one first.
-    pub fn columns(&self, field: Field) -> impl Iterator<Item = usize> {
+    pub fn columns(&self, field: Field) -> impl Iterator<Item = usize> + Clone {
         let fallbacks = if self.has(field) { self.fallbacks.get(&field) } else { None };
         self.fields.get(&field).into_iter().chain(fallbacks.into_iter().flatten()).copied()
     }
@@ -260,81 +272,10 @@ impl Mapping {
         self.normalized[cell.column] == plain(name)
     }
 
-    /// The columns that have any of these `|`-separated names, in the order of the names.
+    /// The columns that have any of these `|`-separated names, in the order of the names, except the ignored ones.
     fn find(&self, names: &str) -> Vec<usize> {
         let named = |name: String| (0..self.names.len()).filter(move |column| self.normalized[*column] == name);
-        names.split('|').map(plain).flat_map(named).collect()
-    }
-
-    fn declare(&mut self) -> Result<(), String> {
-        let has_own_names = self.format.is_generic() || self.follows(Rule::Exact);
-        let declared =
-            self.format.fields.iter().copied().chain(has_own_names.then(plain_columns).into_iter().flatten());
-        for (field, names) in declared.filter(|(field, _)| !self.chosen.contains(field)) {
-            let columns = self.find(names);
-            let Some((&first, others)) = columns.split_first() else { continue };
-            if let Some(second) = others.first().filter(|second| self.normalized[**second] == self.normalized[first]) {
-                let choose =
-                    field.name().map(|name| format!(", or add --column {name}={} or {name}={}", first + 1, second + 1));
-                let name = shown(&self.names[first]);
-                return Err(format!("the column {name} is there twice: remove one{}", choose.unwrap_or_default()));
-            }
-            self.fields.insert(field, first);
-            // A generic table gets no fallback for its title or price. Two price columns there are ambiguous, so the
-            // import asks.
-            if matches!(field, Field::Topic | Field::Barcode)
-                || matches!(field, Field::Title | Field::Price) && !self.format.is_generic()
-            {
-                self.fallbacks.insert(field, others.to_vec());
-            }
-        }
-        for (attribute, names) in self.format.attributes {
-            let columns = self.find(names);
-            self.attributes.extend((!columns.is_empty()).then(|| ((*attribute).to_owned(), columns)));
-        }
-        for (option, names) in self.format.named_options {
-            self.options
-                .extend(self.find(names).first().map(|value| (OptionName::Fixed((*option).to_owned()), *value)));
-        }
-        let Some(patterns) = self.format.numbered_options else { return Ok(()) };
-        for number in 1..=MAX_NAMED_TEXTS.min(self.names.len()) {
-            let word = ["one", "two", "three"].get(number - 1).map_or_else(|| number.to_string(), ToString::to_string);
-            let [name, value] = patterns.map(|name| {
-                let spellings = [name.replace('#', &number.to_string()), name.replace('#', &word)];
-                self.find(&spellings.join("|")).first().copied()
-            });
-            let name = name.map_or(OptionName::Fixed(String::new()), OptionName::Column);
-            self.options.extend(value.map(|value| (name, value)));
-        }
-        Ok(())
-    }
-
-    /// Ensures that a column identifies the items. If the file has no proper key, barcodes or titles are used.
-    fn find_key(&mut self, lines: &[Line]) -> Result<(), &'static str> {
-        use Field::*;
-        let has_handle = self.has(Product) && self.variants != Variants::NamedParent;
-        let has_values = |field| self.has(field) && (lines.is_empty() || self.is_filled(field, lines));
-        let keys: &[_] = if self.follows(Rule::TitleIsKey) { &[SourceId] } else { &[ItemNumber, SourceId, Sku] };
-        if has_handle || self.follows(Rule::Exact) || keys.iter().any(|field| has_values(*field)) {
-            return Ok(());
-        }
-        if self.is_delivery && self.is_filled(Barcode, lines) && self.is_chosen(Sku) {
-            return Ok(());
-        }
-        let is_complete =
-            |column: &&usize| !self.has(Title) || lines.iter().all(|line| !line.text(**column).is_empty());
-        match self.fields.get(&Barcode).filter(is_complete) {
-            Some(&barcode) => _ = self.fields.insert(Sku, barcode),
-            None if self.has(Title) => self.is_title_key = true,
-            None if self.has_any(keys) => {}
-            None => {
-                return Err(
-                    "no column identifies the items: add --column sku=COLUMN, and likewise title, price and quantity where they \
-                     have other names; without a header, give positions, as in --column sku=1",
-                );
-            }
-        }
-        Ok(())
+        names.split('|').map(plain).flat_map(named).filter(|column| !self.ignored.contains(column)).collect()
     }
 
     fn is_filled(&self, field: Field, lines: &[Line]) -> bool {
@@ -362,7 +303,9 @@ impl Mapping {
         if !self.has(Title) && !self.is_delivery {
             let others =
                 [Barcode, Topic, PerCustomer, Tracked, InStock, OnSale, Status, Archived, OpensAt, Attributes, Parts];
-            self.fields.retain(|field, _| !others.contains(field) && !matches!(field, Plain(_)));
+            let is_dropped = |field: &Field| others.contains(field) || matches!(field, Plain(_));
+            self.unchanged = self.fields.iter().filter(|(field, _)| is_dropped(field)).map(|(_, at)| *at).collect();
+            self.fields.retain(|field, _| !is_dropped(field));
             self.attributes.clear();
         }
     }
@@ -380,7 +323,12 @@ impl Mapping {
         used
     }
 
+    /// The skipped columns that may still get a meaning, or raise a question.
     fn unused(&self) -> impl Iterator<Item = usize> {
+        self.skipped().filter(|column| !self.ignored.contains(column))
+    }
+
+    fn skipped(&self) -> impl Iterator<Item = usize> {
         let used = self.used();
         (0..self.names.len()).filter(move |column| !used.contains(column))
     }

@@ -1,9 +1,11 @@
 //! The import options, with which the user specifies what a file leaves unclear.
 
+use std::str::FromStr;
+
 use encoding_rs::Encoding;
 use money::Decimal;
 
-use crate::ColumnChoice;
+use crate::{ColumnChoice, HeadingRows};
 
 /// The user's options for reading a file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -49,6 +51,33 @@ pub struct Options {
     pub reads_extra_cells: bool,
     /// Whether this is a trial reading that skips the columns in question, only to discover further questions.
     pub is_probe: bool,
+    /// Whether all sheets with a similar header are read, as an alternative to `sheet`.
+    pub reads_all_sheets: bool,
+    pub header_row: Option<HeaderRow>,
+    /// The rows below the header that are not items.
+    pub heading_rows: Vec<HeadingRows>,
+    /// Whether a row that repeats an earlier row exactly is left out.
+    pub drops_identical_rows: bool,
+}
+
+/// Where the user says that the header is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum HeaderRow {
+    Line(u64),
+    /// The first row is an item.
+    Missing,
+}
+
+impl FromStr for HeaderRow {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        match text.parse() {
+            Ok(line @ 1..) => Ok(Self::Line(line)),
+            _ if text == "none" => Ok(Self::Missing),
+            _ => Err("write a line number, or none"),
+        }
+    }
 }
 
 /// How an import interprets a price of 0.

@@ -23,7 +23,7 @@ pub use self::{
     kits::KIT_QUANTITIES,
 };
 use self::{counts::Counter, doubts::Doubts};
-use crate::{BadRows, Entries, Entry, Faults, ITEM_FIELDS, StoredItem, notes::Notes};
+use crate::{BadRows, Entries, Entry, Faults, ITEM_FIELDS, Places, StoredItem, notes::Notes};
 
 const DEFAULT_TOPIC: &str = "Other";
 
@@ -159,8 +159,13 @@ impl<'a> Plan<'a> {
         plan.unclear = counter.finish()?;
         plan.doubts.extend(doubts.questions());
         plan.steps.sort_by_key(kits::Turn::of);
-        plan.notes.extend(notes.sentences());
+        plan.notes.extend(notes.sentences(&plan.bad_rows.places));
         Ok(plan)
+    }
+
+    /// Explains the line numbers of this plan.
+    pub fn places(&self) -> &Places {
+        &self.bad_rows.places
     }
 
     /// The number of existing items whose price changes.

@@ -1,7 +1,9 @@
 //! Warnings about a file: what was skipped, and texts that look damaged.
 
 use crate::{
+    Places, WARNING,
     columns::Column,
+    field::Field,
     header::{Header, plain},
 };
 
@@ -45,6 +47,9 @@ impl Remarks {
         if header.others.iter().any(|name| plain(name) == "price") {
             sentences.push(COST_AND_PRICE.to_owned());
         }
+        for name in header.others.iter().filter(|name| plain(name) != "price") {
+            sentences.extend(Field::called(name).and_then(|field| skipped_field(name, name, field)));
+        }
         if header.has(Column::Held) {
             sentences.push(if header.has(Column::Quantity) {
                 "the units on hand of each item are its quantity plus held; no holds are created".to_owned()
@@ -65,7 +70,7 @@ impl Remarks {
     }
 
     /// All warnings, as one sentence each.
-    pub fn sentences(&self) -> Vec<String> {
+    pub fn sentences(&self, places: &Places) -> Vec<String> {
         const WHAT: [&str; 3] = [
             "an apostrophe before = + - @ or # only marks text for spreadsheets, and was removed",
             "the text contains \u{fffd}, so a character was lost earlier",
@@ -74,10 +79,21 @@ impl Remarks {
         let sentences =
             WHAT.iter().zip(self.texts).filter(|(_, (count, _))| *count > 0).map(|(what, (count, line))| {
                 let others = if count > 1 { format!(" and {} more", count - 1) } else { String::new() };
-                format!("line {line}{others}: {what}")
+                format!("line {}{others}: {what}", places.line(line))
             });
         self.header.iter().cloned().chain(sentences).collect()
     }
+}
+
+/// The warning that a column is skipped although it has a usual name of `field`. `key` names the column in an option.
+pub(crate) fn skipped_field(name: &str, key: &str, field: Field) -> Option<String> {
+    let key = if key.chars().all(|c| c.is_alphanumeric() || c == '_') { key } else { "COLUMN" };
+    // Advising `--column cost=` would sell items at their purchase price in cents.
+    let remedy = match field {
+        Field::Cost => ", as what the shop pays: add".to_owned(),
+        _ => format!(": add --column {}={key} to read it, or", field.name()?),
+    };
+    Some(format!("{WARNING}the column \"{}\" is skipped{remedy} --column none={key} to confirm that", shown(name)))
 }
 
 /// Shortens a text for a message, and escapes everything that could control a terminal.

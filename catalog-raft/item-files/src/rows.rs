@@ -7,6 +7,7 @@ use catalog_model::{MAX_NUMBER, MAX_TITLE, MAX_TOPIC};
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    Places,
     columns::{BALANCE_COLUMNS, Column, PROFILE_COLUMNS, STATE_COLUMN, UNSOLD_COLUMN},
     faults::Unreadable,
     header::{self, Header},
@@ -126,7 +127,7 @@ impl<R: Read> Rows<R> {
 
     /// Sentences that warn about skipped content and about texts that look damaged.
     pub fn remarks(&self) -> Vec<String> {
-        self.remarks.sentences()
+        self.remarks.sentences(&Places::default())
     }
 
     /// Sentences that name the columns of the price and the stock, with the totals of the rows read so far.

@@ -6,6 +6,10 @@ const EXAMPLES: usize = 3;
 
 /// The first few distinct values of a column, shortened for a message.
 pub fn examples(lines: &[Line], column: usize) -> Vec<String> {
+    first_values(lines, column).into_iter().map(shown).collect()
+}
+
+pub fn first_values(lines: &[Line], column: usize) -> Vec<&str> {
     let mut found = Vec::new();
     for text in lines.iter().map(|line| line.text(column)).filter(|text| !text.is_empty()) {
         if found.len() == EXAMPLES {
@@ -15,7 +19,7 @@ pub fn examples(lines: &[Line], column: usize) -> Vec<String> {
             found.push(text);
         }
     }
-    found.into_iter().map(shown).collect()
+    found
 }
 
 /// The price range, total units and number of barcodes of the imported rows.

@@ -5,7 +5,7 @@ pub mod product_feed;
 pub mod workbook;
 mod xls_facts;
 
-use crate::{Unreadable, values::is_blank};
+use crate::{Unreadable, mapping::looks::is_price, values::is_blank};
 
 /// The maximum size of a file, and of its cells in memory.
 pub const MAX_BYTES: usize = 2 << 30;
@@ -22,6 +22,8 @@ pub enum Kind {
     Date,
     /// A formula whose value was not stored.
     Uncomputed,
+    /// The name of the row's sheet or the heading of its group, in a column that the import has added.
+    Added,
 }
 
 /// A cell that is not empty.
@@ -35,6 +37,11 @@ pub struct Cell {
 impl Cell {
     pub fn text(&self) -> &str {
         self.raw.trim_matches(is_blank)
+    }
+
+    /// Whether the cell has a number, optionally with a currency or a unit.
+    pub fn is_number(&self) -> bool {
+        self.kind == Kind::Number || is_price(self.text())
     }
 }
 
@@ -64,6 +71,25 @@ impl Line {
         self.cells.iter().filter(|cell| !cell.text().is_empty())
     }
 
+    pub fn has_number(&self) -> bool {
+        self.filled().any(Cell::is_number)
+    }
+
+    /// The values that the file has in this row, each with its column, to compare rows by.
+    pub fn texts(&self) -> Vec<(usize, &str)> {
+        self.filled().filter(|cell| cell.kind != Kind::Added).map(|cell| (cell.column, cell.text())).collect()
+    }
+
+    /// Adds a column after the first `width`. Stray cells move to the right, so that their row is still refused.
+    pub fn add_column(&mut self, width: usize, text: &str) {
+        let at = self.cells.partition_point(|cell| cell.column < width);
+        self.cells[at..].iter_mut().for_each(|cell| cell.column += 1);
+        if !text.is_empty() {
+            self.cells.insert(at, Cell { column: width, raw: text.into(), kind: Kind::Added });
+        }
+        self.fields = self.fields.map(|fields| fields + usize::from(fields >= width));
+    }
+
     /// The number of columns up to and including the last non-blank cell.
     pub fn width(&self) -> usize {
         self.cells.iter().rfind(|cell| !cell.text().is_empty()).map_or(0, |cell| cell.column + 1)
@@ -76,6 +102,12 @@ pub struct Table {
     pub lines: Vec<Line>,
     /// The names of all sheets, if the file is a workbook.
     pub sheets: Vec<String>,
+    /// The name of this sheet, if the file is a workbook.
+    pub name: String,
+    /// The workbook's other visible sheets. Unless all sheets are read, they have only their first rows.
+    pub others: Vec<Table>,
+    /// The number of rows that were counted but not kept.
+    further_rows: u64,
     /// Whether the file is delimited text with commas as separators.
     pub has_commas: bool,
     /// Whether the file's encoding is unknown. Each character of the cells then stands for one undecoded byte.
@@ -84,6 +116,16 @@ pub struct Table {
 }
 
 impl Table {
+    pub fn rows(&self) -> u64 {
+        self.lines.len() as u64 + self.further_rows
+    }
+
+    /// Drops the rows after the first `most`, and only counts them.
+    fn limit(&mut self, most: usize) {
+        self.further_rows += self.lines.len().saturating_sub(most) as u64;
+        self.lines.truncate(most);
+    }
+
     pub fn push(&mut self, mut line: Line) -> Result<(), Unreadable> {
         let refuse = |why| Err(Unreadable { line: line.number, why });
         line.cells.sort_by_key(|cell| cell.column);

@@ -1,6 +1,7 @@
 //! The steps of an import: reading rows, validating the file, comparing it with the store, splitting it into batches,
 //! sending the batches, setting stock, and saving progress.
 
+mod answers;
 pub mod batches;
 pub mod check;
 pub mod counts;
@@ -14,7 +15,9 @@ pub mod preview;
 pub mod prices;
 pub mod progress;
 pub mod questions;
+mod reading;
 pub mod restock;
+pub mod review;
 pub mod rows;
 pub mod send;
 pub mod source;

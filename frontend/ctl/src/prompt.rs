@@ -1,8 +1,8 @@
-//! Asks the user yes/no questions at a terminal. Scripts are never prompted.
+//! Asks the user questions at a terminal. Scripts are never prompted.
 
 use std::{
     fmt::Display,
-    io::{self, IsTerminal},
+    io::{self, IsTerminal, Write},
 };
 
 use crate::{failure::Failure, output::note};
@@ -25,6 +25,19 @@ pub fn confirm(question: impl Display) -> Result<(), Failure> {
     }
     note(format_args!("{question} [y/N]"));
     if read_answer() == Some(true) { Ok(()) } else { Err(Failure::refused("nothing was changed")) }
+}
+
+/// Asks for a line of text. Returns `None` at the end of the input.
+pub fn line(question: &str) -> Option<String> {
+    let _ = write!(io::stderr(), "{question} ");
+    let mut bytes = Vec::new();
+    io::BufRead::read_until(&mut io::stdin().lock(), b'\n', &mut bytes).ok()?;
+    // A line without its end was cut off, and confirms nothing.
+    if bytes.ends_with(b"\n") {
+        return Some(String::from_utf8_lossy(&bytes).trim().to_owned());
+    }
+    note("");
+    None
 }
 
 fn read_answer() -> Option<bool> {

@@ -11,23 +11,26 @@ pub struct Comparison {
     pub shape: Shape,
     is_strict: bool,
     columns: String,
-    titles: Vec<Remedy>,
 }
 
 impl Comparison {
     /// Collects the facts about `sheet`. `is_strict` is the shop's setting `strict_stock`.
     pub fn of(sheet: &Sheet, is_strict: bool) -> Self {
-        Self { shape: Shape::of(sheet, is_strict), is_strict, columns: sheet.columns(), titles: sheet.title_choices() }
+        Self { shape: Shape::of(sheet, is_strict), is_strict, columns: sheet.columns() }
     }
 
     /// Returns the import plan, and the delivery's name if the file is a delivery. `past` is used only for deliveries.
     pub fn plan<'a>(
         self,
-        file: Entries,
+        mut file: Entries,
         items: &'a [StoredItem],
         choices: &Choices,
         past: &PastDeliveries,
     ) -> Result<(Plan<'a>, Option<String>), Faults> {
+        if choices.asks {
+            // Ask about the sheets and rows first, because the answers change the plan and its errors.
+            Faults::ask_all(std::mem::take(&mut file.doubts))?;
+        }
         if choices.reading.is_delivery {
             let fingerprint = file.fingerprint();
             let mut plan = Plan::of_delivery(file, items)?;
@@ -45,7 +48,7 @@ impl Comparison {
             faults.remedies.extend((exists && quantities.is_some()).then(as_delivery));
             faults
         })?;
-        words::check_useful(&plan, rows, &self.columns, self.titles)?;
+        words::check_useful(&plan, rows, &self.columns)?;
         let [_, updated, kept] = words::sums(&plan);
         if let Some(column) = quantities
             && updated + kept > 0

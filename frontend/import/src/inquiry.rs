@@ -12,16 +12,19 @@ use crate::{Choices, PLACEHOLDER};
 const MAX_READINGS: usize = 12;
 /// The parameters for which the first offered answer can be assumed, because that answer is by far the likeliest or
 /// affects only single rows.
-const PRESUMED: [&str; 12] = [
+const PRESUMED: [&str; 15] = [
     "bad_rows",
     "bad_values",
     "blank_stock",
     "encoding",
     "extra_cells",
     "fractions",
+    "heading_rows",
+    "identical_rows",
     "price_words",
     "round_prices",
     "separate_rows",
+    "sheets",
     "stock_words",
     "unknown_status",
     "zero_price",
@@ -90,11 +93,9 @@ impl Inquiry {
             }
             (name, value) if name == "column" && !reading.is_delivery => {
                 reading.is_probe = true;
-                // Assume a column only for SKUs or titles, and only if it has text. A numeric column may still be
-                // needed as the price or the stock, so assume the last answer, "no column".
-                let has_texts = first.examples.iter().any(|text| text.contains(char::is_alphabetic));
-                let names_items = ["sku=", "title="].iter().any(|field| value.starts_with(field));
-                if names_items && has_texts { first } else { last }
+                // Assume a column only for titles. A numeric column may still be needed as the price or the stock, so
+                // assume the last answer, "no column".
+                if value.starts_with("title=") { first } else { last }
             }
             _ => return false,
         };

@@ -22,6 +22,6 @@ pub use options::{
     Choices, PLACEHOLDER, parse_all_locations, parse_arrived, parse_blank_stock, parse_changed_items, parse_count_kind,
     parse_decimal, parse_delivery, parse_encoding, parse_zero_price,
 };
-pub use preview::{StoreFacts, preview};
+pub use preview::{StoreFacts, preview, shown_rows};
 pub use requests::{BATCH_BYTES, BATCH_ROWS, count_row, location_request, row_of};
 pub use shape::Shape;

@@ -41,6 +41,9 @@ impl Choices {
         if choices.reading.location.is_some() && choices.reading.locations.is_some() {
             return Err("the parameters location and locations exclude each other: give only one".to_owned());
         }
+        if choices.reading.sheet.is_some() && choices.reading.reads_all_sheets {
+            return Err("the parameters sheet and sheets exclude each other: give only one".to_owned());
+        }
         Ok(choices)
     }
 
@@ -55,6 +58,10 @@ impl Choices {
             ("into", _) => reading.into = Some(value.to_owned()),
             ("count", _) => reading.count = Some(parse_count_kind(value)?),
             ("sheet", _) => reading.sheet = Some(value.to_owned()),
+            ("sheets", _) => reading.reads_all_sheets = is(value, "all")?,
+            ("header_row", _) => reading.header_row = Some(value.parse()?),
+            ("heading_rows", _) => reading.heading_rows.push(value.parse()?),
+            ("identical_rows", _) => reading.drops_identical_rows = is(value, "once")?,
             ("headers", _) => reading.translates = is(value, "translated")?,
             ("fractions", _) => reading.rounds_down = is(value, "down")?,
             ("bad_rows", _) => reading.skips_bad_rows = is(value, "skip")?,

@@ -2,10 +2,12 @@
 
 use catalog_model::v2;
 use http_api::json::{
-    ImportPreview, Item, Location, PreviewChoice, PreviewColumn, PreviewError, PreviewQuestion, PreviewRow,
+    ImportPreview, Item, Location, PreviewChoice, PreviewColumn, PreviewError, PreviewLine, PreviewQuestion,
+    PreviewReading, PreviewRow, PreviewSheet,
 };
 use item_files::{
-    Count, Faults, Outline, Plan, Pricing, RawSheet, Receipt, Remedy, Sheet, Step, StoredItem, TOLD, WARNING,
+    Count, Faults, Outline, OutlineColumn, OutlineRow, OutlineSheet, Places, Plan, Pricing, RawSheet, Receipt, Remedy,
+    Sheet, Step, StoredItem, TOLD, WARNING, field_names,
 };
 use money::Currency;
 use serde::{Deserialize, Serialize};
@@ -61,11 +63,16 @@ pub fn preview(
     // Only the first reading uses exactly the user's choices. Later readings assume answers, only to find further
     // questions.
     let (mut goes_on, outline, mut preview) = read();
+    let mut places = outline.places.clone();
     while goes_on {
-        (goes_on, ..) = read();
+        let later;
+        (goes_on, later, _) = read();
+        if places.is_empty() {
+            places = later.places;
+        }
     }
     preview.translated = outline.is_translated || inquiry.choices.reading.translates;
-    preview.questions = inquiry.questions.into_iter().map(question).collect();
+    preview.questions = inquiry.questions.into_iter().map(|faults| question(faults, &places)).collect();
     preview.choices = preview.questions.first().map(|first| first.choices.clone()).unwrap_or_default();
     // Report the questions as errors only if no plan was made. A plan has at most the question about sold, unshipped
     // units, which is not an error.
@@ -73,14 +80,39 @@ pub fn preview(
         preview.error_count = preview.questions.iter().map(|one| one.error_count).sum();
         preview.errors = preview.questions.iter().flat_map(|one| one.errors.clone()).take(TOLD).collect();
     }
+    for request in &mut preview.requests {
+        request.sheets = request.lines.iter().filter_map(|line| places.split(*line).0.map(Into::into)).collect();
+        request.lines.iter_mut().for_each(|line| *line = places.split(*line).1);
+    }
+    preview.reading = (!outline.columns.is_empty()).then(|| reading(&outline));
     preview.sheets = outline.sheets;
     preview.locations = outline.locations;
     let warnings = preview.notes.extract_if(.., |note| note.starts_with(WARNING));
     preview.warnings = warnings.map(|warning| warning[WARNING.len()..].to_owned()).collect();
     preview.format = outline.format.map(Into::into);
-    preview.columns = outline.columns.into_iter().map(|(name, example)| PreviewColumn { name, example }).collect();
+    preview.columns = outline.columns.into_iter().map(column).collect();
     preview.meanings = outline.meanings.into_iter().map(|(meaning, at)| (meaning, at as u64 + 1)).collect();
     preview
+}
+
+fn column(OutlineColumn { name, key, examples, meanings }: OutlineColumn) -> PreviewColumn {
+    PreviewColumn { name, example: examples.first().cloned().unwrap_or_default(), key, examples, meanings }
+}
+
+fn reading(outline: &Outline) -> PreviewReading {
+    let sheet =
+        |OutlineSheet { name, rows, is_read, is_alike }| PreviewSheet { name, rows, read: is_read, alike: is_alike };
+    let row = |OutlineRow { line, role, cells, may_be_heading }| {
+        let (sheet, line) = outline.places.split(line);
+        PreviewLine { line, sheet: sheet.map(Into::into), role: role.name().to_owned(), cells, may_be_heading }
+    };
+    PreviewReading {
+        needs_review: outline.needs_review,
+        header_row: outline.header_row,
+        fields: field_names().map(Into::into).collect(),
+        sheets: outline.visible_sheets.iter().cloned().map(sheet).collect(),
+        rows: outline.rows.iter().cloned().map(row).collect(),
+    }
 }
 
 /// The relevant items from the store's pages, kept for later readings of the file, because the pages can be consumed
@@ -128,14 +160,18 @@ fn plan(
     plan.unclear.map_or(Ok(()), Err)
 }
 
-fn question(faults: Faults) -> PreviewQuestion {
+fn question(faults: Faults, places: &Places) -> PreviewQuestion {
+    let error = |(line, detail)| {
+        let (sheet, line) = places.split(line);
+        PreviewError { line, sheet: sheet.map(Into::into), detail }
+    };
     let choice = |remedy: &Remedy| {
         let (parameter, value) = parameter(remedy);
         let Remedy { condition, examples, is_suggested: suggested, .. } = remedy.clone();
         PreviewChoice { condition, parameter, value: value.to_owned(), examples, suggested }
     };
     PreviewQuestion {
-        errors: faults.first.into_iter().map(|(line, detail)| PreviewError { line, detail }).collect(),
+        errors: faults.first.into_iter().map(error).collect(),
         error_count: faults.count,
         choices: faults.remedies.iter().map(choice).collect(),
         needed_currency: faults.needed_currency.map(Into::into),
@@ -143,13 +179,11 @@ fn question(faults: Faults) -> PreviewQuestion {
 }
 
 /// The rows for the preview. Changes to existing items come first, and among them the price changes.
-fn shown_rows(plan: &Plan<'_>, currency: Option<Currency>) -> Vec<PreviewRow> {
+pub fn shown_rows(plan: &Plan<'_>, currency: Option<Currency>) -> Vec<PreviewRow> {
     let price = |cost: u64| currency.map_or_else(|| cost.to_string(), |currency| currency.format(cost));
-    let row = |line, action: &str, title: &str, detail| PreviewRow {
-        line,
-        action: action.into(),
-        title: title.into(),
-        detail,
+    let row = |line, action: &str, title: &str, detail| {
+        let (sheet, line) = plan.places().split(line);
+        PreviewRow { line, sheet: sheet.map(Into::into), action: action.into(), title: title.into(), detail }
     };
     let (mut changed, added): (Vec<_>, Vec<_>) = plan.steps.iter().partition(|step| step.before.is_some());
     changed.sort_by_key(|step| step.row.keep_cost);

@@ -88,7 +88,7 @@ pub(crate) fn requests(
 
 pub(crate) fn request(method: &str, path: &str, body: &impl Serialize, lines: Vec<u64>) -> PreviewRequest {
     let body = to_raw_value(body).expect("a struct of text and numbers is always JSON");
-    PreviewRequest { method: method.to_owned(), path: path.to_owned(), body, lines, key: None }
+    PreviewRequest { method: method.to_owned(), path: path.to_owned(), body, lines, sheets: Vec::new(), key: None }
 }
 
 /// Splits rows, each paired with its line number, into batches within the limits on rows and bytes.

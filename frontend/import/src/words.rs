@@ -2,9 +2,7 @@
 
 use catalog_model::v2::{Location, NewItem, NewPart, Profile};
 use http_api::time::rfc3339;
-use item_files::{
-    Access, Faults, ITEM_FIELDS, Plan, Receipt, Remedy, StoredItem, WARNING, escaped, plain_fields, write_parts,
-};
+use item_files::{Access, Faults, ITEM_FIELDS, Plan, Receipt, StoredItem, WARNING, escaped, plain_fields, write_parts};
 
 /// The numbers of items that a plan adds, updates, and leaves unchanged, in that order.
 pub fn sums(plan: &Plan<'_>) -> [u64; 3] {
@@ -23,7 +21,9 @@ pub fn notes_of(plan: &Plan<'_>, most: usize, rest: &str) -> Vec<String> {
         (&plan.unknown, "rows that were skipped, because no item has their key"),
     ] {
         let mut text = format!("{WARNING}{what}: {}", rows.len());
-        text.extend(rows.iter().take(most).map(|(line, key)| format!("\n  line {line}: {key:?}")));
+        text.extend(
+            rows.iter().take(most).map(|(line, key)| format!("\n  line {}: {key:?}", plan.places().line(*line))),
+        );
         if rows.len() > most {
             text += &format!("\n  ... and {} more{rest}", rows.len() - most);
         }
@@ -45,8 +45,7 @@ pub fn note_of_location(Location { code, name, sells, .. }: &Location) -> String
 }
 
 /// Fails if the file has no titles and none of its `rows` matches an item, so that the import would do nothing.
-/// `titles` are the columns to offer as titles.
-pub fn check_useful(plan: &Plan<'_>, rows: usize, columns: &str, titles: Vec<Remedy>) -> Result<(), Faults> {
+pub fn check_useful(plan: &Plan<'_>, rows: usize, columns: &str) -> Result<(), Faults> {
     if rows == 0 || plan.unknown.len() < rows {
         return Ok(());
     }
@@ -54,7 +53,7 @@ pub fn check_useful(plan: &Plan<'_>, rows: usize, columns: &str, titles: Vec<Rem
         "the file can only update stock or prices, and no item has any of its {rows} keys: import the products first, or add \
          --column title=COLUMN to add them; the columns are: {columns}"
     );
-    Err(Faults::question(1, why, titles))
+    Err(Faults::question(1, why, Vec::new()))
 }
 
 /// Puts a text from the user in quotes, and escapes its control characters.

@@ -22,6 +22,10 @@ pub struct ImportPreview {
     pub columns: Vec<PreviewColumn>,
     /// Maps each field or `attribute:NAME` that the file provides to the position of its column, starting at 1.
     pub meanings: BTreeMap<String, u64>,
+    /// The sheets, header and headings of the file. Absent if the file cannot be opened as a table.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub reading: Option<PreviewReading>,
     /// The first 20 errors in the file. If there is any error, nothing can be imported.
     pub errors: Vec<PreviewError>,
     /// The total number of errors in the file.
@@ -75,6 +79,65 @@ pub struct PreviewColumn {
     pub name: String,
     /// The start of the column's first value.
     pub example: String,
+    /// How the parameter `column` refers to this column: its heading, or else its position.
+    #[serde(default)]
+    pub key: String,
+    /// The starts of up to three distinct values.
+    #[serde(default)]
+    pub examples: Vec<String>,
+    /// What the column is read as: fields, `option:NAME`, `attribute:NAME`, or `other` for a rule of the file's format.
+    /// Empty if the column is skipped.
+    #[serde(default)]
+    pub meanings: Vec<String>,
+}
+
+/// Which sheets and rows of a file are read as items.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PreviewReading {
+    /// Whether a person should check the reading: the file has no known format, and not every column and sheet is used
+    /// under its usual name.
+    pub needs_review: bool,
+    /// The line of the header. Absent if the file has no header. Send it as `header_row` with a `column` that gives a
+    /// position.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub header_row: Option<u64>,
+    /// The fields that the parameter `column` can name, besides `option:NAME`, `attribute:NAME` and `none`.
+    pub fields: Vec<String>,
+    /// The visible sheets, if the file is a workbook.
+    pub sheets: Vec<PreviewSheet>,
+    /// The rows up to the first items, and up to 30 further rows that are or may be headings.
+    pub rows: Vec<PreviewLine>,
+}
+
+/// A sheet of a workbook.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PreviewSheet {
+    /// The sheet's name.
+    pub name: String,
+    /// The number of rows that are not empty.
+    pub rows: u64,
+    /// Whether the sheet is read.
+    pub read: bool,
+    /// Whether the sheet's header is similar enough for `sheets=all` to read the sheet.
+    pub alike: bool,
+}
+
+/// A row as the file has it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PreviewLine {
+    /// The row's line number in the file.
+    pub line: u64,
+    /// With `sheets=all`: the sheet that `line` is in.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub sheet: Option<String>,
+    /// What the row is taken for: `above` (the header), `header`, `heading` or `item`.
+    pub role: String,
+    /// The starts of the first 12 cells.
+    pub cells: Vec<String>,
+    /// Whether the row has no number, and has just one text or comes before the first row with a number.
+    pub may_be_heading: bool,
 }
 
 /// An error in an item file.
@@ -82,6 +145,10 @@ pub struct PreviewColumn {
 pub struct PreviewError {
     /// The line of the file that has the error.
     pub line: u64,
+    /// With `sheets=all`: the sheet that `line` is in.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub sheet: Option<String>,
     /// The cause of the error, and how to fix it.
     pub detail: String,
 }
@@ -124,6 +191,10 @@ pub struct PreviewChoice {
 pub struct PreviewRow {
     /// The row's line number in the file.
     pub line: u64,
+    /// With `sheets=all`: the sheet that `line` is in.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub sheet: Option<String>,
     /// What the row would do: `add`, `update`, `count` or `receive`.
     pub action: String,
     /// The title of the row's item.
@@ -144,6 +215,9 @@ pub struct PreviewRequest {
     pub body: Box<RawValue>,
     /// For each row in `body`, the row's line number in the file.
     pub lines: Vec<u64>,
+    /// With `sheets=all`: the sheet of each of `lines`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub sheets: Vec<String>,
     /// The `Idempotency-Key` to send, if the request needs a specific key. The key prevents a delivery from being added
     /// twice.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -176,7 +176,7 @@ parameters! {
     /// the most recent currency that has sales.
     SalesCurrency = Query("currency", string().pattern(Some("^[A-Za-z]{3}$")));
     /// Maps a field to a column of the file: by heading (`title=Bezeichnung`), by position (`title=2`), or to no column
-    /// (`title=`). May be repeated.
+    /// (`title=`). `none=COLUMN` keeps a column from getting a meaning by its heading or values. May be repeated.
     FileColumn = Query("column", ArrayBuilder::new().items(string()));
     /// The encoding of a file that is not Unicode, such as `windows-1252`.
     FileEncoding = Query("encoding", string());
@@ -203,6 +203,15 @@ parameters! {
     ExportPrices = Query("prices", one_of(&["point", "comma"]));
     /// The sheet to read, if the file is a workbook.
     FileSheet = Query("sheet", string());
+    /// Reads all visible sheets that have a similar header, instead of one `sheet`.
+    FileSheets = Query("sheets", one_of(&["all"]));
+    /// The line number of the header, or `none` if the first row is an item.
+    FileHeaderRow = Query("header_row", string());
+    /// The rows that are headings and not items: line numbers (`2,5-6`), lines of a further sheet (`Mugs!4`), `groups`
+    /// for all rows that have just one text, or `none`. May be repeated.
+    FileHeadingRows = Query("heading_rows", ArrayBuilder::new().items(string()));
+    /// Leaves out each row that repeats an earlier row exactly.
+    FileIdenticalRows = Query("identical_rows", one_of(&["once"]));
     /// What to do with rows whose item exists. The default is `refuse`, and `update` for a file without titles.
     ExistingItems = Query("existing", one_of(&["refuse", "keep", "update"]));
     /// What to do with the stock of existing items. The default is `keep`, or `set` for a file without titles. `add`

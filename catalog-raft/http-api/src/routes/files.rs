@@ -24,7 +24,8 @@ pub(super) fn routes() -> Vec<Route> {
     params(FileColumn, FileEncoding, FileDecimal, FileLocation, FileLocations, FileInto, FileCount, FileSheet,
         FileHeaders, FileFractions, FileBadRows, ExistingItems, ExistingStock, FileDelivery, FileArrived, FileRoundPrices,
         FileUnknownStatus, FileBlankStock, FileChangedItems, FileAsk, FilePriceWords, FileStockWords, FileBadValues,
-        FileExtraCells, FileSeparateRows, FileZeroPrice),
+        FileExtraCells, FileSeparateRows, FileZeroPrice, FileSheets, FileHeaderRow, FileHeadingRows,
+        FileIdenticalRows),
     request_body(content = ItemFile, content_type = "application/octet-stream"),
     responses(
         (status = 200, description = "The preview. A file with `errors` has no `requests`.", body = ImportPreview),

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use catalog_model::{MAX_NUMBER, v2::Sells};
 
 use super::{Entry, Reader};
-use crate::{Sheet, Unreadable, bad_rows::RowError, field::Field, remarks::shown, table::Line};
+use crate::{Places, Sheet, Unreadable, bad_rows::RowError, field::Field, remarks::shown, table::Line};
 
 impl Sheet {
     /// The `sells` setting and the priority of each location that has a column, by the location's name.
@@ -71,11 +71,11 @@ pub(super) struct RowJoiner(HashMap<(&'static str, String), usize>);
 impl RowJoiner {
     /// Merges `row` into the entry with the same key. If there is no such entry yet, returns `row`, which the caller
     /// must push to `entries`.
-    pub fn join(&mut self, entries: &mut [Entry], row: Entry) -> Result<Option<Entry>, String> {
+    pub fn join(&mut self, entries: &mut [Entry], row: Entry, places: &Places) -> Result<Option<Entry>, String> {
         let Some(key) = row.key() else { return Ok(Some(row)) };
         let at = *self.0.entry(key.clone()).or_insert(entries.len());
         let Some(first) = entries.get_mut(at).filter(|first| first.key() == Some(key)) else { return Ok(Some(row)) };
-        let line = first.line;
+        let line = places.line(first.line);
         let repeated = row.locations.iter().find(|(name, _)| first.locations.iter().any(|(other, _)| other == name));
         if let Some(name) = repeated.map(|(name, _)| shown(name)) {
             return Err(format!(

@@ -99,6 +99,7 @@ fn decide<'a>(
     }
     let this = sheet.mapping.quote(cell);
     let first = shown(first.text());
+    let first_line = sheet.mapping.places.line(first_line);
     let advice = "use one decimal separator throughout; --decimal point or --decimal comma lists the rows to correct";
     Err(ask(line, format!("{this}, but line {first_line} has \"{first}\": {advice}"), decimal))
 }

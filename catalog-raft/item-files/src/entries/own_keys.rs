@@ -16,6 +16,8 @@ use crate::{
 };
 
 const ADVICE: &str = "give each row its own, or name a column that has one with --column source_id=COLUMN";
+const UNTITLED: &str =
+    "the row has no title: if it is another size or colour of the row above, add --column option:NAME=COLUMN";
 
 /// The number of the line that first used each key.
 #[derive(Default)]
@@ -25,11 +27,19 @@ impl Claims {
     pub fn add(&mut self, entry: &Entry, mapping: &Mapping) -> Result<(), RowError> {
         let may_be_item = may_separate(mapping, entry) && entry.title.is_some();
         let cause = if may_be_item { Cause::NoOwnKey } else { Cause::Other };
-        let missing = || cause.with(format!("the row has no key (item number, id or SKU): {ADVICE}"));
+        let missing = || {
+            let is_untitled = mapping.is_title_key && mapping.format.is_generic() && !mapping.has_options();
+            cause.with(if is_untitled {
+                UNTITLED.to_owned()
+            } else {
+                format!("the row has no key (item number, id or SKU): {ADVICE}")
+            })
+        };
         let key = entry.key().ok_or_else(missing)?;
         let beside_number = entry.item_number.and(entry.source_id()).map(|id| ("source_id", id.to_owned()));
         for key in [key].into_iter().chain(beside_number) {
             if let Some(first) = self.0.get(&key) {
+                let first = mapping.places.line(*first);
                 let title = if mapping.is_title_key { entry.title.as_deref() } else { None };
                 let (kind, value) = title.map_or((key.0, &*key.1), |title| ("title", title));
                 return Err(cause.with(format!("duplicate {kind} {}, first on line {first}: {ADVICE}", shown(value))));

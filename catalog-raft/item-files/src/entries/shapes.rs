@@ -21,8 +21,9 @@ impl Sheet {
             return Ok(());
         };
         let why = format!(
-            "the cell {}{line} ({}) has a formula without a stored value: open the file in a spreadsheet, and save it",
+            "the cell {}{} ({}) has a formula without a stored value: open the file in a spreadsheet, and save it as .xlsx",
             column_letters(cell.column),
+            self.mapping.places.split(line).1,
             self.mapping.name_of(cell.column)
         );
         Err(Unreadable { line, why }.into())

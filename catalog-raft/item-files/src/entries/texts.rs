@@ -117,7 +117,12 @@ impl Reader<'_> {
         let mapping = self.mapping;
         let is_code =
             |cell: &&Cell| mapping.follows(Rule::Exact) || !cell.text().trim_matches(['0', '.', '\'']).is_empty();
-        let mut cells = mapping.columns(Field::Barcode).filter_map(|column| line.cell(column)).filter(is_code);
+        let cells = mapping.columns(Field::Barcode).filter_map(|column| line.cell(column)).filter(is_code);
+        let is_false = |cell: &&Cell| mapping.false_barcodes.contains_key(cell.text());
+        if cells.clone().any(|cell| is_false(&cell)) {
+            self.notes.warn("barcodes without a digit, which are left out", line.number);
+        }
+        let mut cells = cells.filter(|cell| !is_false(cell));
         let first = cells.next().filter(|cell| !cell.text().is_empty());
         match first.map_or(Ok(None), |cell| self.identifier_in(cell, Field::Barcode)) {
             Ok(barcode) => entry.profile.barcode = mapping.has(Field::Barcode).then_some(barcode),

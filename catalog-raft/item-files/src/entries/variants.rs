@@ -10,7 +10,7 @@ use crate::{
     header::plain,
     mapping::Mapping,
     notes::Notes,
-    table::{Cell, Line},
+    table::{Cell, Kind, Line},
     values::is_digits,
 };
 
@@ -124,7 +124,7 @@ fn is_only_numbered(mapping: &Mapping, line: &Line, above: &[Line]) -> bool {
     let is_running = |cell: &Cell| {
         number(cell.text()).is_some_and(|own| own > 0 && number(before.text(cell.column)) == Some(own - 1))
     };
-    let mut cells = line.filled();
+    let mut cells = line.filled().filter(|cell| cell.kind != Kind::Added);
     is_untitled && cells.next().is_some_and(is_running) && cells.all(|cell| !mapping.used().contains(&cell.column))
 }
 
@@ -148,8 +148,8 @@ fn is_total(mapping: &Mapping, line: &Line) -> bool {
         !(lacks_title && is_digits(text)) && names.iter().any(|field| mapping.fields.get(field) == Some(&column))
             || !text.contains(|c: char| c.is_ascii_digit())
     };
-    let mut texts = line.cells.iter().filter(|cell| !cell.text().is_empty() && is_text(cell.column, cell.text()));
-    let (Some(only), None) = (texts.next(), texts.next()) else { return false };
-    let word = plain(only.text());
+    let mut texts = line.texts().into_iter().filter(|(column, text)| is_text(*column, text));
+    let (Some((_, only)), None) = (texts.next(), texts.next()) else { return false };
+    let word = plain(only);
     TOTALS.split_whitespace().any(|total| total == word)
 }

@@ -4,6 +4,7 @@ use super::{Mapping, OptionName};
 use crate::{
     ColumnChoice,
     field::{Field, Target},
+    header::plain,
     remarks::shown,
 };
 
@@ -12,7 +13,10 @@ impl Mapping {
         let exact: Vec<_> = (0..self.names.len()).filter(|column| self.names[*column] == choice.column).collect();
         let columns = match choice.position().filter(|column| *column < self.names.len()) {
             Some(column) => vec![column],
-            None if exact.is_empty() => self.find(&choice.column),
+            None if exact.is_empty() => {
+                let is_named = |name: &str, column: usize| plain(name) == self.normalized[column];
+                (0..self.names.len()).filter(|at| choice.column.split('|').any(|name| is_named(name, *at))).collect()
+            }
             None => exact,
         };
         match columns[..] {
@@ -22,8 +26,25 @@ impl Mapping {
         }
     }
 
+    /// Keeps the columns that the user has given no meaning from getting one by their headings or values.
+    pub(super) fn ignore(&mut self, choices: &[ColumnChoice]) -> Result<(), String> {
+        for choice in choices.iter().filter(|choice| choice.target == Target::Nothing && !choice.column.is_empty()) {
+            self.ignored.push(self.column_of(choice)?);
+        }
+        Ok(())
+    }
+
+    /// Whether a choice gives a column the meaning that its heading usually has.
+    pub(super) fn is_usual(&self, choice: &ColumnChoice) -> bool {
+        let usual = self.column_of(choice).ok().and_then(|column| self.usual_field(column));
+        choice.column.is_empty() || usual.is_some_and(|field| choice.target == Target::Field(field))
+    }
+
     pub(super) fn choose(&mut self, choice: &ColumnChoice) -> Result<(), String> {
         use Field::*;
+        if choice.target == Target::Nothing {
+            return Ok(());
+        }
         let column = (!choice.column.is_empty()).then(|| self.column_of(choice)).transpose()?;
         // The chosen column loses its previous meaning, except that a column such as the title or barcode can also
         // serve as a key.
@@ -45,6 +66,7 @@ impl Mapping {
             (Target::Field(field), None) => _ = self.fields.remove(field),
             (Target::Attribute(name), Some(column)) => _ = self.attributes.insert(name.clone(), vec![column]),
             (Target::Attribute(name), None) => _ = self.attributes.remove(name),
+            (Target::Nothing, _) => {}
             (Target::Option(name), _) => {
                 self.options.retain(|(known, at)| {
                     Some(*at) != column && !matches!(known, OptionName::Fixed(known) if known == name)

@@ -1,14 +1,16 @@
 //! Describes to the user how a file was read: which columns have a meaning, and which were skipped.
 
 use super::{
-    Mapping, languages,
+    Mapping, OptionName, languages,
     looks::{self, values},
     support,
 };
 use crate::{
+    Options, Outline, WARNING,
     field::Field,
-    formats::{Concern, Rule},
-    remarks::{COST_AND_PRICE, shown},
+    formats::{Concern, Format, Rule},
+    outline::key_of,
+    remarks::{COST_AND_PRICE, shown, skipped_field},
     summary::examples,
     table::Line,
 };
@@ -30,6 +32,80 @@ impl Mapping {
         self.list(0..self.names.len(), 200)
     }
 
+    pub(super) fn fill_in(&self, outline: &mut Outline) {
+        let fields = self.fields.iter().filter_map(|(field, column)| Some((field.name()?.to_owned(), *column)));
+        let attributes = self.attributes.iter().map(|(name, columns)| (format!("attribute:{name}"), columns[0]));
+        outline.is_translated = self.is_translated;
+        outline.format = Some(self.format.name);
+        outline.meanings = fields.chain(attributes).collect();
+
+        let columns = &mut outline.columns;
+        columns.iter_mut().for_each(|column| column.meanings.clear());
+        for field in self.fields.keys() {
+            self.columns(*field).for_each(|at| columns[at].meanings.extend(field.name().map(Into::into)));
+        }
+        for (name, ats) in &self.attributes {
+            ats.iter().for_each(|at| columns[*at].meanings.push(format!("attribute:{name}")));
+        }
+        for (name, at) in &self.options {
+            if let OptionName::Fixed(name) = name
+                && !name.is_empty()
+            {
+                columns[*at].meanings.push(format!("option:{name}"));
+            }
+        }
+        for at in self.used() {
+            if columns[at].meanings.is_empty() {
+                columns[at].meanings.push("other".to_owned());
+            }
+        }
+    }
+
+    /// Whether every column of the file that has values is read under its usual name.
+    pub(super) fn has_usual_columns(&self, options: &Options, outline: &Outline) -> bool {
+        // A count sheet of this store names its items only for the person who counts.
+        let is_label = |column: usize| self.has(Field::Expected) && self.names[column] == "label";
+        !self.is_translated
+            && options.columns.iter().all(|choice| self.is_usual(choice))
+            && self.unused().all(|column| is_label(column) || outline.columns[column].examples.is_empty())
+    }
+
+    /// The field that a column's heading usually means. Other systems' exports have their own words, so only a field's
+    /// exact name counts there.
+    pub(super) fn usual_field(&self, column: usize) -> Option<Field> {
+        let name = &self.names[column];
+        let is_exact =
+            |field: &Field| self.format.is_generic() || self.follows(Rule::Exact) || field.name() == Some(name);
+        let mut declared = self.format.fields.iter().filter(|_| self.format.is_generic());
+        let declared = declared.find(|(_, names)| Format::fits(&[names], &self.normalized[column..=column]));
+        declared.map(|(field, _)| *field).or(Field::called(name).filter(is_exact))
+    }
+
+    /// Warnings about readings that may be wrong, but do not stop the import.
+    pub fn warnings(&self, lines: &[Line]) -> Vec<String> {
+        let mut warnings = Vec::from_iter(self.trade_price_warning(lines));
+        if let Some(column) = self.repeating_title(lines) {
+            let name = self.quoted(&[column], "");
+            warnings.push(format!("{WARNING}{name} is taken as the title, although most of its values repeat"));
+        }
+        // A delivery skips all but its keys and units, and a price beside the store's own cost has its own warning.
+        for column in self.unused().filter(|_| !self.is_delivery) {
+            if self.unchanged.contains(&column) && self.format.is_generic() {
+                let name = self.quoted(&[column], "");
+                let why =
+                    format!("{WARNING}{name} is skipped, because a file without titles changes only stock and prices");
+                warnings.extend((!values(lines, column).is_empty()).then_some(why));
+            } else if let Some(field) = self.usual_field(column)
+                && !self.is_chosen(field)
+                && !(field == Field::Price && self.follows(Rule::Exact))
+                && !values(lines, column).is_empty()
+            {
+                warnings.extend(skipped_field(&self.names[column], &key_of(&self.names, column), field));
+            }
+        }
+        warnings
+    }
+
     /// Sentences that tell the user which format, columns and location were recognised.
     pub fn describe(&self) -> Vec<String> {
         let mut sentences = vec![format!("read as {}", self.format.name)];
@@ -43,13 +119,14 @@ impl Mapping {
         let destination = self.destination.iter().flatten();
         sentences.extend(destination.map(|code| format!("the stock is that of the store's location {code}")));
         sentences.extend(self.left_out.clone());
+        sentences.extend_from_slice(&self.remarks);
         if self.is_title_key && !self.is_delivery {
             sentences.push(
                 "titles identify the items, so a later file with a changed title adds an item; --column sku=COLUMN names a better key"
                     .to_owned(),
             );
         }
-        let skipped = self.list(self.unused(), if is_guessed { 40 } else { 5 });
+        let skipped = self.list(self.skipped(), if is_guessed { 40 } else { 5 });
         if !skipped.is_empty() {
             sentences.push(format!("columns that were skipped: {skipped}"));
         }

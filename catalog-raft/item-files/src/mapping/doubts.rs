@@ -16,7 +16,7 @@ use super::{
     support,
 };
 use crate::{
-    Faults, Remedy,
+    Faults, Remedy, WARNING,
     field::Field,
     flags::flag,
     formats::{Concern, Rule},
@@ -25,7 +25,7 @@ use crate::{
 };
 
 /// The maximum number of columns that one question offers as answers.
-pub(super) const MAX_OFFERED: usize = 12;
+const MAX_OFFERED: usize = 12;
 
 struct Doubt {
     why: String,
@@ -39,6 +39,7 @@ impl Mapping {
         if !self.follows(Rule::Exact) && !self.format.essential.is_empty() {
             self.ask_about_columns(header, lines)?;
         }
+        self.check_parts(lines)?;
         if self.is_delivery && !self.has_stock() {
             let why =
                 format!("a delivery needs its units: add --column quantity=COLUMN; the columns are: {}", self.found());
@@ -51,7 +52,7 @@ impl Mapping {
             "there is no title, price or stock: add --column title=COLUMN, price=COLUMN or quantity=COLUMN; the columns are: {}",
             self.found()
         );
-        Err(Faults::question(header, why, self.title_choices(lines)))
+        Err(Faults::question(header, why, Vec::new()))
     }
 
     /// The skipped columns of a generic table whose headings allow them to be the missing price or stock.
@@ -71,15 +72,16 @@ impl Mapping {
         }
         let concerns = [Concern::Price, Concern::SalePrice, Concern::Stock, Concern::Visibility];
         let doubts = concerns.into_iter().filter_map(|concern| self.doubt(concern, lines)).chain(self.tracking(lines));
-        Faults::ask_all(doubts.map(|Doubt { why, mut remedies }| {
+        let identity = [self.ask_about_title(header, lines), self.ask_about_sku(header, lines)];
+        Faults::ask_all(identity.into_iter().flatten().chain(doubts.map(|Doubt { why, mut remedies }| {
             remedies.sort_by_key(|remedy| !remedy.is_suggested);
             Faults::question(header, format!("{why}: say so with --column"), remedies)
-        }))
+        })))
     }
 
-    /// Asks whether a table's price is really the shop's purchase price, because another column has a higher
-    /// recommended price. Many shops sell below the recommended price, so this question does not stop a script.
-    pub fn doubt_about_trade_prices(&self, header: u64, lines: &[Line]) -> Option<Faults> {
+    /// Warns that a table's price may be the shop's purchase price, because another column has a higher
+    /// recommended price. Many shops sell below the recommended price, so this does not stop the import.
+    pub(super) fn trade_price_warning(&self, lines: &[Line]) -> Option<String> {
         let is_open = self.format.is_generic() && !self.is_chosen(Field::Price);
         let price =
             *self.fields.get(&Field::Price).filter(|at| is_open && !support::speaks_of_selling(&self.names[**at]))?;
@@ -87,13 +89,11 @@ impl Mapping {
         let other = self.unused().find(|column| {
             looks::is_recommended_price(&self.names[*column]) && lines.iter().any(|line| is_higher(*column, line))
         })?;
-        let why = format!(
-            "{} is taken as the price, but it may be what the shop pays, because {} is higher: say so with --column",
+        Some(format!(
+            "{WARNING}{} is taken as the price, but it may be what the shop pays, because {} is higher: say so with --column",
             self.quoted(&[price], ""),
             self.quoted(&[other], "")
-        );
-        let offers = [price, other].map(|column| self.offer(Concern::Price, column, lines));
-        Some(Faults::question(header, why, offers.into_iter().chain([Concern::Price.none()]).collect()))
+        ))
     }
 
     fn tracking(&self, lines: &[Line]) -> Option<Doubt> {

@@ -26,7 +26,10 @@ impl Mapping {
         if self.is_chosen(Field::Type) {
             return Ok(());
         }
-        let Some(types) = woocommerce::type_column(self.names.len(), lines) else { return Ok(()) };
+        let Some(types) = woocommerce::type_column(self.names.len(), lines).filter(|at| !self.ignored.contains(at))
+        else {
+            return Ok(());
+        };
         // The type column must be read, or the parent rows of variants would be imported as items.
         self.fields.insert(Field::Type, types);
         if self.has_any(&[Field::Price, Field::Quantity]) && !self.is_translated || !options.columns.is_empty() {

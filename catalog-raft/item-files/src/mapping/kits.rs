@@ -3,7 +3,7 @@
 
 use std::collections::HashSet;
 
-use catalog_model::v2::NewPart;
+use catalog_model::v2::{MAX_IDENTIFIER, NewPart};
 
 use super::{Mapping, looks::values};
 use crate::{
@@ -35,19 +35,34 @@ impl Mapping {
         }
     }
 
-    /// Asks about a skipped column that looks like the parts of kits. This question does not stop a script.
-    pub fn doubt_about_parts(&self, header: u64, lines: &[Line]) -> Option<Faults> {
-        let column = self.open_parts_columns().into_iter().find(|column| {
-            let cells = values(lines, *column);
-            cells.iter().any(|text| has_multiplier(text)) || !self.naming_rows(&cells, lines).is_empty()
-        })?;
-        let name = self.quoted(&[column], "");
-        let why = format!("{name} is skipped, but may have the parts of kits: say so with --column parts=COLUMN");
-        let remedies = vec![
-            self.remedy("parts", column, "has the parts of kits, which have no stock of their own", lines),
-            Remedy::new("--column", "parts=", "if these items are no kits"),
-        ];
-        Some(Faults::question(header, why, remedies))
+    /// Refuses a row without stock whose skipped `parts` name another row with a quantity in another notation, as in
+    /// `CAN x 6`. As an ordinary item, that kit would sell without using up its parts.
+    pub(super) fn check_parts(&self, lines: &[Line]) -> Result<(), Faults> {
+        let [column] = self.open_parts_columns()[..] else { return Ok(()) };
+        let skus: HashSet<_> = lines.iter().map(|line| self.text(line, Field::Sku).trim_start_matches('\'')).collect();
+        let is_sku = |text: &str| !text.is_empty() && !is_digits(text) && skus.contains(text);
+        let is_quantity = |text: &str| {
+            let number = text.trim_matches([' ', 'x', 'X', '×', '*', ':', '=', '(', ')']);
+            !number.is_empty() && number != text && is_digits(number)
+        };
+        let is_miswritten = |part: &str| {
+            let mut halves = part.char_indices().map(|(at, _)| part.split_at(at));
+            part.len() <= 2 * MAX_IDENTIFIER
+                && !has_multiplier(part)
+                && !is_sku(part)
+                && halves.any(|(one, other)| is_sku(one) && is_quantity(other) || is_quantity(one) && is_sku(other))
+        };
+        let mut faults = Faults { has_one_cause: true, ..Faults::default() };
+        for line in lines.iter().filter(|line| !self.has_units(line)) {
+            if let Some(cell) = line.cell(column)
+                && cell.text().split([';', ',', '+', '\n']).map(str::trim).any(is_miswritten)
+            {
+                faults
+                    .add(line.number, format!("{}: write the parts of a kit as in 6 x CAN; 1 x BOX", self.quote(cell)));
+            }
+        }
+        faults.remedies.push(Remedy::new("--column", "parts=", "if these items are no kits"));
+        Faults::ask_all([faults])
     }
 
     /// Whether any stock cell of a row has a number other than 0.

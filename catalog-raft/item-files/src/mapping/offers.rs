@@ -4,14 +4,7 @@ use super::{
     Mapping,
     looks::{self, values},
 };
-use crate::{
-    Remedy,
-    field::Field,
-    formats::Concern,
-    remarks::{escaped, shown},
-    summary::examples,
-    table::Line,
-};
+use crate::{Remedy, field::Field, formats::Concern, outline::key_of, remarks::shown, summary::examples, table::Line};
 
 impl Concern {
     /// The fields that can supply this meaning. Questions offer the first of them.
@@ -64,10 +57,7 @@ impl Mapping {
     /// The answer `--column FIELD=COLUMN`. It gives the column by its heading, or by its position if the heading would
     /// be ambiguous or unusable.
     pub(super) fn remedy(&self, field: &str, column: usize, condition: &str, lines: &[Line]) -> Remedy {
-        let name = &self.names[column];
-        let is_unique = self.names.iter().filter(|other| *other == name).count() == 1;
-        let is_usable = is_unique && !name.is_empty() && name.parse::<usize>().is_err() && escaped(name) == *name;
-        let value = if is_usable { name.clone() } else { (column + 1).to_string() };
+        let value = key_of(&self.names, column);
         let condition = format!("if {} {condition}", self.quoted(&[column], ""));
         Remedy { examples: examples(lines, column), ..Remedy::new("--column", format!("{field}={value}"), condition) }
     }

@@ -35,9 +35,6 @@ const WITH_PRICE: &str =
 const REDUCED: &str = "sale special discounted reduced promo promotional offer oferta offerta promocional";
 const VISIBILITY: &str = "visible published active enabled listed live online show hidden inactive disabled archived sichtbar aktiv \
                           activo actif attivo ativo actief";
-const TITLE: &str = "name title description designation bezeichnung ware nom nombre nome naam namn vara nazwa titel titulo descripcion \
-                     descricao descrizione omschrijving название наименование";
-const SKU: &str = "sku code kod codigo codice ref reference referencia nummer number nr art artikelnummer артикул";
 
 /// Splits a heading into normalized words without accents. A suffix in square brackets is ignored, because it names a
 /// branch, as in `Price [Main street]`.
@@ -83,14 +80,6 @@ pub fn is_name_of(name: &str, concern: Concern) -> bool {
         }
         Concern::Visibility => is_made_of(name, &[VISIBILITY], &["shop store web website"]),
     }
-}
-
-pub fn is_name_of_titles(name: &str) -> bool {
-    is_made_of(name, &[TITLE], &[])
-}
-
-pub fn is_name_of_skus(name: &str) -> bool {
-    is_made_of(name, &[SKU], &[])
 }
 
 impl Mapping {

@@ -127,7 +127,7 @@ impl<'a> Plan<'a> {
         ];
         Faults::ask_all([promised])?;
         plan.receipts = receipts.into_values().collect();
-        plan.notes = notes.sentences().collect();
+        plan.notes = notes.sentences(plan.places()).collect();
         Ok(plan)
     }
 }

@@ -110,9 +110,9 @@ impl<'a> Index<'a> {
                     faults.add(entry.line, why);
                     None
                 }
-                Ok(Some(n)) => {
-                    lines.insert(n, entry.line).map(|first| format!("duplicate item {n}, first on line {first}"))
-                }
+                Ok(Some(n)) => lines
+                    .insert(n, entry.line)
+                    .map(|first| format!("duplicate item {n}, first on line {}", bad_rows.places.line(first))),
                 Ok(None) => (!is_partial && entry.title.is_none())
                     .then(|| "the row has no title, and no item has its key".to_owned()),
             };

@@ -88,7 +88,10 @@ pub(super) fn settle<'a>(
                 refused.insert(entry.line);
                 plan.releases.retain(|release| release.before != *item);
                 if entry.is_composite {
-                    plan.notes.push(format!("{WARNING}the composite item in line {} is left out: {why}", entry.line));
+                    plan.notes.push(format!(
+                        "{WARNING}the composite item in line {} is left out: {why}",
+                        plan.places().line(entry.line)
+                    ));
                 } else {
                     plan.bad_rows.add(entry.line, entry.label(), why);
                 }

@@ -1,17 +1,21 @@
-//! Reads one sheet of an `.xlsx`, `.xls` or `.ods` workbook into a table, after checking the workbook's unpacked size.
+//! Reads the sheets of an `.xlsx`, `.xls` or `.ods` workbook into tables, after checking the workbook's unpacked size.
 
 use std::{
     error::Error,
     io::{self, BufReader, Cursor, Read},
 };
 
-use calamine::{CellType, Data, Ods, Range, Reader, SheetType, SheetVisible, Sheets, Xls, XlsOptions, Xlsx};
+use calamine::{CellType, Data, Ods, Range, Reader, Sheet, SheetType, SheetVisible, Sheets, Xls, XlsOptions, Xlsx};
 use encoding_rs::Encoding;
 use quick_xml::events::{BytesStart, Event};
 use zip::ZipArchive;
 
 use super::{Cell, Kind, Line, MAX_COLUMNS, Table, xls_facts::XlsFacts};
-use crate::remarks::{escaped, shown};
+use crate::{
+    Options,
+    header::MAX_ABOVE,
+    remarks::{escaped, shown},
+};
 
 /// The maximum size of an unpacked workbook.
 const MAX_UNPACKED: u64 = 256 << 20;
@@ -29,27 +33,30 @@ struct Workbook<'a> {
     lacks_encoding: bool,
 }
 
-/// Reads one sheet, and returns it with a note if there are other sheets. Returns `None` if the file is not a workbook.
+/// Reads one sheet, with the others as its `others`, and returns it with a note if there are other sheets. Returns
+/// `None` if the file is not a workbook.
 ///
-/// The sheet is the `wanted` one, or else the first visible sheet that `has_items` by its English headings. Failing
+/// The sheet is the one in `options`, or else the first visible sheet that `has_items` by its English headings. Failing
 /// that, it is the first that `has_items` when the second argument allows foreign headings.
 pub fn read(
     bytes: &[u8],
-    wanted: Option<&str>,
-    encoding: Option<&'static Encoding>,
+    options: &Options,
     has_items: impl Fn(&Table, bool) -> bool,
 ) -> Result<Option<(Table, Option<String>)>, String> {
     let damaged = |error: Box<dyn Error>| {
         format!("the workbook cannot be read ({}): save it again, or as CSV", escaped(&error.to_string()))
     };
-    let Some(mut workbook) = open(bytes, encoding).map_err(damaged)? else { return Ok(None) };
+    let Some(mut workbook) = open(bytes, options.encoding).map_err(damaged)? else { return Ok(None) };
     let sheets = workbook.sheets.sheets_metadata().to_vec();
+    let wanted = options.sheet.as_deref();
     let names = sheets.iter().map(|sheet| shown(&sheet.name)).collect::<Vec<_>>().join(", ");
     let mut chosen: Option<(Table, &str)> = None;
     let mut room = MAX_CELL_BYTES;
     for sheet in sheets.iter().filter(|sheet| sheet.typ == SheetType::WorkSheet) {
-        if wanted.map_or(sheet.visible == SheetVisible::Visible, |name| name == sheet.name) {
-            let table = cells(&mut workbook, &sheet.name, &mut room).map_err(damaged)?;
+        if wanted
+            .map_or(sheet.visible == SheetVisible::Visible, |name| name == sheet.name || name == escaped(&sheet.name))
+        {
+            let table = cells(&mut workbook, &sheet.name, usize::MAX, &mut room).map_err(damaged)?;
             let is_found = has_items(&table, false);
             let is_better =
                 |first: &Table| first.lines.is_empty() || !has_items(first, true) && has_items(&table, true);
@@ -62,11 +69,24 @@ pub fn read(
         }
     }
     let (mut table, name) = chosen.ok_or_else(|| format!("choose a sheet with --sheet; there are: {names}"))?;
+    let is_other = |sheet: &&Sheet| {
+        sheet.typ == SheetType::WorkSheet && sheet.visible == SheetVisible::Visible && sheet.name != name
+    };
+    for sheet in sheets.iter().filter(is_other) {
+        let other = if options.reads_all_sheets {
+            cells(&mut workbook, &sheet.name, usize::MAX, &mut room).map_err(damaged)?
+        } else {
+            // Damage in a sheet that is not imported must not stop the import.
+            let start = cells(&mut workbook, &sheet.name, MAX_ABOVE + 1, &mut room);
+            start.unwrap_or_else(|_| Table { name: sheet.name.clone(), ..Table::default() })
+        };
+        table.others.push(other);
+    }
     table.lacks_encoding = workbook.lacks_encoding;
     table.sheets =
         sheets.iter().filter(|sheet| sheet.typ == SheetType::WorkSheet).map(|sheet| sheet.name.clone()).collect();
     let note = format!("only the sheet {} was read; --sheet chooses among: {names}", shown(name));
-    Ok(Some((table, (sheets.len() > 1 && wanted.is_none()).then_some(note))))
+    Ok(Some((table, (sheets.len() > 1 && wanted.is_none() && !options.reads_all_sheets).then_some(note))))
 }
 
 /// Opens a workbook, or returns `None` if the file is not one. `encoding` applies only to formats before Excel 97,
@@ -79,7 +99,8 @@ fn open<'a>(bytes: &'a [u8], encoding: Option<&'static Encoding>) -> Fallible<Op
         options.force_codepage = if facts.is_unicode { None } else { encoding.and_then(codepage::from_encoding) };
         let lacks_encoding = !facts.is_unicode && !facts.has_code_page && options.force_codepage.is_none();
         let sheets = Sheets::Xls(Xls::new_with_options(Cursor::new(bytes), options)?);
-        return Ok(Some(Workbook { sheets, is_stale: !facts.is_calculated, lacks_encoding }));
+        // No record proves a calculation: libraries that calculate nothing write `RECALCID` too.
+        return Ok(Some(Workbook { sheets, is_stale: true, lacks_encoding }));
     }
     if !bytes.starts_with(b"PK\x03\x04") {
         return Ok(None);
@@ -163,17 +184,18 @@ fn expanded_size(part: impl Read) -> u64 {
     }
 }
 
-/// Reads the cells of one sheet. `room` is the unused part of [`MAX_CELL_BYTES`], and is reduced by the size of these
-/// cells.
-fn cells(workbook: &mut Workbook<'_>, sheet: &str, room: &mut usize) -> Fallible<Table> {
+/// Reads the cells of one sheet, and keeps its first `most` rows. `room` is the unused part of [`MAX_CELL_BYTES`], and
+/// is reduced by the size of these cells.
+fn cells(workbook: &mut Workbook<'_>, sheet: &str, most: usize, room: &mut usize) -> Fallible<Table> {
     let is_stale = workbook.is_stale;
     let workbook = &mut workbook.sheets;
-    let mut table = Table::default();
+    let mut table = Table { name: sheet.to_owned(), ..Table::default() };
     let mut line = Line::default();
     let mut add = |(row, column): (u32, u32), value: Option<(String, Kind)>| {
         let number = u64::from(row) + 1;
         if number != line.number {
             table.push(std::mem::replace(&mut line, Line { number, ..Line::default() })).map_err(|at| at.why)?;
+            table.limit(most);
         }
         let Some((raw, kind)) = value else { return Ok(()) };
         let too_large = || format!("its cells take more than {} MiB", MAX_CELL_BYTES >> 20);

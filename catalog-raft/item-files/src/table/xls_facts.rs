@@ -1,5 +1,4 @@
-//! Reads from the first records of an `.xls` workbook how it was written: its encoding, and whether its formulas were
-//! calculated. calamine does not expose this.
+//! Reads the encoding of an `.xls` workbook from its first records. calamine does not expose this.
 
 use std::io::{self, BufReader, Cursor, Read};
 
@@ -9,7 +8,6 @@ use cfb::CompoundFile;
 const BOF: u16 = 0x0809;
 const EOF: u16 = 0x000A;
 const CODE_PAGE: u16 = 0x0042;
-const RECALC_ID: u16 = 0x01C1;
 /// The version number in the `BOF` record of files from Excel 97 and later.
 const BIFF8: [u8; 2] = [0, 6];
 
@@ -17,9 +15,6 @@ const BIFF8: [u8; 2] = [0, 6];
 pub struct XlsFacts {
     pub is_unicode: bool,
     pub has_code_page: bool,
-    /// Whether a spreadsheet program has calculated the workbook's formulas. Excel and LibreOffice record that, but
-    /// libraries that only write files do not.
-    pub is_calculated: bool,
 }
 
 impl XlsFacts {
@@ -36,7 +31,6 @@ impl XlsFacts {
             match u16::from_le_bytes([head[0], head[1]]) {
                 BOF => facts.is_unicode = body.starts_with(&BIFF8),
                 CODE_PAGE => facts.has_code_page = true,
-                RECALC_ID => facts.is_calculated = true,
                 EOF => break,
                 _ => {}
             }

@@ -88,8 +88,8 @@ fn other_tables_are_read_by_names_or_choices() {
 #[test]
 fn what_could_be_misread_is_refused() {
     for (file, why) in [
-        ("Nr;Ware\n1;a\n", "--column sku=Nr"),
-        ("1;a\n2;b\n", "--column sku=1; the columns are: 1, a"),
+        ("Nr;Ware\n1;a\n", "--column sku=COLUMN; the columns are: Nr, Ware"),
+        ("1;a\n2;b\n", "--column sku=COLUMN; the columns are: 1, 2"),
         ("sku,name,cost\nA,a,12\n", "what the shop pays"),
         ("sku,name,price,qty\nA,a,12,50,\n", "5 fields, not 4"),
         ("sku,name,price,qty\nA,a,1", "3 fields, not 4"),

@@ -219,9 +219,12 @@ fn a_part_counts_as_withdrawn_only_where_it_can_be() {
 fn another_column_of_that_name_makes_no_kits() {
     let table =
         |stock: &str, cell: &str| format!("SKU,Name,Price,Stock,Parts\nD,Desk,9,{stock},{cell}\nLEG,Leg,1,8,\n");
-    for (cell, note) in
-        [("500", "skipped: Parts"), ("4 x screws", "--column parts="), ("LEG", "--column parts="), ("4 x LEG", "kits")]
-    {
+    for (cell, note) in [
+        ("500", "skipped: Parts"),
+        ("4 x screws", "--column parts="),
+        ("LEG", "--column parts="),
+        ("4 x LEG", "\"Parts\" is skipped"),
+    ] {
         gives(table("5", cell), note, &["Desk|Other|D|900|5", "Leg|Other|LEG|100|8"]);
     }
     gives(format!("{HEADER}1,Puzzle,t,9,5,500,500\n"), "skipped: parts", &["Puzzle|t|500|9|5"]);

@@ -7,7 +7,10 @@ use import_plan::{
     Choices, Shape, parse_all_locations, parse_arrived, parse_blank_stock, parse_changed_items, parse_count_kind,
     parse_decimal, parse_delivery, parse_encoding, parse_zero_price,
 };
-use item_files::{AllLocations, BlankStock, ChangedItems, ColumnChoice, CountKind, Encoding, Options, ZeroPrice};
+use item_files::{
+    AllLocations, BlankStock, ChangedItems, ColumnChoice, CountKind, Encoding, HeaderRow, HeadingRows, Options,
+    ZeroPrice,
+};
 use money::Decimal;
 use serde::{Deserialize, Serialize};
 
@@ -20,6 +23,9 @@ Import items, stock counts or a delivery from a file.
 Exports of Shopify, WooCommerce, Square, Wix, Squarespace, BigCommerce, Lightspeed, Etsy, eBay, SumUp, Loyverse, Zoho and this store, \
 and Google Merchant feeds, need no option. Other tables are read by the usual column names (name, SKU, price, qty, category, EAN), or by \
 --column. For prices such as 12.50, set the shop's currency first, with catalogctl currency.
+
+At a terminal, a table that has other columns or sheets is shown first: each column with its values and meaning, and the first items. \
+Correct that reading, and confirm it. The import then prints the command that repeats it without questions.
 
 The import never guesses about prices, stock or what is on sale. In doubt it sends nothing, and prints its questions with a command to \
 run next. Replace each option that has the word CHOOSE with your answer.
@@ -116,13 +122,19 @@ pub struct Import {
     /// numbers, the parts are sent one at a time
     #[arg(long, value_name = "COUNT", default_value_t = 4, value_parser = value_parser!(u8).range(1..=16))]
     pub in_flight: u8,
+    /// Ask nothing at a terminal, and import the file as a script would
+    #[arg(long)]
+    pub yes: bool,
+    /// The command that has the answers given at a terminal.
+    #[arg(skip)]
+    pub repetition: Option<String>,
 }
 
 /// The options that say how to read an item file: its columns, encoding, sheet and locations.
 #[derive(Debug, Args)]
 pub struct ReadingOptions {
     /// Map an item field to a column of the file: by heading (title=Bezeichnung), by position (title=2), or to no
-    /// column (title=). Can be repeated
+    /// column (title=). none=COLUMN skips a column. Can be repeated
     #[arg(long, value_name = "FIELD=COLUMN")]
     pub column: Vec<ColumnChoice>,
     /// Recognise column headings in languages other than English, even if the file could be imported without those
@@ -151,6 +163,19 @@ pub struct ReadingOptions {
     /// The name of the worksheet to read in a workbook. By default, the first sheet with recognised columns
     #[arg(long, value_name = "NAME")]
     pub sheet: Option<String>,
+    /// Read all visible sheets of a workbook that have a similar header
+    #[arg(long, value_name = "all", value_parser = ["all"], conflicts_with = "sheet")]
+    pub sheets: Option<String>,
+    /// The line number of the header, or none if the first row is an item
+    #[arg(long, value_name = "LINE|none")]
+    pub header_row: Option<HeaderRow>,
+    /// The rows that are headings and not items: line numbers (2,5-6), lines of a further sheet (Mugs!4), groups for
+    /// all rows that have just one text, or none. Can be repeated
+    #[arg(long, value_name = "LINES")]
+    pub heading_rows: Vec<HeadingRows>,
+    /// Leave out each row that repeats an earlier row exactly
+    #[arg(long, value_name = "once", value_parser = ["once"])]
+    pub identical_rows: Option<String>,
     /// The code of the store's location that receives the stock, if the file calls that location something else
     #[arg(long, value_name = "CODE")]
     pub into: Option<String>,
@@ -199,6 +224,10 @@ impl ReadingOptions {
             translates: self.headers.is_some(),
             reads_extra_cells: self.extra_cells.is_some(),
             separates_rows: self.separate_rows.is_some(),
+            reads_all_sheets: self.sheets.is_some(),
+            header_row: self.header_row,
+            heading_rows: self.heading_rows.clone(),
+            drops_identical_rows: self.identical_rows.is_some(),
             ..Options::default()
         }
     }
@@ -231,7 +260,7 @@ impl Import {
             existing: self.existing.map(Into::into),
             sets_stock: self.stock.map(|stock| stock == Stock::Set),
             delivery: self.delivery.clone(),
-            asks: prompt::can_ask(),
+            asks: !self.yes && prompt::can_ask(),
         }
     }
 

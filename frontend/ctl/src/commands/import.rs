@@ -25,6 +25,7 @@ use crate::{
         prices,
         progress::Tracker,
         restock::Stopped,
+        review::review,
         rows::{Found, Row, Rows, Unreadable},
         send::{self, Leniency, NotDone, Refused},
         source::Source,
@@ -62,7 +63,9 @@ pub async fn import(tools: &mut Tools, args: &Import) -> Result<(), Failure> {
     if args.preview {
         return plan::preview(&tools.store, &mut tools.out, &source, args).await;
     }
-    if is_delivery {
+    let reviewed = review(&tools.store, &source, args).await?;
+    let args = reviewed.as_ref().unwrap_or(args);
+    if args.stock == Some(Stock::Add) {
         let delivery = plan::prepare_delivery(&tools.store, &source, args).await?;
         delivery.send(&tools.store, &mut tools.out, &source).await?;
         tools.has_written = true;
@@ -106,7 +109,7 @@ async fn carry_out(
     if tracker.is_begun() {
         note(format_args!(
             "continues after line {}: {} of {} rows are in already",
-            tracker.line(),
+            source.places().line(tracker.line()),
             tracker.rows(),
             checked.rows
         ));
@@ -197,7 +200,7 @@ impl Run<'_> {
                 Stopped::BelowHeld(rows) => Failure::refused(format_args!(
                     "more units are held than counted, so no stock of this part was set:\n{}\n{}; to continue, run this again \
                      when the holds have ended, or with --end-holds, which ends the newest ones; --accept-shortage records the missing units as owed",
-                    rows.lines(&source.name),
+                    rows.lines_in(&source.name, &source.places()),
                     self.progress()
                 )),
                 Stopped::NotSaved(error) => self.with_progress(source.not_saved(&error)),
@@ -289,7 +292,7 @@ impl Run<'_> {
             Ok((added, withdrawn)) => {
                 for line in withdrawn {
                     self.bar.suspend(|| {
-                        note(format_args!("{}:{line}: skipped, because its item was withdrawn", self.source.name))
+                        note(format_args!("{}: skipped, because its item was withdrawn", self.source.at(line)))
                     });
                 }
                 self.tracker.finish(batch.number, &batch.lines, added);
@@ -346,7 +349,7 @@ impl Run<'_> {
     fn refused(&self, refused: &Refused) -> String {
         let mut text = refused.why.clone();
         for (line, why) in refused.lines.iter().take(TOLD) {
-            text += &format!("\n{}:{line}: {why}", self.source.name);
+            text += &format!("\n{}: {why}", self.source.at(*line));
         }
         let others = refused.count.saturating_sub(refused.lines.len().min(TOLD) as u64);
         if others > 0 {

@@ -36,7 +36,7 @@ pub async fn items(tools: &Tools, selection: &Selection) -> Result<Vec<Item>, Fa
         Some(source) => match list_in(source)? {
             Some(list) if options == Options::default() => named = list,
             _ => {
-                let sheet = Sheet::open(source.again()?, &options);
+                let sheet = Sheet::open(source.again()?, &options).inspect(|sheet| source.set_places(sheet.places()));
                 entries = sheet.and_then(Sheet::keys).map_err(|faults| source.wrong(&faults))?;
             }
         },

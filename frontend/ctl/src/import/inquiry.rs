@@ -3,8 +3,12 @@
 use import_plan::Inquiry;
 use item_files::{Faults, Outline};
 
-use super::{questions::refusal, source::Source};
-use crate::{cli::Import, failure::Failure};
+use super::{
+    questions::refusal,
+    reading::{FIRST_COLUMNS, describe},
+    source::Source,
+};
+use crate::{cli::Import, failure::Failure, output::note};
 
 /// Why reading an import file stopped: the file raised a question for the user, or something else failed.
 #[derive(Debug)]
@@ -30,24 +34,46 @@ impl From<Failure> for Stop {
 pub async fn inquire<T>(
     source: &Source,
     args: &Import,
-    mut read: impl AsyncFnMut(&Inquiry, &mut Outline) -> Result<T, Stop>,
+    read: impl AsyncFnMut(&Inquiry, &mut Outline) -> Result<T, Stop>,
 ) -> Result<T, Failure> {
+    let (outline, result) = collect(source, args, read).await?;
+    result.map_err(|inquiry| {
+        // Without titles, the user needs to see the columns to name them.
+        let has_answers = inquiry.questions.iter().any(|question| !question.remedies.is_empty());
+        if outline.needs_review && !outline.has_titles() && !has_answers && !inquiry.choices.reading.is_delivery {
+            note(describe(&source.name, &outline, FIRST_COLUMNS));
+        }
+        source.print_notes();
+        refusal(source, &inquiry)
+    })
+}
+
+/// Returns how the file is read with the user's options, and the result of `read` or else all questions. The source
+/// keeps only the notes of that first reading.
+pub async fn collect<T>(
+    source: &Source,
+    args: &Import,
+    mut read: impl AsyncFnMut(&Inquiry, &mut Outline) -> Result<T, Stop>,
+) -> Result<(Outline, Result<T, Inquiry>), Failure> {
     let mut inquiry = Inquiry::new(args.choices());
-    loop {
+    let mut first = Outline::default();
+    let result = read(&inquiry, &mut first).await;
+    source.set_places(&first.places);
+    let mut goes_on = match result {
+        Ok(result) => return Ok((first, Ok(result))),
+        Err(Stop::Failed(failure)) => return Err(failure),
+        Err(Stop::Asked(faults)) => inquiry.presume(faults, first.is_translated),
+    };
+    let notes = source.take_notes();
+    while goes_on {
         let mut outline = Outline::default();
-        let is_first = inquiry.questions.is_empty();
-        let goes_on = match read(&inquiry, &mut outline).await {
-            Ok(result) if is_first => return Ok(result),
-            Err(Stop::Failed(failure)) if is_first => return Err(failure),
+        goes_on = match read(&inquiry, &mut outline).await {
             Err(Stop::Asked(faults)) => inquiry.presume(faults, outline.is_translated),
             _ => false,
         };
-        if is_first {
-            source.print_notes();
-        }
-        source.forget_notes();
-        if !goes_on {
-            return Err(refusal(&source.name, &inquiry));
-        }
+        source.set_places(&outline.places);
+        source.take_notes();
     }
+    source.tell(&notes);
+    Ok((first, Err(inquiry)))
 }

@@ -4,18 +4,19 @@
 use std::time::Duration;
 
 use futures::FutureExt;
-use http_api::json::{ItemPage, Location, LocationList, Shop};
-use import_plan::{Choices, Comparison, Inquiry, Keys, PastDeliveries, words};
+use http_api::json::{ItemPage, Location, LocationList, PreviewRow, Shop};
+use import_plan::{Choices, Comparison, Inquiry, Keys, PastDeliveries, shown_rows, words};
 use item_files::{Entries, Entry, Faults, Options, Outline, Plan, Pricing, RawSheet, Rows, Sheet, StoredItem, WARNING};
 use money::Currency;
 use serde::de::DeserializeOwned;
 
 use super::{
     delivery::Delivery,
-    inquiry::{Stop, inquire},
+    inquiry::{Stop, collect, inquire},
     journal, listing,
     planned::Planned,
     preview,
+    reading::{FIRST_COLUMNS, describe},
     source::Source,
 };
 use crate::{
@@ -24,7 +25,6 @@ use crate::{
     http::{RequestError, Store, StoreRequest},
     output::{Output, busy, note},
     problem::Problem,
-    prompt,
 };
 
 const SHOP: &str = "/v1/shop?read=linearizable";
@@ -125,7 +125,7 @@ pub async fn prepare_delivery(store: &Store, source: &Source, args: &Import) -> 
 /// unshipped units or reverted prices. A script only gets warnings about the last two.
 async fn must_compare(store: &Store, source: &Source, args: &Import) -> Result<bool, Failure> {
     if args.existing == Some(Existing::Update)
-        && prompt::can_ask()
+        && args.choices().asks
         && may_list(store).await?
         && journal::may_revert(store, source).await?
     {
@@ -139,7 +139,7 @@ async fn must_compare(store: &Store, source: &Source, args: &Import) -> Result<b
     }
     let shop: Option<Shop> = if args.stock == Some(Stock::Set) { read_setting(store, SHOP).await? } else { None };
     let Some(shop) = shop.filter(|shop| shop.shipments.is_some()) else { return Ok(false) };
-    let asks = shop.strict_stock.is_some() || prompt::can_ask();
+    let asks = shop.strict_stock.is_some() || args.choices().asks;
     if !asks {
         source.tell(&[format!(
             "{WARNING}if the quantities include units that are sold and not shipped, add --count on-shelf"
@@ -167,12 +167,51 @@ pub async fn preview(store: &Store, out: &mut Output, source: &Source, args: &Im
         let currency = file.currency;
         let (plan, _) = file.plan(source, args, &inquiry.choices, &items)?;
         if inquiry.questions.is_empty() {
+            if outline.needs_review && inquiry.choices.asks {
+                note(describe(&source.name, outline, FIRST_COLUMNS));
+            }
             source.print_notes();
             preview::print(out, &source.name, &plan, currency)?;
         }
         Ok(())
     })
     .await
+}
+
+/// Whether a person should check how the file is read. An interrupted import continues with its saved plan.
+pub async fn needs_review(store: &Store, source: &Source, args: &Import) -> Result<bool, Failure> {
+    let is_begun = !args.restart && source.progress.as_ref().is_some_and(|path| path.exists());
+    if is_begun || streamable(source, args)? != Streamable::Nothing {
+        return Ok(false);
+    }
+    let choices = args.choices();
+    let mut outline = Outline::default();
+    if let Ok(raw) = open(source, &choices) {
+        let known: Vec<_> = locations(store).await?.iter().map(Into::into).collect();
+        // The reading that follows reports the errors.
+        let _ = reading(|| raw.recognise(&choices.reading, &known, &mut outline));
+    }
+    Ok(outline.needs_review)
+}
+
+/// How a file is read, and what its import would do.
+pub struct Trial {
+    pub outline: Outline,
+    /// The numbers of added, updated and kept items with the first changes, or else the open questions.
+    pub result: Result<([u64; 3], Vec<PreviewRow>), Vec<Faults>>,
+}
+
+/// Plans the import without changing anything, or writing any file.
+pub async fn trial(store: &Store, source: &Source, args: &Import) -> Result<Trial, Failure> {
+    let (outline, result) = collect(source, args, async |inquiry, outline| {
+        let mut file = File::read(store, source, args, &inquiry.choices, outline).await?;
+        let revision = newest_revision(store).await.map_err(|error| store.failed(error, None))?;
+        let items = file.compare(store, args, revision).await?;
+        let (plan, _) = file.plan(source, args, &inquiry.choices, &items)?;
+        Ok((words::sums(&plan), shown_rows(&plan, currency(store).await?)))
+    })
+    .await?;
+    Ok(Trial { outline, result: result.map_err(|inquiry| inquiry.questions) })
 }
 
 /// An import file that was read completely into memory.

@@ -8,7 +8,7 @@ use std::{fs, io, path::PathBuf};
 use cluster_config::layout::edit;
 use http_api::json::{ImportRow, Imported, Location};
 use import_plan::{Shape, row_of};
-use item_files::{Plan, Step};
+use item_files::{Places, Plan, Step};
 use serde::{Deserialize, Serialize};
 
 use super::{
@@ -52,6 +52,11 @@ pub struct Planned {
     pub unknown: Vec<String>,
     /// The number of existing items whose price changes. `None` in a plan saved by release 1.0.0.
     pub changed_prices: Option<u64>,
+    #[serde(default, skip_serializing_if = "Places::is_empty")]
+    places: Places,
+    /// The command that continues the import, if its options were answers at a terminal.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    command: Option<String>,
 }
 
 impl Planned {
@@ -63,6 +68,8 @@ impl Planned {
         Self {
             shape,
             changed_prices: Some(plan.changed_prices()),
+            places: plan.places().clone(),
+            command: args.repetition.clone(),
             options: options_text(args),
             new_locations,
             count_guards: plan.counts.iter().map(|count| count.if_on_shelf).collect(),
@@ -82,7 +89,13 @@ impl Planned {
         let Some(path) = path_of(source).filter(|path| path.exists() || !is_streamable) else { return Ok(None) };
         let why =
             match fs::read(&path).and_then(|bytes| serde_json::from_slice::<Self>(&bytes).map_err(io::Error::from)) {
-                Ok(planned) if planned.options == options_text(args) => return Ok(Some(planned)),
+                Ok(planned) if planned.options == options_text(args) => {
+                    source.set_places(&planned.places);
+                    return Ok(Some(planned));
+                }
+                Ok(Self { command: Some(command), .. }) => {
+                    format!("it had other options: continue it with\n  {command}\nor")
+                }
                 Ok(_) => "it read the file with other options: give the same ones, or".to_owned(),
                 Err(error) => format!("{} cannot be used ({error}):", path.display()),
             };
@@ -160,6 +173,7 @@ impl Planned {
 fn options_text(args: &Import) -> String {
     format!("{:?}", args.options())
         .replace("Plain(\"requires_shipping\")", "RequiresShipping")
+        .replace(", reads_all_sheets: false, header_row: None, heading_rows: [], drops_identical_rows: false", "")
         .replace(", is_probe: false", "")
         .replace(", zero_price: None, separates_rows: false, ignores_price_words: false", "")
         .replace(", ignores_stock_words: false, clears_bad_values: false, reads_extra_cells: false", "")

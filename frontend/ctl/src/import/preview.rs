@@ -13,11 +13,17 @@ use crate::{failure::Failure, output::Output};
 /// Prints one line for each item that the plan adds, updates, counts or receives units for, and then the totals.
 pub fn print(out: &mut Output, name: &str, plan: &Plan<'_>, currency: Option<Currency>) -> Result<(), Failure> {
     let price = |cost: u64| currency.map_or_else(|| cost.to_string(), |currency| currency.format(cost));
+    let row = |line: u64, action: &str, item: serde_json::Value| {
+        let (sheet, line) = plan.places().split(line);
+        let mut row = json!({"line": line, "action": action, "item": item});
+        sheet.iter().for_each(|sheet| row["sheet"] = json!(sheet));
+        row
+    };
     for step in &plan.steps {
         match step.before {
             before if out.is_json() => {
                 let action = if before.is_some() { "update" } else { "add" };
-                out.json(&json!({"line": step.line, "action": action, "item": row_of(step, false)}))?;
+                out.json(&row(step.line, action, json!(row_of(step, false))))?;
             }
             None => out.line(format_args!("add {}: {}", quoted(&step.row.title), addition(&step.row, price)))?,
             Some(item) => out.line(format_args!(
@@ -32,7 +38,7 @@ pub fn print(out: &mut Output, name: &str, plan: &Plan<'_>, currency: Option<Cur
         if out.is_json() {
             let mut item = json!({"item_number": item_number, "on_hand": on_hand});
             location.iter().for_each(|code| item["location"] = json!(code));
-            out.json(&json!({"line": line, "action": "count", "item": item}))?;
+            out.json(&row(*line, "count", item))?;
         } else {
             let place = location.as_ref().map_or_else(String::new, |code| format!(" at {code}"));
             out.line(format_args!("count {item_number} {}{place}: {stored} -> {on_hand}", quoted(title)))?;
@@ -42,7 +48,7 @@ pub fn print(out: &mut Output, name: &str, plan: &Plan<'_>, currency: Option<Cur
         if out.is_json() {
             let mut item = json!({"item_number": one.item.item_number, "add_quantity": one.units});
             one.location.iter().for_each(|code| item["location"] = json!(code));
-            out.json(&json!({"line": one.line, "action": "receive", "item": item}))?;
+            out.json(&row(one.line, "receive", item))?;
         } else {
             out.line(format_args!("receive {} {}: {}", one.item.item_number, quoted(&one.item.title), receipt(one)))?;
         }

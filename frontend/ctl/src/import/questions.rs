@@ -3,9 +3,10 @@
 use import_plan::{Inquiry, PLACEHOLDER, keeps_rows};
 use item_files::{Faults, Remedy};
 
+use super::source::Source;
 use crate::{failure::Failure, key::command_line};
 
-pub fn refusal(name: &str, Inquiry { questions, arguments, .. }: &Inquiry) -> Failure {
+pub fn refusal(source: &Source, Inquiry { questions, arguments, .. }: &Inquiry) -> Failure {
     let is_about_delivery =
         |question: &Faults| question.remedies.iter().any(|remedy| remedy.arguments[0] == "--delivery");
     let mut text = match &questions[..] {
@@ -17,7 +18,7 @@ pub fn refusal(name: &str, Inquiry { questions, arguments, .. }: &Inquiry) -> Fa
         _ => "nothing was sent, because the file can be read in several ways:".to_owned(),
     };
     for question in questions {
-        text += &format!("\n{}", question.lines(name));
+        text += &format!("\n{}", question.lines_in(&source.name, &source.places()));
         for Remedy { condition, examples, arguments, is_suggested } in &question.remedies {
             let examples = if examples.is_empty() { String::new() } else { format!(" ({})", examples.join("; ")) };
             let mark = if *is_suggested { "  (suggested)" } else { "" };

@@ -9,7 +9,7 @@ use std::{
 
 use cluster_config::layout::edit;
 use import_plan::{Choices, Inquiry};
-use item_files::{BadRows, WARNING};
+use item_files::{BadRows, Places, WARNING};
 use rustix::fs::{FlockOperation, flock};
 
 use super::{
@@ -33,6 +33,8 @@ pub struct Source {
     pub progress: Option<PathBuf>,
     /// Notes and warnings about the file that have not been printed yet.
     notes: RefCell<Vec<String>>,
+    /// Explains the line numbers, once the file has been read.
+    places: RefCell<Places>,
 }
 
 /// Prints any remaining notes, so that they also appear if the command fails early.
@@ -70,7 +72,13 @@ impl Source {
                     "standard input cannot be kept in a temporary file: {error}; give a file instead"
                 ))
             })?;
-            return Ok(Self { file, name: "-".to_owned(), progress: None, notes: RefCell::default() });
+            return Ok(Self {
+                file,
+                name: "-".to_owned(),
+                progress: None,
+                notes: RefCell::default(),
+                places: RefCell::default(),
+            });
         }
         let name = path.display().to_string();
         let file = File::open(path)
@@ -78,7 +86,13 @@ impl Source {
         if file.metadata().is_ok_and(|data| data.is_dir()) {
             return Err(Failure::refused(format_args!("{name} is a folder; give a CSV file")));
         }
-        Ok(Self { file, name, progress: Some(progress::path_of(path)), notes: RefCell::default() })
+        Ok(Self {
+            file,
+            name,
+            progress: Some(progress::path_of(path)),
+            notes: RefCell::default(),
+            places: RefCell::default(),
+        })
     }
 
     /// The file, rewound to its start.
@@ -103,6 +117,28 @@ impl Source {
         Ok(checked)
     }
 
+    pub fn places(&self) -> Places {
+        self.places.borrow().clone()
+    }
+
+    /// Records the sheets of a reading. A later reading of just one sheet keeps them, for the errors found before.
+    pub fn set_places(&self, places: &Places) {
+        if !places.is_empty() {
+            self.places.replace(places.clone());
+        }
+    }
+
+    /// Names a line of the file, to begin a message.
+    pub fn at(&self, line: u64) -> String {
+        self.places.borrow().in_file(&self.name, line)
+    }
+
+    /// Prints the collected warnings, and discards the other notes.
+    pub fn print_warnings(&self) {
+        self.notes.borrow_mut().retain(|sentence| sentence.starts_with(WARNING));
+        self.print_notes();
+    }
+
     /// Collects notes about the file, for [`Source::print_notes`].
     pub fn tell(&self, notes: &[String]) {
         self.notes.borrow_mut().extend_from_slice(notes);
@@ -123,13 +159,13 @@ impl Source {
     pub fn wrong(&self, faults: &Faults) -> Failure {
         let mut inquiry = Inquiry::new(Choices::default());
         inquiry.presume(faults.clone(), false);
-        questions::refusal(&self.name, &inquiry)
+        questions::refusal(self, &inquiry)
     }
 
-    /// Discards the collected notes. Used after a pass over the file that ended in a question, because the next pass
+    /// Removes the collected notes. Used after a pass over the file that ended in a question, because the next pass
     /// repeats them.
-    pub fn forget_notes(&self) {
-        self.notes.take();
+    pub fn take_notes(&self) -> Vec<String> {
+        self.notes.take()
     }
 
     /// Writes the skipped rows to `FILE.skipped.csv`. Does nothing for standard input, whose skipped rows are all

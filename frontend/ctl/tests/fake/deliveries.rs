@@ -119,7 +119,7 @@ fn a_terminal_asks_count_or_delivery_and_a_script_keeps_its_count() {
     let file = folder.path().join("note.csv");
     let import = format!("import {}", file.display());
     fs::write(&file, "SKU,Description,Qty,Unit price\nA,Mug blue,6,4.10\n").unwrap();
-    at_terminal(&store, &import).expect(1).prints("is \"Qty\" a count or a delivery?").prints("--stock add");
+    at_terminal(&store, &import).expect(1).prints("is \"Qty\" a count or a delivery?").prints("b) if it is a delivery");
     assert_eq!(stock(&store), [40, 10, 1]);
     run(&store, &import).expect(0).says("\"Qty\" is taken as a count");
     assert_eq!((stock(&store), store.state().item(1).cost), ([6, 10, 1], 410));

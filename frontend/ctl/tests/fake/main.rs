@@ -23,6 +23,7 @@ mod reconciliation;
 mod reports;
 mod requests;
 mod retention;
+mod review;
 mod selling;
 mod skus;
 mod stock;

@@ -19,8 +19,8 @@ fn command_in(refusal: &str) -> String {
 #[test]
 fn a_command_has_a_placeholder_for_each_answer_that_the_file_does_not_support() {
     let files: [(&[u8], &[&str]); 7] = [
-        (b"Kod;Rest;Vara;Belopp\nA1;3;Caf\xe9;4,50\nA2;1;Te;1,00\n", &["Belopp", "Rest"]),
-        (b"SKU,Vara,Pris,Antal\n1,Caf\xe9,4.50,3\n", &[]),
+        (b"SKU;Rest;Name;Belopp\nA1;3;Caf\xe9;4,50\nA2;1;Te;1,00\n", &["Belopp", "Rest"]),
+        (b"SKU,Name,Pris,Antal\n1,Caf\xe9,4.50,3\n", &[]),
         ("Name;Preis;Verkaufspreis;Bestand\nCafé;4,50;5,00;3\n".as_bytes(), &["Preis"]),
         ("Código;Nombre;Precio;Existencias\nA;Café;4,50;3,000\n".as_bytes(), &["comma"]),
         ("SKU,Name,Price,Stock\nA,Café,4.50,3.9\nB,Oil,5.00,1\n".as_bytes(), &["down"]),
@@ -52,10 +52,8 @@ fn a_terminal_asks_where_a_script_is_warned() {
     let file = folder.path().join("items.csv");
     let import = format!("import {}", file.display());
     fs::write(&file, "SKU,Name,Price,RRP,Stock\nA,Mug,4.10,9.99,3\nB,Pot,5,6,\n").unwrap();
-    at_terminal(&store, &import)
-        .expect(1)
-        .prints("(9.99; 6): --column price=RRP")
-        .prints("price=CHOOSE --blank-stock CHOOSE");
+    at_terminal(&store, &import).expect(1).prints("a) if these items are sold out");
+    at_terminal(&store, &format!("{import} --blank-stock zero")).expect(1).prints("it may be what the shop pays");
     assert!(store.state().item_numbers().is_empty());
     run(&store, &import).expect(0).says("it may be what the shop pays").says("they never run out: 1");
 

@@ -36,7 +36,7 @@ impl Container {
         match self {
             Self::Csv => csv(rows, ",", 0),
             Self::TypedCsv => csv(rows, ";", first_item),
-            Self::Xlsx => xlsx(rows),
+            Self::Xlsx => xlsx_of(&[("s", rows.to_vec())]),
             Self::Xls => xls(rows, None),
             Self::Ods => ods(rows),
         }
@@ -69,25 +69,33 @@ fn xml(rows: &[Vec<Cell>], tag: &str, cell: impl Fn(&Cell) -> String) -> String 
     rows.iter().map(|row| format!("<{tag}>{}</{tag}>", row.iter().map(&cell).collect::<String>())).collect()
 }
 
-fn xlsx(rows: &[Vec<Cell>]) -> Vec<u8> {
+pub fn xlsx_of(sheets: &[(&str, Vec<Vec<Cell>>)]) -> Vec<u8> {
     const TYPES: &str = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
-    let link = |kind, to| {
-        format!("<Relationships><Relationship Id='r1' Type='{TYPES}/{kind}' Target='{to}'/></Relationships>")
-    };
-    let rows = xml(rows, "row", |cell| match cell {
+    let link = |id: usize, kind, to: &str| format!("<Relationship Id='r{id}' Type='{TYPES}/{kind}' Target='{to}'/>");
+    let cell = |cell: &Cell| match cell {
         Cell::Empty => "<c></c>".to_owned(),
         Cell::Text(text) => format!("<c t='str'><v>{text}</v></c>"),
         Cell::Number(number) => format!("<c><v>{number}</v></c>"),
         Cell::Formula(Some(result)) => format!("<c><f>1+1</f><v>{result}</v></c>"),
         Cell::Formula(None) => "<c><f>1+1</f><v></v></c>".to_owned(),
-    });
-    archive(&[
-        ("[Content_Types].xml", "<Types/>"),
-        ("_rels/.rels", &link("officeDocument", "xl/workbook.xml")),
-        ("xl/_rels/workbook.xml.rels", &link("worksheet", "worksheets/s.xml")),
-        ("xl/workbook.xml", "<workbook><sheets><sheet name='s' r:id='r1'/></sheets></workbook>"),
-        ("xl/worksheets/s.xml", &format!("<worksheet><sheetData>{rows}</sheetData></worksheet>")),
-    ])
+    };
+    let [mut links, mut names] = [String::new(), String::new()];
+    let mut parts = Vec::new();
+    for (id, (name, rows)) in sheets.iter().enumerate() {
+        links += &link(id, "worksheet", &format!("worksheets/{id}.xml"));
+        names += &format!("<sheet name='{name}' r:id='r{id}'/>");
+        let rows = xml(rows, "row", cell);
+        parts
+            .push((format!("xl/worksheets/{id}.xml"), format!("<worksheet><sheetData>{rows}</sheetData></worksheet>")));
+    }
+    let book = link(0, "officeDocument", "xl/workbook.xml");
+    parts.extend([
+        ("[Content_Types].xml".into(), "<Types/>".into()),
+        ("_rels/.rels".into(), format!("<Relationships>{book}</Relationships>")),
+        ("xl/_rels/workbook.xml.rels".into(), format!("<Relationships>{links}</Relationships>")),
+        ("xl/workbook.xml".into(), format!("<workbook><sheets>{names}</sheets></workbook>")),
+    ]);
+    archive(&parts.iter().map(|(name, text)| (&**name, &**text)).collect::<Vec<_>>())
 }
 
 fn ods(rows: &[Vec<Cell>]) -> Vec<u8> {
@@ -118,12 +126,27 @@ fn record(kind: u16, parts: &[&[u8]]) -> Vec<u8> {
 
 /// With an `encoding`, it is in the format of Excel 95, and names no code page.
 pub fn xls(rows: &[Vec<Cell>], encoding: Option<&'static item_files::Encoding>) -> Vec<u8> {
+    xls_with(rows, encoding, &[])
+}
+
+/// As a library writes it that adds the record `RECALCID` without calculating anything.
+pub fn xls_with_recalc_id(rows: &[Vec<Cell>]) -> Vec<u8> {
+    xls_with(rows, None, &record(0x1C1, &[&[0xC1, 1, 0, 0], &0x1_E667_u32.to_le_bytes()]))
+}
+
+fn xls_with(rows: &[Vec<Cell>], encoding: Option<&'static item_files::Encoding>, setting: &[u8]) -> Vec<u8> {
     let begin = |kind: u8| record(0x809, &[&[0, if encoding.is_some() { 5 } else { 6 }, kind, 0], &[0; 12]]);
     let end = record(0xA, &[]);
     let sheet_name: &[u8] = if encoding.is_some() { &[1, b's'] } else { &[1, 0, b's'] };
     let globals = |offset: u32| {
-        [begin(5), record(0xE0, &[&[0; 20]]), record(0x85, &[&offset.to_le_bytes(), &[0, 0], sheet_name]), end.clone()]
-            .concat()
+        [
+            begin(5),
+            setting.to_vec(),
+            record(0xE0, &[&[0; 20]]),
+            record(0x85, &[&offset.to_le_bytes(), &[0, 0], sheet_name]),
+            end.clone(),
+        ]
+        .concat()
     };
     let mut stream = [globals(globals(0).len() as u32), begin(0x10)].concat();
     for (row, cells) in (0_u16..).zip(rows) {

@@ -6,7 +6,7 @@ use item_files::Encoding;
 
 use crate::containers::{Cell, Container, text, xls};
 
-fn read(file: impl AsRef<[u8]>, query: &str) -> ImportPreview {
+pub fn read(file: impl AsRef<[u8]>, query: &str) -> ImportPreview {
     let query: Vec<_> =
         query.split('&').filter_map(|pair| pair.split_once('=')).map(|(a, b)| (a.into(), b.into())).collect();
     let store = StoreFacts { currency: Some("EUR".into()), ..StoreFacts::default() };
@@ -14,19 +14,19 @@ fn read(file: impl AsRef<[u8]>, query: &str) -> ImportPreview {
 }
 
 /// The first answer of each question, with `*` behind a suggested one.
-fn asked(read: &ImportPreview) -> Vec<String> {
+pub fn asked(read: &ImportPreview) -> Vec<String> {
     let firsts = read.questions.iter().map(|question| &question.choices[0]);
     firsts
         .map(|first| format!("{}={}{}", first.parameter, first.value, if first.suggested { "*" } else { "" }))
         .collect()
 }
 
-fn rows(read: &ImportPreview) -> Vec<String> {
+pub fn rows(read: &ImportPreview) -> Vec<String> {
     assert_eq!(read.questions, []);
     read.rows.iter().map(|row| format!("{}: {}", row.title, row.detail)).collect()
 }
 
-fn encoding(label: &str) -> &'static Encoding {
+pub fn encoding(label: &str) -> &'static Encoding {
     Encoding::for_label(label.as_bytes()).unwrap()
 }
 
@@ -155,15 +155,6 @@ fn an_upper_bound_is_no_stock_and_its_row_can_come_in_without_one() {
     );
     let at_two_places = "SKU,Name,Price,Stock,Location\nA,Jug,2,3,North\nA,Jug,2,few,South\n";
     assert_eq!(read(at_two_places, "locations=sum&bad_values=clear").choices[0].parameter, "bad_rows");
-}
-
-#[test]
-fn the_question_about_titles_does_not_wait_for_a_second_round() {
-    let file = "SKU,Goods,Web price,Left\nA1,Green tea,3.10,4\nA2,Black tea,2.90,6\n";
-    let first = read(file, "");
-    assert_eq!(asked(&first), ["column=price=Web price*", "column=title=Goods", "column=quantity=Left"]);
-    let file = "SKU,Goods,Web price,Shop price,Left\nA1,Green tea,3.10,3.20,4\nA2,Black tea,2.90,3.00,6\n";
-    assert_eq!(asked(&read(file, "")), ["column=price=Web price", "column=title=Goods", "column=quantity=Left"]);
 }
 
 #[test]

@@ -3,6 +3,7 @@
 
 mod containers;
 mod examples;
+mod readings;
 mod traps;
 
 use http_api::json::{ImportPreview, PreviewChoice};
@@ -162,11 +163,21 @@ fn tables() -> impl Strategy<Value = Table> {
     })
 }
 
-/// Imports a table with the answers that `choose` picks. `None` if it stops to ask.
-fn import(table: &Table, choose: impl Fn(&[PreviewChoice]) -> Option<&PreviewChoice>) -> Option<ImportPreview> {
+/// Imports a table with the answers that `choose` picks. `None` if it stops to ask. `known` are the values of
+/// `column` with which a person corrects the reading at first.
+fn import(
+    table: &Table,
+    known: &[String],
+    choose: impl Fn(&[PreviewChoice]) -> Option<&PreviewChoice>,
+) -> Option<ImportPreview> {
     let (store, mut query) = (StoreFacts { currency: Some("EUR".into()), ..StoreFacts::default() }, Vec::new());
     for _ in 0..5 {
         let read = preview(table.text.as_bytes(), &Choices::parse(&query).unwrap(), &store, std::iter::empty());
+        let corrections = corrections(&read, known);
+        if !corrections.is_empty() {
+            query.extend(corrections);
+            continue;
+        }
         if read.questions.is_empty() {
             return Some(read);
         }
@@ -182,6 +193,14 @@ fn import(table: &Table, choose: impl Fn(&[PreviewChoice]) -> Option<&PreviewCho
         }
     }
     panic!("the questions do not end: {query:?}\n{}", table.text)
+}
+
+/// The parameters that give those of the `known` meanings that the reading lacks to their columns.
+fn corrections(read: &ImportPreview, known: &[String]) -> Vec<(String, String)> {
+    let missing = known.iter().filter(|choice| !read.meanings.contains_key(choice.split('=').next().unwrap()));
+    let mut query: Vec<_> = missing.map(|choice| ("column".to_owned(), choice.clone())).collect();
+    query.extend((read.translated && !query.is_empty()).then(|| ("headers".to_owned(), "translated".to_owned())));
+    query
 }
 
 fn sums(read: &ImportPreview) -> (u64, u64) {
@@ -203,9 +222,9 @@ fn a_table_gives_its_sums_or_asks() {
             read.iter().for_each(|read| assert_eq!(sums(read), table.sums, "\n{}\n{:#?}", table.text, read.summary));
             usize::from(read.is_some())
         };
-        unaided += check(import(&table, |_| None));
-        suggested += check(import(&table, |choices| choices.iter().find(|choice| choice.suggested)));
-        answered += check(import(&table, |choices| {
+        unaided += check(import(&table, &[], |_| None));
+        suggested += check(import(&table, &[], |choices| choices.iter().find(|choice| choice.suggested)));
+        answered += check(import(&table, &table.truth[..2], |choices| {
             let is_none = |choice: &&PreviewChoice| ["on_sale=", "sale_price=", "sku="].contains(&&*choice.value);
             choices.iter().find(|choice| table.truth.contains(&choice.value)).or_else(|| choices.iter().find(is_none))
         }));

@@ -15,6 +15,7 @@ use serde_json::Value;
 use crate::{
     DECOYS, PRICES, STOCKS, TITLES,
     containers::{Cell, Container, text},
+    corrections,
 };
 
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -149,11 +150,14 @@ impl Table {
         }
     }
 
-    /// The last preview, and how often the person was asked.
+    /// The last preview, and how often the person was asked after naming the column of the titles.
     fn import(&self) -> (ImportPreview, usize) {
         let file = self.file();
         let store = StoreFacts { currency: Some("EUR".into()), ..StoreFacts::default() };
         let mut query = vec![("ask".to_owned(), "true".to_owned())];
+        let title = self.columns.iter().find(|(field, ..)| *field == "title").unwrap().1;
+        let first = preview(&file, &Choices::parse(&query).unwrap(), &store, std::iter::empty());
+        query.extend(corrections(&first, &[format!("title={title}")]));
         for round in 0..5 {
             let read = preview(&file, &Choices::parse(&query).unwrap(), &store, std::iter::empty());
             let answers: Option<Vec<_>> = read

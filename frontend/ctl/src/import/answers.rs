@@ -1,0 +1,186 @@
+//! Turns what a person types about a file's reading into options of the command line. The dialogue has no other state,
+//! so the command that it prints does exactly what was confirmed.
+
+use clap::{Args, Parser};
+use item_files::{Outline, Remedy, escaped, field_names};
+
+use crate::{
+    cli::{Cli, Command, Import},
+    key::command_line,
+};
+
+/// The options that an option replaces besides itself, because it excludes them or changes what they refer to.
+const REPLACED: [(&str, &[&str]); 5] = [
+    ("--sheet", &["--sheets"]),
+    ("--sheets", &["--sheet"]),
+    ("--location", &["--locations"]),
+    ("--locations", &["--location"]),
+    ("--header-row", &["--column"]),
+];
+/// The meanings that a column can have beside another, as a barcode can be the SKU.
+const KEYS: [&str; 3] = ["sku", "source_id", "product"];
+
+/// The command line of an import, with the answers given so far.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Answers {
+    /// The words before `--`, to which options can be appended.
+    words: Vec<String>,
+    rest: Vec<String>,
+}
+
+impl Answers {
+    pub fn new(mut words: Vec<String>) -> Self {
+        let rest = words.split_off(words.iter().position(|word| word == "--").unwrap_or(words.len()));
+        Self { words, rest }
+    }
+
+    pub fn command(&self) -> String {
+        command_line([&self.words[..], &self.rest].concat())
+    }
+
+    /// Parses the command line, as a new process would.
+    pub fn parse(&self) -> Result<Import, String> {
+        let first_line = |error: clap::Error| {
+            error.to_string().lines().next().unwrap_or_default().trim_start_matches("error: ").to_owned()
+        };
+        let cli = Cli::try_parse_from(self.words.iter().chain(&self.rest)).map_err(first_line)?;
+        cli.check()?;
+        let Command::Import(import) = cli.command else { unreachable!("only options are changed") };
+        Ok(import)
+    }
+
+    pub fn confirm(&mut self) {
+        self.words.push("--yes".to_owned());
+    }
+
+    /// Applies a correction such as `2=title` or `sheets all`. `outline` is the reading that the person sees.
+    pub fn correct(&mut self, typed: &str, outline: &Outline) -> Result<(), String> {
+        let several: Vec<_> = typed.split([' ', ',']).filter(|word| !word.is_empty()).collect();
+        let is_meaning =
+            |word: &&str| word.split_once('=').is_some_and(|(position, _)| position.parse::<usize>().is_ok());
+        if several.len() > 1 && several.iter().all(is_meaning) {
+            return several.into_iter().try_for_each(|word| self.correct(word, outline));
+        }
+        let (first, rest) = typed.split_once([' ', '=']).unwrap_or((typed, ""));
+        let rest = rest.trim_start_matches([' ', '=']);
+        let option = match first.trim_start_matches("--") {
+            "header" => "header-row",
+            "headings" => "heading-rows",
+            other => other,
+        };
+        match (first.parse(), rest.parse()) {
+            (Ok(position), _) => self.set_meaning(position, rest, outline),
+            (_, Ok(position)) if first == "none" || field_names().any(|name| name == first) => {
+                self.set_meaning(position, first, outline)
+            }
+            _ if !rest.is_empty() && takes_value(option) => {
+                let is_quoted = |quote| rest.strip_prefix(quote)?.strip_suffix(quote);
+                let value = is_quoted('"').or(is_quoted('\'')).unwrap_or(rest);
+                self.set(&format!("--{option}"), value, outline);
+                Ok(())
+            }
+            _ => Err("that is no answer: type ? to see what you can type".to_owned()),
+        }
+    }
+
+    pub fn take(&mut self, remedy: &Remedy, outline: &Outline) {
+        remedy.arguments.chunks_exact(2).for_each(|pair| self.set(&pair[0], &pair[1], outline));
+    }
+
+    fn set_meaning(&mut self, position: usize, meaning: &str, outline: &Outline) -> Result<(), String> {
+        let column = position.checked_sub(1).and_then(|at| outline.columns.get(at));
+        let column =
+            column.ok_or_else(|| format!("there is no column {position}: type 1 to {}", outline.columns.len()))?;
+        let is_named = ["option:", "attribute:"]
+            .iter()
+            .any(|kind| meaning.strip_prefix(kind).is_some_and(|name| !name.is_empty()));
+        let meaning = match meaning.to_lowercase() {
+            _ if is_named && !meaning.contains('=') => meaning.to_owned(),
+            kind if kind == "option" || kind == "attribute" => {
+                let is_usable = column.key == column.name && column.key != position.to_string();
+                let name = if is_usable { column.name.replace('=', " ") } else { format!("Column {position}") };
+                format!("{kind}:{name}")
+            }
+            field if field == "none" || field_names().any(|name| name == field) => field,
+            _ => return Err(format!("\"{}\" is no meaning: type ? to see them all", escaped(meaning))),
+        };
+        let is_key = KEYS.contains(&&*meaning);
+        let replaced = self.remove("--column", |choice| {
+            let (earlier, key) = choice.split_once('=').unwrap_or_default();
+            let is_here =
+                !key.is_empty() && (key == position.to_string() || key.to_lowercase() == column.name.to_lowercase());
+            is_here && !(is_key && matches!(earlier, "barcode" | "title"))
+        });
+        // Without `none`, the column would keep a meaning that is no field, or get its usual one back.
+        let keeps_other = replaced > 0 || column.meanings.iter().any(|other| *other != meaning);
+        if keeps_other && !is_key && meaning != "none" {
+            self.set("--column", &format!("none={}", column.key), outline);
+        }
+        self.set("--column", &format!("{meaning}={}", column.key), outline);
+        Ok(())
+    }
+
+    fn set(&mut self, option: &str, value: &str, outline: &Outline) {
+        let (meaning, key) = value.split_once('=').unwrap_or_default();
+        // Keep what the import has found by itself, because further options could change its guesses.
+        if outline.is_translated {
+            self.replace("--headers", "translated");
+        }
+        if option == "--column" {
+            if key.parse::<usize>().is_ok() || outline.header_row.is_none() {
+                self.replace("--header-row", &outline.header_row.map_or("none".to_owned(), |line| line.to_string()));
+            }
+            self.remove(option, |other| {
+                other == value || meaning != "none" && other.split('=').next() == Some(meaning)
+            });
+            return self.add(option, value);
+        }
+        let is_read = |name: &str| outline.visible_sheets.iter().any(|one| one.is_read && escaped(&one.name) == name);
+        if option == "--sheet" && !(is_read(value) && outline.places.is_empty()) {
+            ["--column", "--header-row", "--heading-rows"].iter().for_each(|other| _ = self.remove(other, |_| true));
+        }
+        let others = REPLACED.iter().filter(|(known, _)| *known == option).flat_map(|(_, others)| *others);
+        others.for_each(|other| _ = self.remove(other, |_| true));
+        if option == "--heading-rows" && value != "none" {
+            // A list replaces only the earlier list for the same sheet.
+            let sheet = |list: &str| list.rsplit_once('!').map(|(sheet, _)| sheet.to_owned());
+            self.remove(option, |other| sheet(other) == sheet(value));
+            return self.add(option, value);
+        }
+        self.replace(option, value);
+    }
+
+    fn replace(&mut self, option: &str, value: &str) {
+        self.remove(option, |_| true);
+        self.add(option, value);
+    }
+
+    fn add(&mut self, option: &str, value: &str) {
+        if value.starts_with('-') {
+            self.words.push(format!("{option}={value}"));
+        } else {
+            self.words.extend([option, value].map(Into::into));
+        }
+    }
+
+    /// Removes each use of `option` whose value `is_meant`, and returns how many there were.
+    fn remove(&mut self, option: &str, is_meant: impl Fn(&str) -> bool) -> usize {
+        let mut words = std::mem::take(&mut self.words).into_iter().peekable();
+        let mut removed = 0;
+        while let Some(word) = words.next() {
+            let is_joined = word.strip_prefix(option).and_then(|rest| rest.strip_prefix('=')).is_some_and(&is_meant);
+            if is_joined || word == option && words.next_if(|value| is_meant(value)).is_some() {
+                removed += 1;
+            } else {
+                self.words.push(word);
+            }
+        }
+        removed
+    }
+}
+
+/// Whether `import` itself has this option, and it has a value. The options that choose the store cannot change.
+fn takes_value(option: &str) -> bool {
+    let command = Import::augment_args(clap::Command::new("import"));
+    command.get_arguments().any(|known| known.get_long() == Some(option) && known.get_action().takes_values())
+}

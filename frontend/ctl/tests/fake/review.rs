@@ -1,0 +1,217 @@
+//! At a terminal, an import shows its reading, takes corrections, and prints a command that does the same.
+
+use std::{
+    fs::{self, File},
+    io::{Read, Write},
+    process::{Command, Stdio},
+};
+
+use rand::{SeedableRng, rngs::StdRng, seq::SliceRandom};
+use tempfile::TempDir;
+use zip::{ZipWriter, write::SimpleFileOptions};
+
+use crate::{
+    Run,
+    fake_store::{FakeStore, Reply},
+    questions::euro_store,
+    run,
+};
+
+const PROMPTS: [&str; 2] = ["[y/n] ", "or n to stop: "];
+const CTRL_C: &str = "\u{3}";
+const CTRL_D: &str = "\u{4}";
+
+/// A store that sells in euros, and a folder with the file `items`.
+struct Desk {
+    store: FakeStore,
+    folder: TempDir,
+}
+
+impl Desk {
+    fn with(file: &str) -> Self {
+        let desk = Self { store: euro_store(), folder: tempfile::tempdir().unwrap() };
+        fs::write(desk.folder.path().join("items"), file).unwrap();
+        desk
+    }
+
+    /// Replaces the file with a workbook, whose sheets are given as CSV.
+    fn put_sheets(&self, sheets: &[(&str, &str)]) {
+        let cell =
+            |text| format!("<table:table-cell office:value-type='string'><text:p>{text}</text:p></table:table-cell>");
+        let row = |line: &str| {
+            format!(
+                "<table:table-row>{}</table:table-row>",
+                line.split(',').map(String::from).map(cell).collect::<Vec<_>>().concat()
+            )
+        };
+        let table = |(name, csv): &(&str, &str)| {
+            format!(
+                "<table:table table:name=\"{name}\">{}</table:table>",
+                csv.lines().map(row).collect::<Vec<_>>().concat()
+            )
+        };
+        let tables = sheets.iter().map(table).collect::<Vec<_>>().concat();
+        let mut zip = ZipWriter::new(File::create(self.folder.path().join("items")).unwrap());
+        for (name, text) in [
+            ("mimetype", "application/vnd.oasis.opendocument.spreadsheet"),
+            ("META-INF/manifest.xml", "<m/>"),
+            ("content.xml", &format!("<office:document-content>{tables}</office:document-content>")),
+        ] {
+            zip.start_file(name, SimpleFileOptions::default()).unwrap();
+            zip.write_all(text.as_bytes()).unwrap();
+        }
+        zip.finish().unwrap();
+    }
+
+    fn program(&self, name: &str) -> Command {
+        let mut command = Command::new(name);
+        command.current_dir(&self.folder).env("CATALOG_STORE_ADDRESS", &self.store.address);
+        command.env_remove("CATALOG_STORE_CONFIG").env("NO_COLOR", "1").env("SHELL", "/bin/sh");
+        command
+    }
+
+    fn script(&self, command: &str) -> Run {
+        Run::of(&self.program("sh").args(["-c", command]).stdin(Stdio::null()).output().unwrap())
+    }
+
+    /// Runs `command` in a pseudo-terminal, and types one of `answers` at each prompt. Fails if a prompt has no answer.
+    #[track_caller]
+    fn terminal(&self, command: &str, answers: &[&str]) -> Run {
+        let mut script = self.program("script");
+        script.args(["--quiet", "--return", "--command", &format!("exec {command}"), "/dev/null"]);
+        let mut child = script.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("util-linux has script");
+        let mut keyboard = child.stdin.take().unwrap();
+        let mut terminal = child.stdout.take().unwrap();
+        let mut answers = answers.iter();
+        let mut screen = Vec::new();
+        let mut buffer = [0; 4096];
+        while let count @ 1.. = terminal.read(&mut buffer).unwrap() {
+            screen.extend(&buffer[..count]);
+            if PROMPTS.iter().any(|prompt| screen.ends_with(prompt.as_bytes())) {
+                let answer = answers.next().unwrap_or_else(|| panic!("{}", String::from_utf8_lossy(&screen)));
+                let enter = if answer.ends_with(char::is_control) { "" } else { "\n" };
+                keyboard.write_all(format!("{answer}{enter}").as_bytes()).unwrap();
+            }
+        }
+        let status = child.wait().unwrap().code().unwrap_or(-1);
+        Run { status, out: String::from_utf8(screen).unwrap().replace("\r\n", "\n"), err: String::new() }
+    }
+
+    fn items(&self) -> String {
+        run(&self.store, "export").expect(0).out
+    }
+}
+
+fn import(options: &str) -> String {
+    format!("{} import items {options}", env!("CARGO_BIN_EXE_catalogctl"))
+}
+
+fn printed_command(dialogue: &Run) -> &str {
+    dialogue.out.rsplit_once(", run:\n  ").unwrap().1.lines().next().unwrap()
+}
+
+#[test]
+fn the_printed_command_repeats_any_dialogue() {
+    const FILE: &str = "Kod,it's $(x),\"a,\"\"b\"\" =`c`\",Stock,Stock,--yes,Size,商品\n\
+                        A1,Mug,4,5,6,7,8,茶碗\nPots,,,,,,,\nB2,Pot,14,15,16,17,18,鍋\n";
+    let mut random = StdRng::seed_from_u64(1);
+    for _ in 0..12 {
+        let mut numeric = [3, 4, 5, 6, 7];
+        numeric.shuffle(&mut random);
+        let mut detours =
+            ["2=title", "3=sku", "title=1", "7=topic", "4=none", "6=price", "undo", "9=title", "2=what", "?", ""];
+        detours.shuffle(&mut random);
+        let meanings = numeric.iter().zip(["price", "quantity", "none", "attribute", "option"]);
+        let mut answers: Vec<_> = meanings.map(|(column, meaning)| format!("{column}={meaning}")).collect();
+        answers.extend(["1=sku", "8=title", "2=topic", "headings 3"].map(Into::into));
+        answers.shuffle(&mut random);
+        let typed: Vec<_> =
+            detours[..4].iter().copied().chain(answers.iter().map(String::as_str)).chain(["y"]).collect();
+
+        let desk = Desk::with(FILE);
+        let dialogue = desk.terminal(&import(""), &typed).expect(0).prints("2 added");
+        let item = desk.store.state().item(1);
+        let wanted = ("茶碗", "Mug", (numeric[0] + 1) * 100, numeric[1] + 1);
+        assert_eq!((&*item.title, &*item.topic, item.cost, item.quantity), wanted, "{}", dialogue.out);
+        let [at_terminal, in_script] = [FILE; 2].map(Desk::with);
+        at_terminal.terminal(printed_command(&dialogue), &[]).expect(0);
+        in_script.script(printed_command(&dialogue)).expect(0);
+        assert_eq!([at_terminal.items(), in_script.items()], [desk.items(), desk.items()], "{}", dialogue.out);
+    }
+}
+
+#[test]
+fn nothing_changes_without_a_yes_and_nothing_is_asked_of_scripts_or_usual_files() {
+    let file = "SKU,Name,Price,Stock,Shelf\nA,Mug,4.50,3,top\n";
+    let desk = Desk::with(file);
+    for last in ["n", CTRL_C, CTRL_D, &format!("y{CTRL_D}{CTRL_D}")] {
+        let stopped = desk.terminal(&import(""), &["5=topic", last]).prints("add \"Mug\": €4.50, 3 in stock");
+        assert_eq!(stopped.status, if last == CTRL_C { 130 } else { 1 }, "{}", stopped.out);
+        assert_eq!((desk.store.state().item_numbers().len(), fs::read_dir(&desk.folder).unwrap().count()), (0, 1));
+    }
+    desk.terminal(&import(""), &["address 127.0.0.1:1", "n"]).expect(1).prints("no answer");
+    desk.terminal(&import("--preview"), &[]).expect(0).prints("(skipped)  top");
+    desk.terminal(&import("--dry-run"), &[]).expect(0).prints("1 row is correct");
+    desk.terminal(&import("--yes"), &[]).expect(0).prints("1 added");
+    Desk::with(file).script(&import("")).expect(0).prints("1 added");
+    Desk::with(&file.replace("Shelf", "Category")).terminal(&import(""), &[]).expect(0).prints("1 added");
+    Desk::with("Kod,Vara\nA1,Mug\n").script(&import("")).expect(1).says("Vara     (skipped)  Mug");
+}
+
+#[test]
+fn a_file_cannot_control_the_terminal_or_flood_it() {
+    let names: Vec<_> = (0..300).map(|number| format!("Note {number}")).collect();
+    let desk = Desk::with(&format!(
+        "Name,\"\u{1b}]0;x\u{7}\nPrice\",商品名,{}\n\u{1b}[31mMug,red\u{202e},{},{}\n",
+        names.join(","),
+        "茶".repeat(500),
+        ["text"; 300].join(",")
+    ));
+    let shown = desk.terminal(&import(""), &["2=attribute 303=topic", "y"]).expect(0).prints("263 more columns").out;
+    assert!(!["\u{1b}]", "\u{1b}[31m", "\u{7}", "\u{202e}"].iter().any(|control| shown.contains(control)), "{shown:?}");
+    let start = |heading: &str| shown.lines().find(|line| line.contains(heading)).unwrap().find("(skipped)").unwrap();
+    // Each of the three wide characters has three bytes, and fills two columns.
+    assert_eq!(start("商品名"), start("Note 0") + 3, "{shown}");
+    assert_eq!(&*desk.store.state().item(1).topic, "text");
+}
+
+#[test]
+fn all_sheets_serve_for_kits_counts_locations_and_deliveries() {
+    let desk = Desk::with("");
+    let products = [
+        ("Packs", "sku,name,price,stock,parts\nSIX,Pack,9,,6 x CAN"),
+        ("Bob's", "sku,name,price,stock,parts\nCAN,Can,2,12,\nJAR,Jar,ask,1,"),
+    ];
+    desk.put_sheets(&products);
+    desk.script(&import("--dry-run")).expect(0).says("add --sheets all");
+    desk.script(&import("--dry-run --sheets all")).expect(1).says("items[Bob's]:3: price is \"ask\"");
+    let typed = ["sheets all", "bad-rows skip", "6=topic", "y"];
+    desk.terminal(&import(""), &typed).expect(0).prints("a kit of 6 x CAN").prints("2 added");
+    assert!(fs::read_to_string(desk.folder.path().join("items.skipped.csv")).unwrap().contains("Bob's"));
+    assert_eq!(&*desk.store.state().item(1).topic, "Bob's");
+
+    run(&desk.store, "location add north").expect(0);
+    desk.put_sheets(&[("main", "SKU,Stock\nCAN,5"), ("north", "SKU,Stock\nCAN,7")]);
+    desk.terminal(&import(""), &["sheets all", "3=location", "y"]).expect(0).prints("stock at north 0 -> 7");
+    desk.put_sheets(&[("main", "SKU,Stock,Category\nCAN,5,Drinks")]);
+    desk.script(&import("--into main")).expect(0).says("\"Category\" is skipped, because a file without titles");
+    desk.put_sheets(&[("Box 1", "SKU,Qty\nCAN,1"), ("Box 2", "SKU,Qty\nDrinks\nCAN,2")]);
+    let typed = ["a", "headings Box 2!2", "y"];
+    let delivery = desk.terminal(&import("--stock add --into north"), &typed).expect(0).prints("has added 3 units");
+    desk.script(printed_command(&delivery)).expect(1).says("was added already");
+    assert_eq!(desk.store.state().item(1).quantity, 15);
+}
+
+#[test]
+fn an_interrupted_import_names_the_command_that_has_its_answers() {
+    let rows: Vec<_> = (1..=1100).map(|number| format!("Thing {number},2")).collect();
+    let desk = Desk::with("");
+    let [first, second] = [&rows[..900], &rows[900..]].map(|rows| format!("Vara,Price\n{}", rows.join("\n")));
+    desk.put_sheets(&[("One", &first), ("Two", &second)]);
+    let down = Reply::Refuse(503, "unavailable", Some("3000"));
+    desk.store.reply_with([Reply::ServeReads, Reply::LoseAnswer, down]);
+    let interrupted = desk.terminal(&import("--timeout 30"), &["1=title", "sheets all", "y"]).expect(4);
+    desk.terminal(&import(""), &[]).expect(1).prints(printed_command(&interrupted));
+    desk.script(printed_command(&interrupted)).expect(0).prints("1100 rows are in");
+    assert_eq!(desk.store.state().item_numbers().len(), 1100);
+}
