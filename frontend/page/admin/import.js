@@ -1,176 +1,153 @@
-//! The import page, where the user chooses a file, sets its options, checks the preview and runs the import.
+//! The import page, where the user chooses a file, checks its reading and its preview, and runs the import.
 
-import { count, h, many, setAttr, setText } from "../dom.js";
-import { may } from "./access.js";
-import { BatchSize } from "./batch-size.js";
-import { transfer } from "./files.js";
-import { ImportOptions } from "./import-options.js";
-import { previewCard, questionsCard, skippedRowsButton } from "./import-preview.js";
-import { runJob } from "./job.js";
-import { loadLocations, locationChoices } from "./locations.js";
-import { Problem, retrying } from "./requests.js";
-import { button, card, link } from "./widgets.js";
+import { h, setAttr, setText } from "../dom.js";
+import { previewCard, questionsCard } from "./import/preview.js";
+import { readingCard, recalledNotice, resetButton } from "./import/reading-card.js";
+import { carryOut, stillHolds } from "./import/run.js";
+import { CONTROLS } from "./import/terms.js";
+import { Upload } from "./import/upload.js";
+import { patch } from "./live.js";
+import { Problem } from "./requests.js";
+import { actions, button, card } from "./widgets.js";
 
 /** @typedef {import("./types.js").ImportPreview} Preview */
+/** @typedef {import("./page-types.js").Child} Child */
+/** @typedef {import("./import/options.js").ImportOptions} ImportOptions */
 
-const MAX_FILE_MIB = 32;
-const RETRIES = 2;
+/** The pause between a change and its preview, so that the arrow keys in a menu do not upload the file at each step. */
+const PAUSE_MS = 200;
+const MORE_OPTIONS = ["decimal", "encoding", "headers", "fractions", "round_prices", "unknown_status", "price_words", "stock_words", "bad_values",
+  "zero_price", "separate_rows", "identical_rows", "extra_cells", "blank_stock", "changed_items", "bad_rows", "locations", "count", "arrived"];
 
-/**
- * @param {Preview["requests"][number]} request
- * @param {string[]} remarks
- * @param {number[]} skipped collects the line numbers that were skipped because their items are withdrawn
- * @param {BatchSize} batchSize
- * @returns {import("./job.js").Step}
- */
-function stepOf({ lines, key, ...write }, remarks, skipped, batchSize) {
-  const only = (/** @type {(row: unknown, index: number) => boolean} */ isKept) => {
-    const rest = { ...write, lines: lines.filter(isKept), body: { ...write.body, items: write.body.items.filter(isKept) } };
-    return rest.lines.length ? [stepOf(rest, remarks, skipped, batchSize)] : [];
-  };
-  const onRefusal = (/** @type {Problem} */ problem) => {
-    /** @type {{index: number, why: string}[]} */
-    const rows = problem.facts.items ?? [];
-    const withdrawn = rows.filter(({ why }) => why === "withdrawn").map(({ index }) => index);
-    if (withdrawn.length === 0) {
-      const line = lines[problem.facts.index ?? rows[0]?.index];
-      const advice = problem.code === "below-held" ? "Wait until the holds have ended, or release them" : "Correct the file";
-      remarks.push(`${line ? `This is about line ${line}. ` : ""}${advice}, then import it again.`);
-      throw problem;
-    }
-    skipped.push(...withdrawn.map((index) => lines[index]));
-    return only((_, index) => !withdrawn.includes(index));
-  };
-  const step = { write, key, size: lines.length, onRefusal };
-  if (write.path !== "/v1/items:batch") return step;
-  const split = () => {
-    const first = batchSize.countOf(write.body.items);
-    return [...only((_, index) => index < first), ...only((_, index) => index >= first)];
-  };
-  return { ...step, split, onDone: (tookMs) => batchSize.record(write.body.items, tookMs) };
-}
+/** @type {(options: ImportOptions) => HTMLElement} */
+const optionsCard = (options) => card("Options", null, options.optionControls(["location", "into"]),
+  h("details", {}, h("summary", {}, "More options"), options.optionControls(MORE_OPTIONS)));
 
-/** @type {(preview: Preview, isDelivery: boolean, onClose: () => void) => void} */
-function carryOut({ requests, added, updated, kept, skipped_rows }, isDelivery, onClose) {
-  /** @type {[string[], number[]]} */
-  const [remarks, skipped] = [[], []];
-  const skippedText = () => `Skipped, because their items were withdrawn: ${many(skipped.length, "row")} (line ${skipped.slice(0, 50).join(", ")}).`;
-  const batchSize = new BatchSize();
-  runJob({
-    title: "Import",
-    noun: "rows",
-    steps: requests.map((request) => stepOf(request, remarks, skipped, batchSize)),
-    success: () => (isDelivery ? `The delivery was added to ${many(updated, "item")}.`
-      : `Imported: ${count(Math.max(added - skipped.length, 0))} new, ${count(updated)} changed, ${count(kept)} unchanged.`),
-    remarks: () => [...[...remarks, ...(skipped.length ? [skippedText()] : [])].map((text) => h("p", {}, text)),
-      skippedRowsButton(skipped_rows), link("Go to the products", "items")],
-    onClose,
-  });
+/** @type {(preview: Preview, options: ImportOptions) => Child} */
+function existingCard({ updated, kept, questions, meanings }, options) {
+  const isNeeded = updated + kept > 0 || options.values.existing !== "update" || options.values.stock || (questions.length > 0 && "quantity" in meanings);
+  if (!isNeeded) return null;
+  return card("Items that exist already", null, options.optionControls(["existing", "stock"], questions), options.isDelivery && options.deliveryControl());
 }
 
 /**
- * Whether the preview that the user confirmed still matches a fresh preview. The store may have been edited or restored
- * in between. Differences in stock counts are ignored: sales only add or remove count rows, and sending a count that
- * the user has not seen could put sold units back into stock.
- * @type {(shown: Preview, now: Preview) => boolean}
+ * Updates `result` in place, so that the focus, an open menu and unfinished typing outlast a new preview.
+ * @type {(result: HTMLElement, content: Child[]) => void}
  */
-function stillHolds(shown, now) {
-  const isCount = (/** @type {Preview["requests"][number]} */ { path, key }) => path === "/v1/stock:batch" && !key;
-  const [before, after] = [shown, now].map(({ requests, rows }) => ({
-    others: JSON.stringify([requests.filter((request) => !isCount(request)), rows.filter(({ action }) => action !== "count" && action !== "receive")]),
-    counted: new Map(requests.filter(isCount).flatMap(({ lines, body }) => lines.map((line, index) => [line, body.counts[index].item_number]))),
-  }));
-  const isSameItem = (/** @type {[number, number]} */ [line, number]) => (after.counted.get(line) ?? number) === number;
-  return now.errors.length + now.choices.length === 0 && shown.updated + shown.kept === now.updated + now.kept && before.others === after.others && [...before.counted].every(isSameItem);
+function redraw(result, content) {
+  const focused = document.activeElement;
+  const hadFocus = result.contains(focused);
+  patch(result, content);
+  // A control that the user has changed no longer follows its attributes.
+  for (const entry of result.querySelectorAll("option")) entry.selected = entry.defaultSelected;
+  for (const input of result.querySelectorAll("input")) {
+    input.checked = input.defaultChecked;
+    if (input.type === "text" && input !== focused && input.validity.valid) input.value = input.defaultValue;
+  }
+  if (!hadFocus || focused === document.activeElement) return;
+  // Do not focus a button, or a key that is still held down would answer the next question.
+  const next = /** @type {HTMLElement} */ (focused?.isConnected && !focused.matches(":disabled") ? focused : result.querySelector(".question") ?? result);
+  next.focus({ preventScroll: next === focused });
 }
 
 /** @param {import("./page-types.js").Page} page */
 export function importPage(page) {
   const status = h("p", { role: "status" });
-  const result = h("div", { class: "stack" });
+  const result = h("div", { class: "stack import", tabindex: -1 });
   const input = h("input", { type: "file", id: "import-file", name: "file", onchange: () => choose(input.files[0]) });
-  let reading = new AbortController();
-  /** @type {File | undefined} */
-  let file;
-  let showsOptions = false;
-  let options = new ImportOptions(refresh);
-  page.signal.addEventListener("abort", () => reading.abort());
+  let request = new AbortController();
+  /** @type {Upload | undefined} */
+  let upload;
+  /**
+   * The preview that can be confirmed. Any change removes it, until its own preview is shown.
+   * @type {import("./import/upload.js").Answer | undefined}
+   */
+  let shown;
+  let hasUnfolded = false;
+  page.signal.addEventListener("abort", () => request.abort());
 
-  /** @param {File} [chosen] */
-  function choose(chosen) {
-    // Keep the chosen options if the file has the same name, because it is probably a corrected version.
-    if (chosen?.name !== file?.name) options = new ImportOptions(refresh);
-    file = chosen;
+  /** @param {File} [file] */
+  function choose(file) {
+    upload = file && new Upload(file, upload, () => start(PAUSE_MS));
+    hasUnfolded = false;
     // Clear the input, so that choosing the same file again fires another `change` event.
     input.value = "";
     result.replaceChildren();
-    refresh();
+    start(0);
   }
 
-  function refresh() {
-    start(undefined);
+  function reset() {
+    upload?.reset();
+    start(0);
+  }
+
+  function confirm() {
+    const invalid = /** @type {HTMLInputElement | null} */ (result.querySelector("input:invalid"));
+    if (!invalid) return shown && start(0, shown.query === upload?.options.query ? shown.preview : undefined);
+    for (let fold = invalid.closest("details"); fold; fold = fold.parentElement?.closest("details") ?? null) fold.open = true;
+    invalid.reportValidity();
   }
 
   /**
-   * @param {Preview | undefined} confirmed a preview that the user has confirmed, which is imported if a fresh preview
-   *   still matches it
+   * @param {number} pauseMs
+   * @param {Preview} [confirmed] a preview that the user has confirmed, which is imported if a fresh preview still
+   *   matches it
    */
-  function start(confirmed) {
-    reading.abort();
-    reading = new AbortController();
-    setText(status, "");
-    if (file) read(file, confirmed, reading.signal).catch(reportError);
+  function start(pauseMs, confirmed) {
+    request.abort();
+    request = new AbortController();
+    shown = undefined;
+    setText(status, upload ? `Reading ${upload.file.name}…` : "");
+    setAttr(result, "aria-busy", upload && "true");
+    const { signal } = request;
+    setTimeout(() => signal.aborted || (upload && read(upload, confirmed, signal).catch(reportError)), pauseMs);
   }
 
-  /** @type {(file: File, confirmed: Preview | undefined, signal: AbortSignal) => Promise<void>} */
-  async function read({ name, size }, confirmed, signal) {
-    if (size > MAX_FILE_MIB * 2 ** 20) return setText(status, `${name} has more than ${MAX_FILE_MIB} MiB. Split it, or use “catalogctl import”.`);
-    setText(status, `Reading ${name}…`);
-    setAttr(result, "aria-busy", "true");
+  /** @type {(upload: Upload, confirmed: Preview | undefined, signal: AbortSignal) => Promise<void>} */
+  async function read(upload, confirmed, signal) {
+    const { file, options } = upload;
     try {
-      const body = await file?.arrayBuffer().catch(() => {
-        throw new Problem({ status: 400, data: { detail: `${name} was changed or moved: choose it again` } });
-      });
-      const preview = await retrying(RETRIES, () => transfer(`/v1/items:preview?${options.query}`, { method: "POST", body, signal }, (response) => response.json()));
-      const locations = await retrying(RETRIES, () => loadLocations(may("browse"), signal));
+      const answer = await upload.preview(signal);
       if (signal.aborted) return;
-      options.learn(preview, locationChoices(locations));
-      setText(status, preview.format ? `${name} is read as ${preview.format}.` : `${name} is not understood yet.`);
-      if (confirmed && stillHolds(confirmed, preview)) carryOut(confirmed, options.isDelivery, () => choose());
-      else show(preview, Boolean(confirmed));
+      const { preview } = answer;
+      setText(status, preview.format ? `${file.name} is read as ${preview.format}.` : `${file.name} is not understood yet.`);
+      if (confirmed && stillHolds(confirmed, preview)) carryOut(confirmed, options.isDelivery, upload.confirm(), finish);
+      else {
+        shown = answer;
+        show(upload, preview, Boolean(confirmed));
+      }
     } catch (error) {
       if (signal.aborted) return;
       if (!(error instanceof Problem)) throw error;
       setText(status, error.message);
-      result.replaceChildren(h("div", { class: "actions" }, button("Try again", refresh)), card("Options", null, moreOptions()));
+      const reading = readingCard(options.reading.preview, options, options.reading.isChosen && resetButton(reset));
+      redraw(result, [actions(button("Try again", () => start(0))), reading, optionsCard(options)]);
     }
     setAttr(result, "aria-busy", false);
   }
 
-  function moreOptions() {
-    const details = h("details", { "data-key": "Options", open: showsOptions, ontoggle: () => (showsOptions = details.open) },
-      h("summary", {}, "More options"), options.optionControls(["decimal", "encoding", "headers", "fractions", "round_prices", "unknown_status",
-        "price_words", "stock_words", "bad_values", "zero_price", "separate_rows", "extra_cells", "blank_stock", "changed_items", "bad_rows", "locations", "count", "arrived"]));
-    return details;
+  function finish() {
+    choose();
+    input.focus();
   }
 
-  /** @type {(preview: Preview, hasChanged: boolean) => void} */
-  function show(preview, hasChanged) {
-    const focused = document.activeElement;
-    const confirm = () => result.hasAttribute("aria-busy") || start(preview);
-    const hadFocus = result.contains(focused);
-    const questions = options.openQuestions(preview);
-    const isOpen = questions.length > 0;
-    const hasExisting = preview.updated + preview.kept > 0 || options.values.existing !== "update" || options.values.stock || (isOpen && "quantity" in preview.meanings);
-    result.replaceChildren(...[
-      isOpen && questionsCard(questions, options),
-      card("Columns", null, options.optionControls(["sheet", "location", "into"]), ...(preview.columns.length ? options.columnControls(preview) : []), moreOptions()),
-      hasExisting && card("Items that exist already", null, options.optionControls(["existing", "stock"], questions), options.isDelivery && options.deliveryControl()),
+  /** @type {(upload: Upload, preview: Preview, hasChanged: boolean) => void} */
+  function show({ options, recalled }, preview, hasChanged) {
+    const isOpen = preview.questions.length > 0;
+    redraw(result, [
+      recalled && recalledNotice(recalled, resetButton(reset)),
+      isOpen && questionsCard(preview, options),
+      readingCard(preview, options, !recalled && options.reading.isChosen && resetButton(reset)),
+      optionsCard(options),
+      existingCard(preview, options),
       hasChanged && h("p", { class: "notice", role: "alert" }, "Not imported yet: the store has changed since the preview. Check this new one."),
       !isOpen && previewCard(preview, options.isDelivery, confirm),
-    ].filter(Boolean));
-    const same = [...result.querySelectorAll("[name]")].find(({ name }) => name === focused?.getAttribute("name"));
-    if (hadFocus) (same ?? result.querySelector("button, select, summary")).focus({ preventScroll: true });
+    ]);
+    const asksAboutReading = preview.questions.some(({ choices }) => choices[0]?.parameter in CONTROLS);
+    const fold = result.querySelector(".reading");
+    if (!fold || hasUnfolded || !(preview.reading?.needs_review || options.reading.isChosen || asksAboutReading)) return;
+    setAttr(fold, "open", true);
+    hasUnfolded = true;
   }
 
   const intro = "CSV, Excel, OpenDocument or an XML feed: an export of Shopify, WooCommerce, Square, Wix, SumUp, Loyverse, Zoho and others, a table of your own, a stock count or a delivery note. You see a preview first.";

@@ -49,8 +49,10 @@ const SECTIONS = [
 const OVERVIEW = "overview";
 const RETRY_MS = 2000;
 
-const STYLES = ["/page/admin/admin.css", "/page/admin/scan/scan.css", "/page/admin/product-form/product-form.css", "/page/admin/packing/packing.css",
-  "/page/admin/reports/reports.css"];
+const STYLES = [
+  "/page/admin/admin.css", "/page/admin/scan/scan.css", "/page/admin/product-form/product-form.css", "/page/admin/packing/packing.css",
+  "/page/admin/reports/reports.css", "/page/admin/import/import.css",
+];
 const stylesLoaded = Promise.all(
   STYLES.map((href) => new Promise((resolve) => document.head.append(h("link", { rel: "stylesheet", href, onload: resolve, onerror: resolve })))),
 );

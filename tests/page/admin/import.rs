@@ -1,7 +1,11 @@
 //! Importing and exporting files, and the settings that an import needs.
 
+mod memory;
+mod reading;
+mod workbook;
+
 use cluster_config::Right;
-use serde_json::json;
+use serde_json::{Value, json};
 use server_kit::security::token_file;
 use tests::{Options, Request, TestCluster};
 
@@ -12,8 +16,12 @@ const GERMAN: &str = "Nummer;Ware;Betrag;Vorrat;Bild\nA-1;<b>Tasse</b>;12,50;3;h
 
 impl Admin {
     pub(super) async fn upload(&self, text: &str, shown: &str) {
-        let path = self.cluster.cluster.run_dir.join("my items.csv");
-        std::fs::write(&path, text).unwrap();
+        self.upload_as("my items.csv", text, shown).await;
+    }
+
+    async fn upload_as(&self, name: &str, content: impl AsRef<[u8]>, shown: &str) {
+        let path = self.cluster.cluster.run_dir.join(name);
+        std::fs::write(&path, content).unwrap();
         self.type_into("#import-file", path.to_str().unwrap()).await;
         self.is_read(shown).await;
     }
@@ -30,6 +38,33 @@ impl Admin {
         self.type_into(&button(label), &ENTER.to_string()).await;
         self.sees(DIALOG, result).await;
     }
+
+    /// Imports the previewed file, all of whose items are new, and closes the report.
+    async fn imports_new(&self, items: usize, remark: &str) {
+        self.imports(&format!("Import {items} items"), &format!("Imported: {items} new")).await;
+        self.sees(DIALOG, remark).await;
+        self.choose("Close").await;
+        self.until("!document.querySelector('.import .card')").await;
+    }
+
+    /// Chooses the answer to a question, and waits for the preview that shows `shown`.
+    async fn answers_question(&self, label: &str, shown: &str) {
+        self.type_into(&button(label), &ENTER.to_string()).await;
+        self.is_read(shown).await;
+    }
+
+    /// Gives meanings to columns, which are counted from 1.
+    async fn gives_meanings(&self, meanings: &[(usize, &str)]) {
+        for (column, meaning) in meanings {
+            self.select(&format!("column-{column}"), meaning).await;
+            self.is_read("Columns").await;
+        }
+    }
+
+    /// The meaning that each column's menu shows.
+    async fn column_meanings(&self) -> Value {
+        self.value("[...document.querySelectorAll('.column-list select')].map((menu) => menu.value)").await
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -40,17 +75,12 @@ async fn a_table_of_unknown_columns_gets_in_and_out() {
     admin.visit("import", "Choose a file").await;
     admin.upload(GERMAN, "Say how to read this file").await;
     assert!(!admin.text(VIEW).await.contains("--"), "the page has no command line");
-    // SKU, title, price and stock. Only the names of the first two support their columns.
-    assert_eq!(admin.value("document.querySelectorAll('.question').length").await, 4);
-    assert_eq!(admin.value("document.querySelectorAll('.question .primary').length").await, 2);
-    admin.sees(VIEW, "\"Betrag\" is what a buyer pays 12,50 · 30,00 · 2,00").await;
-    admin.sees(VIEW, "None of these: new items never run out").await;
+    admin.sees(VIEW, "Give each column its meaning").await;
+    admin.sees(VIEW, "Betrag 12,50 · 30,00 · 2,00").await;
     admin.looks_right("import-errors").await;
-    for (meaning, column) in [("title", "Ware"), ("quantity", "Vorrat"), ("price", "Betrag"), ("sku", "Nummer")] {
-        admin.sees(VIEW, "has the SKUs").await;
-        admin.select(&format!("column-{meaning}"), column).await;
-        admin.is_read("Columns").await;
-    }
+    admin.gives_meanings(&[(2, "title")]).await;
+    admin.sees(VIEW, "None of these: new items never run out").await;
+    admin.gives_meanings(&[(4, "quantity"), (3, "price"), (1, "sku")]).await;
     admin.choose("Skip the rows with errors").await;
     admin.is_read("cannot be imported yet").await;
     admin.choose("Set the currency").await;
@@ -62,7 +92,8 @@ async fn a_table_of_unknown_columns_gets_in_and_out() {
     admin.looks_right("import-preview").await;
     let text = admin.text(VIEW).await;
     assert!(
-        !text.contains("exist already") && text.find("Category").unwrap() < text.find("Import 2 items").unwrap(),
+        !text.contains("exist already")
+            && text.find("Column names are in").unwrap() < text.find("Import 2 items").unwrap(),
         "{text}"
     );
     assert_eq!(admin.download("Download the list of skipped rows").await[0]["label"], "Reis");

@@ -1,21 +1,21 @@
 //! Shows what is wrong with a file, or what importing it would do.
 
-import { count, h, many } from "../dom.js";
-import { imageOrigins } from "../settings.js";
-import { may } from "./access.js";
-import { saveCsv } from "./files.js";
-import { inPageTerms } from "./import-options.js";
-import { editSettings } from "./settings.js";
-import { actions, badge, button, card, muted, stats, table } from "./widgets.js";
+import { count, h, many } from "../../dom.js";
+import { imageOrigins } from "../../settings.js";
+import { may } from "../access.js";
+import { saveCsv } from "../files.js";
+import { editSettings } from "../settings.js";
+import { actions, badge, button, card, muted, stats, table } from "../widgets.js";
+import { inPageTerms, lineName } from "./terms.js";
 
-/** @typedef {import("./types.js").ImportPreview} Preview */
-/** @typedef {import("./page-types.js").Child} Child */
+/** @typedef {import("../types.js").ImportPreview} Preview */
+/** @typedef {import("../page-types.js").Child} Child */
 
 /** @type {Record<string, [string, string]>} */
 const ACTIONS = { add: ["New", "good"], update: ["Changed", "warn"], count: ["Stock", "info"], receive: ["Received", "good"] };
 /** The import options whose questions are about specific rows, and are therefore shown with line numbers. */
 const ABOUT_ROWS = ["fractions", "bad_rows", "round_prices", "unknown_status", "blank_stock", "changed_items", "arrived",
-  "price_words", "stock_words", "bad_values", "zero_price", "separate_rows", "extra_cells"];
+  "price_words", "stock_words", "bad_values", "zero_price", "separate_rows", "identical_rows", "extra_cells"];
 /** How many rows of the preview are shown before the user expands the list. */
 const FIRST_ROWS = 10;
 const FIRST_ERRORS = 3;
@@ -32,31 +32,48 @@ function message(text) {
 /** @type {(style: string, texts: string[]) => Child} */
 const list = (style, texts) => texts.length > 0 && h("ul", { class: `messages ${style}` }, texts.map(message));
 
-/** @type {(choice: Preview["choices"][number], options: import("./import-options.js").ImportOptions) => HTMLElement} */
+/** @type {(choice: Preview["choices"][number], options: import("./options.js").ImportOptions) => HTMLElement} */
 function choiceButton({ condition, parameter, value, examples, suggested }, options) {
   const element = button(inPageTerms(condition.replace(/^(if|to) /, "")), () => options.set(parameter, value), suggested ? "primary" : undefined);
   const hint = [suggested && "Suggested", examples.length > 0 && examples.join(" · ")].filter(Boolean).join(": ");
   if (hint) element.append(h("small", {}, h("bdi", {}, hint)));
-  return element;
+  // The key keeps a button of an earlier preview, which has the same label and another answer, from being reused.
+  return h("span", { "data-key": `${parameter}=${value}` }, element);
 }
 
-/** @type {(questions: Preview["questions"], options: import("./import-options.js").ImportOptions) => HTMLElement} */
-export function questionsCard(questions, options) {
-  const blocks = questions.map(({ errors, error_count, choices, needed_currency }, index) => {
+/**
+ * Whether a question is answered in the list of columns, and so has no answers of its own.
+ * @type {(question: Preview["questions"][number]) => boolean}
+ */
+const lacksMeanings = ({ errors, choices }) => choices.length === 0 && /^(no column identifies the items|there is no title, price or stock)/.test(errors[0]?.detail ?? "");
+
+/** @type {(question: Preview["questions"][number]) => string[]} */
+function textsOf(question) {
+  const { errors, choices, needed_currency } = question;
+  if (lacksMeanings(question)) return ["no column is known to have the titles. Give each column its meaning under “Columns”."];
+  if (choices[0]?.parameter === "count") return ["some of these items have units that are sold and not shipped. Does the file’s count include them?"];
+  const isAboutRows = needed_currency === undefined && (choices.length === 0 || choices.some(({ parameter }) => ABOUT_ROWS.includes(parameter)));
+  return errors.map((error) => (isAboutRows ? `${lineName(error)}: ${error.detail}` : error.detail));
+}
+
+/** @type {(preview: Preview, options: import("./options.js").ImportOptions) => HTMLElement} */
+export function questionsCard(preview, options) {
+  // While an earlier question keeps the file from being opened, there is no list of columns to answer in.
+  const questions = preview.questions.filter((question, index) => index === 0 || preview.reading || !lacksMeanings(question));
+  const hasAnswers = (/** @type {Preview["questions"][number]} */ question) => question.choices.length > 0 || lacksMeanings(question);
+  const blocks = questions.map((question, index) => {
+    const { error_count, choices, needed_currency } = question;
     const wanted = needed_currency !== undefined;
-    const isAboutRows = !wanted && (choices.length === 0 || choices.some(({ parameter }) => ABOUT_ROWS.includes(parameter)));
-    const texts = choices[0]?.parameter === "count"
-      ? ["some of these items have units that are sold and not shipped. Does the file’s count include them?"]
-      : errors.map(({ line, detail }) => (isAboutRows ? `line ${line}: ${detail}` : detail));
+    const texts = textsOf(question);
     const folded = texts.splice(FIRST_ERRORS).map(inPageTerms);
     if (folded.length) texts.push([`and ${count(error_count - FIRST_ERRORS)} more`, ...folded].join("\n"));
     const buttons = choices.map((choice) => choiceButton(choice, options));
-    return h("div", { class: "question", role: "group", "aria-label": `Question ${index + 1}` },
-      list(choices.length || wanted ? "warn" : "bad", texts),
+    return h("div", { class: "question", role: "group", tabindex: -1, "data-key": needed_currency, "aria-label": `Question ${index + 1}` },
+      list(hasAnswers(question) || wanted ? "warn" : "bad", texts),
       h("div", { class: "actions choices" }, buttons, wanted && button("Set the currency", () => editSettings(options.onChange, needed_currency || undefined), "primary")));
   });
-  return card(questions[0].choices.length ? "Say how to read this file" : "This file cannot be imported yet", null, ...blocks,
-    h("p", { class: "muted" }, "Nothing was changed. You can also change the columns and options below, or correct the file and choose it again."));
+  return card(hasAnswers(questions[0]) ? "Say how to read this file" : "This file cannot be imported yet", null, ...blocks,
+    h("p", { class: "muted" }, "Nothing was changed. You can also change the reading and the options below, or correct the file and choose it again."));
 }
 
 /** @type {(csv: string | undefined) => Child} */
@@ -84,7 +101,8 @@ function pictureNotes(origins) {
 const rowTable = (label, rows) => table(label, [
   ["Line", ({ line }) => muted(count(line)), "number extra"],
   ["Action", ({ action }) => badge(...ACTIONS[action])],
-  ["Item", ({ title, detail }) => [h("bdi", {}, title), h("div", { class: "muted" }, changeText(detail))], "text stretch"],
+  ["Item", ({ title, detail, sheet }) =>
+    [h("bdi", {}, title), h("div", { class: "muted" }, changeText(detail), sheet !== undefined && " · sheet ", sheet && h("bdi", {}, sheet))], "text stretch"],
 ], rows, (_, index) => index);
 
 /** @type {(preview: Preview, isDelivery: boolean, onConfirm: () => void) => HTMLElement} */
