@@ -94,6 +94,7 @@
  * @property {string} [format]
  * @property {Array<PreviewColumn>} columns
  * @property {Record<string, number>} meanings
+ * @property {PreviewReading} [reading]
  * @property {Array<PreviewError>} errors
  * @property {number} error_count
  * @property {Array<PreviewChoice>} choices
@@ -275,12 +276,25 @@
  * @typedef {object} PreviewColumn
  * @property {string} name
  * @property {string} example
+ * @property {string} [key]
+ * @property {Array<string>} [examples]
+ * @property {Array<string>} [meanings]
  */
 
 /**
  * @typedef {object} PreviewError
  * @property {number} line
+ * @property {string} [sheet]
  * @property {string} detail
+ */
+
+/**
+ * @typedef {object} PreviewLine
+ * @property {number} line
+ * @property {string} [sheet]
+ * @property {string} role
+ * @property {Array<string>} cells
+ * @property {boolean} may_be_heading
  */
 
 /**
@@ -292,20 +306,39 @@
  */
 
 /**
+ * @typedef {object} PreviewReading
+ * @property {boolean} needs_review
+ * @property {number} [header_row]
+ * @property {Array<string>} fields
+ * @property {Array<PreviewSheet>} sheets
+ * @property {Array<PreviewLine>} rows
+ */
+
+/**
  * @typedef {object} PreviewRequest
  * @property {string} method
  * @property {string} path
  * @property {Record<string, any>} body
  * @property {Array<number>} lines
+ * @property {Array<string>} [sheets]
  * @property {string} [key]
  */
 
 /**
  * @typedef {object} PreviewRow
  * @property {number} line
+ * @property {string} [sheet]
  * @property {string} action
  * @property {string} title
  * @property {string} detail
+ */
+
+/**
+ * @typedef {object} PreviewSheet
+ * @property {string} name
+ * @property {number} rows
+ * @property {boolean} read
+ * @property {boolean} alike
  */
 
 /**

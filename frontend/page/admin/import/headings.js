@@ -1,6 +1,6 @@
 //! The rows that the user has marked as headings, so that they do not become items.
 
-/** @typedef {NonNullable<import("../types.js").ImportPreview["reading"]>["rows"][number]} Row */
+/** @typedef {import("../types.js").PreviewLine} Row */
 
 /** The preview lists at most this many rows after its first six, so a list of this length may be incomplete. */
 const MAX_FURTHER_ROWS = 30;

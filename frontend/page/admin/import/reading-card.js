@@ -99,7 +99,7 @@ function linesControl(sheet, options) {
     h("input", { name: "heading-lines", value, pattern: LINES_PATTERN, placeholder: "Such as 12, 40-42", title: "Line numbers, such as 12, 40-42", onchange }));
 }
 
-/** @type {(reading: NonNullable<Preview["reading"]>, options: ImportOptions) => HTMLElement} */
+/** @type {(reading: import("../types.js").PreviewReading, options: ImportOptions) => HTMLElement} */
 function rowsPart({ rows, header_row, sheets }, options) {
   const ofFirstSheet = rows.filter(({ sheet }) => !options.reading.sheetKey(sheet));
   const candidates = ofFirstSheet.slice(0, ofFirstSheet.findIndex(({ role }) => role === "header") + 1 + HEADER_CANDIDATES);
@@ -139,5 +139,5 @@ export function readingCard(preview, options, reset) {
 export const resetButton = (onReset) => button("Reset the reading", onReset);
 
 /** @type {(remarks: string[], reset: Child) => HTMLElement} */
-export const recalledNotice = (remarks, reset) => h("div", { class: "notice recalled", "data-key": "recalled", tabindex: -1 },
+export const recalledNotice = (remarks, reset) => h("div", { class: "notice recalled", "data-key": "recalled" },
   h("p", {}, ["This browser remembered how you read an earlier file with this header.", ...remarks].join(" ")), reset);

@@ -20,6 +20,10 @@ const MAX_ROUNDS = 4;
 const refusal = (detail) => new Problem({ status: 400, data: { detail } });
 
 export class Upload {
+  /** @type {File} */
+  file;
+  /** @type {ImportOptions} */
+  options;
   /**
    * Set if the reading began as a remembered one: what the user should know about it.
    * @type {string[] | undefined}
@@ -40,7 +44,7 @@ export class Upload {
     this.file = file;
     this.options = new ImportOptions(onChange);
     // A file with the same name is probably a corrected version, so it keeps the choices if it has the same header too.
-    if (previous?.file.name !== file.name) return;
+    if (!previous || previous.file.name !== file.name) return;
     this.options.values = { ...previous.options.values };
     if (previous.#key) this.#earlier = { key: previous.#key, memory: memoryOf(previous.#key, previous.options), wasRecalled: Boolean(previous.recalled) };
   }
