@@ -10,7 +10,7 @@ use crate::{
 };
 
 /// All rows, each with its groups.
-pub static ROWS: [(&str, &[&str]); 48] = [
+pub static ROWS: [(&str, &[&str]); 49] = [
     ("item", &["peers", "shop"]),
     ("lists", &["peers", "shop"]),
     ("stock", &["peers", "shop"]),

@@ -171,6 +171,7 @@ struct LeaderSearch<'a> {
 }
 
 /// The result of one attempt.
+#[expect(clippy::large_enum_variant, reason = "a box would cost an allocation for every response")]
 enum Attempt {
     Answered(Response),
     NotReached(String),
