@@ -191,7 +191,8 @@ impl Sheet {
             }
         }
         let settings = self.location_settings()?;
-        let doubts: Vec<_> = self.doubts.iter().chain(&self.headings).cloned().collect();
+        let mut doubts: Vec<_> = self.doubts.iter().chain(&self.headings).cloned().collect();
+        doubts.extend(mapping.doubt_about_title(header, &self.lines));
         let warnings = warning?.into_iter().chain(doubts.iter().map(|doubt| format!("{WARNING}{}", doubt.first[0].1)));
         let warnings = warnings.chain(mapping.warnings(&self.lines));
         let notes = warnings
@@ -263,6 +264,16 @@ impl Sheet {
             }
         }
         if faults.count > 0 { Err(faults) } else { Ok(entries) }
+    }
+
+    /// Whether a table of no known format cannot be imported until the user says what its identical rows mean.
+    pub fn has_identical_items(self) -> bool {
+        let is_asked = |faults: &Faults| faults.remedies.iter().any(|one| one.arguments[0] == "--identical-rows");
+        self.mapping.format.is_generic()
+            && !self.mapping.identical_rows(&self.lines).is_empty()
+            && self
+                .entries(Pricing::FormOnly)
+                .is_err_and(|faults| is_asked(&faults) || faults.further.iter().any(is_asked))
     }
 
     /// The well-formed rows that describe items. Malformed rows are added to `bad_rows`.

@@ -157,11 +157,11 @@ impl<'a> Marked<'a> {
         let answer = answer.join(",");
         let rows: Vec<_> = header.iter().chain(groups).collect();
         let first = rows.first()?;
-        let others = if rows.len() > 1 { format!(" and {} more", rows.len() - 1) } else { String::new() };
-        let why = format!(
-            "the row \"{}\"{others} may be headings instead of items: if so, add --heading-rows {answer}",
-            shown(first_text(first))
-        );
+        let doubt = match rows.len() - 1 {
+            0 => "may be a heading instead of an item".to_owned(),
+            more => format!("and {more} more may be headings instead of items"),
+        };
+        let why = format!("the row \"{}\" {doubt}: if so, add --heading-rows {answer}", shown(first_text(first)));
         let examples = rows.iter().take(3).map(|line| shown(first_text(line))).collect();
         let headings = Remedy { examples, ..Remedy::new("--heading-rows", answer, "if these rows are headings") };
         let items = Remedy::new("--heading-rows", "none", "if these rows are items");

@@ -62,7 +62,7 @@ pub struct Mapping {
     pub places: Places,
     /// The columns that get a meaning only from the user, and raise no question.
     ignored: Vec<usize>,
-    /// The remarks in the barcode columns, each with its number of cells.
+    /// The remarks in the barcode columns, each with its number of items.
     pub false_barcodes: HashMap<String, usize>,
     /// The column that would have been the items' key as their SKU, if its values did not repeat.
     repeating_sku: Option<usize>,

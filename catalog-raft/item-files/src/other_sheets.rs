@@ -5,19 +5,23 @@ use std::collections::HashSet;
 use crate::{
     Faults, OutlineSheet, Places, Remedy, WARNING,
     header::MAX_ABOVE,
-    mapping::normalize,
+    mapping::{currency_in, normalize},
     remarks::{escaped, shown},
     table::{Line, MAX_COLUMNS, Table},
 };
 
 /// The maximum number of names in a message.
 const MAX_NAMED: usize = 20;
+/// A shorter header is similar if it has at least this many headings, and none that the first sheet lacks.
+const MIN_SUBSET: usize = 3;
 
 /// The visible sheets besides the one whose header was found.
 pub(crate) struct OtherSheets {
     /// The sheets with a similar header, each with the index of its first row below that header.
     alike: Vec<(Table, usize)>,
     unlike: Vec<Table>,
+    /// The names of those `unlike` sheets that have rows below some of the same headings.
+    related: Vec<String>,
 }
 
 impl OtherSheets {
@@ -27,12 +31,20 @@ impl OtherSheets {
         let shared = |line: &Line| {
             line.filled().map(|cell| normalize(cell.text())).collect::<HashSet<_>>().intersection(&wanted).count()
         };
-        let mut sheets = Self { alike: Vec::new(), unlike: Vec::new() };
+        let mut sheets = Self { alike: Vec::new(), unlike: Vec::new(), related: Vec::new() };
         for table in tables {
             let start = &table.lines[..table.lines.len().min(MAX_ABOVE + 1)];
             let first_row = if has_header {
                 let header = (0..start.len()).rev().max_by_key(|at| shared(&start[*at]));
-                header.filter(|at| shared(&start[*at]) * 2 > wanted.len()).map(|at| at + 1)
+                let header = header.filter(|at| shared(&start[*at]) > 0);
+                let is_alike = |at: &usize| {
+                    let shared = shared(&start[*at]);
+                    shared * 2 > wanted.len() || shared >= MIN_SUBSET && shared == start[*at].filled().count()
+                };
+                if header.is_some_and(|at| !is_alike(&at) && start[at].filled().count() > 1 && at + 1 < start.len()) {
+                    sheets.related.push(table.name.clone());
+                }
+                header.filter(is_alike).map(|at| at + 1)
             } else {
                 (start.iter().map(Line::width).max() == Some(names.len())).then_some(0)
             };
@@ -51,6 +63,16 @@ impl OtherSheets {
             rows: table.rows(),
             is_read: are_read && is_alike,
             is_alike,
+        })
+    }
+
+    /// The warning for an import of one sheet about those that may have items too, under a header that is not similar.
+    pub fn warning(&self) -> Option<String> {
+        let names = listed(self.related.iter().map(String::as_str));
+        (!names.is_empty()).then(|| {
+            format!(
+                "{WARNING}sheets with some of the same headings are left out ({names}): import each with --sheet NAME"
+            )
         })
     }
 
@@ -91,7 +113,20 @@ impl OtherSheets {
                     let fits = |at: &usize| {
                         normalized[*at] == name && (!name.is_empty() || *at == column) && !targets.contains(at)
                     };
-                    targets.push((0..names.len()).find(fits).unwrap_or_else(|| {
+                    let known = (0..names.len()).find(fits);
+                    // Normalized headings have lost their currency.
+                    if let (Some(at), Some(currency)) = (known, currency_in(header.text(column)))
+                        && currency_in(&names[at]).is_none_or(|first| !first.eq_ignore_ascii_case(currency))
+                        && !rows.is_empty()
+                    {
+                        return Err(format!(
+                            "the sheet \"{sheet}\" has \"{}\" instead of \"{}\", so its currency may differ: give both the \
+                             same heading, or choose one with --sheet",
+                            shown(header.text(column)),
+                            shown(&names[at])
+                        ));
+                    }
+                    targets.push(known.unwrap_or_else(|| {
                         names.push(header.text(column).to_owned());
                         names.len() - 1
                     }));

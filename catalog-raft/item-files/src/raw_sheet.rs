@@ -126,6 +126,7 @@ impl RawSheet {
             self.notes.extend(others.append(&mut headings.names, lines, &mut headings.places)?);
         } else if options.sheet.is_none() {
             self.doubts.extend(others.doubt(&first.name, headings.line));
+            self.notes.extend(others.warning());
         }
         Ok(())
     }

@@ -2,7 +2,7 @@
 
 use std::io::Read;
 
-use crate::{Faults, Options, Outline, Places, RawSheet, field::Field, formats::Rule, mapping::Mapping, table::Line};
+use crate::{Faults, Options, Outline, RawSheet, WARNING, field::Field, formats::Rule, mapping::Mapping, table::Line};
 
 /// The rows of a file, with the meanings of its columns.
 #[derive(Debug)]
@@ -63,9 +63,10 @@ impl Sheet {
         self.mapping.follows(Rule::Exact)
     }
 
-    /// Explains the line numbers of this file's errors and entries.
-    pub fn places(&self) -> &Places {
-        &self.mapping.places
+    /// The warnings about sheets and rows that are left out, for a command that reads only the keys.
+    pub fn warnings(&self) -> Vec<String> {
+        let doubts = self.doubts.iter().map(|doubt| format!("{WARNING}{}", doubt.first[0].1));
+        doubts.chain(self.notes.iter().filter(|note| note.starts_with(WARNING)).cloned()).collect()
     }
 
     /// The file's column names, as a list for a message.

@@ -57,6 +57,21 @@ pub fn command_line(arguments: impl IntoIterator<Item = String>) -> String {
     arguments.into_iter().map(|word| shell_word(&word)).collect::<Vec<_>>().join(" ")
 }
 
+/// As [`command_line`], for a command that is meant to be kept, in a script or a file: it names the environment
+/// variable instead of an access token.
+pub fn without_token(arguments: impl IntoIterator<Item = String>) -> String {
+    const OPTION: &str = "--token \"$CATALOG_STORE_TOKEN\"";
+    let mut arguments = arguments.into_iter();
+    let mut words = Vec::new();
+    let mut has_options = true;
+    while let Some(word) = arguments.next() {
+        has_options &= word != "--";
+        let is_token = has_options && (word.starts_with("--token=") || word == "--token" && arguments.next().is_some());
+        words.push(if is_token { OPTION.to_owned() } else { shell_word(&word) });
+    }
+    words.join(" ")
+}
+
 /// Joins `arguments` into a command line, quoted for a shell, and appends `--key` unless the option is already there.
 pub fn again(arguments: impl IntoIterator<Item = String>, key: &str) -> String {
     let mut words: Vec<String> = arguments.into_iter().map(|word| shell_word(&word)).collect();

@@ -54,7 +54,9 @@ pub(super) fn find<'a>(
     let with_children: HashSet<_> = named.filter_map(|handle| Some(parents.get(handle)?.number)).collect();
     let mut variants = Vec::new();
     let mut above = None;
+    let sheet = |at: usize| lines.get(at).map(|line| mapping.places.split(line.number).0);
     for (at, line) in lines.iter().enumerate() {
+        above = above.filter(|_| sheet(at - 1) == sheet(at));
         if composites.is_some_and(|found| found.no_items.contains(&line.number)) {
             continue;
         }
@@ -77,10 +79,10 @@ pub(super) fn find<'a>(
             parent.is_some_and(|parent| std::ptr::eq(parent, line)) && !with_variants.contains(handle);
         let is_bundle =
             if handle.is_empty() { mapping.cell(line, Field::Component).is_some() } else { bundles.contains(handle) };
-        // In a known system's export, only the last row can be a total, because a variant's only text may be its handle
-        // or option.
+        // In a known system's export, only a sheet's last row can be a total, because a variant's only text may be its
+        // handle or option.
         let may_be_total = mapping.format.is_generic()
-            || lines.last().is_some_and(|last| last.number == line.number)
+            || sheet(at + 1) != sheet(at)
                 && mapping.cell(line, Field::Variation).is_none()
                 && mapping.options.iter().all(|(_, column)| line.text(*column).is_empty());
         if let Some(what) = no_item(text(line, Field::Type)).or((is_bundle && composites.is_none()).then_some(BUNDLES))

@@ -25,7 +25,7 @@ use crate::{
 };
 
 /// The maximum number of columns that one question offers as answers.
-const MAX_OFFERED: usize = 12;
+pub(super) const MAX_OFFERED: usize = 12;
 
 struct Doubt {
     why: String,

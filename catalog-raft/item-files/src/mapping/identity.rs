@@ -3,13 +3,12 @@
 
 use std::collections::{HashMap, HashSet};
 
-use super::{Mapping, languages, looks::values};
+use super::{Mapping, doubts::MAX_OFFERED, languages, looks::values};
 use crate::{
     Faults, Options, Remedy, WARNING,
     field::Field::*,
     formats::{Rule, Variants},
     table::{Kind, Line},
-    values::is_digits,
 };
 
 impl Mapping {
@@ -55,18 +54,30 @@ impl Mapping {
         identical
     }
 
-    /// Finds the remarks in the barcode columns, such as `n/a`: texts without a digit that repeat, are no single word,
-    /// or stand among GTINs.
+    /// Finds the remarks in the barcode columns, such as `n/a`: texts without a digit that different items share, or
+    /// that are no single word and do not stand among their like. Barcodes such as Code 128 can be all letters.
     pub(super) fn find_false_barcodes(&mut self, lines: &[Line]) {
-        let cells: Vec<_> = self.columns(Barcode).flat_map(|column| values(lines, column)).collect();
-        let has_gtins = cells.iter().any(|text| matches!(text.len(), 8 | 12..=14) && is_digits(text));
-        let mut counts = HashMap::<_, usize>::new();
-        for text in cells.into_iter().filter(|text| !text.contains(|c: char| c.is_ascii_digit())) {
-            *counts.entry(text.to_owned()).or_default() += 1;
+        // These files only look barcodes up, so any text may find its item.
+        if self.is_delivery || !self.has(Title) {
+            return;
         }
-        let is_word = |text: &str| text.contains(char::is_alphabetic) && !text.contains([' ', '/']);
-        counts.retain(|text, count| has_gtins || *count > 1 || !is_word(text));
-        self.false_barcodes = counts;
+        let mut items = HashMap::<_, HashSet<Vec<_>>>::new();
+        let mut has_digits = false;
+        for line in lines {
+            for text in self.columns(Barcode).map(|column| line.text(column)).filter(|text| !text.is_empty()) {
+                if text.contains(|c: char| c.is_ascii_digit()) {
+                    has_digits = true;
+                    continue;
+                }
+                let names = [Title, Sku, SourceId, ItemNumber].into_iter().map(|field| self.text(line, field));
+                let options = self.options.iter().map(|(_, column)| line.text(*column));
+                items.entry(text).or_default().insert(names.chain(options).collect());
+            }
+        }
+        let is_all_letters = !has_digits && items.len() > 1 && items.values().all(|items| items.len() == 1);
+        let is_code = |text: &str| text.contains(char::is_alphabetic) && (is_all_letters || !text.contains([' ', '/']));
+        let remarks = items.iter().filter(|(text, items)| items.len() > 1 || !is_code(text));
+        self.false_barcodes = remarks.map(|(text, items)| ((*text).to_owned(), items.len())).collect();
     }
 
     /// Gives up a column such as `Code` as the SKU if different items share its values, as with a parent's code.
@@ -103,29 +114,59 @@ impl Mapping {
             "{} is not taken for the SKU, because its values repeat: say so with --column",
             self.quoted(&[column], "")
         );
-        let none = Remedy::new("--column", "sku=", "if the items have no SKUs");
-        Some(Faults::question(header, why, vec![self.remedy("sku", column, "has the SKUs all the same", lines), none]))
+        let keys = self.unused().filter(|other| distinct(lines, *other) == lines.len()).take(MAX_OFFERED);
+        let mut remedies: Vec<_> = keys.map(|other| self.remedy("sku", other, "has the SKUs", lines)).collect();
+        remedies.push(self.remedy("sku", column, "has the SKUs all the same", lines));
+        remedies.push(Remedy::new("--column", "sku=", "if the items have no SKUs"));
+        Some(Faults::question(header, why, remedies))
+    }
+
+    fn guessed_title(&self) -> Option<usize> {
+        let is_guess = self.format.is_generic() && !self.is_chosen(Title) && !self.is_delivery;
+        self.fields.get(&Title).copied().filter(|_| is_guess)
     }
 
     /// The title column, if it was guessed and has at most one value for every two rows, as a category has.
     pub(super) fn repeating_title(&self, lines: &[Line]) -> Option<usize> {
-        let column = *self.fields.get(&Title)?;
-        let has_variants = self.has_options() || self.has_any(&[Product, Location, Type]);
-        let is_guess = self.format.is_generic() && !self.is_chosen(Title) && !self.is_delivery && !has_variants;
-        (is_guess && lines.len() > 1 && distinct(lines, column) * 2 <= values(lines, column).len()).then_some(column)
+        let may_repeat = self.has_options() || self.has_any(&[Product, Location, Type]) || lines.len() < 2;
+        self.guessed_title().filter(|at| !may_repeat && distinct(lines, *at) * 2 <= values(lines, *at).len())
     }
 
-    /// Asks which column has the titles, if those that were found repeat and another column is named like titles too.
+    /// Asks which column has the titles, if another column is named like titles too, and those that were found are mere
+    /// numbers, or repeat and were preferred only for their English heading.
     pub(super) fn ask_about_title(&self, header: u64, lines: &[Line]) -> Option<Faults> {
+        let found = self.guessed_title().filter(|_| self.is_filled(Title, lines))?;
+        let is_rival = |column: usize| languages::means(&self.names[column], Title);
+        if lines.iter().any(|line| line.text(found).contains(char::is_alphabetic)) {
+            self.repeating_title(lines)?;
+            let is_foreign = |column| self.usual_field(column).is_none() && is_rival(column);
+            return self.title_question(header, lines, distinct(lines, found), is_foreign);
+        }
+        self.title_question(header, lines, 0, |column| self.usual_field(column) == Some(Title) || is_rival(column))
+    }
+
+    /// Asks whether a column with a less usual name for titles has them, because those that were found repeat. Editions
+    /// of a book look the same, so this question does not stop a script.
+    pub fn doubt_about_title(&self, header: u64, lines: &[Line]) -> Option<Faults> {
         let found = self.repeating_title(lines)?;
+        self.title_question(header, lines, distinct(lines, found), |column| self.usual_field(column) == Some(Title))
+    }
+
+    /// Offers a skipped column that `is_rival` for the titles, if it has more than `least` different names.
+    fn title_question(
+        &self,
+        header: u64,
+        lines: &[Line],
+        least: usize,
+        is_rival: impl Fn(usize) -> bool,
+    ) -> Option<Faults> {
+        let found = self.guessed_title()?;
         let is_name = |text: &&str| {
             text.contains(char::is_alphabetic) && (text.contains(' ') || !text.contains(char::is_numeric))
         };
-        let rival = self.unused().find(|column| {
+        let rival = self.unused().filter(|column| is_rival(*column)).find(|column| {
             let values = values(lines, *column);
-            (self.usual_field(*column) == Some(Title) || languages::means(&self.names[*column], Title))
-                && distinct(lines, *column) > distinct(lines, found)
-                && values.iter().copied().filter(is_name).count() * 2 > values.len()
+            distinct(lines, *column) > least && values.iter().copied().filter(is_name).count() * 2 > values.len()
         })?;
         let mut remedies =
             Vec::from([rival, found].map(|column| self.remedy("title", column, "has the titles", lines)));

@@ -190,7 +190,8 @@ impl Run<'_> {
             };
             self.bar.set_length(self.planned.map_or(self.checked.rows, |planned| planned.counts.len() as u64));
             let bar = &self.bar;
-            let done = counts::count_all(&self.tools.store, wanted, &args.count, &mut self.tracker, |rows| {
+            let places = source.places();
+            let done = counts::count_all(&self.tools.store, wanted, &places, &args.count, &mut self.tracker, |rows| {
                 bar.set_position(rows)
             })
             .await;
@@ -200,7 +201,7 @@ impl Run<'_> {
                 Stopped::BelowHeld(rows) => Failure::refused(format_args!(
                     "more units are held than counted, so no stock of this part was set:\n{}\n{}; to continue, run this again \
                      when the holds have ended, or with --end-holds, which ends the newest ones; --accept-shortage records the missing units as owed",
-                    rows.lines_in(&source.name, &source.places()),
+                    rows.lines_in(&source.name, &places),
                     self.progress()
                 )),
                 Stopped::NotSaved(error) => self.with_progress(source.not_saved(&error)),

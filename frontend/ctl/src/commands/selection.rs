@@ -4,7 +4,7 @@ use std::{collections::HashSet, io::Read};
 
 use futures::{StreamExt, stream};
 use http_api::json::Item;
-use item_files::{Options, Sheet, find_items};
+use item_files::{Options, Outline, RawSheet, Sheet, find_items};
 use server_kit::text::shown;
 
 use super::Tools;
@@ -36,7 +36,12 @@ pub async fn items(tools: &Tools, selection: &Selection) -> Result<Vec<Item>, Fa
         Some(source) => match list_in(source)? {
             Some(list) if options == Options::default() => named = list,
             _ => {
-                let sheet = Sheet::open(source.again()?, &options).inspect(|sheet| source.set_places(sheet.places()));
+                let mut outline = Outline::default();
+                let sheet = RawSheet::read(source.again()?, &options)
+                    .and_then(|raw| raw.recognise(&options, &[], &mut outline))
+                    .inspect(|sheet| source.tell(&sheet.warnings()));
+                source.set_places(&outline.places);
+                source.print_notes();
                 entries = sheet.and_then(Sheet::keys).map_err(|faults| source.wrong(&faults))?;
             }
         },

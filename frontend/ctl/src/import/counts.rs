@@ -14,7 +14,7 @@ use std::{
 use futures::{StreamExt, stream};
 use http_api::json::{Counted, StockBatch, StockRow};
 use import_plan::{BATCH_ROWS, count_row, stored};
-use item_files::{KIT_QUANTITIES, StoredItem};
+use item_files::{KIT_QUANTITIES, Places, StoredItem};
 
 use super::{
     check::Faults,
@@ -67,6 +67,7 @@ pub type Wanted<'a> = Box<dyn Iterator<Item = Result<WantedCount, Unreadable>> +
 pub async fn count_all(
     store: &Store,
     mut rows: Wanted<'_>,
+    places: &Places,
     options: &CountOptions,
     tracker: &mut Tracker,
     mut report: impl FnMut(u64),
@@ -81,7 +82,7 @@ pub async fn count_all(
         if part.is_empty() {
             return Ok(());
         }
-        if count_part(store, &part, options, tracker).await? {
+        if count_part(store, &part, places, options, tracker).await? {
             tracker.stock_progress().pending = None;
             tracker.stock_progress().rows += part.len() as u64;
             tracker.save().map_err(Stopped::NotSaved)?;
@@ -105,6 +106,7 @@ fn next_part(rows: &mut Wanted<'_>) -> Result<Part, Unreadable> {
 async fn count_part(
     store: &Store,
     part: &Part,
+    places: &Places,
     options: &CountOptions,
     tracker: &mut Tracker,
 ) -> Result<bool, Stopped> {
@@ -124,7 +126,7 @@ async fn count_part(
     let is_kit = |wanted: &&WantedCount| current.get(&wanted.item_number).is_some_and(|(item, _)| item.is_kit());
     let skipped: Vec<_> = part.values().filter(is_kit).filter(|wanted| wanted.on_hand > 0).collect();
     if let Some(first) = skipped.first() {
-        warn(format_args!("{KIT_QUANTITIES}: {} (first in line {})", skipped.len(), first.line));
+        warn(format_args!("{KIT_QUANTITIES}: {} (first in line {})", skipped.len(), places.line(first.line)));
     }
     let count = |wanted: &WantedCount| {
         let &WantedCount { item_number, on_hand, ref location, is_shelf, without_committed, if_on_shelf, .. } = wanted;

@@ -40,7 +40,8 @@ pub async fn inquire<T>(
     result.map_err(|inquiry| {
         // Without titles, the user needs to see the columns to name them.
         let has_answers = inquiry.questions.iter().any(|question| !question.remedies.is_empty());
-        if outline.needs_review && !outline.has_titles() && !has_answers && !inquiry.choices.reading.is_delivery {
+        let lacks_titles = !outline.has_titles() && !has_answers && !inquiry.choices.reading.is_delivery;
+        if outline.needs_review && (lacks_titles || args.preview && inquiry.choices.asks) {
             note(describe(&source.name, &outline, FIRST_COLUMNS));
         }
         source.print_notes();

@@ -189,7 +189,8 @@ pub async fn needs_review(store: &Store, source: &Source, args: &Import) -> Resu
     if let Ok(raw) = open(source, &choices) {
         let known: Vec<_> = locations(store).await?.iter().map(Into::into).collect();
         // The reading that follows reports the errors.
-        let _ = reading(|| raw.recognise(&choices.reading, &known, &mut outline));
+        let sheet = reading(|| raw.recognise(&choices.reading, &known, &mut outline));
+        outline.needs_review = outline.needs_review || reading(|| sheet.is_ok_and(Sheet::has_identical_items));
     }
     Ok(outline.needs_review)
 }

@@ -4,7 +4,10 @@ use import_plan::{Inquiry, PLACEHOLDER, keeps_rows};
 use item_files::{Faults, Remedy};
 
 use super::source::Source;
-use crate::{failure::Failure, key::command_line};
+use crate::{
+    failure::Failure,
+    key::{command_line, without_token},
+};
 
 pub fn refusal(source: &Source, Inquiry { questions, arguments, .. }: &Inquiry) -> Failure {
     let is_about_delivery =
@@ -38,7 +41,7 @@ pub fn refusal(source: &Source, Inquiry { questions, arguments, .. }: &Inquiry) 
         let mut words: Vec<_> = std::env::args_os().map(|word| word.to_string_lossy().into_owned()).collect();
         let end = words.iter().position(|word| word == "--").unwrap_or(words.len());
         words.splice(end..end, arguments.clone());
-        text += &format!("\n{first}{step}:\n  {}", command_line(words));
+        text += &format!("\n{first}{step}:\n  {}", without_token(words));
     }
     Failure::refused(text)
 }

@@ -214,8 +214,9 @@ impl Source {
     pub fn changed(&self, at: &Unreadable) -> Failure {
         let Unreadable { line, why } = at;
         let name = &self.name;
+        let at = self.at(*line);
         Failure::refused(format_args!(
-            "{name}:{line}: {why}; {name} has changed during the import: restore it and run this again, or start over with \
+            "{at}: {why}; {name} has changed during the import: restore it and run this again, or start over with \
              --restart"
         ))
     }

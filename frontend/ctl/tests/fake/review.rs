@@ -215,3 +215,53 @@ fn an_interrupted_import_names_the_command_that_has_its_answers() {
     desk.script(printed_command(&interrupted)).expect(0).prints("1100 rows are in");
     assert_eq!(desk.store.state().item_numbers().len(), 1100);
 }
+
+#[test]
+fn identical_rows_are_settled_at_the_terminal() {
+    let desk = Desk::with("EAN,Name,Price\n4000000000013,Soap,2\n4000000000013,Soap,2\nno code,Mop,4\nno code,Rag,6\n");
+    desk.terminal(&import(""), &["a", "y"]).expect(0).prints("--identical-rows once --yes").prints("3 added");
+    let totals = Desk::with("Name,Price\nMug,2\nTotal,2\nPot,2\nTotal,2\n");
+    totals.terminal(&import(""), &[]).expect(0).prints("2 added");
+}
+
+#[test]
+fn a_printed_command_has_any_file_name_but_no_token() {
+    for option in ["--token s3cret", "--token=s3cret"] {
+        let desk = Desk::with("Vara,Price,Left\nMug,2,3\n");
+        fs::rename(desk.folder.path().join("items"), desk.folder.path().join("-it's $a=\"b\" c")).unwrap();
+        let start = format!("{} {option} import", env!("CARGO_BIN_EXE_catalogctl"));
+        let file = r#"-- '-it'\''s $a="b" c'"#;
+        let preview = desk.terminal(&format!("{start} --preview --column title=Vara {file}"), &[]).expect(1);
+        let stopped = desk.terminal(&format!("{start} {file}"), &["1=title 3=quantity", "n"]).expect(1);
+        let command = format!("export CATALOG_STORE_TOKEN=s3cret; {}", printed_command(&stopped));
+        desk.script(&command).expect(0).prints("1 added");
+        let screen = preview.prints("is read like this").prints("=CHOOSE").out + &stopped.out;
+        assert!(!screen.contains("s3cret"), "{screen}");
+    }
+}
+
+#[test]
+fn a_selection_names_the_sheets_of_its_errors_and_those_left_out() {
+    let desk = Desk::with("SKU,Name\nA,Mug\nB,Pot\n");
+    desk.script(&import("")).expect(0);
+    for command in ["withdraw", "change --topic Sale"] {
+        let command = format!("{} {command} --preview --file items", env!("CARGO_BIN_EXE_catalogctl"));
+        desk.put_sheets(&[("One", "SKU,Stock,Location\nA,1,North"), ("Two", "SKU,Stock,Location\nB,1,South")]);
+        desk.script(&command).expect(0).says("add --sheets all");
+        desk.script(&format!("{command} --sheets all")).expect(1).says("items[One]:1: several locations");
+        desk.put_sheets(&[("One", "item_number,Stock\n1,1"), ("Two", "item_number,Stock\nx,1")]);
+        desk.script(&format!("{command} --sheets all")).expect(1).says("items[Two]:2: item_number");
+    }
+}
+
+#[test]
+fn a_resumed_count_names_the_sheet_of_an_item_that_has_become_a_kit() {
+    let rows = |cells: &str| (1..=1000).map(|number| format!("\nS{number},{cells}")).collect::<Vec<_>>().concat();
+    let desk = Desk::with(&format!("SKU,Name,Stock{}\nSIX,Pack,0", rows("Can,0")));
+    desk.script(&import("")).expect(0);
+    desk.put_sheets(&[("One", &format!("SKU,Stock{}", rows("5"))), ("Two", "SKU,Stock\nSIX,3")]);
+    desk.store.reply_with([Reply::ServeReads, Reply::LoseAnswer, Reply::Refuse(503, "unavailable", Some("3000"))]);
+    desk.script(&import("--sheets all --timeout 30")).expect(4);
+    run(&desk.store, "change sku:SIX --parts S1").expect(0);
+    desk.script(&import("--sheets all")).expect(0).says("(first in line 2 of the sheet \"Two\")");
+}

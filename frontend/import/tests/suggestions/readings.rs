@@ -97,6 +97,55 @@ fn a_category_is_not_taken_for_the_title() {
     assert_eq!(read("ID,Name,Item,Price\n1,Mug,M-1,2\n2,Mug,M-2,2\n", "").added, 2);
 }
 
+#[test]
+fn repeated_titles_under_the_more_usual_name_stop_no_script_but_row_numbers_do() {
+    let editions = "SKU,Title,Name,Price\nA,Dune,Frank Herbert,9\nB,Dune,F. Herbert,9\n";
+    assert_eq!(items(&read(editions, ""), "title"), ["Dune", "Dune"]);
+    warns(&read(editions, ""), "\"Name\" or \"Title\" may be the title");
+    assert_eq!(asked(&read(editions, "ask=true")), ["column=title=Name"]);
+    in_all_spellings("Item|Artículo|Price\n1|Sierra fina|9\n2|Lima|3", "", |read| {
+        assert_eq!(asked(&read)[0], "column=title=Artículo");
+    });
+    let untitled = read("SKU,Title,Artículo,Stock\nA,,Lima,3\n", "");
+    assert!(untitled.errors.iter().all(|error| !error.detail.contains("may be the title")), "{untitled:?}");
+}
+
+#[test]
+fn a_sheet_with_fewer_or_other_headings_is_not_left_out_silently() {
+    let book = xlsx_of(&[
+        ("Jam", cells("Name|Price|Stock|Notes|Shelf|Supplier\nPlum|3|4|new|top|Farm")),
+        ("Jars", cells("Name|Price|Stock\nTall jar|8|2")),
+        ("Lids", cells("Title|Price\nTin lid|1")),
+        ("Notes", cells("Call|the farm\nOrder|lids")),
+    ]);
+    warns(&read(&book, ""), "(1 in \"Jars\"): add --sheets all");
+    warns(&read(&book, ""), "left out (\"Lids\")");
+    assert_eq!(items(&read(&book, "sheets=all"), "title"), ["Plum", "Tall jar"]);
+    assert!(read(&book, "sheet=Jam").warnings.iter().all(|warning| !warning.contains("sheet")));
+}
+
+#[test]
+fn a_sheet_takes_neither_its_currency_nor_a_product_from_another() {
+    let book = |first: &str, second: &str| xlsx_of(&[("A", cells(first)), ("B", cells(second))]);
+    for heading in ["Price (EUR)", "Price"] {
+        let mixed = read(book(&format!("Name|{heading}\nMug|2"), "Name|Price (USD)\nPot|3"), "sheets=all");
+        assert!(mixed.errors[0].detail.contains("currency may differ"), "{mixed:?}");
+    }
+    assert_eq!(read(book("Name|Price (EUR)\nMug|2", "Name|PRICE EUR\nPot|3"), "sheets=all").added, 2);
+    let untitled = read(book("Name|Size|Price\nMug|S|2\n|M|3", "Name|Size|Price\n|L|9"), "sheets=all");
+    assert_eq!((untitled.errors[0].sheet.as_deref(), untitled.error_count), (Some("B"), 1));
+}
+
+#[test]
+fn a_barcode_of_letters_stays_a_barcode() {
+    let barcodes =
+        |rows: &str, query| items(&read(format!("SKU,Name,Barcode,Stock,Location\n{rows}"), query), "barcode");
+    let mixed = "A,Mug,MUG-RED,1,North\nA,Mug,MUG-RED,2,South\nB,Pot,4000000000013,1,North\nC,Pan,n/a,1,North\n";
+    assert_eq!(barcodes(mixed, "locations=sum"), ["MUG-RED", "4000000000013", "-"]);
+    assert_eq!(barcodes("A,Mug,MUG RED,1,\nB,Pot,POT BLUE,1,\n", ""), ["MUG RED", "POT BLUE"]);
+    assert_eq!(barcodes("A,Mug,none,1,\nB,Pot,none,1,\n", ""), ["-", "-"]);
+}
+
 fn sheets() -> Vec<u8> {
     xlsx_of(&[
         ("Jam", cells("Name|Price|Stock\nPlum|3.5|4\nFig|3|6\nTotal||10")),
@@ -182,6 +231,7 @@ fn a_column_whose_values_repeat_is_not_guessed_to_be_the_sku() {
     let table = "artnr1|Bezeichnung|ArtNr|Preis\n7-1|Knopf grün|7|2.5\n7-2|Knopf blau|7|2.5\n8-1|Öse|NULL|1.2";
     in_all_spellings(table, "", |read| {
         assert!(!read.meanings.contains_key("sku") && read.errors[0].detail.contains("values repeat"), "{read:?}");
+        assert_eq!(asked(&read)[0], "column=sku=artnr1");
     });
     in_all_spellings(table, "headers=translated&column=sku=artnr1&column=none=ArtNr", |read| {
         assert_eq!(items(&read, "sku"), ["7-1", "7-2", "8-1"]);
