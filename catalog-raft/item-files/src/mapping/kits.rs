@@ -45,17 +45,19 @@ impl Mapping {
             let number = text.trim_matches([' ', 'x', 'X', '×', '*', ':', '=', '(', ')']);
             !number.is_empty() && number != text && is_digits(number)
         };
-        let is_miswritten = |part: &str| {
+        let is_miswritten = |part: &str, own: &str| {
+            let is_other = |text: &str| is_sku(text) && text != own;
             let mut halves = part.char_indices().map(|(at, _)| part.split_at(at));
             part.len() <= 2 * MAX_IDENTIFIER
                 && !has_multiplier(part)
                 && !is_sku(part)
-                && halves.any(|(one, other)| is_sku(one) && is_quantity(other) || is_quantity(one) && is_sku(other))
+                && halves.any(|(one, other)| is_other(one) && is_quantity(other) || is_quantity(one) && is_other(other))
         };
         let mut faults = Faults { has_one_cause: true, ..Faults::default() };
         for line in lines.iter().filter(|line| !self.has_units(line)) {
+            let own = self.text(line, Field::Sku).trim_start_matches('\'');
             if let Some(cell) = line.cell(column)
-                && cell.text().split([';', ',', '+', '\n']).map(str::trim).any(is_miswritten)
+                && cell.text().split([';', ',', '+', '\n']).map(str::trim).any(|part| is_miswritten(part, own))
             {
                 faults
                     .add(line.number, format!("{}: write the parts of a kit as in 6 x CAN; 1 x BOX", self.quote(cell)));

@@ -215,6 +215,7 @@ fn a_kit_in_another_notation_is_refused_and_a_skipped_field_is_warned_of() {
         });
     }
     assert_eq!(rows(&read(table("6 x ALE2").replace('|', ","), ""))[1], "Pack: €9.00, a kit of 6 x ALE2, SKU \"SIX\"");
+    assert_eq!(read(table("SIX 20").replace('|', ","), "").added, 2);
     let puzzle = table("500 pieces").replace('|', ",");
     warns(&read(&puzzle, ""), "\"parts\" is skipped");
     assert!(read(&puzzle, "column=parts=").warnings.iter().all(|warning| !warning.contains("parts")));
