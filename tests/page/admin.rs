@@ -5,6 +5,7 @@ mod baskets;
 mod bulk;
 mod bulk_pairs;
 mod channels;
+mod counter;
 mod counting;
 mod import;
 mod items;
@@ -34,6 +35,8 @@ use crate::{
 };
 
 const ENTER: char = '\u{E007}';
+/// End and Enter. WebDriver types at a scanner's speed, and a key that no scanner sends marks the text as a person's.
+const TYPED_ENTER: &str = "\u{E010}\u{E007}";
 const VIEW: &str = "#admin-view";
 const DIALOG: &str = "#admin-dialog";
 const SEARCH: &str = "#admin-search";
@@ -108,7 +111,7 @@ impl Admin {
 
     async fn sign_in(&self, token: &str) {
         self.choose("Sign in").await;
-        self.type_into("#token input", &format!("{token}{ENTER}")).await;
+        self.type_into("#token input", &format!("{token}{TYPED_ENTER}")).await;
         self.sees(VIEW, "Signed in as").await;
     }
 
@@ -146,9 +149,9 @@ impl Admin {
         self.choose(label).await;
     }
 
-    /// Replaces the text of a field.
+    /// Replaces the text of a field, and presses End, so that a later Enter does not make the text a scan.
     async fn fill(&self, name: &str, text: &str) {
-        self.type_into(&format!(".admin [name={name}]"), &format!("\u{E009}a\u{E000}\u{E003}{text}")).await;
+        self.type_into(&format!(".admin [name={name}]"), &format!("\u{E009}a\u{E000}\u{E003}{text}\u{E010}")).await;
     }
 
     /// Chooses an option of a menu by its value.
@@ -172,7 +175,7 @@ impl Admin {
     }
 
     async fn search(&self, text: &str) {
-        self.type_into(SEARCH, &format!("\u{E009}a\u{E000}{text}{ENTER}")).await;
+        self.type_into(SEARCH, &format!("\u{E009}a\u{E000}{text}{TYPED_ENTER}")).await;
     }
 
     async fn submit(&self) {

@@ -42,13 +42,12 @@ function itemCell(order, report, line, locations) {
   const kit = order.basket?.find((one) => one.parts && one.item_number === number);
   const item = kit ?? order.lines.find((one) => one.item_number === number);
   const remarks = [
-    item?.sku ?? line.sku ?? line.source_id,
-    line.id && `line ${isolated(line.id)}`,
-    line.location && `at ${isolated(locationName(locations, line.location))}`,
+    [item?.sku ?? line.sku ?? line.source_id, line.id && `line ${isolated(line.id)}`].filter(Boolean).join(", "),
+    line.location && `At ${isolated(locationName(locations, line.location))}`,
     toShipRemark(order, report, line, locations),
     line.shipped && `${count(line.shipped)} reported as shipped`,
     line.returned && `${count(line.returned)} returned`,
-    line.unmatched && !awaitsItem(order, line) && "no item here, so not in the total",
+    line.unmatched && !awaitsItem(order, line) && "No item here, so not in the total",
   ];
   const marks = [
     awaitsItem(order, line) && badge("Unmatched", "warn"),
@@ -59,7 +58,7 @@ function itemCell(order, report, line, locations) {
   return [
     number ? variantLink(item ?? { item_number: number, title }) : title,
     ...marks.flatMap((mark) => (mark ? [" ", mark] : [])),
-    h("div", { class: "muted" }, remarks.filter(Boolean).join(" · ")),
+    ...remarks.filter(Boolean).map((remark) => h("div", { class: "muted" }, remark)),
     kit?.parts && h("div", { class: "kit-part muted" }, `Each: ${partsText(kit.parts)}`),
   ];
 }
@@ -107,6 +106,6 @@ export function reportedLines(order, report, locations) {
  */
 export const channelFacts = ({ channel, reference, reported }, mayList) => [
   ["Channel", channel && mayList ? link(channel, "orders", { channel }) : channel],
-  [reported ? "Channel’s number" : "Your number", reference],
+  [reported ? "Channel’s number" : "Order number", reference],
   ["Sold there", reported?.sold_at && dateTime(reported.sold_at)],
 ];

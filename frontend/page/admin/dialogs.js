@@ -1,9 +1,10 @@
 //! Modal dialogs and forms. They are outside the self-refreshing panels, so a refresh never disturbs typing.
 
-import { byId, h, setAttr, setText } from "../dom.js";
+import { byId, h, many, setAttr, setText } from "../dom.js";
 import { Invalid } from "./fields.js";
 import { isolateQuoted } from "./format.js";
 import { Problem } from "./requests.js";
+import { reportUnused, takeScans } from "./scan/routing.js";
 import { actions, button, toast } from "./widgets.js";
 import { Unconfirmed, send } from "./writes.js";
 
@@ -31,7 +32,7 @@ export function openDialog(title, ...content) {
       focused.focus({ preventScroll: true });
     }
   };
-  // Do not submit the form on the Enter that a barcode scanner sends after a code, or on an auto-repeated Enter.
+  // Do not submit the form on an auto-repeated Enter, or after a code from a scanner that is as slow as a person.
   const onkeydown = (/** @type {KeyboardEvent & {target: Element}} */ event) => {
     if (event.key === "Enter" && (event.repeat || event.target.matches("[data-scanned]"))) event.preventDefault();
   };
@@ -57,10 +58,12 @@ export function openDialog(title, ...content) {
  *   or a promise if it must read first. May throw `Invalid`
  * @param {(problem: Problem) => string | undefined | Promise<string | undefined>} [form.explain] a better message for a
  *   refusal
- * @param {(answer: any) => void} [form.onDone]
+ * @param {(answer: any, late: string[]) => void} [form.onDone] may take codes out of `late`, the scans that came while
+ *   the form was saving. The user is told about the rest
+ * @param {(code: string) => void} [form.onScan] takes the scans that no field for codes takes
  * @returns {HTMLDialogElement}
  */
-export function openForm({ title, intro, preview, fields = [], submit, dismiss = "Cancel", isDestructive, write, explain, onDone }) {
+export function openForm({ title, intro, preview, fields = [], submit, dismiss = "Cancel", isDestructive, write, explain, onDone, onScan }) {
   const inputs = h("fieldset", { class: "fields", hidden: fields.length === 0 }, fields.map(({ element }) => element));
   const alert = h("p", { class: "refusal", role: "alert" });
   const main = h("button", { type: "submit", class: isDestructive ? "primary danger" : "primary" }, submit);
@@ -72,9 +75,14 @@ export function openForm({ title, intro, preview, fields = [], submit, dismiss =
    */
   let open = null;
   let isSending = false;
+  /** @type {string[]} */
+  const late = [];
+  const waiting = h("p", { class: "notice", role: "status" });
 
   const draw = () => {
     inputs.disabled = isSending || open !== null;
+    if (!inputs.disabled && dialog.open) late.splice(0).forEach((code) => onScan?.(code));
+    setText(waiting, late.length ? `${many(late.length, "scan")} came too late to be saved with this.` : "");
     setAttr(main, "aria-disabled", isSending && "true");
     setText(main, isSending ? "Saving…" : open ? "Try again" : submit);
     setText(other, open ? "Close" : dismiss);
@@ -93,7 +101,7 @@ export function openForm({ title, intro, preview, fields = [], submit, dismiss =
       if (!dialog.open) return;
       draw();
       const answer = await send(open);
-      if (dialog.open) onDone?.(answer);
+      if (dialog.open) onDone?.(answer, late);
       dialog.close();
     } catch (error) {
       if (!(error instanceof Invalid || error instanceof Problem || error instanceof Unconfirmed)) throw error;
@@ -106,7 +114,14 @@ export function openForm({ title, intro, preview, fields = [], submit, dismiss =
     }
   };
   const dialog = openDialog(title, h("form", { novalidate: true, onsubmit },
-    intro && h("p", { id: "admin-dialog-intro" }, isolateQuoted(intro)), preview, inputs, h("div", { class: "dialog-foot" }, alert, actions(other, main))));
+    intro && h("p", { id: "admin-dialog-intro" }, isolateQuoted(intro)), preview, inputs, h("div", { class: "dialog-foot" }, onScan && waiting, alert, actions(other, main))));
+  if (onScan) {
+    takeScans(dialog, (code) => {
+      late.push(code);
+      draw();
+    });
+    dialog.addEventListener("close", () => reportUnused(...late.splice(0)));
+  }
   setAttr(dialog, "aria-describedby", intro && "admin-dialog-intro");
   if (isDestructive) other.focus();
   else inputs.querySelector("[inputmode=numeric]:focus")?.select();

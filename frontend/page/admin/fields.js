@@ -11,6 +11,7 @@ import { button } from "./widgets.js";
  * @property {string} label
  * @property {HTMLElement} element
  * @property {() => any} read returns the value for the API, or `null` if the field is empty. Throws `Invalid`
+ * @property {() => any} [peek] is like `read`, but shows no error, and returns `undefined` for invalid input
  * @property {() => boolean} isChanged
  * @property {(value: any) => string} describe formats a value for a message
  */
@@ -61,9 +62,17 @@ function field(name, label, { hint = "", id = `field-${name}`, ...attributes }, 
       throw new Invalid();
     }
   };
+  const peek = () => {
+    try {
+      return parse(input.value.trim(), input);
+    } catch (error) {
+      if (error instanceof Invalid) return undefined;
+      throw error;
+    }
+  };
   const isChanged = () => input.value !== initial || input.checked !== input.defaultChecked || input.validity.badInput;
   const element = h("div", { class: "field", "data-field": name }, h("label", { for: id }, h("bdi", {}, label)), input, note);
-  return { name, label, element, read, isChanged, describe };
+  return { name, label, element, read, peek, isChanged, describe };
 }
 
 /** @type {(field: Field) => HTMLInputElement} */
@@ -100,7 +109,7 @@ export const checkField = (name, label, checked, hint) =>
  * @returns {Field & {ask: () => void, dependsOn: (fields: Field[]) => void}}
  */
 export function shortageField() {
-  const box = checkField("accept_shortage", "Record the missing units as owed", false, "Their orders and holds stay, and the next units that become free go to them.");
+  const box = checkField("accept_shortage", "Record the missing units as owed", false, "Their orders and holds stay, and the next units that become available go to them.");
   box.element.hidden = true;
   const withdraw = () => {
     box.element.hidden = true;
@@ -178,6 +187,22 @@ export function amountField(name, label, attributes, own = undefined) {
   return field(name, code ? `${label} (${code})` : label, { inputmode: "decimal", ...attributes },
     (text) => (text || attributes.required ? parseMoney(text, "an amount", own) : null));
 }
+
+/**
+ * Creates the field for a discount, as an amount or a percentage. Its value is a function from the sum of the lines to
+ * the amount off. Half a cent is rounded up, in the customer's favour.
+ * @type {() => Field}
+ */
+export const discountField = () => field("discount", "Discount", { hint: "An amount, or a percentage such as 10%." }, (text) => {
+  if (!text) return null;
+  if (!text.endsWith("%")) {
+    const amount = parseMoney(text, "a percentage such as 10%, or an amount");
+    return () => amount;
+  }
+  const hundredths = parseAmount(text.slice(0, -1), 2);
+  if (hundredths === null || hundredths > 10_000) invalid("Enter a percentage from 0% to 100%, with up to two decimals.");
+  return (/** @type {number} */ sum) => Number((BigInt(sum) * BigInt(hundredths) + 5000n) / 10_000n);
+});
 
 /** @type {(name: string, label: string, time: string | undefined, hint: string) => Field} */
 export function futureTimeField(name, label, time, hint) {

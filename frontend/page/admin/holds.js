@@ -76,7 +76,7 @@ export function holdsPage(page) {
     hasTokens() && holdersPanel(page).element,
     h("div", { class: "card" },
       h("div", { class: "filters" },
-        filters.input("item", "Item", { placeholder: "SKU or #number" }),
+        filters.item(),
         (hasTokens() || query.by) && filters.input("by", "Token name", { placeholder: "All", size: 12, autocapitalize: "off", spellcheck: "false" }),
         filters.select("state", "Show", [["", "Live holds"], ["waiting", "Waiting list"]])),
       list.element),

@@ -26,12 +26,22 @@ const distinct = (items) => [...new Map(items.map((item) => [item.item_number, i
 const numberIn = (text) => /^#([1-9]\d{0,15})$/.exec(text)?.[1];
 
 /**
+ * Returns the barcodes to look up for a scan. Scanners send a UPC-A with or without the leading zero of its EAN-13
+ * form.
+ * @type {(code: string) => string[]}
+ */
+export function barcodesFor(code) {
+  if (/^\d{12}$/.test(code)) return [code, `0${code}`];
+  return /^0\d{12}$/.test(code) ? [code, code.slice(1)] : [code];
+}
+
+/**
  * Finds the items whose SKU, barcode or number (written like "#12") equals `code`.
  * @type {(code: string, filter?: Query, signal?: AbortSignal) => Promise<Item[]>}
  */
 export async function byCode(code, filter = {}, signal = undefined) {
   const numbers = numberIn(code);
-  const queries = [{ sku: code }, { barcode: code }, ...(numbers ? [{ numbers }] : [])];
+  const queries = [{ sku: code }, ...barcodesFor(code).map((barcode) => ({ barcode })), ...(numbers ? [{ numbers }] : [])];
   const found = await Promise.all(queries.map((query) => getItems({ ...filter, ...query }, signal)));
   return distinct(found.flatMap(({ rows }) => rows));
 }

@@ -2,13 +2,14 @@
 //! card.
 
 import { count, h } from "../dom.js";
+import { money } from "../settings.js";
 import { partsText } from "../sold.js";
 import { may } from "./access.js";
-import { openForm } from "./dialogs.js";
+import { ItemLines } from "./counter/item-lines.js";
+import { openLineForm } from "./counter/line-form.js";
 import { MAX_BYTES, checkField, invalid, priceField, textField, valuesOf } from "./fields.js";
 import { stockOf } from "./item-cells.js";
 import { getItem } from "./item-forms.js";
-import { ItemRows } from "./item-rows.js";
 import { locationName } from "./locations.js";
 import { findByNumbers } from "./scan/lookup.js";
 import { topicField } from "./topics.js";
@@ -19,12 +20,20 @@ import { address, badge, button, card, itemLink, muted, stats, table, variantLin
 
 const ABOUT = "A kit has no stock of its own: selling it takes its parts.";
 
-/** @type {(rows: import("./item-rows.js").ItemRow[]) => import("./types.js").UnitsOfItem[]} */
-function partsIn(rows) {
-  const kit = rows.find(({ item }) => item.parts)?.item;
-  if (kit) invalid(`“${kit.title}” is a kit, so it cannot be a part. Enter its parts instead.`);
-  return rows.map(({ item, quantity }) => ({ item_number: item.item_number, quantity }));
+/**
+ * Waits for the scans that are being looked up. Throws `Invalid` at once for a malformed field.
+ * @type {(lines: ItemLines) => Promise<import("./types.js").UnitsOfItem[]>}
+ */
+function partsIn(lines) {
+  lines.read();
+  return lines.entry.settle().then(() => lines.read().map(({ item, quantity }) => ({ item_number: item.item_number, quantity })));
 }
+
+/** @type {(lines: ItemLines) => () => string[][]} */
+const sumOf = (lines) => () => {
+  const sum = lines.sum();
+  return [["Parts alone", sum === undefined ? "–" : money(sum)]];
+};
 
 export function addKit() {
   const code = { "data-scanned": true, maxBytes: MAX_BYTES.identifier };
@@ -35,16 +44,16 @@ export function addKit() {
     textField("sku", "SKU", "", code),
     textField("barcode", "Barcode", "", code),
   ];
-  const rows = new ItemRows("Parts of one kit", "Add part");
+  const rows = new ItemLines("kit");
   const active = checkField("on_sale", "Active", true, "If off, it is hidden from the shop.");
-  openForm({
+  openLineForm(rows.entry, sumOf(rows), {
     title: "Add kit",
     intro: `For a pack or a gift box. ${ABOUT}`,
     fields: [...fields, rows, active],
     submit: "Add kit",
     write: () => {
       const values = valuesOf([...fields, active]);
-      return rows.read().then(partsIn).then((parts) => {
+      return partsIn(rows).then((parts) => {
         if (parts.length === 0) invalid("Enter at least one part.");
         return { method: "POST", path: "/v1/items", body: { ...values, parts }, done: `Added “${values.title}”.` };
       });
@@ -62,9 +71,9 @@ export const canBecomeKit = (item) => !(item.parts || item.on_hand || item.held 
 
 /** @param {Item} item a kit, or an item that is to become one */
 export function editParts(item) {
-  const rows = new ItemRows("Parts of one kit", "Add part", { parts: item.parts });
+  const rows = new ItemLines("kit", { parts: item.parts });
   let seen = item.parts;
-  openForm({
+  openLineForm(rows.entry, sumOf(rows), {
     title: item.parts ? "Edit parts" : "Make it a kit",
     intro: item.parts
       ? "Orders and holds keep the parts that they have."
@@ -72,7 +81,7 @@ export function editParts(item) {
       : ABOUT,
     fields: [rows],
     submit: "Save",
-    write: () => rows.read().then(partsIn).then((parts) => {
+    write: () => partsIn(rows).then((parts) => {
       if (parts.length === 0 && !seen) invalid("Enter at least one part.");
       const if_unchanged = { parts: (seen ?? []).map(({ item_number, quantity }) => ({ item_number, quantity })) };
       const done = parts.length ? `Saved the parts of “${item.title}”.` : `“${item.title}” is no longer a kit.`;

@@ -91,6 +91,11 @@ export class Filters {
     return control;
   }
 
+  /** @returns {HTMLElement} the filter for an item, which takes scans */
+  item() {
+    return this.input("item", "Item", { placeholder: "SKU or #number", "data-scanned": true });
+  }
+
   /** @type {(name: string, label: string, attributes: object) => HTMLElement} */
   input(name, label, attributes) {
     return h("label", {}, label, this.#bind(name, h("input", { autocomplete: "off", ...attributes })));
@@ -124,7 +129,7 @@ export class Filters {
     const onsubmit = async (/** @type {Event} */ event) => {
       event.preventDefault();
       this.apply();
-      // Select the text, so that the next scanned code replaces it.
+      // Select the text, so that the next search replaces it.
       input.select();
       const text = input.value.trim();
       try {
@@ -135,7 +140,7 @@ export class Filters {
         toast(error.message);
       }
     };
-    return h("form", { role: "search", onsubmit }, input);
+    return h("form", { role: "search", onsubmit, onscan: onsubmit }, input);
   }
 }
 

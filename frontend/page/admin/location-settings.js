@@ -12,7 +12,7 @@ import { actions, button, card, link, table } from "./widgets.js";
 /** @typedef {import("./types.js").Location} Location */
 
 /** @type {Record<string, string>} */
-const SELLS = { always: "Sells to all orders", "when-named": "Sells when an order names it", never: "Does not sell" };
+const SELLS = { always: "Sells to all orders", "when-named": "Sells only if an order chooses it", never: "Does not sell" };
 
 /** @type {(all: Location[], location?: Location) => void} */
 function editLocation(all, location) {

@@ -3,13 +3,13 @@
 import { count, h, isolated } from "../dom.js";
 import { choiceField } from "./fields.js";
 import { get } from "./requests.js";
-import { muted, table } from "./widgets.js";
+import { table } from "./widgets.js";
 
 /** @typedef {import("./types.js").Location} Location */
 /** @typedef {import("./types.js").LocationStock} LocationStock */
 
 /** @type {Record<string, string>} */
-const REMARKS = { "when-named": " only when named", never: " not for sale" };
+const REMARKS = { "when-named": "Sells only if an order chooses it", never: "Does not sell" };
 
 /**
  * Reads the shop's locations. Returns an empty list if `isNeeded` is false, or if the shop has only one location.
@@ -55,10 +55,8 @@ export const origins = (locations, units) => units.map(({ location, quantity }) 
 
 /** @type {(item: import("./types.js").Item, locations: Location[]) => HTMLElement} */
 export function stockTable(item, locations) {
-  const name = (/** @type {LocationStock} */ { location }) => {
-    const remark = REMARKS[locations.find((one) => one.code === location)?.sells ?? ""];
-    return [locationName(locations, location), remark && muted(remark)];
-  };
+  const remark = (/** @type {LocationStock} */ { location }) => REMARKS[locations.find((one) => one.code === location)?.sells ?? ""];
+  const name = (/** @type {LocationStock} */ row) => [locationName(locations, row.location), remark(row) && h("div", { class: "hint" }, remark(row))];
   /** @type {import("./widgets.js").Column<LocationStock>[]} */
   const first = item.on_shelf === undefined
     ? [["On hand", (row) => count(row.on_hand), "number"]]
@@ -69,6 +67,6 @@ export function stockTable(item, locations) {
   return table("Stock by location", [
     ["Location", name, "text"],
     ...first,
-    ["Free", (row) => count(row.available), "number"],
+    ["Available", (row) => [count(row.available), remark(row) && row.available > 0 && h("div", { class: "hint" }, "set aside")], "number"],
   ], item.locations ?? [], (row) => row.location);
 }

@@ -5,6 +5,7 @@ import { hasShipments, loadSettings, onSettings, refreshSettings } from "../sett
 import { onToken } from "../token.js";
 import { account, loadAccess, locked, may } from "./access.js";
 import { AddressBar } from "./address-bar.js";
+import { startSale } from "./counter/new-order.js";
 import { closeDialog } from "./dialogs.js";
 import { holdsPage } from "./holds.js";
 import { icon } from "./icons.js";
@@ -18,7 +19,9 @@ import { overviewPage } from "./overview.js";
 import { isPacker, packingPage, toShipPage } from "./packing/to-ship.js";
 import { reportsPage } from "./reports/page.js";
 import { Problem } from "./requests.js";
+import { guardScans } from "./scan/guard.js";
 import { scanPage } from "./scan/page.js";
+import { forgetUnusedScans } from "./scan/routing.js";
 import { settingsPage } from "./settings.js";
 import { warningNotices } from "./warnings.js";
 import { webhooksPage } from "./webhooks.js";
@@ -50,16 +53,15 @@ const OVERVIEW = "overview";
 const RETRY_MS = 2000;
 
 const STYLES = [
-  "/page/admin/admin.css", "/page/admin/scan/scan.css", "/page/admin/product-form/product-form.css", "/page/admin/packing/packing.css",
-  "/page/admin/reports/reports.css", "/page/admin/import/import.css",
+  "/page/admin/admin.css", "/page/admin/counter/counter.css", "/page/admin/scan/scan.css", "/page/admin/product-form/product-form.css",
+  "/page/admin/packing/packing.css", "/page/admin/reports/reports.css", "/page/admin/import/import.css",
 ];
 const stylesLoaded = Promise.all(
   STYLES.map((href) => new Promise((resolve) => document.head.append(h("link", { rel: "stylesheet", href, onload: resolve, onerror: resolve })))),
 );
 
 /**
- * Redirects typing outside of input fields to the search box. Otherwise the Enter at the end of a scan would press the
- * focused button, such as the previous item's Receive button.
+ * Redirects typing outside of input fields to the search box.
  * @param {KeyboardEvent} event
  */
 function typeToSearch({ key, ctrlKey, metaKey, altKey, target }) {
@@ -93,7 +95,9 @@ export class Admin {
       refreshPanels();
       if (this.#hasAccess) this.#drawSidebar();
     });
+    guardScans();
     addEventListener("keydown", typeToSearch);
+    addEventListener("keydown", startSale);
   }
 
   /** Shows the page of the current address. */
@@ -105,6 +109,7 @@ export class Admin {
 
   close() {
     closeDialog();
+    forgetUnusedScans();
     this.#visit.abort();
     this.#hasAccess = false;
     this.#content.replaceChildren();

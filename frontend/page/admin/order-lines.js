@@ -5,7 +5,7 @@ import { money } from "../settings.js";
 import { partsOf, soldLines, unitPrice } from "../sold.js";
 import { balance } from "./format.js";
 import { origins } from "./locations.js";
-import { netOf, returnedTotal, unitsIn } from "./purchases.js";
+import { needsId, netOf, returnedTotal, unitsIn } from "./purchases.js";
 import { takenBackTotal } from "./reported.js";
 import { facts, muted, table, variantLink } from "./widgets.js";
 
@@ -35,29 +35,37 @@ function toShipRemark(order, line, number) {
   return `${count(units)} to ship${sharing.length > 1 ? " in the whole order" : ""}`;
 }
 
-/** @type {(line: SoldLine, currency?: string) => unknown[]} */
-const amountRemarks = ({ id, list_cost, discount, returned_total, refunded }, currency) => (id === undefined ? [] : [
-  `line ${isolated(id)}`,
-  list_cost !== undefined && `list price ${money(list_cost, currency)}`,
-  discount && `${money(discount, currency)} discount`,
-  returned_total && `returns worth ${money(returned_total, currency)}`,
-  refunded && `${money(refunded, currency)} refunded`,
-]);
+/** @type {(line: SoldLine, currency?: string) => string} */
+function priceRemark({ quantity, total, list_cost, discount = 0 }, currency) {
+  const isListed = list_cost === undefined || list_cost * quantity === total + discount;
+  const list = isListed ? "" : `The list price was ${money(list_cost, currency)}${quantity > 1 ? " each" : ""}. `;
+  return `${list}${discount ? `${money(total + discount, currency)} less ${money(discount, currency)} discount` : ""}`.trim();
+}
+
+/** @type {(row: Row, currency?: string) => string} */
+function returnRemark({ line, part }, currency) {
+  const { returned } = part ?? line;
+  const worth = !part && line.returned_total ? money(line.returned_total, currency) : "";
+  if (returned) return `${count(returned)} returned${worth && (line.parts ? `. Its returns are worth ${worth}` : ` for ${worth}`)}`;
+  return worth && `Parts returned for ${worth}`;
+}
 
 /** @type {(order: Order, row: Row, locations: Location[]) => HTMLElement} */
 function itemCell(order, { line, part }, locations) {
-  const { item_number, sku, returned } = part ?? line;
+  const { item_number, sku } = part ?? line;
+  const sources = locations.length ? origins(locations, sourcesOf(order, line, item_number)) : "";
   const remarks = [
-    sku,
-    locations.length && origins(locations, sourcesOf(order, line, item_number)),
+    [sku && isolated(sku), !part && needsId(order, line) && `line ${isolated(line.id)}`].filter(Boolean).join(", "),
+    sources && `Sold ${sources}`,
     toShipRemark(order, line, item_number),
-    returned && `${count(returned)} returned`,
-    ...(part ? [] : amountRemarks(line, order.currency)),
+    !part && priceRemark(line, order.currency),
+    returnRemark({ line, part }, order.currency),
+    !part && line.refunded && `${money(line.refunded, order.currency)} refunded`,
   ];
   // A kit part's options are only in `order.lines`, not in the basket.
   const named = part ? order.lines.find((row) => row.item_number === item_number) ?? part : line;
   return h("div", { class: part && "kit-part" },
-    variantLink(named), h("div", { class: "muted" }, remarks.filter(Boolean).join(" · ")));
+    variantLink(named), remarks.filter(Boolean).map((remark) => h("div", { class: "muted" }, remark)));
 }
 
 /** @type {(order: Order, locations: Location[]) => HTMLElement} */

@@ -4,75 +4,32 @@ import { h, many } from "../dom.js";
 import { money } from "../settings.js";
 import { may } from "./access.js";
 import { channelFacts, reportedLines } from "./channel-order.js";
+import { outcomeNotice } from "./counter/outcome.js";
+import { returnItems } from "./counter/return-form.js";
 import { openForm } from "./dialogs.js";
-import { checkField, choiceField, invalid, reasonField, selectField, valuesOf } from "./fields.js";
+import { choiceField, reasonField, valuesOf } from "./fields.js";
 import { Filters } from "./lists.js";
 import { Panel, patch } from "./live.js";
-import { loadLocations, locationChoices } from "./locations.js";
+import { loadLocations } from "./locations.js";
 import { orderSums, soldTable } from "./order-lines.js";
 import { orderTimeline } from "./order-timeline.js";
 import { newWarningRemark, warningsCard } from "./order-warnings.js";
 import { orderSearch } from "./orders.js";
-import { customerOf, goodsOf, netOf, orderName, orderStatus, returnedTotal, unitsIn } from "./purchases.js";
+import { customerOf, goodsOf, netOf, orderName, orderStatus, unitsIn } from "./purchases.js";
 import { refundOrder } from "./refund.js";
 import { get, unlessMissing } from "./requests.js";
-import { returnChoosers } from "./return-lines.js";
 import { shipmentCards } from "./shipments.js";
 import { reallocate, shipOrder } from "./shipping.js";
 import { waitingNotice } from "./waiting-orders.js";
 import { actions, button, card, facts, link, titleBar, toast } from "./widgets.js";
 
 /** @typedef {import("./types.js").Order} Order */
-/** @typedef {import("./types.js").Location} Location */
 
 /** @type {(order: Order) => number} The units that the customer still has. */
 const unitsKept = (order) => unitsIn(order.lines) - unitsIn(order.returned);
 
 /** @type {(units: number, amount: number, order: Order) => string} */
 const summary = (units, amount, { currency }) => `${many(units, "unit")} worth ${money(amount, currency)}`;
-
-/** @type {(order: Order, locations: Location[]) => void} */
-function returnItems(order, locations) {
-  const choosers = returnChoosers(order);
-  const cap = order.refunded ? ` After the refunds of ${money(order.refunded, order.currency)}, a return is worth at most what is left.` : "";
-  const isMixed = order.fulfilment === "partly-shipped";
-  const which = choiceField("unshipped", "These units", [["no", "Were shipped, and have come back"], ["yes", "Were not shipped"]], "Say whether these units were shipped.");
-  const restock = checkField("restock", "Put back into stock", true, "Turn this off for damaged or missing goods.");
-  const loss = selectField("missing", "The unshipped units", [["", "Not known"], ["yes", "Were not found"], ["no", "Are damaged"]]);
-  const hasUnshipped = unitsIn(order.to_ship) > 0;
-  const showLoss = () => (loss.element.hidden = !hasUnshipped || restock.read() || (isMixed && which.element.querySelector("select")?.value !== "yes"));
-  [restock, which].forEach(({ element }) => element.addEventListener("change", showLoss));
-  showLoss();
-  const options = [
-    ...(isMixed ? [{ ...which, read: () => which.read() === "yes" }] : []),
-    restock,
-    { ...loss, read: () => (loss.element.hidden || !loss.read() ? null : loss.read() === "yes") },
-    ...(locations.length && order.fulfilment !== "unshipped" ? [selectField("location", isMixed ? "Location of shipped units" : "Location", [["", "Where they came from"], ...locationChoices(locations)])] : []),
-    reasonField("too small"),
-  ];
-  openForm({
-    title: `Return items of order ${orderName(order)}`,
-    intro: `The store records the return. Refund the money with your payment provider.${cap}`,
-    fields: [...choosers, ...options],
-    submit: "Return",
-    write: () => {
-      const lines = choosers.flatMap(({ read }) => read()).filter(({ quantity }) => quantity > 0);
-      if (lines.length === 0) invalid("Enter how many units come back.");
-      const { missing, ...values } = valuesOf(options);
-      const plain = { lines, ...values };
-      const guarded = { ...plain, if_returned: unitsIn(order.returned) };
-      const olderBodies = missing === undefined ? [plain] : [guarded, plain];
-      const done = `Returned items from order ${orderName(order)}.`;
-      return { method: "POST", path: `/v1/orders/${order.id}/returns`, body: { ...guarded, missing }, olderBodies, done };
-    },
-    // Take the return's value from the response, because it depends on rounding remainders and earlier refunds.
-    onDone: (after) => {
-      const taken = summary(unitsKept(order) - unitsKept(after), returnedTotal(after) - returnedTotal(order), order);
-      toast(`Returned ${taken} from order ${orderName(order)}.${newWarningRemark(order, after)}`);
-    },
-    explain: ({ code }) => (code === "not-bought" ? `Not saved: some of these units were returned${isMixed ? " or shipped" : ""} in the meantime. Close this form and check the order.` : undefined),
-  });
-}
 
 /** @param {Order} order */
 async function cancelOrder(order) {
@@ -106,7 +63,7 @@ const eraseOrder = (order) => openForm({
   intro: `This removes both${order.reported ? ", and the channel’s titles of its lines," : ""} from order `
     + `${orderName(order)}, and cannot be undone. `
     + "Its number, items and amounts stay, and so do the customer’s other orders.",
-  submit: "Erase",
+  submit: "Erase personal data",
   isDestructive: true,
   write: () => ({ method: "POST", path: `/v1/orders/${order.id}/erase`, done: `Erased the customer and the note of order ${orderName(order)}.` }),
 });
@@ -146,7 +103,7 @@ export function orderPage(page, id) {
     const buttons = offers.some(Boolean) && actions(...offers);
     const lines = order.reported ? reportedLines(order, order.reported, locations) : [soldTable(order, locations)];
     const hasPersonalText = order.customer || order.note || order.reported?.lines.some(({ title }) => title);
-    const erase = may("edit") && Boolean(hasPersonalText) && button("Erase", () => eraseOrder(order), "danger");
+    const erase = may("edit") && Boolean(hasPersonalText) && button("Erase personal data", () => eraseOrder(order), "danger");
     return [h("div", { class: "columns" },
       h("div", { class: "stack" },
         warningsCard(order, locations),
@@ -160,5 +117,5 @@ export function orderPage(page, id) {
         ["References", order.references?.join(", ")],
         ["Id", h("code", {}, order.id)])), events))];
   });
-  return [orderSearch(new Filters(page)), titleBar(page.title("Order"), links), panel.element];
+  return [orderSearch(new Filters(page)), titleBar(page.title("Order"), links), outcomeNotice(id), panel.element];
 }

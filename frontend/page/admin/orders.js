@@ -3,12 +3,13 @@
 import { h } from "../dom.js";
 import { hasShipments, money } from "../settings.js";
 import { locked, may } from "./access.js";
+import { withKey } from "./counter/line-form.js";
+import { newOrder } from "./counter/new-order.js";
 import { downloadOrders } from "./csv.js";
 import { ZONE, dateTime } from "./format.js";
-import { itemFilter } from "./item-search.js";
+import { byCode, itemFilter } from "./item-search.js";
 import { Filters, PAGE_SIZE, pagedList } from "./lists.js";
 import { locationFilter } from "./locations.js";
-import { newOrder } from "./new-order.js";
 import { byNumber, suffixIn } from "./order-numbers.js";
 import { ORDER_STATES, contents, customerOf, orderLink, orderStatus } from "./purchases.js";
 import { get, getRows, unlessMissing } from "./requests.js";
@@ -53,10 +54,10 @@ const searchFilter = async (text, signal) =>
 
 /**
  * Creates the search box for orders. Enter opens the order with the typed number. Unless the text is a customer's name,
- * Enter also finds an order by id, idempotency key or tracking number.
+ * Enter also finds an order by id, idempotency key or tracking number, and the orders of a product by its code.
  * @type {(filters: Filters) => HTMLElement}
  */
-export const orderSearch = (filters) => filters.search(may("read") ? "Search by number or customer" : "Open an order by its id", async (text) => {
+export const orderSearch = (filters) => filters.search(may("read") ? "Number, customer or barcode" : "Open an order by its id", async (text) => {
   const path = `orders/${encodeURIComponent(text)}`;
   if (!may("read")) return address(path);
   const open = (/** @type {{id: string}[]} */ rows, /** @type {import("./page-types.js").Query} */ filter) => (rows.length === 1 ? address(`orders/${rows[0].id}`) : address("orders", filter));
@@ -67,6 +68,8 @@ export const orderSearch = (filters) => filters.search(may("read") ? "Search by 
     if (order) return address(`orders/${order.id}`);
     const labelled = (await getRows("orders", { shipment_reference: text, limit: 2 }).catch(() => null))?.rows;
     if (labelled?.length) return open(labelled, { shipment_reference: text });
+    const items = await byCode(text);
+    if (items.length) return address("orders", { item: items.length === 1 ? items[0].sku ?? `#${items[0].item_number}` : text });
     const [short] = suffixIn(text) ? (await byShortId({}, text)).rows : [];
     if (short) return address(`orders/${short.id}`);
   }
@@ -97,7 +100,7 @@ export function ordersPage(page) {
     },
     draw: (orders) => table("Orders", columnsOf(query.location), orders, (order) => order.id),
     empty: () => {
-      if (query.q) return "No orders match. Enter a customer or an order’s number exactly as the list shows it. For a whole id or a tracking number, press Enter too.";
+      if (query.q) return "No orders match. Enter a customer or an order’s number exactly as the list shows it. For a whole id, a tracking number or a product’s code, press Enter too.";
       return Object.values(query).some(Boolean) ? "No orders match these filters." : "No orders yet.";
     },
     noun: "order",
@@ -109,10 +112,10 @@ export function ordersPage(page) {
     titleBar(page.title("Orders"), actions(
       hasShipments() && link("Orders to ship", "pack"),
       button("Download CSV", () => downloadOrders(selection)),
-      may("buy") && button("New order", () => newOrder(page), "primary"))),
+      may("buy") && withKey(button("New order", () => newOrder(), "primary")))),
     h("div", { class: "card" },
       filters.folded(
-        filters.input("item", "Item", { placeholder: "SKU or #number" }),
+        filters.item(),
         filters.select("state", "Status", [["", "Any"], ...Object.entries(ORDER_STATES).map(([state, { label }]) => [state, label])]),
         hasShipments() && filters.select("fulfilment", "Shipping", FULFILMENTS),
         hasShipments() && readyFilter(filters),

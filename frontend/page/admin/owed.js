@@ -67,7 +67,7 @@ export async function waitingOrdersCard(item, signal) {
   const orders = found?.rows ?? [];
   const title = hasShipments() ? "Orders that wait" : "Latest orders";
   return card(title, waitingOrdersLink("View all", item),
-    h("p", { class: "muted" }, `The shelf lacks ${many(item.owed, "unit")}. Any unit that becomes free covers that first.`),
+    h("p", { class: "muted" }, `The shelf lacks ${many(item.owed, "unit")}. Any unit that becomes available covers that first.`),
     orders.length > 0 && table(title, [
       ["Order", (order) => orderLink(order), "text"],
       ["Time", ({ time }) => muted(dateTime(time)), "extra"],

@@ -1,6 +1,7 @@
 //! Helpers that the pages for orders and for holds share.
 
 import { count, h, isolated } from "../dom.js";
+import { money } from "../settings.js";
 import { partsOf } from "../sold.js";
 import { fullTitle, lineTitle } from "../variants.js";
 import { awaitsItems } from "./reported.js";
@@ -47,11 +48,17 @@ export const orderAlerts = (order, location = undefined) => [
 ].flatMap((label) => (label ? [" ", badge(label, "warn")] : []));
 
 /** @type {(order: import("./types.js").Order, location?: string) => HTMLElement} */
-export const orderStatus = (order, location = undefined) => h("span", { class: "order-status" },
-  badge(ORDER_STATES[order.state]?.label ?? order.state, ORDER_STATES[order.state]?.tone),
-  order.fulfilment && " ", shippingStatus(order),
-  Boolean(order.refunded) && [" ", badge("Refund", "warn")],
-  orderAlerts(order, location));
+export function orderStatus(order, location = undefined) {
+  const { label = order.state, tone = undefined } = ORDER_STATES[order.state] ?? {};
+  const shipping = shippingStatus(order);
+  const badges = [
+    // An order that is to ship or shipped was obviously placed.
+    !(shipping && order.state === "placed") && badge(label, tone),
+    shipping,
+    order.refunded && badge(`${money(order.refunded, order.currency)} refunded`, "warn"),
+  ];
+  return h("span", { class: "order-status" }, badges.filter(Boolean).flatMap((one, index) => (index ? [" ", one] : [one])), orderAlerts(order, location));
+}
 
 /**
  * Sums the quantities of `lines`, only for item `number` if it is given.
@@ -94,10 +101,14 @@ export function contents({ lines, basket, reported }) {
 }
 
 /**
- * Returns a line's title, with the line's id if it has one, because two lines can have the same item.
- * @type {(line: import("../sold.js").SoldLine) => string}
+ * Whether a line's id tells the reader anything: if another line has the same item, or if the shop has chosen the id.
+ * @type {(order: import("./types.js").Order, line: import("../sold.js").SoldLine) => boolean}
  */
-export const lineLabel = (line) => (line.id === undefined ? lineTitle(line) : `${lineTitle(line)}, line ${isolated(line.id)}`);
+export const needsId = ({ basket = [] }, { id, item_number }) =>
+  basket.some((other, at) => (other.id === id ? id !== String(at + 1) : other.item_number === item_number));
+
+/** @type {(order: import("./types.js").Order, line: import("../sold.js").SoldLine) => string} */
+export const lineLabel = (order, line) => (needsId(order, line) ? `${lineTitle(line)}, line ${isolated(line.id)}` : lineTitle(line));
 
 /**
  * Returns the value of an order's returns. Older servers omit `returned_total`, so it is then calculated here.

@@ -14,7 +14,7 @@ export function refundOrder(order) {
   const format = (/** @type {number} */ amount) => money(amount, order.currency);
   const lines = (order.basket ?? []).flatMap((line) => {
     const left = Math.min(line.total - (line.returned_total ?? 0) - (line.refunded ?? 0), netOf(order));
-    return left > 0 ? [[line.id ?? "", `${isolated(lineLabel(line))}: up to ${format(left)}`]] : [];
+    return left > 0 ? [[line.id ?? "", `${isolated(lineLabel(order, line))}: up to ${format(left)}`]] : [];
   });
   const fields = [
     amountField("amount", "Amount", { required: true, hint: `Up to ${format(netOf(order))}.` }, order.currency),

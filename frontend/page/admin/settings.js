@@ -44,7 +44,8 @@ export async function editSettings(onDone, suggested) {
   /** @type {[Record<string, any>, import("./types.js").Item | undefined]} */
   const [before, item] = [{ shipments: false, strict_stock: false, ...shop, low_stock: shop.low_stock ?? lowStock() }, example];
   const shipments = checkField("shipments", "Record shipments", before.shipments, "Sold units stay on the shelf until you ship them.");
-  const strict = checkField("strict_stock", "Refuse unclear counts and cancellations", before.strict_stock, "Other programs must then say where sold units are, so that none is sold twice.");
+  const strict = checkField("strict_stock", "Never guess for connected programs", before.strict_stock,
+    "A program must then say, for example, whether a cancelled order’s goods are back on the shelf, so that no unit is sold twice.");
   shipments.element.addEventListener("change", () => strict.element.querySelectorAll("input").forEach((box) => (box.checked = shipments.read())));
   const fields = [
     textField("name", "Name", before.name, { maxBytes: MAX_BYTES.identifier }),
@@ -81,7 +82,8 @@ export function settingsPage(page) {
       ["Name", shop.name ?? muted("None")],
       ["Currency", shop.currency ?? muted("None")],
       ["Low stock", threshold ? `${many(threshold, "unit")} or fewer` : "Only when sold out"],
-      ["Shipments", shop.shipments ? `Recorded. Unclear counts and cancellations are ${shop.strict_stock ? "refused" : "accepted"}.` : muted("Not recorded")],
+      ["Shipments", shop.shipments ? "Recorded" : muted("Not recorded")],
+      ["Connected programs", (shop.shipments || shop.strict_stock) && `If one does not say where sold units are, the store ${shop.strict_stock ? "refuses its request" : "guesses, and warns it"}.`],
       ["Pictures from", imageOrigins().join(", ") || muted("Nowhere. Whoever runs the store can allow origins with “image_origins” in its layout.")],
     )];
   });

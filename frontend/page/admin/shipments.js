@@ -4,13 +4,14 @@ import { count, h, isolated, many } from "../dom.js";
 import { lineTitle } from "../variants.js";
 import { may } from "./access.js";
 import { openForm } from "./dialogs.js";
-import { choiceField, reasonField, valuesOf } from "./fields.js";
+import { choiceField, inputOf, reasonField, valuesOf } from "./fields.js";
 import { dateTime } from "./format.js";
 import { locationName } from "./locations.js";
 import { warningsOfWrite } from "./order-warnings.js";
 import { lineOf } from "./packing/parcels.js";
 import { orderName, unitsIn } from "./purchases.js";
 import { Problem, getRows } from "./requests.js";
+import { scanInto } from "./scan/routing.js";
 import { referenceField } from "./shipping.js";
 import { forgetWarnings } from "./warnings.js";
 import { actions, badge, button, card, facts, link, muted, toast } from "./widgets.js";
@@ -25,6 +26,7 @@ function editReference(order, id) {
   openForm({
     title: `Shipment ${id} of order ${orderName(order)}`,
     fields: [field],
+    onScan: (code) => scanInto(inputOf(field), code),
     submit: "Save",
     write: () => ({ method: "PATCH", path: `/v1/orders/${order.id}/shipments/${id}`, body: { reference: field.read() }, done: `Saved the reference of shipment ${id} of order ${orderName(order)}.` }),
   });

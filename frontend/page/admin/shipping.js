@@ -6,24 +6,19 @@ import { openForm } from "./dialogs.js";
 import { choiceField, inputOf, invalid, reasonField, selectField, textField, unitsField, valuesOf } from "./fields.js";
 import { locationChoices, locationName, origins } from "./locations.js";
 import { packingState } from "./packing/parcels.js";
-import { guardQuantity, typeToTracking } from "./packing/tracking.js";
+import { leadToTracking } from "./packing/tracking.js";
 import { linesOf, orderName, unitsIn } from "./purchases.js";
 import { get } from "./requests.js";
+import { scanInto } from "./scan/routing.js";
 import { missingUnits } from "./waiting-orders.js";
 
 /** @typedef {import("./types.js").Order} Order */
 /** @typedef {import("./types.js").Location} Location */
 /** @typedef {import("./fields.js").Field} Field */
 
-/**
- * Selects the field's text on Enter, so that a second scan replaces the first instead of being appended.
- * @type {(event: KeyboardEvent & {target: HTMLInputElement}) => unknown}
- */
-const selectAtEnter = ({ key, target }) => key === "Enter" && target.select();
-
 /** @type {(value?: string) => Field} */
 export const referenceField = (value) =>
-  textField("reference", "Reference", value, { maxlength: 255, "data-scanned": true, onkeydown: selectAtEnter, hint: "Optional, such as a tracking number. It stays for good, so leave out customers’ names." });
+  textField("reference", "Reference", value, { maxlength: 255, "data-scanned": true, hint: "Optional, such as a tracking number. It stays for good, so leave out customers’ names." });
 
 /**
  * @type {(order: Order, locations: Location[], verb: string) => {fields: Field[], read: () =>
@@ -52,7 +47,7 @@ function quantities(order, locations, verb) {
 }
 
 /** @type {(locations: Location[], facts: any) => string} */
-const tooFew = (locations, facts) => `Not saved: ${locationName(locations, facts.location)} has only ${many(facts.left, "free unit")} of item #${facts.item_number}.`;
+const tooFew = (locations, facts) => `Not saved: ${locationName(locations, facts.location)} has only ${many(facts.left, "available unit")} of item #${facts.item_number}.`;
 
 /** @type {(order: Order, locations: Location[]) => Location[]} */
 const sourcesOf = (order, locations) => locations.filter(({ code }) => order.to_ship?.some(({ location }) => location === code));
@@ -104,10 +99,9 @@ export function shipOrder(order, locations, packersLocation) {
       if (code === "below-zero") return tooFew(locations, facts);
       return code === "shipments-changed" || (code === "not-bought" && !facts.cancelled) ? CHANGED : undefined;
     },
+    onScan: (code) => scanInto(inputOf(reference), code),
   });
-  const tracking = inputOf(reference);
-  units.fields.forEach((field) => guardQuantity(inputOf(field), unitsIn(order.to_ship), tracking));
-  tracking.form?.addEventListener("keydown", (event) => typeToTracking(event, tracking));
+  units.fields.forEach((field) => leadToTracking(inputOf(field), inputOf(reference)));
 }
 
 /** @type {(order: Order, locations: Location[]) => void} */

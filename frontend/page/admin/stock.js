@@ -51,7 +51,7 @@ function writeOff(item, locations) {
   const fields = [...locationFields(locations), ...askingFirst(units, adding(item, -1)), reason];
   openForm({
     title: "Write off stock",
-    intro: `Takes damaged or lost units of “${item.title}” from the free stock.`,
+    intro: `Takes damaged or lost units of “${item.title}” from the available stock.`,
     fields,
     submit: "Write off",
     write: () => {
@@ -60,7 +60,7 @@ function writeOff(item, locations) {
       return { method: "PATCH", path: `/v1/items/${item.item_number}`, body: { ...values, add_quantity: -values.add_quantity }, done };
     },
     explain: ({ code, facts }) => (code === "below-zero"
-      ? `Not saved: the shelf has only ${many(facts.left, "free unit")}. If held or sold ones are gone too, count the item instead: that records them as owed.`
+      ? `Not saved: the shelf has only ${many(facts.left, "available unit")}. If held or sold ones are gone too, count the item instead: that records them as owed.`
       : undefined),
   });
 }
@@ -117,7 +117,8 @@ function recount(item, locations) {
       const difference = counted - expected(location);
       const remark = item.tracked || track.read() ? "" : " It is not tracked, so it still never runs out.";
       const name = `“${item.title}”${location && ` at ${locationName(locations, location)}`}`;
-      const done = `${isDifference ? `Applied your difference of ${signed(difference)} to` : `Counted ${many(counted, "unit")} of`} ${name}.${remark}`;
+      const gap = counted !== now ? `${count(Math.abs(counted - now))} ${counted < now ? "missing" : "extra"}` : "none missing or extra";
+      const done = `${isDifference ? `Applied your difference of ${signed(difference)} to` : `Counted ${many(counted, "unit")} of`} ${name}${item.tracked && !isDifference ? `: ${gap}` : ""}.${remark}`;
       const path = `/v1/items/${item.item_number}`;
       // A count is refused after any concurrent sale, so a busy till could block the count for ever. After repeated
       // refusals, send the difference as an adjustment, which has no such condition.
@@ -141,7 +142,7 @@ function recount(item, locations) {
       }
       if (code === "below-zero") {
         races = 0;
-        return "Not saved: your difference is more than the free units. Save again to record it as a count.";
+        return "Not saved: your difference is more than the available units. Save again to record it as a count.";
       }
       if (code !== "stock-changed") return undefined;
       races += 1;
@@ -167,7 +168,7 @@ function transfer(item, locations) {
   ];
   openForm({
     title: "Transfer stock",
-    intro: `Moves free units of “${item.title}”. Held units and those to ship stay where they are.`,
+    intro: `Moves available units of “${item.title}”. Held units and those to ship stay where they are.`,
     fields,
     submit: "Transfer",
     write: () => {
@@ -176,7 +177,7 @@ function transfer(item, locations) {
       const done = `Moved ${many(quantity, "unit")} of “${item.title}” from ${locationName(locations, route.from)} to ${locationName(locations, route.to)}.`;
       return { method: "POST", path: "/v1/transfers", body: { ...route, lines: [{ item_number: item.item_number, quantity }] }, done };
     },
-    explain: ({ code, facts }) => (code === "below-zero" ? `Not saved: ${locationName(locations, facts.location)} has only ${many(facts.left, "free unit")}.` : undefined),
+    explain: ({ code, facts }) => (code === "below-zero" ? `Not saved: ${locationName(locations, facts.location)} has only ${many(facts.left, "available unit")}.` : undefined),
   });
 }
 

@@ -5,7 +5,7 @@ use serde_json::json;
 use server_kit::security::token_file;
 use tests::{Options, TestCluster};
 
-use super::{Admin, ENTER, HISTORY, VIEW, basket};
+use super::{Admin, HISTORY, TYPED_ENTER, VIEW, basket};
 use crate::{browser::browser, rules, shop};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -19,7 +19,7 @@ async fn it_offers_what_the_token_permits_and_signs_out() {
         })
         .await;
     let admin = Admin::new(browser, cluster);
-    let enter = async |token: &str| admin.type_into("#token input", &format!("{token}{ENTER}")).await;
+    let enter = async |token: &str| admin.type_into("#token input", &format!("{token}{TYPED_ENTER}")).await;
     let offers = async || {
         admin.value("[...document.querySelectorAll('.sidebar a, .stack button')].map((one) => one.textContent)").await
     };

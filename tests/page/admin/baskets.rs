@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use server_kit::security::token_file;
 use tests::{Options, TestCluster};
 
-use super::{Admin, DIALOG, ENTER, HISTORY, VIEW, button};
+use super::{Admin, DIALOG, HISTORY, VIEW, button};
 use crate::{browser::browser, holds, shop};
 
 const CAN: u64 = 1;
@@ -62,23 +62,26 @@ async fn a_basket_is_sold_returned_and_refunded_to_the_cent() {
     admin.sign_in(&office).await;
 
     admin.choose("New order").await;
-    admin.fill_in(&[("row-1-code", "SIX"), ("row-1-units", "2")]).await;
-    admin.choose("Add line").await;
-    admin.fill_in(&[("row-2-code", "CAN"), ("row-2-units", "3"), ("row-2-total", "10"), ("discount", "2")]).await;
-    admin.is_refused("The customer pays €43.98.").await;
-    admin.second_click("#admin-dialog [type=submit]").await;
+    admin.scan_all(&["SIX", "SIX", "CAN"]).await;
+    admin.fill_in(&[("row-2-units", "3"), ("row-2-total", "10"), ("discount", "2")]).await;
+    admin.sees(DIALOG, "Total €43.98").await;
     admin.looks_right("new-order").await;
     admin.save().await;
-    admin.sees(ITEMS, "€1.57 discount – 2 €34.41 Can CAN 12 Carton BOX 2").await;
+    admin.sees(ITEMS, "€35.98 less €1.57 discount – 2 €34.41 Can CAN 12 Carton BOX 2").await;
     admin.sees(ITEMS, "€3.19 3 €9.57 Before the discount €45.98 Discount −€2.00 Total €43.98").await;
 
     // The first pack cost 17.21, a can of the second 2.87, and a loose one 3.19.
     admin.choose("Return items").await;
-    admin.click("#admin-dialog summary").await;
+    admin.scan("CAN").await;
+    admin.sees(DIALOG, "Which one is “CAN”?").await;
+    admin.looks_right("return-which").await;
+    admin.click(".line-choices button").await;
+    admin.sees(DIALOG, "Pay back €2.87").await;
     admin.fill_in(&[("line-1", "2"), ("line-1-part-1", "1"), ("line-2", "1")]).await;
     admin.is_refused("The whole kits leave 0 units of “Can”").await;
     admin.looks_right("return-parts").await;
     admin.fill("line-1", "1").await;
+    admin.sees(DIALOG, "Pay back €23.27").await;
     admin.save().await;
     admin.sees(".admin .toast", "Returned 9 units worth €23.27").await;
     admin.sees(".milestones", "Returned 8 × Can (CAN), 1 × Carton (BOX), worth €23.27").await;
@@ -140,15 +143,20 @@ async fn a_kit_is_made_and_packed_but_never_counted() {
     admin.visit("items", "Carton").await;
     admin.choose("Add kit").await;
     admin.fill_in(&[("title", "Six-pack"), ("cost", "17.99"), ("sku", "SIX")]).await;
-    admin.fill_in(&[("row-1-code", "TIN"), ("row-1-units", "6")]).await;
-    admin.is_refused("No item has the code “TIN”").await;
-    admin.fill("row-1-code", &format!("CAN{ENTER}")).await;
-    admin.sees(DIALOG, "Can · €3.49").await;
+    admin.click("[name=barcode]").await;
+    admin.scan_all(&["96385074", "TIN", "CAN", "CAN"]).await;
+    admin.sees(DIALOG, "Parts alone €6.98").await;
+    admin.is_refused("a code is not in the list yet").await;
+    admin.sees(DIALOG, "No item matches “TIN”").await;
+    admin.choose("Leave it out").await;
+    admin.fill("row-1-units", "6").await;
     admin.looks_right("add-kit").await;
     admin.save().await;
+    admin.sees(VIEW, "Barcode 96385074").await;
     admin.choose("Edit parts").await;
-    admin.choose("Add part").await;
-    admin.fill("row-2-code", "#2").await;
+    admin.scan_all(&["SIX", "#2"]).await;
+    admin.sees(DIALOG, "“Six-pack” is a kit, so it cannot be a part").await;
+    admin.choose("Leave it out").await;
     admin.patch("/v1/items/8", json!({"parts": [{"sku": "CAN", "quantity": 4}]})).await;
     admin.is_refused("now has 4 × Can").await;
     admin.save().await;

@@ -116,7 +116,7 @@ async fn a_channels_order_is_shown_once_under_its_number() {
         assert_eq!(admin.value(&format!("!document.querySelector({:?})", button(label))).await, true, "{label}");
     }
     admin.looks_right("channel-order").await;
-    admin.choose("Erase").await;
+    admin.choose("Erase personal data").await;
     admin.save().await;
     admin.sees(VIEW, "Customer Erased").await;
 

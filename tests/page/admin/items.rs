@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 use tests::Options;
 
-use super::{Admin, DIALOG, ENTER, HISTORY, VIEW, basket};
+use super::{Admin, DIALOG, HISTORY, VIEW, basket};
 use crate::rules;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -19,7 +19,9 @@ async fn an_item_is_added_found_stocked_and_withdrawn() {
     admin.is_refused("Enter a price such as 12.50.").await;
     admin.fill("cost", "€ 19,9").await;
     // The scanner's Enter does not save the form.
-    admin.fill("barcode", &format!("0012345678905{ENTER}")).await;
+    admin.fill("barcode", "123").await;
+    admin.click("[name=barcode]").await;
+    admin.scan("0012345678905").await;
     admin.fill("sku", "MUG/1&2").await;
     admin.fill("quantity", "10").await;
     admin.save().await;
@@ -50,6 +52,7 @@ async fn an_item_is_added_found_stocked_and_withdrawn() {
     admin.is_refused("customers hold 3 units").await;
     admin.click("[name=end_holds]").await;
     admin.save().await;
+    admin.sees(".admin .toast", ": 6 missing.").await;
     admin.sees(HISTORY, "Counted 2 dropped a box – −6").await;
 
     a_delivery_whose_answers_are_lost_counts_once(&admin).await;

@@ -6,7 +6,7 @@ use tests::{
     receiver::{Reaction, Receiver},
 };
 
-use super::{Admin, DIALOG, ENTER, VIEW, basket, button};
+use super::{Admin, DIALOG, ENTER, TYPED_ENTER, VIEW, basket, button};
 use crate::{
     browser::{DESKTOP, PHONE, Screen},
     rules,
@@ -73,7 +73,7 @@ async fn the_keyboard_alone_receives_stock(admin: &Admin) {
     };
     let is_on_button = format!("document.activeElement.matches({:?})", button("Receive"));
     admin.visit("", "Net sales").await;
-    keys(format!("/COOK-1{ENTER}")).await;
+    keys(format!("/COOK-1{TYPED_ENTER}")).await;
     admin.sees(VIEW, "On hand 5").await;
     keys(format!("{TAB}{TAB}{TAB}")).await;
     admin.until(&is_on_button).await;
@@ -84,13 +84,14 @@ async fn the_keyboard_alone_receives_stock(admin: &Admin) {
     admin.until(&is_on_button).await;
     admin.press(ENTER).await;
     admin.sees(DIALOG, "Receive stock").await;
-    // At WebDriver's speed, the number and its Tab would be a scan.
+    // At WebDriver's speed, a text and its Tab or Enter would be a scan.
     admin.type_slowly("7").await;
-    keys(format!("{TAB}a/b{ENTER}")).await;
+    admin.press(TAB).await;
+    admin.type_slowly("a/b\r").await;
     admin.sees(VIEW, "Received 7 a/b").await;
     admin.sees(VIEW, "On hand 12").await;
     admin.until(&is_on_button).await;
     // The next scan opens its item, and does not press the button.
-    keys(format!("#2{ENTER}")).await;
+    admin.scan("#2").await;
     admin.sees("#admin-title", "RPCs for Dummies").await;
 }

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use server_kit::security::token_file;
 use tests::TestCluster;
 
-use super::{Admin, ENTER, products::empty_store};
+use super::{Admin, ENTER, TYPED_ENTER, products::empty_store};
 use crate::browser::browser;
 
 /// Signs in to an empty store that sells in euros. A `rate` of 0 is none.
@@ -42,7 +42,7 @@ async fn replace(admin: &Admin, css: &str, text: &str) {
 /// Adds an option by keyboard.
 async fn add_option(admin: &Admin, name: &str, values: &str) {
     admin.type_into(&super::button("Add option"), &ENTER.to_string()).await;
-    for key in format!("{name}{ENTER}{values}{ENTER}").chars() {
+    for key in format!("{name}{TYPED_ENTER}{values}{TYPED_ENTER}").chars() {
         admin.press(key).await;
     }
 }

@@ -9,7 +9,7 @@ use tests::{
     receiver::{Reaction, Receiver},
 };
 
-use super::{Admin, DIALOG, ENTER, VIEW, basket, product_form::with_token};
+use super::{Admin, DIALOG, ENTER, TYPED_ENTER, VIEW, basket, product_form::with_token};
 use crate::{
     browser::{PHONE, Screen},
     products::picture_server,
@@ -63,7 +63,7 @@ async fn a_product_is_listed_once_with_its_variants_of_all_pages() {
     admin.sees("#admin-title", "Shirt - L").await;
     admin.choose_more("Add variant").await;
     admin.until("document.activeElement.name === 'values'").await;
-    admin.type_into("[name=values]", &format!("XL{ENTER}")).await;
+    admin.type_into("[name=values]", &format!("XL{TYPED_ENTER}")).await;
     // The variants differ in price, so the form does not guess one.
     admin.is_refused("Enter a price").await;
     admin.type_into("[data-variant=XL] [name=variant_cost]", "30").await;

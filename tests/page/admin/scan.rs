@@ -2,9 +2,11 @@
 
 mod codes;
 mod drafts;
+mod everywhere;
 mod item_page;
 mod new_barcode;
 mod till;
+mod typing;
 
 use cluster_config::Right;
 use serde_json::{Value, json};

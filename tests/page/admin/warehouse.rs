@@ -26,11 +26,11 @@ async fn orders_are_shipped_and_locations_are_counted() {
     admin.visit("items/1", "On shelf 100 To ship 3 Held 0 Available 97").await;
     admin.choose("Transfer").await;
     admin.fill("quantity", "98").await;
-    admin.is_refused("main has only 97 free units").await;
+    admin.is_refused("main has only 97 available units").await;
     admin.fill("quantity", "7").await;
     admin.save().await;
     admin.sees(STOCK, "Set aside 7 Available 90").await;
-    admin.sees(STOCK, "<b>Berlin</b> only when named 7 0 7").await;
+    admin.sees(STOCK, "<b>Berlin</b> Sells only if an order chooses it 7 0 7").await;
     admin.sees(HISTORY, "Moved 7 (main −7, berlin +7)").await;
 
     admin.choose("Count").await;
@@ -54,11 +54,11 @@ async fn orders_are_shipped_and_locations_are_counted() {
     admin.visit("orders", "2 orders").await;
     admin.pick("fulfilment", "unshipped").await;
     admin.sees_rows(1).await;
-    admin.visit(&format!("orders/{id}"), "3 from main · 3 to ship").await;
+    admin.visit(&format!("orders/{id}"), "3 from main 3 to ship").await;
     admin.choose("Ship").await;
     admin.fill("item-1", "1").await;
     admin.pick("location", "berlin").await;
-    admin.is_refused("has only 0 free units of item #2").await;
+    admin.is_refused("has only 0 available units of item #2").await;
     admin.fill("item-2", "0").await;
     admin.fill("reference", "<i>1Z</i>").await;
     admin.save().await;
@@ -73,7 +73,7 @@ async fn orders_are_shipped_and_locations_are_counted() {
     admin.is_refused("Say whether these units were shipped").await;
     admin.select("unshipped", "yes").await;
     admin.save().await;
-    admin.sees(VIEW, "1 to ship · 1 returned").await;
+    admin.sees(VIEW, "1 to ship 1 returned").await;
     admin.choose("Ship").await;
     admin.save().await;
     admin.sees(VIEW, "Status Partly returned Shipped").await;
@@ -95,7 +95,7 @@ async fn mistakes_are_corrected() {
     admin.sees(DIALOG, "Record shipments").await;
     admin.click("[name=shipments]").await;
     admin.save().await;
-    admin.sees(VIEW, "cancellations are refused").await;
+    admin.sees(VIEW, "the store refuses its request").await;
     admin.choose("Add location").await;
     admin.fill("code", "main").await;
     admin.fill("name", "<b>North</b>").await;
@@ -127,7 +127,7 @@ async fn mistakes_are_corrected() {
     admin.select("restock", "no").await;
     admin.looks_right("reallocation").await;
     admin.save().await;
-    admin.sees(VIEW, "3 from <b>North</b> · 3 to ship").await;
+    admin.sees(VIEW, "3 from <b>North</b> 3 to ship").await;
 
     admin.patch("/v1/shop", json!({"strict_stock": false})).await;
     admin.visit("import", "Choose a file").await;

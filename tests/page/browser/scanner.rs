@@ -29,10 +29,15 @@ impl Browser {
 
     /// Each event carries its own time, as those of a device do, so a busy machine does not make a scanner look like a
     /// person.
-    async fn keys(&self, text: &str, gap: Duration) {
+    pub async fn keys(&self, text: &str, gap: Duration) {
         let mut time = now();
         for letter in text.chars() {
-            let (key, code) = if letter == '\r' { ("Enter".to_owned(), 13) } else { (letter.to_string(), 0) };
+            let (key, code) = match letter {
+                '\r' => ("Enter".to_owned(), 13),
+                '\t' => ("Tab".to_owned(), 9),
+                ' ' => (" ".to_owned(), 32),
+                _ => (letter.to_string(), 0),
+            };
             for kind in ["keyDown", "keyUp"] {
                 let event = json!({
                     "type": kind, "key": key, "text": letter, "windowsVirtualKeyCode": code, "timestamp": time.as_secs_f64(),

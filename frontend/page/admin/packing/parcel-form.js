@@ -12,7 +12,7 @@ import { kitHeading, parcelsBefore, rowsUnderKits } from "./kit-rows.js";
 import { itemCell } from "./paper.js";
 import { Shelves, byItem, dueAt, lineOf, sourcesOf, unmatchedOf, without } from "./parcels.js";
 import { Ticks } from "./ticks.js";
-import { guardQuantity } from "./tracking.js";
+import { leadToTracking } from "./tracking.js";
 
 /** @typedef {import("../types.js").UnitsOfItem} Units */
 /** @typedef {import("./kit-rows.js").Row & {input?: HTMLInputElement, missing?: number, tally?: HTMLElement}} Row */
@@ -77,7 +77,7 @@ export class ParcelForm {
       const name = partOf ? `part-${index}` : `item-${item_number}`;
       const label = `Units of ${fullTitle(lineOf(order, item_number))}${partOf ? ` in ${fullTitle(partOf.line)}` : ""}`;
       const input = h("input", { name, value, inputmode: "numeric", autocomplete: "off", "aria-label": label });
-      guardQuantity(input, quantity, tracking);
+      leadToTracking(input, tracking);
       return { ...row, input, missing: quantity - value, tally: h("span", { class: "badge", hidden: true }) };
     });
     const shortage = (/** @type {Row} */ { item_number, missing }) => {

@@ -2,23 +2,15 @@
 //! slow.
 
 import { h } from "../../dom.js";
-import { typeToTracking } from "./tracking.js";
-
-/**
- * An Enter within this time of the previous key comes from the scanner, not from a person. Some scanners end a code
- * with two Enters, or with Tab and Enter.
- */
-const SUFFIX_MS = 120;
 
 export class ScanField {
   /** @type {HTMLInputElement} */
   input = h("input", {
     id: "field-reference", name: "reference", dir: "auto", maxlength: 255, autocomplete: "off", autocapitalize: "off", spellcheck: "false",
-    "aria-describedby": "field-reference-note", oninput: () => (this.#isTyping = true),
+    "aria-describedby": "field-reference-note", onbeforeinput: () => (this.#isTyping = true),
   });
   /** Whether the field contains a code that has not been completed with Enter yet. */
   #isTyping = false;
-  #lastKey = -Infinity;
 
   /**
    * @param {AbortSignal} signal
@@ -28,16 +20,27 @@ export class ScanField {
   constructor(signal, onCode, onEnter) {
     this.onCode = onCode;
     addEventListener("keydown", (event) => {
-      if (event.target instanceof Element && event.target.closest("dialog")) return;
-      const isSuffix = event.timeStamp - this.#lastKey < SUFFIX_MS;
-      const isInField = event.target === this.input;
-      if (event.key !== "Tab") this.#lastKey = event.timeStamp;
-      if (event.key !== "Enter") return typeToTracking(event, this.input);
-      if (event.isComposing || (!isInField && !event.repeat && !(isSuffix && this.#isTyping))) return;
+      const { key, target } = event;
+      if (event.isComposing || (target instanceof Element && target.closest("dialog"))) return;
+      const isShortcut = event.ctrlKey || event.metaKey || event.altKey;
+      if (/^\S$/u.test(key) && !isShortcut && !(target instanceof HTMLInputElement)) this.focus();
+      if (key !== "Enter" || (target !== this.input && !event.repeat)) return;
       event.preventDefault();
       if (this.#isTyping) this.endCode();
-      else if (!isSuffix && !event.repeat) onEnter();
+      else if (!event.repeat) onEnter();
     }, { signal });
+  }
+
+  /**
+   * Takes a scan. Text at the cursor is the start of the same code, split by a delay.
+   * @param {string} code
+   */
+  scan(code) {
+    const { input } = this;
+    if (document.activeElement !== input) input.select();
+    input.setRangeText(code, input.selectionStart ?? 0, input.selectionEnd ?? 0, "end");
+    this.#isTyping = true;
+    this.endCode();
   }
 
   /**

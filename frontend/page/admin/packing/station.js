@@ -11,6 +11,7 @@ import { Panel } from "../live.js";
 import { loadLocations } from "../locations.js";
 import { orderName, unitsIn } from "../purchases.js";
 import { Problem, get, unlessMissing } from "../requests.js";
+import { takeScans } from "../scan/routing.js";
 import { shipmentWrite } from "../shipping.js";
 import { actions, address, button, link, titleBar, toast } from "../widgets.js";
 import { Unconfirmed, send } from "../writes.js";
@@ -75,6 +76,7 @@ export class Station {
     this.page = page;
     this.scope = scopeOf(page.query);
     this.#field = new ScanField(page.signal, (code) => this.#scan(code), () => this.#enter());
+    takeScans(this.#element, (code) => this.#field.scan(code));
     this.#watcher = new Panel(page, () => this.#watch(), WATCH_INTERVAL_MS);
     // Messages go below the buttons, so that a new message never moves a button under the mouse pointer.
     this.#element.append(

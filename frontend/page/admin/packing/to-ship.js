@@ -73,8 +73,7 @@ export function toShipPage(page) {
     titleBar(title, actions(button("Pick list", go("pack/pick-list")), button("Packing slips", go("pack/slips")), may("stock") && button("Start packing", go("pack/next"), "primary"))),
     h("div", { class: "aside" }, unlisted.element),
     h("div", { class: "card" },
-      filters.folded(readyFilter(filters), locationFilter(filters), filters.channel(),
-        filters.input("item", "Item", { placeholder: "SKU or #number" })),
+      filters.folded(readyFilter(filters), locationFilter(filters), filters.channel(), filters.item()),
       list.element),
   ];
 }

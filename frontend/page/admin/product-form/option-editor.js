@@ -23,6 +23,16 @@ const valuesIn = (text) => text.split(/(?<![\d,])\s*,|,(?!\d)|(?<=\d,\d+),|,(?=\
 /** @type {(name: string, text: string) => string} */
 const repeatedValue = (name, text) => `“${name || "This option"}” has the value “${text}” already. Case and spaces make no difference.`;
 
+/**
+ * Returns a `keydown` handler that runs `action` on Enter, instead of submitting the form.
+ * @type {(action: () => unknown) => (event: KeyboardEvent) => void}
+ */
+const onEnter = (action) => (event) => {
+  if (event.key !== "Enter" || event.isComposing) return;
+  event.preventDefault();
+  action();
+};
+
 export class OptionEditor {
   #draft;
   #onChange;
@@ -106,7 +116,7 @@ export class OptionEditor {
       entry.focus();
       this.#changed();
     };
-    const input = h("input", { value: value.text, size: Math.max(value.text.length, 2), dir: "auto", autocomplete: "off", "aria-label": "Value", "data-scanned": true, oninput });
+    const input = h("input", { value: value.text, size: Math.max(value.text.length, 2), dir: "auto", autocomplete: "off", "aria-label": "Value", onkeydown: onEnter(() => {}), oninput });
     const remove = value.isStored ? null : h("button", { type: "button", "aria-label": `Remove ${value.text}`, onclick }, "×");
     const chip = h("span", { class: "chip" }, input, remove);
     return chip;
@@ -141,8 +151,7 @@ export class OptionEditor {
       this.#add.focus();
       this.#changed();
     };
-    const onEnter = (/** @type {() => unknown} */ action) => (/** @type {KeyboardEvent} */ event) => event.key === "Enter" && !event.isComposing && action();
-    const common = { dir: "auto", autocomplete: "off", "data-scanned": true };
+    const common = { dir: "auto", autocomplete: "off" };
     const name = h("input", { ...common, name: "option", value: option.name, placeholder: exampleName, "aria-label": "Option name", oninput: rename, onkeydown: onEnter(() => entry.focus()) });
     /** @type {HTMLInputElement} */
     const entry = h("input", { ...common, name: "values", placeholder: option.isStored ? NEXT_VALUE : exampleValues, "aria-label": "Add values, separated by commas", onblur: commit, onkeydown: onEnter(commit) });

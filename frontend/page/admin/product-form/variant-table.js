@@ -18,7 +18,7 @@ import { MAX_VARIANTS, nameOf } from "./draft.js";
  * @type {(event: KeyboardEvent & {target: HTMLInputElement, currentTarget: Element}) => void}
  */
 function moveDown(event) {
-  if (event.key !== "Enter") return;
+  if (event.type !== "scan" && event.key !== "Enter") return;
   event.preventDefault();
   const column = [...event.currentTarget.querySelectorAll("input")].filter(({ name }) => name === event.target.name);
   const next = column[column.indexOf(event.target) + 1] ?? event.target;
@@ -82,7 +82,7 @@ export class VariantTable {
     }
     const headings = ["Variant", this.#price.label, "SKU", "Barcode", rows.some((row) => row.item) ? "Stock" : "Units on hand"];
     this.#drawSummary();
-    return this.element.replaceChildren(this.#summary, h("table", { "aria-label": "Variants", onkeydown: moveDown },
+    return this.element.replaceChildren(this.#summary, h("table", { "aria-label": "Variants", onkeydown: moveDown, onscan: moveDown },
       h("thead", {}, h("tr", {}, headings.map((heading) => h("th", { scope: "col" }, heading)))),
       h("tbody", {}, rows.map((row) => this.#tableRow(row)))));
   }

@@ -24,6 +24,11 @@ import { newKey } from "../../api.js";
  */
 
 /**
+ * How many more units a count found than the store expected, which is negative if some are missing.
+ * @typedef {{name: string, units: number}} Gap
+ */
+
+/**
  * The user's answers to the questions of one save, and the progress of that save.
  * @typedef {object} Consent
  * @property {boolean} [huge]
@@ -32,6 +37,7 @@ import { newKey } from "../../api.js";
  * @property {boolean} [shortage]
  * @property {Record<string, boolean>} [arrived] by line: whether a delivery brings promised units
  * @property {number[]} [saved] how many units and items were saved by earlier batches
+ * @property {Gap[]} [gaps] the differences that earlier batches of a count have saved
  * @property {number} [races] how often the stock has changed between the last read and the write
  */
 

@@ -3,7 +3,7 @@
 import { partsText } from "../../sold.js";
 import { fullTitle } from "../../variants.js";
 import { may } from "../access.js";
-import { getItems } from "../item-search.js";
+import { barcodesFor, getItems } from "../item-search.js";
 import { Problem, get, getLatestStock, retrying, unlessMissing } from "../requests.js";
 import { recorded } from "./units.js";
 
@@ -31,16 +31,6 @@ async function hidden(name) {
   const item = await retrying(RETRIES, () => get(`/v1/items/${name}`)).catch(unlessMissing);
   const stock = item && (await retrying(RETRIES, () => getLatestStock(item.item_number)).catch(unlessMissing));
   return stock ? [{ ...item, ...stock, quantity: stock.available }] : [];
-}
-
-/**
- * Returns the barcodes to look up for a scan. Scanners send a UPC-A with or without the leading zero of its EAN-13
- * form.
- * @type {(code: string) => string[]}
- */
-function barcodesFor(code) {
-  if (/^\d{12}$/.test(code)) return [code, `0${code}`];
-  return /^0\d{12}$/.test(code) ? [code, code.slice(1)] : [code];
 }
 
 /**

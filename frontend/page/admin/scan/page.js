@@ -14,6 +14,7 @@ import { MODES, changes, doubtsOf, draft, keyOf, linesOf, sizeOf, takeOver, upda
 import { answer, feedback } from "./feedback.js";
 import { showText, takeKeys } from "./keys.js";
 import { record, work } from "./queue.js";
+import { takeScans } from "./routing.js";
 import { ask, say, screen } from "./signals.js";
 import { itemList, linesTable, nothingScanned, parkedTable, totalsOf } from "./tables.js";
 import { MAIN } from "./units.js";
@@ -36,7 +37,7 @@ const isQuantity = (text) => !/^0\d/.test(text) && (parseAmount(text, 0) ?? Infi
 const advice = (mode) => ({
   count: `Count ${hasShipments() ? "everything on the shelf, including held units and those to ship" : "all unsold units, including held ones"}. Items that you leave out stay as they are.`,
   receive: "These units are added to the stock.",
-  "write-off": "These units are taken from the free stock.",
+  "write-off": "These units are taken from the available stock.",
 })[mode];
 
 /** @param {Mode} mode */
@@ -78,7 +79,6 @@ class ScanScreen {
     this.items = itemList(page, () => this.#place(), (...parts) => this.#totalField(...parts));
     const filters = new Filters(page, this.items.list);
     const search = filters.input("q", "Find", { type: "search", placeholder: "Title or SKU", ...PLAIN });
-    this.#listen(search.querySelector("input") ?? h("input"));
     const locations = new Panel(page, async (signal) => {
       const before = this.#place().at;
       this.#locations = await loadLocations(true, signal);
@@ -109,6 +109,7 @@ class ScanScreen {
           titleBar(h("h2", {}, "Items"), page.query.product && link("Show all products", "count", { location: page.query.location })),
           h("div", { class: "filters" }, search, topicFilter(filters)), this.items.list.element)),
       h("div", { class: "scan-bar", onmousedown }, this.#total, actions(button("Undo", order("undo")), button("Save", order("save"), "primary"))));
+    this.#listen();
     [screen.message, screen.question] = [null, null];
     this.#draw();
     work();
@@ -121,11 +122,7 @@ class ScanScreen {
     return { mode: ALL_MODES.find((one) => one === mode) ?? "count", at: at ?? "" };
   }
 
-  /**
-   * Installs the listeners that treat a scan as a scan whichever field has the focus, so that no field keeps the code.
-   * @param {HTMLInputElement} search the search field of the item list
-   */
-  #listen(search) {
+  #listen() {
     const { signal } = this.page;
     changes.addEventListener("change", () => this.#draw(), { signal });
     // A tab that was closed may have left scans in the queue.
@@ -134,37 +131,35 @@ class ScanScreen {
       const isTyping = target instanceof Element && target.closest("input, dialog");
       if (/^\S$/u.test(key) && !ctrlKey && !metaKey && !altKey && !isTyping) this.#code.focus();
     }, { signal, capture: true });
-    takeKeys(this.#code, ({ typed, scanned }) => {
-      this.#code.value = "";
+    takeScans(this.element, (code) => {
       // Text typed before a scan can only be a quantity. Any other text is the start of the same code, split by a
       // delay.
-      if (scanned && !isQuantity(typed)) this.#scan(typed + scanned);
-      else this.#enter(this.#place(), { typed, scanned, isSlow: false });
+      const start = isQuantity(this.#code.value.trim()) ? "" : this.#code.value.trim();
+      if (start) this.#code.value = "";
+      // A field hands over its typed text when it loses the focus.
+      if (document.activeElement instanceof HTMLInputElement) document.activeElement.blur();
+      this.#scan(start + code);
+    });
+    takeKeys(this.#code, ({ typed }) => {
+      this.#code.value = "";
+      this.#enter(this.#place(), { typed, isSlow: false });
     });
     takeKeys(this.#quantity, (keys) => {
       this.#quantity.value = "";
       this.#enter(this.#place(), keys);
     }, () => this.#code.focus());
-    takeKeys(this.#reason, ({ typed, scanned }) => {
+    takeKeys(this.#reason, ({ typed }) => {
       takeOver();
       const { mode } = this.#place();
-      if (typed || !scanned) update(({ reasons }) => (reasons[mode] = [...typed].slice(0, 255).join("")));
-      if (scanned) this.#scan(scanned);
+      update(({ reasons }) => (reasons[mode] = [...typed].slice(0, 255).join("")));
     }, () => this.#code.focus());
-    takeKeys(search, ({ typed, scanned }) => {
-      if (!scanned) return;
-      search.value = typed;
-      search.dispatchEvent(new Event("change"));
-      this.#scan(scanned);
-    });
   }
 
   /** @type {(place: Place, keys: Keys, target?: import("./draft.js").Seen) => void} */
-  #enter(place, { typed, scanned, isSlow }, target = undefined) {
+  #enter(place, { typed, isSlow }, target = undefined) {
     if (commandIn(typed) !== undefined) this.#scan(typed);
     else if (typed) record(place, isQuantity(typed) ? { kind: "number", text: typed, isSure: isSlow, target } : { kind: "code", text: typed, target });
-    else if (target && !scanned) record(place, { kind: "remove", target });
-    if (scanned) this.#scan(scanned);
+    else if (target) record(place, { kind: "remove", target });
   }
 
   /** @param {string} code */

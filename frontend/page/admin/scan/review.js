@@ -149,8 +149,8 @@ export function aboutWriteOff(rows, reason, goOn) {
   const short = rows.filter((row) => row.units > removable(row));
   if (short.length) {
     return {
-      text: "Only free units can be written off. If held or sold ones are gone too, count the item instead: that records them as owed.",
-      details: short.map((row) => `${nameOf(row)}: ${count(row.units)} to write off, ${count(removable(row))} free`),
+      text: "Only available units can be written off. If held or sold ones are gone too, count the item instead: that records them as owed.",
+      details: short.map((row) => `${nameOf(row)}: ${count(row.units)} to write off, ${count(removable(row))} available`),
       choices: [NOT_NOW],
     };
   }

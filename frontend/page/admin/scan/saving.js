@@ -2,6 +2,7 @@
 
 import { newKey } from "../../api.js";
 import { count, many } from "../../dom.js";
+import { isolateQuoted } from "../format.js";
 import { refreshPanels } from "../live.js";
 import { Problem } from "../requests.js";
 import { RETRY_WITHIN_MS, attempt, isUncertain } from "../writes.js";
@@ -18,6 +19,8 @@ const MAX_ROWS = 1000;
 /** Error codes that a concurrent stock change can cause. The save then reads the stock again and retries. */
 const RACES = ["stock-changed", "below-zero", "delivery-unclear", "no-such-item", "item-is-kit"];
 const MAX_RACES = 5;
+/** How many items the confirmation of a count names. */
+const SHOWN_GAPS = 20;
 
 /**
  * The idempotency key that this tab has just created. Its write needs no check for a restore, because the store was
@@ -66,23 +69,36 @@ export function beginSave(input, found) {
   });
 }
 
+/** @type {(gaps: import("./draft.js").Gap[]) => {sum: string, detail: string}} */
+function describeGaps(gaps) {
+  const total = (/** @type {number} */ sign) => gaps.reduce((sum, { units }) => sum + Math.max(sign * units, 0), 0);
+  const sums = [total(-1) > 0 && `${many(total(-1), "unit")} missing`, total(1) > 0 && `${many(total(1), "unit")} extra`];
+  const largest = [...gaps].sort((a, b) => Math.abs(b.units) - Math.abs(a.units)).slice(0, SHOWN_GAPS);
+  const lines = largest.map(({ name, units }) => `${name}: ${count(Math.abs(units))} ${units < 0 ? "missing" : "extra"}.`);
+  if (gaps.length > largest.length) lines.push(`For ${many(gaps.length - largest.length, "smaller difference")}, see the items’ History.`);
+  return { sum: sums.filter(Boolean).join(", ") || "Nothing is missing or extra", detail: isolateQuoted(lines.join(" ")) };
+}
+
 /** @param {Sent} sent */
 function finish({ lines, input }) {
   const { mode } = input;
   const saved = new Set(lines);
   const earlier = input.consent?.saved ?? [0, 0];
   const [units, items] = sizeOf(linesOf(mode).filter(({ key }) => saved.has(key))).map((size, index) => size + earlier[index]);
+  const differing = linesOf(mode).filter((line) => mode === "count" && saved.has(line.key) && line.units !== line.seen.stock);
+  const gaps = [...(input.consent?.gaps ?? []), ...differing.map((line) => ({ name: nameOf(line), units: line.units - line.seen.stock }))];
   const left = linesOf(mode).length - lines.length;
   update((next) => {
     removeLines(next, lines);
     next.sent = null;
     // Drop repeated presses of Save, which would replace the confirmation with "There is nothing to save".
     while (next.queue[0]?.kind === "save" && next.queue[0].mode === mode) next.queue.shift();
-    if (left > 0) next.queue.unshift({ ...input, id: newKey(), consent: { ...input.consent, saved: [units, items] } });
+    if (left > 0) next.queue.unshift({ ...input, id: newKey(), consent: { ...input.consent, saved: [units, items], gaps } });
     else delete next.reasons[mode];
   });
-  const done = `${MODES[mode].done} ${many(units, "unit")} of ${many(items, "item")}.`;
-  say({ tone: "good", text: left > 0 ? `Saved a part. ${done} ${count(left)} more to save.` : `Saved. ${done}` });
+  const { sum, detail } = describeGaps(gaps);
+  const done = `${MODES[mode].done} ${many(units, "unit")} of ${many(items, "item")}.${mode === "count" ? ` ${sum}.` : ""}`;
+  say({ tone: "good", detail: detail || undefined, text: left > 0 ? `Saved a part. ${done} ${count(left)} more to save.` : `Saved. ${done}` });
   refreshPanels();
 }
 

@@ -3,7 +3,6 @@
 import { count } from "../../dom.js";
 import { checkField, invalid } from "../fields.js";
 import { signed } from "../format.js";
-import { endsCode, watchKeys } from "./keys.js";
 
 /** @typedef {import("../types.js").Item} Item */
 /** @typedef {import("../fields.js").Field} Field */
@@ -40,36 +39,31 @@ export function isHuge(before, after) {
 }
 
 /**
- * Makes a quantity field require confirmation if its value came from a scanner, or changes the stock very much.
+ * Makes a quantity field require confirmation if its value changes the stock very much.
  * @param {Field} units
  * @param {(units: number) => [before: number, after: number]} effect returns the stock before and after applying the
  *   units
- * @returns {Field[]} the field and a confirmation checkbox. Saving twice does not confirm, because a second scan would
+ * @returns {Field[]} the field and a confirmation checkbox. Saving twice does not confirm, because a double click would
  *   do that by accident
  */
 export function askingFirst(units, effect) {
   const input = /** @type {HTMLInputElement} */ (units.element.querySelector("input"));
   const sure = checkField("is_sure", "This number of units is right", false);
   const box = /** @type {HTMLInputElement} */ (sure.element.querySelector("input"));
-  const split = watchKeys(input);
-  let isScanned = false;
   const withdraw = () => {
-    [isScanned, box.checked, sure.element.hidden] = [false, false, true];
+    box.checked = false;
+    sure.element.hidden = true;
   };
   withdraw();
   input.addEventListener("input", withdraw);
-  input.addEventListener("keydown", (event) => {
-    if (endsCode(event) && split(event).scanned) isScanned = true;
-  });
   const read = () => {
     const value = units.read();
     const [before, after] = effect(value);
-    if (box.checked || !(isScanned || isHuge(before, after))) return value;
+    if (box.checked || !isHuge(before, after)) return value;
     sure.element.hidden = false;
     input.focus();
     input.select();
-    const doubt = isScanned ? `“${input.value}” looks like a scanned code` : `this changes the stock of ${count(before)} by ${signed(after - before)}`;
-    return invalid(`Not saved: ${doubt}. Correct the number, or tick that it is right.`);
+    return invalid(`Not saved: this changes the stock of ${count(before)} by ${signed(after - before)}. Correct the number, or tick that it is right.`);
   };
   return [{ ...units, read }, { ...sure, read: () => null }];
 }

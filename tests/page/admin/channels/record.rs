@@ -34,7 +34,7 @@ pub async fn amounts_add_up(admin: &Admin) {
     order["discount"] = json!(120);
     report(admin, "till", &order).await;
 
-    admin.visit(&address, "line <a> · 3 reported as shipped – 3 €10.00").await;
+    admin.visit(&address, "line <a> 3 reported as shipped – 3 €10.00").await;
     admin.sees(VIEW, "Old mug Taken back line b €4.00 −1 −€4.00").await;
     admin.sees(VIEW, "discount of €1.20, €0.20 is on lines without an item").await;
     admin.sees(VIEW, "Discount −€1.00 Total €9.00 Taken back −€4.00 Net €5.00").await;

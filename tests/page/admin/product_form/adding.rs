@@ -4,7 +4,7 @@ use cluster_config::Right;
 use serde_json::json;
 
 use super::{add_option, cell, listed, record_writes, replace, with_token};
-use crate::admin::{DIALOG, ENTER, VIEW};
+use crate::admin::{DIALOG, ENTER, TYPED_ENTER, VIEW};
 
 const ESCAPE: char = '\u{E00C}';
 
@@ -36,8 +36,9 @@ async fn a_shirt_in_four_sizes_and_three_colours_is_one_form_and_is_saved_once()
     replace(&admin, &cell("XL / Red", "variant_cost"), "27,50").await;
     replace(&admin, &cell("S / Red", "quantity"), "4").await;
     // A scanner's Enter goes down the column.
-    replace(&admin, &cell("S / Red", "barcode"), &format!("0011{ENTER}0022{ENTER}")).await;
-    replace(&admin, &cell("S / Red", "sku"), &format!("LS-1{ENTER}ls-1{ENTER}")).await;
+    replace(&admin, &cell("S / Red", "barcode"), "").await;
+    admin.scan_all(&["0011", "0022"]).await;
+    replace(&admin, &cell("S / Red", "sku"), &format!("LS-1{TYPED_ENTER}ls-1{TYPED_ENTER}")).await;
     assert_eq!(admin.value("writes.length").await, 0);
     admin.is_refused("“S / Red” and “S / Blue” have the same SKU").await;
     replace(&admin, &cell("S / Blue", "sku"), "TAKEN").await;

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use tests::Request;
 
 use super::{cell, listed, record_writes, replace, with_token};
-use crate::admin::{Admin, DIALOG, ENTER, basket};
+use crate::admin::{Admin, DIALOG, TYPED_ENTER, basket};
 
 /// As an import of Shopify's export writes them. Somebody has renamed the third, and there is no blue one in L.
 async fn import_shirts(admin: &Admin) {
@@ -110,9 +110,9 @@ async fn an_edit_that_arrives_during_the_save_is_not_overwritten(admin: &Admin) 
 
 async fn a_new_value_adds_only_its_variants(admin: &Admin) {
     admin.choose_more("Add variant").await;
-    admin.fill("values", &format!(" s{ENTER}")).await;
+    admin.fill("values", &format!(" s{TYPED_ENTER}")).await;
     admin.is_refused("“Size” has the value “s” already").await;
-    admin.fill("values", &format!("M{ENTER}")).await;
+    admin.fill("values", &format!("M{TYPED_ENTER}")).await;
     admin.sees(DIALOG, "5 variants · 2 new · 1 left out").await;
     for variant in ["M / Red", "M / Blue"] {
         replace(admin, &cell(variant, "variant_cost"), "11").await;

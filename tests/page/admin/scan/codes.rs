@@ -47,7 +47,12 @@ async fn a_scanned_code_never_becomes_a_quantity() {
     admin.answers("from 10 to 5,002", "Do not save").await;
     assert_eq!(admin.on_hand(&[1, 2]).await, json!([10, 10]));
     admin.scan_all(&["CMD.UNDO", "CMD.SAVE"]).await;
-    admin.sees(RESULT, "Saved. Counted 25 units of 4 items.").await;
+    admin.sees(RESULT, "Saved. Counted 25 units of 4 items. 18 units missing, 3 units extra.").await;
+    admin
+        .sees(RESULT, "“<b>Large</b> mug”: 8 missing. “Teapot”: 6 missing. “Saucer”: 4 missing. “Blue mug”: 3 extra.")
+        .await;
+    admin.until("!document.querySelector('.panel[aria-busy]')").await;
+    admin.looks_right("scan-saved").await;
     assert_eq!(admin.on_hand(&[1, 2, 3, 4]).await, json!([13, 2, 4, 6]));
     admin.has_no_errors().await;
 }

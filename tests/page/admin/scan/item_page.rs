@@ -13,7 +13,7 @@ async fn an_items_forms_keep_sales_and_its_history_has_a_balance() {
     admin.choose("Count").await;
     for code in ["42", "756022"] {
         admin.scan(code).await;
-        admin.sees(DIALOG, &format!("“{code}” looks like a scanned code")).await;
+        admin.sees(DIALOG, &format!("“{code}”")).await;
     }
     admin.fill("on_hand", "5000").await;
     admin.is_refused("changes the stock of 10 by +4,990").await;
@@ -32,7 +32,7 @@ async fn an_items_forms_keep_sales_and_its_history_has_a_balance() {
     admin.fill("add_quantity", "7").await;
     admin.is_refused("Enter a reason").await;
     admin.fill("reason", "broken").await;
-    admin.is_refused("only 6 free units").await;
+    admin.is_refused("only 6 available units").await;
     admin.fill("add_quantity", "2").await;
     admin.save().await;
     admin.sees(HISTORY, "Removed 2 broken stockroom −2 4").await;

@@ -56,7 +56,7 @@ async fn a_scanner_alone_counts_receives_and_writes_off_at_a_location() {
     assert_eq!([&stock["locations"][1]["on_shelf"], &stock["promised"]], [3, 2]);
 
     admin.scan_all(&["CMD.WRITEOFF", "MUG-10", "MUG-10", "CMD.SAVE"]).await;
-    admin.sees(QUESTION, "2 to write off, 1 free").await;
+    admin.sees(QUESTION, "2 to write off, 1 available").await;
     admin.scan_all(&["CMD.UNDO", "CMD.SAVE"]).await;
     admin.answers("Why are these written off?", "Damaged").await;
     admin.sees(RESULT, "Saved. Wrote off 1 unit of 1 item.").await;

@@ -1,0 +1,190 @@
+//! The form with which staff record a sale, at the counter or by telephone, with what the customer really pays.
+
+import { count, h, isolated } from "../../dom.js";
+import { hasShipments, money } from "../../settings.js";
+import { may } from "../access.js";
+import { checkField, discountField, invalid, selectField, textField, valuesOf } from "../fields.js";
+import { balance } from "../format.js";
+import { loadLocations, locationChoices } from "../locations.js";
+import { orderName } from "../purchases.js";
+import { address, button } from "../widgets.js";
+import { ItemLines } from "./item-lines.js";
+import { COUNTER_KEY, announce, openLineForm, withKey } from "./line-form.js";
+import { clearOutcome, showOutcome } from "./outcome.js";
+
+/** @typedef {import("../types.js").Order} Order */
+/** @typedef {import("../fields.js").Field} Field */
+/**
+ * A return that a new order is set against. The store records both at their full amounts.
+ * @typedef {{order: Order, worth: number}} Exchange
+ */
+/** @typedef {{shipped?: boolean, location?: string, channel?: string}} Habits */
+
+const HABITS_KEY = "admin-counter";
+
+/** @returns {Habits} the choices of this browser's last sale */
+function habits() {
+  try {
+    return { ...JSON.parse(localStorage.getItem(HABITS_KEY) ?? "{}") };
+  } catch {
+    return {};
+  }
+}
+
+/** @param {Habits} choices */
+function keepHabits(choices) {
+  try {
+    localStorage.setItem(HABITS_KEY, JSON.stringify(choices));
+  } catch {
+    // Without storage, each sale starts with the defaults.
+  }
+}
+
+/**
+ * Converts a line of the form for the API. `max_unit_cost` refuses a price that has risen. `isFixed`, which needs the
+ * right `price`, also keeps the price that was shown if it has fallen at the last moment.
+ * @type {(line: import("./item-lines.js").Line, isFixed: boolean) => object}
+ */
+const requestLine = ({ item: { item_number, cost }, quantity, total }, isFixed) =>
+  (total === undefined ? { item_number, quantity, max_unit_cost: cost, unit_cost: isFixed ? cost : undefined } : { item_number, quantity, total });
+
+/** @type {(total: number, exchange: Exchange) => string[]} */
+const difference = (total, { worth }) => (total < worth ? ["Pay back", money(worth - total)] : ["The customer pays", money(total - worth)]);
+
+/**
+ * Creates the field "Sold from". It appears once the locations are known, because the form must open at once to take
+ * scans. `load` repeats a read that has failed.
+ * @type {(usual?: string) => {element: HTMLElement, load: () => Promise<Field | undefined>}}
+ */
+function sourceField(usual) {
+  const element = h("div", { hidden: true, "data-field": "location" });
+  /** @type {Promise<Field | undefined> | undefined} */
+  let loading;
+  const read = async () => {
+    const locations = await loadLocations(true, new AbortController().signal);
+    if (locations.length === 0) return undefined;
+    const field = selectField("location", "Sold from", [["", "Any location"], ...locationChoices(locations)], usual);
+    element.replaceChildren(field.element);
+    element.hidden = false;
+    announce(element);
+    return field;
+  };
+  const load = () => (loading ??= read().catch((error) => {
+    loading = undefined;
+    throw error;
+  }));
+  load().catch(() => {});
+  return { element, load };
+}
+
+/** @type {(lines: ItemLines, problem: import("../requests.js").Problem) => string | undefined} */
+function explainRefusal(lines, { code, facts }) {
+  const title = lines.titleOf(facts.item_number);
+  if (!title) return undefined;
+  if (code === "out-of-stock" && facts.waiting) return `Not placed: customers are on the waiting list for “${title}”.`;
+  if (code === "out-of-stock") return `Not placed: the order needs ${count(facts.wanted)} of “${title}”, with ${count(facts.left)} available. If the shelf has more, count it.`;
+  if (code === "not-on-sale") return `Not placed: “${title}” is hidden. Remove its line, or make it active.`;
+  if (code === "no-such-item") return `Not placed: “${title}” was withdrawn. Remove its line.`;
+  return code === "customer-needed" ? `Not placed: “${title}” has a limit per customer. Enter the customer.` : undefined;
+}
+
+/** @param {{exchange?: Exchange, scans?: string[], intro?: string}} start */
+export function newOrder({ exchange, scans = [], intro } = {}) {
+  const usual = habits();
+  const lines = new ItemLines("order", { hasTotals: may("price") });
+  const discount = may("price") ? discountField() : undefined;
+  const source = sourceField(usual.location);
+  const fields = [
+    textField("customer", "Customer", exchange?.order.customer, { maxlength: 255 }),
+    textField("reference", "Order number", "", { maxlength: 255, hint: "Optional, such as a receipt’s number." }),
+    textField("channel", "Channel", usual.channel, { maxlength: 64, autocapitalize: "off", hint: "Optional, such as “till”, for reports." }),
+  ];
+  const handedOver = hasShipments() ? checkField("shipped", "Handed over already", usual.shipped === true, "Then nothing is left to ship.") : undefined;
+  let shown = 0;
+
+  const amounts = () => {
+    const sum = lines.sum();
+    const off = discount ? discount.peek?.() : null;
+    if (sum === undefined || off === undefined) return undefined;
+    return { sum, off: off?.(sum) ?? 0 };
+  };
+  const sums = () => {
+    const { sum = NaN, off = 0 } = amounts() ?? {};
+    // The remembered choices may be scrolled out of sight, so repeat them.
+    const place = source.element.querySelector("option:checked:not([value=''])")?.textContent;
+    const terms = ["Goods", [handedOver && (handedOver.read() ? "Handed over" : "To ship"), place && isolated(place)].filter(Boolean).join(", ")];
+    if (!(off <= sum)) return [terms, ["Total", "–"]];
+    return [
+      terms,
+      ["Before the discount", off > 0 && money(sum)],
+      ["Discount", off > 0 && balance(-off)],
+      ["Total", money(sum - off)],
+      ...(exchange ? [["Returned", balance(-exchange.worth)], difference(sum - off, exchange)] : []),
+    ];
+  };
+  /** @param {import("./item-lines.js").Item[]} items */
+  const priceChanged = (items) => {
+    const prices = items.map((item) => `“${lines.titleOf(item.item_number)}” now costs ${money(item.cost ?? 0)}.`);
+    return `Not placed: a price has changed. ${prices.join(" ")} Check the new total, and place the order again.`;
+  };
+  const request = async () => {
+    await lines.entry.settle();
+    const [changed, from] = await Promise.all([lines.refresh(), source.load()]);
+    if (changed.length) invalid(priceChanged(changed));
+    const chosen = lines.read();
+    if (chosen.length === 0) invalid("Scan or choose at least one item.");
+    const { sum, off } = amounts() ?? invalid("The total is too large. Check the units.");
+    if (off > sum) invalid(`The lines cost only ${money(sum)}. Enter a smaller discount.`);
+    const names = valuesOf(fields);
+    const channel = names.channel?.toLowerCase();
+    if (channel && !/^[a-z\d_-]+$/.test(channel)) invalid("A channel’s code has only letters from a to z, digits, - and _.");
+    const location = from?.read() ?? undefined;
+    const shipped = handedOver?.read();
+    keepHabits({ shipped, location, channel });
+    shown = sum - off;
+    const note = exchange && `Exchange for order ${exchange.order.id}`;
+    const terms = { ...names, channel, note, discount: off || undefined, shipped: shipped || undefined, locations: location && [location] };
+    const body = { lines: chosen.map((line) => requestLine(line, may("price"))), ...terms };
+    return { method: "POST", path: "/v1/orders", body, done: "Placed the order." };
+  };
+  /** @type {(order: Order, late: string[]) => void} */
+  const finish = (order, late) => {
+    const [label, amount] = exchange ? difference(order.total, exchange) : ["The customer pays", money(order.total)];
+    const lowered = order.total === shown ? "" : ` A price fell at the last moment, so the total is ${money(order.total)} and not ${money(shown)}.`;
+    const text = `Placed order ${orderName(order)}. ${label} ${amount}${exchange ? `, after the return of ${money(exchange.worth)}` : ""}.${lowered}`;
+    // The page behind the form may still offer the exchange that this order has settled.
+    clearOutcome();
+    if (late.length) return newOrder({ scans: late.splice(0), intro: `${text} What you scanned after that is not in it, and starts this new order.` });
+    showOutcome(text, withKey(button("Next order", () => newOrder(), "primary")), order.id);
+    return window.location.assign(address(`orders/${order.id}`));
+  };
+
+  const dialog = openLineForm(lines.entry, sums, {
+    title: exchange ? `Exchange for order ${orderName(exchange.order)}` : "New order",
+    intro,
+    fields: [lines, ...(discount ? [discount] : []), ...fields, source, ...(handedOver ? [handedOver] : [])],
+    submit: "Place order",
+    write: () => {
+      // Read the fields before they are locked, so that an invalid one can take the focus.
+      lines.read();
+      discount?.read();
+      return request();
+    },
+    explain: async (problem) => {
+      const changed = problem.code === "price-changed" ? await lines.refresh().catch(() => []) : [];
+      return changed.length ? priceChanged(changed) : explainRefusal(lines, problem);
+    },
+    onDone: finish,
+  });
+  dialog.querySelector("#admin-dialog-intro")?.classList.add("notice");
+  scans.forEach((code) => lines.entry.scan(code));
+}
+
+/**
+ * A `keydown` handler that starts a sale from any page of the Admin view.
+ * @param {KeyboardEvent} event
+ */
+export function startSale({ key, repeat, defaultPrevented }) {
+  const isFree = document.body.dataset.view === "admin" && !document.querySelector("dialog[open]");
+  if (key === COUNTER_KEY && !repeat && !defaultPrevented && isFree && may("buy") && may("browse")) newOrder();
+}

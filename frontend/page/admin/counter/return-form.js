@@ -1,0 +1,99 @@
+//! The form that records a return. It shows what to pay back, and afterwards offers an exchange.
+
+import { many } from "../../dom.js";
+import { currency, money } from "../../settings.js";
+import { may } from "../access.js";
+import { checkField, choiceField, invalid, reasonField, selectField, valuesOf } from "../fields.js";
+import { locationChoices } from "../locations.js";
+import { newWarningRemark } from "../order-warnings.js";
+import { orderName, returnedTotal, unitsIn } from "../purchases.js";
+import { get } from "../requests.js";
+import { button, toast } from "../widgets.js";
+import { openLineForm } from "./line-form.js";
+import { newOrder } from "./new-order.js";
+import { showOutcome } from "./outcome.js";
+import { ReturnLines } from "./return-lines.js";
+import { returnWorth } from "./return-worth.js";
+
+/** @typedef {import("../types.js").Order} Order */
+/** @typedef {import("../types.js").Location} Location */
+
+const REFUNDED = "Not saved: a refund was recorded since you opened this form, so the amount may be wrong. Close it and check the order.";
+
+/** @type {(order: Order, locations: Location[]) => import("../fields.js").Field[]} */
+function optionFields(order, locations) {
+  const isMixed = order.fulfilment === "partly-shipped";
+  const which = choiceField("unshipped", "These units", [["no", "Were shipped, and have come back"], ["yes", "Were not shipped"]], "Say whether these units were shipped.");
+  const restock = checkField("restock", "Put back into stock", true, "Turn this off for damaged or missing goods.");
+  const loss = selectField("missing", "The unshipped units", [["", "Not known"], ["yes", "Were not found"], ["no", "Are damaged"]]);
+  const hasUnshipped = unitsIn(order.to_ship) > 0;
+  const showLoss = () => (loss.element.hidden = !hasUnshipped || restock.read() || (isMixed && which.element.querySelector("select")?.value !== "yes"));
+  [restock, which].forEach(({ element }) => element.addEventListener("change", showLoss));
+  showLoss();
+  const places = [["", "Where they came from"], ...locationChoices(locations)];
+  return [
+    ...(isMixed ? [{ ...which, read: () => which.read() === "yes" }] : []),
+    restock,
+    { ...loss, read: () => (loss.element.hidden || !loss.read() ? null : loss.read() === "yes") },
+    ...(locations.length && order.fulfilment !== "unshipped" ? [selectField("location", isMixed ? "Location of shipped units" : "Location", places)] : []),
+    reasonField("too small"),
+  ];
+}
+
+/** @type {(order: Order, after: Order, shown: number | undefined) => void} */
+function finish(order, after, shown) {
+  const worth = returnedTotal(after) - returnedTotal(order);
+  const amount = money(worth, order.currency);
+  const units = many(unitsIn(after.returned) - unitsIn(order.returned), "unit");
+  toast(`Returned ${units} worth ${amount} from order ${orderName(order)}.${newWarningRemark(order, after)}`);
+  const changed = shown === undefined || shown === worth ? "" : ` That is not the ${money(shown, order.currency)} that the form showed, because the order changed at the last moment.`;
+  // Amounts in two currencies have no difference.
+  const mayExchange = may("browse") && currency(order.currency).code === currency().code;
+  const next = mayExchange && button("Exchange for other items", () => newOrder({ exchange: { order, worth } }), "primary");
+  showOutcome(`Returned ${units}. Pay back ${amount}.${changed}`, next || undefined);
+  // The dialog is still open, and gives the focus back to its opener when it closes.
+  if (next) queueMicrotask(() => next.focus());
+}
+
+/** @type {(order: Order, locations: Location[]) => void} */
+export function returnItems(order, locations) {
+  const lines = new ReturnLines(order);
+  const options = optionFields(order, locations);
+  const cap = order.refunded ? ` After the refunds of ${money(order.refunded, order.currency)}, a return is worth at most what is left.` : "";
+  const worth = () => {
+    const units = lines.units();
+    return units && returnWorth(order, units);
+  };
+  const sums = () => {
+    const amount = worth();
+    return [["Pay back", amount === undefined ? "–" : money(amount, order.currency)]];
+  };
+  const request = async () => {
+    await lines.entry.settle();
+    const chosen = lines.read();
+    if (chosen.length === 0) invalid("Scan what comes back, or enter its units.");
+    const { missing, ...values } = valuesOf(options);
+    // The store's own check, `if_returned`, does not notice refunds.
+    const { refunded = 0 } = await get(`/v1/orders/${order.id}`, { read: "linearizable" });
+    if (refunded !== (order.refunded ?? 0)) invalid(REFUNDED);
+    const plain = { lines: chosen, ...values };
+    const guarded = { ...plain, if_returned: unitsIn(order.returned) };
+    const olderBodies = missing === undefined ? [plain] : [guarded, plain];
+    const done = `Returned items from order ${orderName(order)}.`;
+    return { method: "POST", path: `/v1/orders/${order.id}/returns`, body: { ...guarded, missing }, olderBodies, done };
+  };
+  const meanwhile = order.fulfilment === "partly-shipped" ? "returned or shipped" : "returned";
+  openLineForm(lines.entry, sums, {
+    title: `Return items of order ${orderName(order)}`,
+    intro: `The store records the return. Pay the money back at your till or with your payment provider.${cap}`,
+    fields: [lines, ...options],
+    submit: "Return",
+    write: () => {
+      // Read the fields before they are locked, so that an invalid one can take the focus.
+      lines.read();
+      return request();
+    },
+    onDone: (after) => finish(order, after, worth()),
+    explain: ({ code }) => (code === "not-bought" ? `Not saved: some of these units were ${meanwhile} in the meantime. Close this form and check the order.` : undefined),
+  });
+}
