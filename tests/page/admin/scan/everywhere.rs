@@ -199,8 +199,16 @@ async fn a_scan_is_safe_on_every_screen() {
     let sections = admin.value("[...document.querySelectorAll('.sidebar a')].map((one) => one.hash.slice(7))").await;
     let sections = sections.as_array().unwrap().iter().filter_map(Value::as_str).filter(|path| *path != "count");
     let station = order.replace("orders/", "pack/") + "?location=main";
-    let others =
-        ["items/1", &order, &station, "pack/pick-list", "pack/slips", "count?location=main", "count?sheet=commands"];
+    let others = [
+        "items/1",
+        "reports/stock",
+        &order,
+        &station,
+        "pack/pick-list",
+        "pack/slips",
+        "count?location=main",
+        "count?sheet=commands",
+    ];
     for address in sections.chain(others) {
         admin.scan_all_over_screen(address).await;
     }
