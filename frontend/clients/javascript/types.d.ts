@@ -451,6 +451,7 @@ export interface SalesReport {
   revision: number;
   currency?: string;
   other_currencies?: Array<string>;
+  discounts_known?: boolean;
 }
 
 export interface SalesRow {

@@ -404,6 +404,7 @@
  * @property {number} revision
  * @property {string} [currency]
  * @property {Array<string>} [other_currencies]
+ * @property {boolean} [discounts_known]
  */
 
 /**

@@ -454,6 +454,7 @@ class SalesReport(Document):
     revision: int
     currency: str | None
     other_currencies: list[str] | None
+    discounts_known: bool | None
 
 
 class SalesRow(Document):

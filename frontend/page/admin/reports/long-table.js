@@ -51,7 +51,7 @@ export function longTable(label, columns, rows, wordsOf) {
     draw(0);
   };
   const search = wordsOf && h("input", {
-    type: "search", name: "find", dir: "auto", placeholder: "Find by title or SKU", "aria-label": "Find by title or SKU", autocomplete: "off", oninput,
+    type: "search", name: "find", "data-scanned": "", dir: "auto", placeholder: "Find by title or SKU", "aria-label": "Find by title or SKU", autocomplete: "off", oninput,
   });
   draw(0);
   // The buttons are above the rows, where they stay in place and in view while the pages turn.
