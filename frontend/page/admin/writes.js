@@ -19,6 +19,7 @@ import { button, toast } from "./widgets.js";
  * @property {object[]} [olderBodies] fallback bodies, tried in order if the store rejects `body` because its upgrade is
  *   not finished
  * @property {string} done the success message for the user
+ * @property {string} [nonce] makes this a write of its own, although an unconfirmed one has the same request
  */
 
 /** @typedef {{write: Write, key: string, at: number}} Pending */
@@ -68,6 +69,15 @@ function draw() {
     h("p", {}, h("b", {}, "Not confirmed: "), isolateQuoted(write.done)),
     button("Try again", () => send(write).catch((error) => toast(error.message))),
     button("Dismiss", () => forgetUnconfirmed(key)))));
+}
+
+/**
+ * Returns the newest write with the same request whose outcome is unknown.
+ * @type {(write: Write) => Write | undefined}
+ */
+export function unconfirmedTwin(write) {
+  const requestOf = (/** @type {Write} */ { method, path, body }) => JSON.stringify([method, path, body]);
+  return pending.filter((other) => requestOf(other.write) === requestOf(write)).at(-1)?.write;
 }
 
 /**

@@ -1,5 +1,6 @@
 //! Selling, taking back and exchanging at the counter, with a scanner and the keyboard.
 
+mod slips;
 mod worth;
 
 use cluster_config::Right;
@@ -101,6 +102,7 @@ async fn a_grocer_sells_takes_back_and_exchanges_with_a_scanner() {
     late_scans_are_kept(&admin).await;
     the_total_is_what_is_charged(&admin).await;
     the_words_are_plain(&admin).await;
+    slips::lose_no_sale(&admin).await;
 
     admin.choose("Sign out").await;
     admin.sign_in(&till).await;

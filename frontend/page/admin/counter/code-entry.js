@@ -39,6 +39,8 @@ export class CodeEntry {
   #doubts = h("div", { class: "line-doubts", role: "alert" });
   /** @type {HTMLElement} */
   element = h("div", { class: "code-entry" }, this.#field.element, this.#suggestions, this.#status, this.#doubts);
+  /** Whether something was entered since this was last set to `false`. */
+  isEdited = false;
   #steps = Promise.resolve();
   #waiting = 0;
   #searching = new AbortController();
@@ -55,6 +57,13 @@ export class CodeEntry {
       if (text) this.#enqueue(text, true);
     });
     this.element.addEventListener("keydown", (event) => this.#move(event));
+    this.element.addEventListener("keydown", (event) => {
+      if (event.key !== "Escape" || event.isComposing || !this.input.value) return;
+      // Escape ends the search, and leaves the dialog open.
+      event.preventDefault();
+      this.#takeText();
+      setText(this.#status, "");
+    });
   }
 
   /** @param {string} code */
@@ -88,6 +97,7 @@ export class CodeEntry {
 
   /** @type {(text: string, isTyped: boolean) => void} */
   #enqueue(text, isTyped) {
+    this.isEdited = true;
     this.#waiting += 1;
     setAttr(this.element, "aria-busy", "true");
     setText(this.#status, `Looking up ${many(this.#waiting, "code")}…`);
@@ -127,6 +137,7 @@ export class CodeEntry {
 
   /** @param {Choice} choice */
   #add({ add }) {
+    this.isEdited = true;
     try {
       setText(this.#status, isolateQuoted(add()));
       sound("good");

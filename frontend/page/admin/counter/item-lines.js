@@ -26,6 +26,9 @@ import { announce, lineRow } from "./line-form.js";
 /** The store's limits for the lines of an order and the parts of a kit. */
 const MAX_LINES = { order: 100, kit: 30 };
 
+/** @type {(row: Row) => boolean} */
+const hasTypedAmount = ({ total }) => total !== undefined && total.peek?.() !== null;
+
 /** @type {(row: Row) => number | undefined} */
 function amountOf({ item, units, total }) {
   const quantity = units.peek?.();
@@ -94,7 +97,7 @@ export class ItemLines {
     const changed = [];
     for (const row of this.#rows) {
       const latest = items.find((item) => item.item_number === row.item.item_number) ?? row.item;
-      if (latest.cost !== row.item.cost && !row.total?.isChanged()) changed.push(latest);
+      if (latest.cost !== row.item.cost && !hasTypedAmount(row)) changed.push(latest);
       row.item = latest;
     }
     announce(this.element);
@@ -118,7 +121,7 @@ export class ItemLines {
   #add(item) {
     if (this.#purpose === "kit" && item.parts) invalid(`“${item.title}” is a kit, so it cannot be a part. Enter its parts instead.`);
     // A typed amount is for the units that its line had then, so a further unit starts a line at the list price.
-    const row = this.#rows.find((one) => one.item.item_number === item.item_number && !one.total?.isChanged());
+    const row = this.#rows.find((one) => one.item.item_number === item.item_number && !hasTypedAmount(one));
     const most = MAX_LINES[this.#purpose];
     if (!row && this.#rows.length >= most) invalid(`“${item.title}” was not added, because the limit is ${count(most)} lines.`);
     const before = row ? row.units.peek?.() : 0;

@@ -1,6 +1,6 @@
 //! The dialog and the rows that orders, kits and returns share.
 
-import { h } from "../../dom.js";
+import { h, setText } from "../../dom.js";
 import { openForm } from "../dialogs.js";
 import { patch } from "../live.js";
 
@@ -24,6 +24,13 @@ export const lineRow = (name, detail, ...controls) => h("div", { class: "line-ro
   h("div", { class: "line-name" }, h("b", { dir: "auto" }, name), detail), controls);
 
 /**
+ * Whether a character was typed where no field takes it.
+ * @type {(event: KeyboardEvent) => boolean}
+ */
+const isStrayText = ({ key, ctrlKey, metaKey, target }) =>
+  /^\S$/u.test(key) && !ctrlKey && !metaKey && target instanceof Element && target.matches("dialog, button, summary, [type=checkbox]");
+
+/**
  * Opens a form whose scans go to `entry`, and whose sums stay in sight.
  * @param {CodeEntry} entry
  * @param {() => Child[][]} sums returns pairs of a label and an amount, of which the last is the result
@@ -44,8 +51,17 @@ export function openLineForm(entry, sums, form) {
   // A refusal is out of date once the user corrects the form, and would cover its lines.
   const dropRefusal = () => dialog.querySelector(".refusal")?.replaceChildren();
   for (const type of ["beforeinput", "click"]) dialog.querySelector(".fields")?.addEventListener(type, dropRefusal);
+  dialog.addEventListener("cancel", (event) => {
+    // Lines that are locked may have been saved already.
+    if (!entry.isEdited || entry.input.matches(":disabled")) return;
+    entry.isEdited = false;
+    event.preventDefault();
+    setText(dialog.querySelector(".refusal"), "The lines are not saved. Press Escape again to discard them.");
+  });
   dialog.addEventListener("keydown", (event) => {
     if (event.key === COUNTER_KEY && !event.repeat) main.click();
+    // After a refusal, the main button has the focus. A slow scanner's code would be lost there, and its Enter confirm.
+    if (isStrayText(event)) entry.input.focus();
     if (event.key !== "Enter" || event.isComposing || !(event.target instanceof Element) || !event.target.matches("input, select")) return;
     // Enter never confirms, so that not even a scanner that is as slow as a person can.
     event.preventDefault();

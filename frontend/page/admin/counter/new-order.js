@@ -7,10 +7,12 @@ import { checkField, discountField, invalid, selectField, textField, valuesOf } 
 import { balance } from "../format.js";
 import { loadLocations, locationChoices } from "../locations.js";
 import { orderName } from "../purchases.js";
+import { takeScans } from "../scan/routing.js";
 import { address, button } from "../widgets.js";
 import { ItemLines } from "./item-lines.js";
 import { COUNTER_KEY, announce, openLineForm, withKey } from "./line-form.js";
 import { clearOutcome, showOutcome } from "./outcome.js";
+import { twinField } from "./twin-field.js";
 
 /** @typedef {import("../types.js").Order} Order */
 /** @typedef {import("../fields.js").Field} Field */
@@ -21,6 +23,8 @@ import { clearOutcome, showOutcome } from "./outcome.js";
 /** @typedef {{shipped?: boolean, location?: string, channel?: string}} Habits */
 
 const HABITS_KEY = "admin-counter";
+/** The value of "Sold from" while the remembered location is gone. No location's code has this character. */
+const UNCHOSEN = "?";
 
 /** @returns {Habits} the choices of this browser's last sale */
 function habits() {
@@ -63,7 +67,10 @@ function sourceField(usual) {
   const read = async () => {
     const locations = await loadLocations(true, new AbortController().signal);
     if (locations.length === 0) return undefined;
-    const field = selectField("location", "Sold from", [["", "Any location"], ...locationChoices(locations)], usual);
+    const choices = [["", "Any location"], ...locationChoices(locations)];
+    // Falling back to any location would take the units from a shelf that nobody chose.
+    const isGone = usual && locations.every(({ code }) => code !== usual);
+    const field = selectField("location", "Sold from", isGone ? [[UNCHOSEN, "Choose a location…"], ...choices] : choices, isGone ? UNCHOSEN : usual);
     element.replaceChildren(field.element);
     element.hidden = false;
     announce(element);
@@ -94,10 +101,12 @@ export function newOrder({ exchange, scans = [], intro } = {}) {
   const lines = new ItemLines("order", { hasTotals: may("price") });
   const discount = may("price") ? discountField() : undefined;
   const source = sourceField(usual.location);
+  const twin = twinField();
+  const channelField = textField("channel", "Channel", usual.channel, { maxlength: 64, autocapitalize: "off", hint: "Optional, such as “till”, for reports." });
   const fields = [
     textField("customer", "Customer", exchange?.order.customer, { maxlength: 255 }),
     textField("reference", "Order number", "", { maxlength: 255, hint: "Optional, such as a receipt’s number." }),
-    textField("channel", "Channel", usual.channel, { maxlength: 64, autocapitalize: "off", hint: "Optional, such as “till”, for reports." }),
+    channelField,
   ];
   const handedOver = hasShipments() ? checkField("shipped", "Handed over already", usual.shipped === true, "Then nothing is left to ship.") : undefined;
   let shown = 0;
@@ -112,10 +121,11 @@ export function newOrder({ exchange, scans = [], intro } = {}) {
     const { sum = NaN, off = 0 } = amounts() ?? {};
     // The remembered choices may be scrolled out of sight, so repeat them.
     const place = source.element.querySelector("option:checked:not([value=''])")?.textContent;
-    const terms = ["Goods", [handedOver && (handedOver.read() ? "Handed over" : "To ship"), place && isolated(place)].filter(Boolean).join(", ")];
-    if (!(off <= sum)) return [terms, ["Total", "–"]];
+    const goods = [handedOver && (handedOver.read() ? "Handed over" : "To ship"), place && isolated(place)].filter(Boolean).join(", ");
+    const terms = [["Channel", channelField.read()?.toLowerCase()], ["Goods", goods]];
+    if (!(off <= sum)) return [...terms, ["Total", "–"]];
     return [
-      terms,
+      ...terms,
       ["Before the discount", off > 0 && money(sum)],
       ["Discount", off > 0 && balance(-off)],
       ["Total", money(sum - off)],
@@ -139,13 +149,14 @@ export function newOrder({ exchange, scans = [], intro } = {}) {
     const channel = names.channel?.toLowerCase();
     if (channel && !/^[a-z\d_-]+$/.test(channel)) invalid("A channel’s code has only letters from a to z, digits, - and _.");
     const location = from?.read() ?? undefined;
+    if (location === UNCHOSEN) invalid(`Not placed: the location “${usual.location}” of the last sale was removed. Choose another under “Sold from”.`);
     const shipped = handedOver?.read();
     keepHabits({ shipped, location, channel });
     shown = sum - off;
     const note = exchange && `Exchange for order ${exchange.order.id}`;
     const terms = { ...names, channel, note, discount: off || undefined, shipped: shipped || undefined, locations: location && [location] };
     const body = { lines: chosen.map((line) => requestLine(line, may("price"))), ...terms };
-    return { method: "POST", path: "/v1/orders", body, done: "Placed the order." };
+    return twin.resolve({ method: "POST", path: "/v1/orders", body, done: "Placed the order." });
   };
   /** @type {(order: Order, late: string[]) => void} */
   const finish = (order, late) => {
@@ -154,15 +165,18 @@ export function newOrder({ exchange, scans = [], intro } = {}) {
     const text = `Placed order ${orderName(order)}. ${label} ${amount}${exchange ? `, after the return of ${money(exchange.worth)}` : ""}.${lowered}`;
     // The page behind the form may still offer the exchange that this order has settled.
     clearOutcome();
-    if (late.length) return newOrder({ scans: late.splice(0), intro: `${text} What you scanned after that is not in it, and starts this new order.` });
-    showOutcome(text, withKey(button("Next order", () => newOrder(), "primary")), order.id);
+    const startWith = (/** @type {string[]} */ codes) => newOrder({ scans: codes, intro: `${text} What you scanned after that is not in it, and starts this new order.` });
+    if (late.length) return startWith(late.splice(0));
+    const next = withKey(button("Next order", () => newOrder(), "primary"));
+    takeScans(next, (code) => startWith([code]));
+    showOutcome(text, next, order.id);
     return window.location.assign(address(`orders/${order.id}`));
   };
 
   const dialog = openLineForm(lines.entry, sums, {
     title: exchange ? `Exchange for order ${orderName(exchange.order)}` : "New order",
     intro,
-    fields: [lines, ...(discount ? [discount] : []), ...fields, source, ...(handedOver ? [handedOver] : [])],
+    fields: [twin, lines, ...(discount ? [discount] : []), ...fields, source, ...(handedOver ? [handedOver] : [])],
     submit: "Place order",
     write: () => {
       // Read the fields before they are locked, so that an invalid one can take the focus.

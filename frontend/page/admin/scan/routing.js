@@ -26,7 +26,7 @@ const view = () => /** @type {HTMLElement} */ (byId("admin-view"));
 const topDialog = () => [byId("token"), byId("admin-dialog")].find((dialog) => dialog?.hasAttribute("open"));
 
 /**
- * Makes `receive` take the scans while `element`, a dialog or a screen, is in front.
+ * Makes `receive` take the scans while `element`, a dialog or a part of a screen, is in front.
  * @type {(element: Element, receive: (code: string) => void) => void}
  */
 export function takeScans(element, receive) {
@@ -72,7 +72,7 @@ export function reportUnused(...codes) {
  */
 export function deliver(code, focused) {
   const scope = topDialog() ?? view();
-  const isForCodes = focused instanceof HTMLInputElement && focused.matches("[data-scanned]:enabled");
+  const isForCodes = focused instanceof HTMLInputElement && focused.matches("[data-scanned]:enabled, #admin-search[type=search]");
   if (isForCodes && scope.contains(focused)) return scanInto(focused, code);
   const receive = receivers.get(scope) ?? receivers.get(scope.querySelector("[data-takes-scans]") ?? scope);
   if (receive) return receive(code);
