@@ -5,7 +5,7 @@
 //! Row hashes and idempotency fingerprints depend on those bytes. [`record!`](crate::record!) declares a record.
 
 use serde::{
-    Deserialize, Deserializer, Serialize,
+    Deserialize, Deserializer, Serialize, Serializer,
     de::{DeserializeOwned, DeserializeSeed, Error, IgnoredAny, MapAccess, SeqAccess},
     ser::SerializeTuple,
 };
@@ -30,6 +30,36 @@ pub enum Kind {
 #[derive(Debug, Default)]
 pub struct Fields(Vec<(u8, bytes::Bytes)>);
 
+/// Like [`Fields`], for a record that is being encoded. Turning its buffers into `Bytes` would cost an allocation each.
+#[doc(hidden)]
+#[derive(Debug, Default)]
+pub struct NewFields(Vec<(u8, FieldBytes)>);
+
+#[derive(Debug)]
+struct FieldBytes(Vec<u8>);
+
+impl Serialize for FieldBytes {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_bytes(&self.0)
+    }
+}
+
+impl NewFields {
+    pub fn put<T: Serialize + Default + PartialEq>(&mut self, tag: u8, value: &T) {
+        if *value != T::default() {
+            self.0.push((tag, FieldBytes(encode_with_room(value, 32))));
+        }
+    }
+
+    pub fn write<S: SerializeTuple>(&self, kind: Kind, out: &mut S) -> Result<(), S::Error> {
+        if kind == Kind::Row && self.0.is_empty() {
+            return Ok(());
+        }
+        out.serialize_element(&(self.0.len() as u8))?;
+        self.0.iter().try_for_each(|field| out.serialize_element(field))
+    }
+}
+
 // The field counts are newtypes so that the fuzzer's value generator can recognize them by name.
 #[derive(Deserialize)]
 struct FieldCount(u8);
@@ -51,20 +81,6 @@ impl Fields {
     /// The tuple length to declare to serde when a record is encoded. It is only an upper bound, because bincode writes
     /// no length for a tuple.
     pub const MAX_ELEMENTS: usize = 512;
-
-    pub fn put<T: Serialize + Default + PartialEq>(&mut self, tag: u8, value: &T) {
-        if *value != T::default() {
-            self.0.push((tag, encode_with_room(value, 32).into()));
-        }
-    }
-
-    pub fn write<S: SerializeTuple>(&self, kind: Kind, out: &mut S) -> Result<(), S::Error> {
-        if kind == Kind::Row && self.0.is_empty() {
-            return Ok(());
-        }
-        out.serialize_element(&(self.0.len() as u8))?;
-        self.0.iter().try_for_each(|field| out.serialize_element(field))
-    }
 
     pub fn read<'de, A: SeqAccess<'de>>(kind: Kind, input: &mut A) -> Result<Self, A::Error> {
         let count = match kind {
@@ -152,7 +168,7 @@ macro_rules! record {
         }
 
         const _: () = {
-            use $crate::record::{Fields, Kind};
+            use $crate::record::{Fields, Kind, NewFields};
             assert!(Fields::ascend(&[$($tag),*]), "tags must ascend");
 
             impl $name {
@@ -168,7 +184,7 @@ macro_rules! record {
                     levels.into_iter().fold(0, u8::max)
                 }
 
-                fn optional_fields(&self, _fields: &mut Fields) {
+                fn optional_fields(&self, _fields: &mut NewFields) {
                     $(_fields.put($tag, &self.$optional);)*
                 }
             }
@@ -178,7 +194,7 @@ macro_rules! record {
                     use serde::ser::SerializeTuple;
                     let mut out = serializer.serialize_tuple(Fields::MAX_ELEMENTS)?;
                     $(out.serialize_element(&self.$field)?;)*
-                    let mut fields = Fields::default();
+                    let mut fields = NewFields::default();
                     self.optional_fields(&mut fields);
                     fields.write(Kind::$kind, &mut out)?;
                     out.end()

@@ -177,8 +177,8 @@ record! {
         /// The age in days at which the store erases an order's personal data: 1 to
         /// [`MAX_ERASE_AFTER_DAYS`](super::MAX_ERASE_AFTER_DAYS).
         erase_after_days: Option<u32> = (tag 11, level 10),
-        /// When each of the last `former_currencies` ended, in milliseconds since the Unix epoch. Those that ended below
-        /// feature level 11 have no time.
+        /// When each of the last `former_currencies` ended, in milliseconds since the Unix epoch. Those that ended
+        /// below feature level 11 have no time.
         currency_changes_ms: Vec<u64> = (tag 12, level 11),
     }
 }

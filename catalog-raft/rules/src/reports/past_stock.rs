@@ -84,8 +84,8 @@ impl Reports<'_> {
         }
     }
 
-    /// Changes of the currency from below feature level 11 have no time. An estimate therefore takes the currency of the
-    /// last journal entry before `time_ms`.
+    /// Changes of the currency from below feature level 11 have no time. An estimate therefore takes the currency of
+    /// the last journal entry before `time_ms`.
     fn past_currency(&self, time_ms: u64, is_estimate: bool, changes: &LaterChanges) -> Option<Arc<str>> {
         let Shop { former_currencies, currency_changes_ms, .. } = &self.shop;
         let later = currency_changes_ms.iter().filter(|changed_ms| **changed_ms >= time_ms).count();

@@ -7,12 +7,14 @@ use tests::{Options, TestCluster};
 
 use super::workbook::workbook;
 use crate::{
-    admin::{Admin, ENTER, VIEW, button},
+    admin::{Admin, ENTER, TYPED_ENTER, VIEW, button},
     browser::browser,
 };
 
 const EMPTY: &str = "item_number,title,topic,cost,quantity\n";
 const TAB: char = '\u{E004}';
+/// No scanner sends this key, so it marks the text before it as typed.
+const END: char = '\u{E010}';
 const DOWN: char = '\u{E015}';
 const FOCUSED: &str = "document.activeElement.name ?? document.activeElement.className";
 
@@ -201,10 +203,10 @@ async fn the_keyboard_corrects_a_reading_and_only_its_latest_preview_is_imported
     assert!(!admin.text(VIEW).await.contains("Not imported yet"), "the old preview was not even compared");
     assert_eq!(admin.get("/v1/items").await["items"], json!([]));
 
-    admin.type_into(".reading details summary", &format!("{ENTER}{TAB}nine")).await;
+    admin.type_into(".reading details summary", &format!("{ENTER}{TAB}nine{END}")).await;
     admin.type_into(&button("Import 9 items"), &ENTER.to_string()).await;
     assert_eq!(admin.value(FOCUSED).await, "heading-lines");
-    admin.fill("heading-lines", &format!("9-10{ENTER}")).await;
+    admin.fill("heading-lines", &format!("9-10{TYPED_ENTER}")).await;
     admin.is_read("although they have numbers").await;
     assert_eq!(admin.value(FOCUSED).await, "heading-lines");
     admin.imports_new(7, "remembers").await;
