@@ -89,7 +89,12 @@ function columnsOf({ rows, currency }, locations) {
 /** @type {(reading: Reading, filter: Record<string, string>) => Promise<import("./report.js").Result | string>} */
 async function readReport(reading, { day, location }) {
   if (!isDay(day)) return "Enter the day whose stock you want, with a year after 1970.";
-  const report = await readStock(reading, day, location);
+  const noLocation = () => h("p", { class: "notice" },
+    `The shop has no location “${isolated(location ?? "")}” today. `, link("Show all locations", "reports/stock", { day }));
+  const report = await readStock(reading, day, location).catch((error) => {
+    if (error.code !== "no-such-location") throw error;
+  });
+  if (!report) return { title: `Stock on ${dateName(day)}`, content: [noLocation()] };
   /** @type {{locations: Location[]}} */
   const { locations } = await reading.get("/v1/locations", {});
   const { rows } = report;
@@ -97,9 +102,7 @@ async function readReport(reading, { day, location }) {
   const where = location ? `, ${isolated(locationName(locations, location))}` : "";
   const title = `Stock ${isOver ? "at the end of" : "so far on"} ${dateName(report.day)}${where}`;
   const head = [h("p", { class: "muted" }, `The day ends at midnight in the time zone ${report.zone}.`), ...caveats(report)];
-  if (location && !locations.some(({ code }) => code === location)) {
-    head.push(h("p", { class: "notice" }, `The shop has no location “${isolated(location)}” today. `, link("Show all locations", "reports/stock", { day })));
-  }
+  if (location && !locations.some(({ code }) => code === location)) head.push(noLocation());
   const file = fileOf(report, ["stock", report.day, !isOver && "so-far", location].filter(Boolean).join("-"));
   if (!rows.length) return { title, file, content: [...head, blank(report.incomplete ? "No stock is known for that day." : "Nothing was on the shelves.")] };
 

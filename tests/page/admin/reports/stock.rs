@@ -39,6 +39,7 @@ pub async fn the_last_day_of_the_year(admin: &Admin, store: &DevStore) {
     admin.sees(REPORT, "<b>Stall</b> 5 0 €6.00").await;
 
     store.visit(admin, "reports/stock?day=2041-01-10&location=attic", "The shop has no location “attic”").await;
+    admin.offers_no_file().await;
     admin.click(".report .notice a").await;
     admin.sees(REPORT, "Stock so far on Jan 10, 2041 Refresh").await;
     assert_eq!(admin.saves("stock-2041-01-10-so-far.csv").await, store.csv("stock --day 2041-01-10").await);
