@@ -44,6 +44,10 @@ pub(super) async fn read(
     deadline: Instant,
 ) -> Result<v2::ReadAnswer, Error> {
     let mut attempts = ReadAttempts::new(shared, replica, deadline)?;
+    if matches!(scope, v2::ReadScope::PastStock(_)) {
+        // A replica keeps its work between the pages of such a report, and each other replica would repeat that work.
+        attempts.turn = 0;
+    }
     while let Some(link) = attempts.next().await {
         match read_from(link, scope, at, attempts.until(), deadline).await {
             Ok((revision, data)) => return Ok(v2::ReadAnswer { revision, replica: link.replica.id, data }),

@@ -27,6 +27,11 @@ async fn reads_take_turns_and_fail_over() {
         served[answer.replica as usize] += 1;
     }
     assert_eq!(served, [0, 5, 5]);
+    let past_stock = catalog_model::v2::ReadScope::PastStock(catalog_model::v2::PastStockQuery::new(0, 0, 1));
+    for _ in 0..2 {
+        let page = catalog.read_v2(None, &past_stock, ReadAt::AtLeast(5), within(20.0)).await.unwrap();
+        assert_eq!(page.replica, 1, "the pages of a report stay with one replica");
+    }
     for failing in 1..=3 {
         mode.store(failing, Ordering::SeqCst);
         for _ in 0..2 {
