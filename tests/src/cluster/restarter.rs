@@ -22,7 +22,16 @@ const FIRST_WORDS: [&str; 2] = [", incarnation ", "starts once there is space"];
 /// Works until it is dropped.
 #[derive(Debug)]
 pub struct Restarter {
-    _stop: mpsc::Sender<()>,
+    stop: mpsc::Sender<()>,
+    thread: Option<thread::JoinHandle<()>>,
+}
+
+impl Drop for Restarter {
+    /// Waits for the thread, because a replica that it started after the end of the test would run for ever.
+    fn drop(&mut self) {
+        let _ = self.stop.send(());
+        let _ = self.thread.take().map(thread::JoinHandle::join);
+    }
 }
 
 impl TestCluster {
@@ -36,7 +45,7 @@ impl TestCluster {
         let catalogs = self.catalogs();
         let overrides = self.overrides.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let (stop, stopped) = mpsc::channel();
-        thread::spawn(move || {
+        let thread = thread::spawn(move || {
             while stopped.recv_timeout(POLL) == Err(RecvTimeoutError::Timeout) {
                 for node in catalogs.iter().filter(|node| has_exited_exhausted(&cluster, node)) {
                     let started = cluster.start_with(node, &overrides.get(node).cloned().unwrap_or_default());
@@ -44,7 +53,7 @@ impl TestCluster {
                 }
             }
         });
-        Restarter { _stop: stop }
+        Restarter { stop, thread: Some(thread) }
     }
 }
 

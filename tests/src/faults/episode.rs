@@ -138,7 +138,7 @@ async fn run(plan: Plan, folder: Arc<Mutex<Option<PathBuf>>>) -> Episode {
         both = futures::future::join(inject(&trial, &disks, &plan), exchanging) => both,
         () = backups::keep_making(&trial, &mut made) => unreachable!("it goes on for ever"),
     };
-    let _restarter = (plan.small_disks || plan.has(Kind::NoFiles)).then(|| trial.cluster.restart_exhausted());
+    let restarter = (plan.small_disks || plan.has(Kind::NoFiles)).then(|| trial.cluster.restart_exhausted());
     note(&run_dir, log);
     trial.excused = excused;
     clocks.into_iter().for_each(|(start, end, differs)| trial.clocks_were_set(start, end, differs));
@@ -152,7 +152,10 @@ async fn run(plan: Plan, folder: Arc<Mutex<Option<PathBuf>>>) -> Episode {
     if plan.mixed {
         sleep(AFTER_UPGRADE).await;
     }
-    let mut episode = match trial.judge().await {
+    let judged = trial.judge().await;
+    // From here on, replicas are stopped on purpose.
+    drop(restarter);
+    let mut episode = match judged {
         Ok((cluster, history, mut report)) => {
             report.violations.extend(backups::missing(&history, &made));
             if report.violations.is_empty() && !plan.is_quiet() {
