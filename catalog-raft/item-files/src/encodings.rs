@@ -3,7 +3,7 @@
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use encoding_rs::{BIG5, EUC_KR, GBK, MACINTOSH, SHIFT_JIS, WINDOWS_1250, WINDOWS_1251, WINDOWS_1252, WINDOWS_1253};
 
-use crate::{Faults, Remedy, remarks::shown};
+use crate::{Faults, Remedy, escaping::shown};
 
 /// The maximum number of non-ASCII words that are sampled to compare encodings.
 const MAX_WORDS: usize = 1000;

@@ -5,8 +5,8 @@ use std::{collections::HashSet, ops::RangeInclusive, str::FromStr};
 
 use crate::{
     Faults, OutlineRow, Places, Remedy, Role, WARNING,
+    escaping::{escaped, shown},
     notes::Notes,
-    remarks::{escaped, shown},
     table::{Cell, Line},
 };
 

@@ -6,7 +6,7 @@ use catalog_model::v2::{
     Location, LocationCode, MAIN, MAX_IDENTIFIER, MAX_LOCATION_CODE, MAX_LOCATIONS, Sells, is_location_code,
 };
 
-use crate::{Entries, Faults, Unreadable, WARNING, header::plain, remarks::shown};
+use crate::{Entries, Faults, Unreadable, WARNING, escaping::shown, header::plain};
 
 impl Entries {
     /// Whether the file assigns any stock to a specific location.

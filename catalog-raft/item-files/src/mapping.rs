@@ -22,10 +22,10 @@ use catalog_model::v2::{self, LocationCode};
 pub use self::locations::LocationColumns;
 use crate::{
     AllLocations, ColumnChoice, Faults, Options, Outline, Places, Unreadable,
+    escaping::shown,
     field::{Field, Target},
     formats::{FORMATS, Format, Rule, UNREADABLE, Variants, woocommerce},
     header::plain,
-    remarks::shown,
     table::{Cell, Line},
 };
 

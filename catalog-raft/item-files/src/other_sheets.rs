@@ -4,9 +4,9 @@ use std::collections::HashSet;
 
 use crate::{
     Faults, OutlineSheet, Places, Remedy, WARNING,
+    escaping::{escaped, shown},
     header::MAX_ABOVE,
     mapping::{currency_in, normalize},
-    remarks::{escaped, shown},
     table::{Line, MAX_COLUMNS, Table},
 };
 

@@ -1,6 +1,6 @@
 //! Describes how a file is read, for a person to check and correct. The terminal and the Admin view both show this.
 
-use crate::{Places, remarks::escaped, summary::first_values, table::Line};
+use crate::{Places, escaping::escaped, summary::first_values, table::Line};
 
 /// The maximum number of characters of an example value.
 const EXAMPLE_LENGTH: usize = 40;

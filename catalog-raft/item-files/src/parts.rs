@@ -9,7 +9,7 @@ use catalog_model::{
 };
 
 use crate::{
-    remarks::shown,
+    escaping::shown,
     values::{is_blank, is_digits},
 };
 

@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::remarks::shown;
+use crate::escaping::shown;
 
 const ROW_BITS: u32 = 32;
 

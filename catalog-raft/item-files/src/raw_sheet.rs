@@ -34,6 +34,12 @@ pub struct RawSheet {
     notes: Vec<String>,
 }
 
+impl Sheet {
+    pub fn open(source: impl Read, options: &Options) -> Result<Self, Faults> {
+        RawSheet::read(source, options)?.recognise(options, &[], &mut Outline::default())
+    }
+}
+
 impl RawSheet {
     pub fn read(source: impl Read, options: &Options) -> Result<Self, Faults> {
         let chosen = options.columns.iter().filter(|choice| !choice.column.is_empty());

@@ -3,6 +3,7 @@
 use crate::{
     Places, WARNING,
     columns::Column,
+    escaping::shown,
     field::Field,
     header::{Header, plain},
 };
@@ -94,21 +95,4 @@ pub(crate) fn skipped_field(name: &str, key: &str, field: Field) -> Option<Strin
         _ => format!(": add --column {}={key} to read it, or", field.name()?),
     };
     Some(format!("{WARNING}the column \"{}\" is skipped{remedy} --column none={key} to confirm that", shown(name)))
-}
-
-/// Shortens a text for a message, and escapes everything that could control a terminal.
-pub fn shown(text: &str) -> String {
-    escaped(&text.chars().take(40).collect::<String>())
-}
-
-/// Escapes everything in `text` that could control a terminal.
-pub fn escaped(text: &str) -> String {
-    let is_obeyed = |c: char| {
-        c.is_control() || matches!(c, '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
-    };
-    let mut shown = String::new();
-    for c in text.chars() {
-        if is_obeyed(c) { shown.extend(c.escape_unicode()) } else { shown.push(c) }
-    }
-    shown
 }

@@ -9,11 +9,12 @@ use serde::{Deserialize, Serialize};
 use crate::{
     Places,
     columns::{BALANCE_COLUMNS, Column, PROFILE_COLUMNS, STATE_COLUMN, UNSOLD_COLUMN},
+    escaping::shown,
     faults::Unreadable,
     header::{self, Header},
     plain_fields,
     record::Record,
-    remarks::{Remarks, shown},
+    remarks::Remarks,
     split::Split,
     summary::Totals,
     values,

@@ -1,8 +1,6 @@
 //! A file of any format whose columns have their meanings.
 
-use std::io::Read;
-
-use crate::{Faults, Options, Outline, RawSheet, WARNING, field::Field, formats::Rule, mapping::Mapping, table::Line};
+use crate::{Faults, Options, WARNING, field::Field, formats::Rule, mapping::Mapping, table::Line};
 
 /// The rows of a file, with the meanings of its columns.
 #[derive(Debug)]
@@ -20,10 +18,6 @@ pub struct Sheet {
 }
 
 impl Sheet {
-    pub fn open(source: impl Read, options: &Options) -> Result<Self, Faults> {
-        RawSheet::read(source, options)?.recognise(options, &[], &mut Outline::default())
-    }
-
     /// Sentences that tell the user what was recognised and what was skipped.
     pub fn notes(&self) -> &[String] {
         &self.notes

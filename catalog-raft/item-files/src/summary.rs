@@ -1,6 +1,6 @@
 //! Summarises the prices, stock and barcodes of a file, so that the user notices if a wrong column was read.
 
-use crate::{remarks::shown, table::Line};
+use crate::{escaping::shown, table::Line};
 
 const EXAMPLES: usize = 3;
 

@@ -5,7 +5,7 @@ pub mod product_feed;
 pub mod workbook;
 mod xls_facts;
 
-use crate::{Unreadable, mapping::looks::is_price, values::is_blank};
+use crate::{Unreadable, values::is_blank};
 
 /// The maximum size of a file, and of its cells in memory.
 pub const MAX_BYTES: usize = 2 << 30;
@@ -38,11 +38,6 @@ impl Cell {
     pub fn text(&self) -> &str {
         self.raw.trim_matches(is_blank)
     }
-
-    /// Whether the cell has a number, optionally with a currency or a unit.
-    pub fn is_number(&self) -> bool {
-        self.kind == Kind::Number || is_price(self.text())
-    }
 }
 
 /// A row that is not empty.
@@ -69,10 +64,6 @@ impl Line {
     /// The cells with a visible value.
     pub fn filled(&self) -> impl Iterator<Item = &Cell> {
         self.cells.iter().filter(|cell| !cell.text().is_empty())
-    }
-
-    pub fn has_number(&self) -> bool {
-        self.filled().any(Cell::is_number)
     }
 
     /// The values that the file has in this row, each with its column, to compare rows by.

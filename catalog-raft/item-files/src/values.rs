@@ -4,11 +4,7 @@ use catalog_model::MAX_NUMBER;
 use encoding_rs::WINDOWS_1252;
 use money::Currency;
 
-use crate::{
-    notes::WARNING,
-    record::swallows_rows,
-    remarks::{Remark, shown},
-};
+use crate::{escaping::shown, notes::WARNING, record::swallows_rows, remarks::Remark};
 
 /// Whether a character is invisible.
 pub fn is_blank(c: char) -> bool {

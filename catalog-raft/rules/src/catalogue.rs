@@ -161,7 +161,7 @@ impl Catalogue {
         }
         // Raft's internal entries have no timestamp, which new holds and journal entries need.
         let has_time = time_ms > 0 || !commands.is_empty();
-        self.begin_journal(index, has_time.then_some(time_ms));
+        self.selling.begin_journal(level, index, has_time.then_some(time_ms), self.view.was_ever_filled());
         let mut changes = EntryChanges::new(index, time_ms, level);
         if self.selling.must_pause_sales && time_ms > 0 {
             let mut context = self.context(&mut changes, ledger);

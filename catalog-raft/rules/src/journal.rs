@@ -11,11 +11,11 @@ use catalog_model::{
 };
 
 use crate::{
-    catalogue::Catalogue,
     context::Context,
     items::stock::stock_of,
-    level::Feature,
+    level::{Feature, Level},
     rows::{JournalRow, JournalStart, StoredEntry},
+    selling::Selling,
 };
 
 impl JournalStart {
@@ -72,19 +72,18 @@ pub(crate) fn share_changes(whole: &JournalLine, rows: &mut [JournalLine]) {
     }
 }
 
-impl Catalogue {
+impl Selling {
     /// Records from when on the journal and its shelf changes are written, if the log entry `index` is the first of a
     /// feature level that has them.
-    pub(crate) fn begin_journal(&mut self, index: Revision, time_ms: Option<u64>) {
-        let Self { selling, view, level, .. } = self;
-        if level.has(Feature::Journal) && selling.journal.since == 0 {
-            selling.journal = JournalStart { since: index, opened_to: Some(0) };
+    pub fn begin_journal(&mut self, level: Level, index: Revision, time_ms: Option<u64>, had_items: bool) {
+        if level.has(Feature::Journal) && self.journal.since == 0 {
+            self.journal = JournalStart { since: index, opened_to: Some(0) };
         }
-        if level.has(Feature::ShelvesInJournal) && selling.shelves_since == 0 {
-            selling.shelves_since = index;
+        if level.has(Feature::ShelvesInJournal) && self.shelves_since == 0 {
+            self.shelves_since = index;
         }
-        if level.has(Feature::ShelvesInJournal) && selling.shelves_since_ms.is_none() {
-            selling.shelves_since_ms = time_ms.map(|time_ms| if view.was_ever_filled() { time_ms } else { 0 });
+        if level.has(Feature::ShelvesInJournal) && self.shelves_since_ms.is_none() {
+            self.shelves_since_ms = time_ms.map(|time_ms| if had_items { time_ms } else { 0 });
         }
     }
 }

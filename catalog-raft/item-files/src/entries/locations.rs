@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use catalog_model::{MAX_NUMBER, v2::Sells};
 
 use super::{Entry, Reader};
-use crate::{Places, Sheet, Unreadable, bad_rows::RowError, field::Field, remarks::shown, table::Line};
+use crate::{Places, Sheet, Unreadable, bad_rows::RowError, escaping::shown, field::Field, table::Line};
 
 impl Sheet {
     /// The `sells` setting and the priority of each location that has a column, by the location's name.

@@ -6,9 +6,9 @@ use money::{Decimal, PriceError, split_price};
 use super::{Pricing, Variant};
 use crate::{
     Faults, Remedy, Sheet,
+    escaping::shown,
     field::Field,
     formats::Rule,
-    remarks::shown,
     table::{Cell, Kind},
 };
 

@@ -8,10 +8,10 @@ use super::{
 };
 use crate::{
     bad_rows::{Cause, RowError},
+    escaping::shown,
     field::Field,
     formats::Rule,
     mapping::Mapping,
-    remarks::shown,
     table::Line,
 };
 

@@ -11,11 +11,11 @@ use crate::{
     Faults, Sheet, Unreadable, ZeroPrice,
     amount_words::{are_final, divisions},
     bad_rows::{Cause, RowError},
+    escaping::shown,
     field::Field,
     formats::{Locations, Rule},
     header::plain,
     mapping::currency_in,
-    remarks::shown,
     table::{Cell, Line},
     values,
 };

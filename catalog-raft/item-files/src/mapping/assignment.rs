@@ -5,10 +5,10 @@ use catalog_model::v2::{self, MAX_NAMED_TEXTS};
 use super::{Mapping, OptionName};
 use crate::{
     Options,
+    escaping::shown,
     field::{Field, plain_columns},
     formats::Rule,
     notes::Notes,
-    remarks::shown,
     table::Line,
 };
 

@@ -3,9 +3,9 @@
 use super::{Mapping, OptionName};
 use crate::{
     ColumnChoice,
+    escaping::shown,
     field::{Field, Target},
     header::plain,
-    remarks::shown,
 };
 
 impl Mapping {

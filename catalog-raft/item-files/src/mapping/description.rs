@@ -7,10 +7,11 @@ use super::{
 };
 use crate::{
     Options, Outline, WARNING,
+    escaping::shown,
     field::Field,
     formats::{Concern, Format, Rule},
     outline::key_of,
-    remarks::{COST_AND_PRICE, shown, skipped_field},
+    remarks::{COST_AND_PRICE, skipped_field},
     summary::examples,
     table::Line,
 };

@@ -13,7 +13,7 @@ use super::{
     locations::{Undecided, own_column, shelves_remedy},
 };
 use crate::{
-    AllLocations, CountKind, Options, Remedy, field::Field, formats::Rule, location_codes::find, remarks::shown,
+    AllLocations, CountKind, Options, Remedy, escaping::shown, field::Field, formats::Rule, location_codes::find,
     table::Line,
 };
 

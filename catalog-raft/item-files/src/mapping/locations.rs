@@ -9,12 +9,12 @@ use super::looks::amount;
 use crate::{
     AllLocations, Options, Remedy,
     columns::UNSOLD_COLUMN,
+    escaping::{escaped, shown},
     field::Field,
     flags::has_quantity,
     formats::{Concern, Locations},
     header::plain,
     notes::WARNING,
-    remarks::{escaped, shown},
     table::Line,
 };
 

@@ -10,7 +10,7 @@ use crate::{
     flags::{flag, has_quantity},
     formats::Concern,
     header::plain,
-    table::Line,
+    table::{Cell, Kind, Line},
 };
 
 // In the lists below, a stem of five or more bytes matches anywhere in a heading, and a shorter stem only as a whole
@@ -203,4 +203,17 @@ pub fn has_few_values(values: &[&str]) -> bool {
         seen.insert(text);
         seen.len() <= 4
     })
+}
+
+impl Cell {
+    /// Whether the cell has a number, optionally with a currency or a unit.
+    pub fn is_number(&self) -> bool {
+        self.kind == Kind::Number || is_price(self.text())
+    }
+}
+
+impl Line {
+    pub fn has_number(&self) -> bool {
+        self.filled().any(Cell::is_number)
+    }
 }

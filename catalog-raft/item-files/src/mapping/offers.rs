@@ -4,7 +4,7 @@ use super::{
     Mapping,
     looks::{self, values},
 };
-use crate::{Remedy, field::Field, formats::Concern, outline::key_of, remarks::shown, summary::examples, table::Line};
+use crate::{Remedy, escaping::shown, field::Field, formats::Concern, outline::key_of, summary::examples, table::Line};
 
 impl Concern {
     /// The fields that can supply this meaning. Questions offer the first of them.

@@ -12,7 +12,7 @@ use super::{
     Plan,
     keys::{Claims, Index},
 };
-use crate::{Entries, Entry, Faults, Remedy, StoredItem, notes::Notes, remarks::shown};
+use crate::{Entries, Entry, Faults, Remedy, StoredItem, escaping::shown, notes::Notes};
 
 /// The units of an item that have arrived at a location.
 #[derive(Debug)]

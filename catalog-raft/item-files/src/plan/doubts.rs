@@ -3,7 +3,7 @@
 
 use std::collections::HashSet;
 
-use crate::{BlankStock, ChangedItems, Entries, Entry, Faults, Remedy, StoredItem, notes::Notes, remarks::shown};
+use crate::{BlankStock, ChangedItems, Entries, Entry, Faults, Remedy, StoredItem, escaping::shown, notes::Notes};
 
 /// The warning for rows that would restore an item's earlier price, in an export without the column `exported_state`.
 pub const REVERTED_PRICES: &str =

@@ -9,7 +9,7 @@ use std::{
 use catalog_model::{Existing, v2::ProfilePatch};
 
 use super::{Plan, Step, unchanged};
-use crate::{BadRows, Entry, Faults, Remedy, StoredItem, notes::Notes, remarks::shown, values::is_blank};
+use crate::{BadRows, Entry, Faults, Remedy, StoredItem, escaping::shown, notes::Notes, values::is_blank};
 
 /// An entry, and the existing item that it matches, if any.
 pub(super) type Matched<'a> = (Entry, Option<&'a StoredItem>);

@@ -14,9 +14,9 @@ use catalog_model::{
 use super::{Plan, Step, keys::Matched};
 use crate::{
     Entry, Faults, StoredItem, WARNING,
+    escaping::shown,
     notes::Notes,
     parts::{name_of, sets_parts},
-    remarks::shown,
 };
 
 /// The warning about rows that give a kit a quantity.

@@ -6,7 +6,7 @@ use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
 use quick_xml::{Reader, escape::unescape, events::Event};
 
 use super::{Cell, Kind, Line, Table};
-use crate::{Unreadable, remarks::escaped};
+use crate::{Unreadable, escaping::escaped};
 
 pub fn is_feed(bytes: &[u8]) -> bool {
     let start = bytes.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(bytes).trim_ascii_start();

@@ -13,8 +13,8 @@ use zip::ZipArchive;
 use super::{Cell, Kind, Line, MAX_COLUMNS, Table, xls_facts::XlsFacts};
 use crate::{
     Options,
+    escaping::{escaped, shown},
     header::MAX_ABOVE,
-    remarks::{escaped, shown},
 };
 
 /// The maximum size of an unpacked workbook.

@@ -45,7 +45,7 @@ pub async fn inquire<T>(
             note(describe(&source.name, &outline, FIRST_COLUMNS));
         }
         source.print_notes();
-        refusal(source, &inquiry)
+        refusal(&source.name, &source.places(), &inquiry)
     })
 }
 

@@ -1,15 +1,14 @@
 //! Formats the errors and questions about an import file, and the command line with which the user can answer them.
 
 use import_plan::{Inquiry, PLACEHOLDER, keeps_rows};
-use item_files::{Faults, Remedy};
+use item_files::{Faults, Places, Remedy};
 
-use super::source::Source;
 use crate::{
     failure::Failure,
     key::{command_line, without_token},
 };
 
-pub fn refusal(source: &Source, Inquiry { questions, arguments, .. }: &Inquiry) -> Failure {
+pub fn refusal(file: &str, places: &Places, Inquiry { questions, arguments, .. }: &Inquiry) -> Failure {
     let is_about_delivery =
         |question: &Faults| question.remedies.iter().any(|remedy| remedy.arguments[0] == "--delivery");
     let mut text = match &questions[..] {
@@ -21,7 +20,7 @@ pub fn refusal(source: &Source, Inquiry { questions, arguments, .. }: &Inquiry) 
         _ => "nothing was sent, because the file can be read in several ways:".to_owned(),
     };
     for question in questions {
-        text += &format!("\n{}", question.lines_in(&source.name, &source.places()));
+        text += &format!("\n{}", question.lines_in(file, places));
         for Remedy { condition, examples, arguments, is_suggested } in &question.remedies {
             let examples = if examples.is_empty() { String::new() } else { format!(" ({})", examples.join("; ")) };
             let mark = if *is_suggested { "  (suggested)" } else { "" };

@@ -159,7 +159,7 @@ impl Source {
     pub fn wrong(&self, faults: &Faults) -> Failure {
         let mut inquiry = Inquiry::new(Choices::default());
         inquiry.presume(faults.clone(), false);
-        questions::refusal(self, &inquiry)
+        questions::refusal(&self.name, &self.places(), &inquiry)
     }
 
     /// Removes the collected notes. Used after a pass over the file that ended in a question, because the next pass
