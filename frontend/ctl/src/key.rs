@@ -52,14 +52,9 @@ pub fn of_part(whole: Uuid, part: u64) -> String {
     Uuid::new_v5(&whole, &part.to_be_bytes()).to_string()
 }
 
-/// Joins `arguments` into a command line, quoted for a shell.
+/// Joins `arguments` into a command line, quoted for a shell. It names the environment variable instead of an access
+/// token, because the line ends up in scripts and logs.
 pub fn command_line(arguments: impl IntoIterator<Item = String>) -> String {
-    arguments.into_iter().map(|word| shell_word(&word)).collect::<Vec<_>>().join(" ")
-}
-
-/// As [`command_line`], for a command that is meant to be kept, in a script or a file: it names the environment
-/// variable instead of an access token.
-pub fn without_token(arguments: impl IntoIterator<Item = String>) -> String {
     const OPTION: &str = "--token \"$CATALOG_STORE_TOKEN\"";
     let mut arguments = arguments.into_iter();
     let mut words = Vec::new();
@@ -72,13 +67,14 @@ pub fn without_token(arguments: impl IntoIterator<Item = String>) -> String {
     words.join(" ")
 }
 
-/// Joins `arguments` into a command line, quoted for a shell, and appends `--key` unless the option is already there.
+/// As [`command_line`], and adds `--key` unless the option is already there.
 pub fn again(arguments: impl IntoIterator<Item = String>, key: &str) -> String {
-    let mut words: Vec<String> = arguments.into_iter().map(|word| shell_word(&word)).collect();
-    if !words.iter().any(|word| word == "--key" || word.starts_with("--key=")) {
-        words.extend(["--key".to_owned(), shell_word(key)]);
+    let mut words: Vec<String> = arguments.into_iter().collect();
+    let end = words.iter().position(|word| word == "--").unwrap_or(words.len());
+    if !words[..end].iter().any(|word| word == "--key" || word.starts_with("--key=")) {
+        words.splice(end..end, ["--key".to_owned(), key.to_owned()]);
     }
-    words.join(" ")
+    command_line(words)
 }
 
 #[cfg(test)]
@@ -107,6 +103,7 @@ mod tests {
         let expected: Vec<String> = words.into_iter().chain(["--key".to_owned(), "k".to_owned()]).collect();
         assert_eq!(said, expected);
         assert_eq!(again(["a".to_owned(), "--key=k".to_owned()], "k"), "a --key=k");
+        assert_eq!(again(["a", "--", "--key"].map(str::to_owned), "k"), "a --key k -- --key");
     }
 
     #[test]

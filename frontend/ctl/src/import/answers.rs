@@ -6,7 +6,7 @@ use item_files::{Outline, Remedy, escaped, field_names};
 
 use crate::{
     cli::{Cli, Command, Import},
-    key::without_token,
+    key::command_line,
 };
 
 /// The options that an option replaces besides itself, because it excludes them or changes what they refer to.
@@ -35,7 +35,7 @@ impl Answers {
     }
 
     pub fn command(&self) -> String {
-        without_token([&self.words[..], &self.rest].concat())
+        command_line([&self.words[..], &self.rest].concat())
     }
 
     /// Parses the command line, as a new process would.

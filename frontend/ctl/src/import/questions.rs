@@ -3,10 +3,7 @@
 use import_plan::{Inquiry, PLACEHOLDER, keeps_rows};
 use item_files::{Faults, Places, Remedy};
 
-use crate::{
-    failure::Failure,
-    key::{command_line, without_token},
-};
+use crate::{failure::Failure, key::command_line};
 
 pub fn refusal(file: &str, places: &Places, Inquiry { questions, arguments, .. }: &Inquiry) -> Failure {
     let is_about_delivery =
@@ -40,7 +37,7 @@ pub fn refusal(file: &str, places: &Places, Inquiry { questions, arguments, .. }
         let mut words: Vec<_> = std::env::args_os().map(|word| word.to_string_lossy().into_owned()).collect();
         let end = words.iter().position(|word| word == "--").unwrap_or(words.len());
         words.splice(end..end, arguments.clone());
-        text += &format!("\n{first}{step}:\n  {}", without_token(words));
+        text += &format!("\n{first}{step}:\n  {}", command_line(words));
     }
     Failure::refused(text)
 }

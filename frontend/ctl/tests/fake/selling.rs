@@ -80,6 +80,20 @@ fn what_needs_no_key_is_repeated_without_one() {
 }
 
 #[test]
+fn a_command_to_repeat_has_no_token() {
+    let store = FakeStore::open(3);
+    for line in ["buy 1", "hold 1", "add-stock 1 5", "cancel some-id"] {
+        for option in ["--token s3cret", "--token=s3cret"] {
+            store.reply_with(vec![Reply::Refuse(503, "outcome-unknown", None); 100]);
+            let words: Vec<&str> = line.split(' ').chain(option.split(' ')).chain(["--timeout", "1"]).collect();
+            let run = ctl(&store, &words).expect(4).says("--token \"$CATALOG_STORE_TOKEN\" --timeout 1");
+            assert!(!run.err.contains("s3cret"), "{run:?}");
+            store.state().replies.clear();
+        }
+    }
+}
+
+#[test]
 fn refusals_name_the_next_step() {
     let store = FakeStore::open(3);
     for (line, refused, step) in [
