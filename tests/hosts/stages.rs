@@ -1,7 +1,7 @@
 //! `.ci/stages.sh`, which is behind `.ci/run` and `make release-check`, with three small stages in a repository of its
-//! own.
+//! own, and the inputs that the real stages declare.
 
-use std::{fs, path::Path, process::Command};
+use std::{collections::BTreeSet, fs, path::Path, process::Command};
 
 use tempfile::TempDir;
 
@@ -11,9 +11,10 @@ set -euo pipefail
 source "$STAGES_SCRIPT"
 note() { echo "$1${ONLY:-}" >>run/log; }
 second() { bash run/second $$; note second; }
-stage first "the first" note first
-stage second "the second" second
-stage third "the third" note third
+optional_inputs='manual *.css'
+stage first "the first" '' note first
+stage second "the second" 'manual :!manual/index' second
+stage third "the third" . note "${THIRD:-third}"
 run_stages run/stages "$@"
 "#;
 
@@ -122,6 +123,62 @@ fn other_sources_or_settings_outdate_a_result() {
     repository.commit();
     repository.resume().expect(0, "");
     repository.run(&[], &[("ROCKSDB", "another")]).expect(0, "first second third");
+}
+
+#[test]
+fn an_optional_input_outdates_only_the_stages_that_name_it() {
+    let repository = Repository::new();
+    repository.resume().expect(0, "first second third");
+    fs::create_dir(repository.0.path().join("manual")).unwrap();
+    repository.write("manual/page", "new");
+    repository.run(&["--status"], &[]).expect(0, "").assert_row("second", &["outdated", "manual/page has changed"]);
+    repository.resume().expect(0, "second third");
+    for file in ["manual/index", "shop.css"] {
+        repository.write(file, "new");
+        repository.resume().expect(0, "third");
+    }
+    repository.commit();
+    repository.git("rm manual/page");
+    repository.resume().expect(0, "second third");
+    repository.run(&[], &[("THIRD", "another-command")]).expect(0, "another-command");
+
+    repository.write("run/second", "echo edited >manual/index");
+    repository.run(&["second"], &[]).expect(0, "second");
+}
+
+#[test]
+fn an_input_that_matches_no_file_is_reported() {
+    let refused = Repository::new().run(&["--inputs"], &[]).expect(1, "");
+    assert!(refused.printed.contains("'manual'"), "{refused:#?}");
+}
+
+#[test]
+fn the_release_check_depends_on_what_it_runs_and_not_on_the_rest() {
+    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../.ci/release/check");
+    let output = Command::new(script).arg("--inputs").output().unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    let listed = String::from_utf8(output.stdout).unwrap();
+    let inputs: Vec<_> = listed.lines().filter_map(|line| line.split_once(' ')).collect();
+    let depends = |stage: &str, start: &str| inputs.iter().any(|(by, file)| *by == stage && file.starts_with(start));
+
+    let stages: BTreeSet<_> = inputs.iter().map(|(stage, _)| *stage).collect();
+    for stage in stages {
+        for file in ["Cargo.lock", "Makefile", ".ci/build/programs", "catalog-raft/rules/src/sale.rs"] {
+            assert!(depends(stage, file), "{stage} does not depend on {file}");
+        }
+    }
+    for (stage, used, unused) in [
+        ("faults", "tests/src/checks/", "docs/"),
+        ("faults-secure", "tests/src/faults/", "README.md"),
+        ("mutants", "tests/faults/", "tests/page/"),
+        ("from-1.4.0", "tests/e2e/upgrades/", "frontend/page/"),
+        ("ci-test", "docs/guides/", "run/"),
+        ("ci-long", "frontend/page/", "docs/guides/"),
+        ("systemd-go-live", "docs/operations/go-live.md", "docs/operations/monitoring.md"),
+        ("bench", "tests/bench/", "docs/benchmarks.md"),
+    ] {
+        assert!(depends(stage, used) && !depends(stage, unused), "{stage}");
+    }
 }
 
 #[test]
