@@ -38,6 +38,7 @@ const CRASH: &[Highlight] = &[
     line("Pause of orders when the leader falls silent", "silent", "until buys resume"),
     line("Pause of etcd's puts when its leader is killed", "failover", "etcd"),
     line("Slowest read when the leader is killed", "failover", "slowest lookup"),
+    line("Slowest read when the leader falls silent", "silent", "slowest lookup"),
     line("Requests refused while the leader is killed {}", "failover", "refused"),
     line("Orders lost or doubled while the leader is killed {}", "failover", "lost or duplicated"),
 ];
@@ -61,11 +62,23 @@ const RECOVERY: &[Highlight] = &[
     line("Span of orders that the archive lacks when all disks are lost under load", "archive-loss", ""),
     line("Size of a backup of {}", "restore", "size of a backup"),
     line("Time to restore {}, until all servers serve", "restore", "restoring"),
+    line("Time to rescue a store with {}, until all servers serve", "restore", "a rescue"),
+];
+
+const REPORTS: &[Highlight] = &[
+    line("Time to report the stock of a past day, behind {}", "month-end", "the stock of a past day"),
+    line("Slowest order during that report", "month-end", "the longest order"),
 ];
 
 /// The tables, by the name of their block in the page.
-pub const TABLES: [(&str, &[Highlight]); 5] =
-    [("headlines", HEADLINES), ("crash", CRASH), ("distance", DISTANCE), ("size", SIZE), ("recovery", RECOVERY)];
+pub const TABLES: [(&str, &[Highlight]); 6] = [
+    ("headlines", HEADLINES),
+    ("crash", CRASH),
+    ("distance", DISTANCE),
+    ("size", SIZE),
+    ("reports", REPORTS),
+    ("recovery", RECOVERY),
+];
 
 /// Whether the page shows a figure or the picture of this row.
 pub fn is_shown(row: &str) -> bool {
