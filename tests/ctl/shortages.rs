@@ -167,6 +167,8 @@ async fn an_export_offers_neither_what_an_untracked_item_has_sold_nor_a_kit_with
     ] {
         run(cluster, line).await.expect(0);
     }
+    let shown = run(cluster, "show 1").await.expect(0).out;
+    assert!(shown.contains("unsold    98;"), "{shown}");
     let export = run(cluster, "export").await.expect(0).out;
     let served = Shop::new(cluster).get("/v1/items:export").await.text();
     for text in [&export, &served] {

@@ -318,7 +318,7 @@ pub enum Command {
     },
     /// Measure the store's throughput and latency with a short load test
     Bench(Bench),
-    /// Make a backup of everything: items, orders, holds and limits
+    /// Make a backup of everything that the store holds
     #[command(long_about = backup::BACKUP, after_help = help::RESTORE)]
     Backup(Backup),
     /// Back up continuously, to a folder or an S3 bucket

@@ -102,7 +102,7 @@ pub fn rows_are(count: u64) -> String {
 
 /// Returns a progress bar of `total` steps on standard error. The bar is hidden unless standard error is a terminal.
 pub fn bar(total: u64, what: &str) -> ProgressBar {
-    let figures = "{bar:30} {human_pos} of {human_len}, {per_sec}, {eta} left {msg}";
+    let figures = "{bar:30} {human_pos} of {human_len}, {per_sec:0}, {eta} left {msg}";
     progress(Some(total), &format!("{what} {figures}"))
 }
 
@@ -113,7 +113,7 @@ pub fn percent_bar(what: &str) -> ProgressBar {
 
 /// Returns a progress counter on standard error, for work whose total is unknown.
 pub fn spinner(what: &str) -> ProgressBar {
-    progress(None, &format!("{what}: {{human_pos}}, {{per_sec}} {{msg}}"))
+    progress(None, &format!("{what}: {{human_pos}}, {{per_sec:0}} {{msg}}"))
 }
 
 /// Returns a progress display that shows only the elapsed time, for work that has nothing to count.

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, ValueEnum, value_parser};
 
 pub(super) const BACKUP: &str = "\
-Make a backup of everything: items, orders, holds and limits.
+Make a backup of everything that the store holds.
 
 The backup includes every write that was acknowledged before the command began, and the store keeps selling meanwhile. The file is \
 checked as it arrives, and gets its name only when it is complete and safe on the disk. It contains the names of customers, so only its \

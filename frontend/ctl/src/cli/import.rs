@@ -30,7 +30,7 @@ Correct that reading, and confirm it. The import then prints the command that re
 The import never guesses about prices, stock or what is on sale. In doubt it sends nothing, and prints its questions with a command to \
 run next. Replace each option that has the word CHOOSE with your answer.
 
-A row finds its item by its item_number, else its id or handle and options, else its SKU, else its title. A file without titles updates \
+A row finds its item by its item_number, else its id or handle and options, else its SKU, else its barcode, else its title. A file without titles updates \
 only the stock or prices of existing items. With --stock add, the file is a delivery: its units are added to existing items, and nothing \
 else changes. The journal records the delivery, so that it is not added twice.
 

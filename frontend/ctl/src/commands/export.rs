@@ -18,7 +18,11 @@ use serde::Serialize;
 use tempfile::SpooledTempFile;
 
 use super::{Tools, lookup::Prices, warehouse};
-use crate::{failure::Failure, import::listing::each_page, output::note};
+use crate::{
+    failure::Failure,
+    import::listing::each_page,
+    output::{many, note},
+};
 
 /// The most bytes of an export to buffer in memory. A larger export is buffered in a temporary file.
 const IN_MEMORY: usize = 32 << 20;
@@ -65,7 +69,7 @@ pub async fn export(
             chunk.clear();
         }
         tools.out.flush()?;
-        note(format_args!("{} items, from revision {} on", summary.rows, summary.revision));
+        note(format_args!("{}, from revision {} on", many(summary.rows, "item"), summary.revision));
         return Ok(());
     };
     let name = path.display();
@@ -93,7 +97,7 @@ pub async fn export(
         note(format_args!("the earlier {name} was replaced"));
     }
     let Summary { rows, revision, .. } = summary;
-    tools.out.json_or_line(&summary, format_args!("{name}: {rows} items, from revision {revision} on"))
+    tools.out.json_or_line(&summary, format_args!("{name}: {}, from revision {revision} on", many(rows, "item")))
 }
 
 fn not_collected(error: io::Error) -> Failure {

@@ -152,6 +152,7 @@ pub async fn print(tools: &mut Tools, item: &Item) -> Result<(), Failure> {
         ("set aside", physical(item.set_aside)),
         ("committed", physical(item.committed)),
         ("on shelf", physical(item.on_shelf)),
+        ("unsold", item.unsold.map(|units| format!("{units}; sales do not lower an untracked item's other figures"))),
         ("promised", item.promised.map(|units| units.to_string())),
         ("owed", item.owed.map(|units| units.to_string())),
         ("sellable", item.sellable.flatten().filter(|units| *units != item.quantity).map(|units| units.to_string())),

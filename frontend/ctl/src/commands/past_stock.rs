@@ -4,6 +4,7 @@ use http_api::{
     json::{Incompleteness, ShelfRow, StockReport},
     page::MAX_PAGE,
 };
+use jiff::Timestamp;
 use server_kit::table::{Align, Columns};
 
 use super::{Tools, lookup::Prices};
@@ -20,7 +21,7 @@ pub async fn past_stock(tools: &mut Tools, args: &PastStock) -> Result<(), Failu
     let report = read(tools, args).await?;
     let prices = Prices::default().of_record(report.currency.as_deref());
     let place = args.location.as_ref().map(|code| format!(" of {code}")).unwrap_or_default();
-    let caption = format!("stock{place} at the end of {}, time zone {}", report.day, report.zone);
+    let caption = format!("stock{place} {} {}, time zone {}", moment(&report.time), report.day, report.zone);
     match tools.out.format {
         Format::Json => tools.out.json(&report)?,
         Format::Table if report.rows.is_empty() => tools.out.line(format_args!("{caption}\nno shelf had units"))?,
@@ -38,6 +39,11 @@ pub async fn past_stock(tools: &mut Tools, args: &PastStock) -> Result<(), Failu
         note("the rows marked untracked are incomplete: the store may not have followed all units of those items");
     }
     Ok(())
+}
+
+/// The words before the day. A day that ends at `end` can still change until then.
+fn moment(end: &str) -> &'static str {
+    if end.parse().is_ok_and(|end: Timestamp| end > Timestamp::now()) { "so far on" } else { "at the end of" }
 }
 
 /// Reads all pages before anything is printed, so that a failure leaves no partial file.
@@ -103,4 +109,15 @@ fn csv_row(day: &str, row: &ShelfRow, prices: Prices) -> CsvRow {
         .optional_number(row.unit_cost.map(|cost| prices.decimal(cost)))
         .text(prices.code())
         .text(reason(row))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::moment;
+
+    #[test]
+    fn a_day_that_is_not_over_is_not_called_ended() {
+        assert_eq!(moment("2020-12-31T23:00:00.000Z"), "at the end of");
+        assert_eq!(moment("9000-12-31T23:00:00.000Z"), "so far on");
+    }
 }
