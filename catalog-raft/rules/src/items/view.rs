@@ -191,8 +191,13 @@ impl View {
         self.profiles.get(item_number).is_some_and(|profile| profile.off_sale)
     }
 
+    /// Whether the item's sold units wait for a shipment. A withdrawn item has no profile, so its shelves keep this.
     pub(crate) fn requires_shipping(&self, item_number: ItemNumber) -> bool {
-        self.profiles.get(item_number).is_none_or(|profile| !profile.no_shipping)
+        match self.profiles.get(item_number) {
+            Some(profile) => !profile.no_shipping,
+            None if self.item(item_number).is_some() => true,
+            None => self.shelves.row(item_number).is_none_or(|row| !row.needed_no_shipping),
+        }
     }
 
     /// Whether the item is live and tracked, and not a kit.

@@ -121,7 +121,7 @@ features! {
     /// The store also counts the shelves of untracked items that need no shipping, and warns if an item's shelf was not
     /// counted.
     AllUntrackedFollowed: Eleven,
-    /// An order stores which of its items needed no shipping.
+    /// An order stores which of its items needed no shipping, and a withdrawn item keeps that setting.
     ShippingSettings: Eleven,
     /// Orders keep waiting for the owed and promised units of a withdrawn item. The response to the withdrawal lists
     /// those units and the item's kits.

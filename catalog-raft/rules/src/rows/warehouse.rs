@@ -33,6 +33,8 @@ record! {
         remaining: Option<Box<[(LocationCode, u64)]>> = (tag 5, level 11),
         /// Whether the item has ever been a kit with different parts.
         had_other_parts: bool = (tag 6, level 11),
+        /// Whether the item is withdrawn and needed no shipping. Its holds and its kits can still be sold.
+        needed_no_shipping: bool = (tag 7, level 11),
     }
 }
 
@@ -45,6 +47,7 @@ impl StoredShelves {
             && self.followed_since.is_none()
             && self.remaining.is_none()
             && !self.had_other_parts
+            && !self.needed_no_shipping
     }
 }
 

@@ -44,8 +44,10 @@ impl Context<'_> {
         }
         if self.has(Feature::FormerSku) {
             let former_sku = self.view.profiles.get(item_number).and_then(|profile| profile.sku.clone());
+            let needed_no_shipping = self.has(Feature::ShippingSettings) && !self.view.requires_shipping(item_number);
             self.change_shelves(item_number, |row| {
                 row.former_sku = former_sku;
+                row.needed_no_shipping = needed_no_shipping;
                 row.balances = Box::default();
                 row.remaining = remaining;
                 row.followed_since = None;

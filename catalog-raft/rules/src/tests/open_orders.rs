@@ -13,6 +13,7 @@ use super::{
     absent_units::{arrive, count_short, figures, promise, with_shipments},
     channels::{line, report, report_with, reported},
     corrections::read,
+    reconcile::assert_reconciles,
     shop::{Shop, buy, edit_profile, hold, set_currency},
     warehouse::{fault, lines, location, ship, shipments},
 };
@@ -150,6 +151,32 @@ fn orders_keep_waiting_for_promised_units_of_a_withdrawn_item() {
     assert_eq!(fault(shop.act(ship(held, &[], Some("north")))), WarehouseFault::NotOnShelf);
     shop.ok(Action::Reallocate(Reallocation::new(held, "north".into(), Vec::new(), true)));
     assert_eq!(fault(shop.act(ship(held, &[], None))), WarehouseFault::NotOnShelf);
+}
+
+#[test]
+fn a_held_ticket_needs_no_shipping_after_its_withdrawal() {
+    for is_tracked in [true, false] {
+        let mut shop = tickets(10);
+        shop.ok(track(is_tracked));
+        let held = shop.ok(hold(&[(1, 2), (2, 1)]));
+        shop.ok(withdraw(1));
+        shop.ok(Action::BuyHold { hold: held });
+        let shipping = shipping(&shop, held);
+        assert_eq!(Vec::from_iter(shipping.to_ship.iter().map(|units| units.item_number)), [2]);
+        assert_eq!(shipping.without_shipping, lines(&[(1, 2)]));
+        shop.ok(take_back(held, 2));
+        assert_reconciles(&shop.replica.store);
+    }
+}
+
+#[test]
+fn a_withdrawn_ticket_needs_no_shipping_in_a_kit_that_a_channel_sells() {
+    let mut shop = with_shipments(&[5, 5, 0]);
+    shop.ok(require_shipping(1, false));
+    shop.ok(edit_profile(3, |profile| profile.parts = Some(vec![NewPart::new(1, 1), NewPart::new(2, 1)])));
+    shop.ok(withdraw(1));
+    let order = reported(shop.act(report("7", 1, &[line(3, 1, 0, 0)])));
+    assert_eq!(Vec::from_iter(order.shipping.unwrap().to_ship.iter().map(|units| units.item_number)), [2]);
 }
 
 #[test]
