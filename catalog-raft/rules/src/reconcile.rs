@@ -4,6 +4,8 @@
 //! - For each tracked item and location, the journal's changes add up to the units on hand. For withdrawn items and
 //!   kits they add up to 0.
 //! - The committed units of each item and location equal the unshipped units of the orders.
+//! - For each tracked item that was added from feature level 11 on, the journal's shelf changes add up to each shelf and
+//!   its committed units. Reports of past stock rely on those changes. Older items have no opening shelf.
 //! - No order has had more returned and refunded than was paid.
 //!
 //! This module must not call the rules, or a bug in them would confirm itself. It shares only the types and readers of
@@ -21,7 +23,7 @@ use std::io;
 
 use catalog_model::{
     Order, Revision,
-    v2::{JournalLine, MAIN, Shop},
+    v2::{EntryKind, JournalLine, MAIN, ShelfChange, Shop},
 };
 
 use self::{accounts::Accounts, order_facts::OrderFacts, spill::Queue};
@@ -34,6 +36,7 @@ use crate::rows::{self, JournalRow, JournalStart, Meta, OrderExtras, Table};
 /// Checks the stored rows of one state for consistency. Rows must be passed in the order in which a snapshot has them.
 pub struct Reconciler {
     journal: JournalStart,
+    shelves_since: Revision,
     horizon: Revision,
     shop: Shop,
     accounts: Accounts,
@@ -52,6 +55,7 @@ impl Reconciler {
         }
         Self {
             journal: meta.journal,
+            shelves_since: meta.shelves_since,
             horizon: meta.horizon,
             shop: Shop::default(),
             accounts: Accounts::default(),
@@ -91,12 +95,7 @@ impl Reconciler {
                 }
             }
             Table::Holds => self.accounts.add_hold(&rows::read_value(value)?),
-            Table::Journal => {
-                let row: JournalRow = rows::read_value(value)?;
-                for line in row.entries.iter().flat_map(|entry| &entry.lines) {
-                    self.read_journal_line(line);
-                }
-            }
+            Table::Journal => self.read_journal_row(rows::read_version_key(key)?.revision, &rows::read_value(value)?),
             Table::Shelves => {
                 self.accounts.add_shelves(rows::read_item_key(key)?, &rows::read_value(value)?, &self.shop);
             }
@@ -109,6 +108,7 @@ impl Reconciler {
         for source in &extras.sources {
             self.accounts.add_open(source.item_number, &source.location, source.committed);
         }
+        self.add_shelf_changes_of(extras);
         let version = rows::read_version_key(key)?;
         let mut facts = OrderFacts::of(extras);
         // Drop the facts that cannot change the result. Otherwise some shops would write most of their orders to
@@ -116,6 +116,21 @@ impl Reconciler {
         facts.unstocked.retain(|item_number| !self.accounts.is_untracked(*item_number));
         facts.is_from_hold &= version.revision >= self.horizon;
         if facts == OrderFacts::default() { Ok(()) } else { self.facts.push(version, &facts) }
+    }
+
+    /// Adds how an order's shelf changes differ from those of a sale whose units leave at once, which
+    /// [`Accounts::add_sale`] books. This needs none of the order's lines, so nothing has to be queued.
+    fn add_shelf_changes_of(&mut self, extras: &OrderExtras) {
+        for (item_number, change) in &extras.shelf_changes {
+            self.accounts.add_shelf_change(*item_number, change);
+        }
+        for source in &extras.sources {
+            let item_number = source.item_number;
+            if extras.committed_items.contains(&item_number) && !extras.unstocked.contains(&item_number) {
+                let units = source.ordered.cast_signed();
+                self.accounts.add_shelf_change(item_number, &ShelfChange::new(source.location.clone(), units, units));
+            }
+        }
     }
 
     fn read_order(&mut self, order: &Order) -> io::Result<()> {
@@ -147,16 +162,31 @@ impl Reconciler {
             let mut origins = facts.origins.iter().filter(|units| units.item_number == item_number).peekable();
             if origins.peek().is_none() {
                 for row in rows {
-                    self.accounts.add_change(item_number, MAIN, row.quantity.cast_signed().wrapping_neg());
+                    self.accounts.add_sale(item_number, MAIN, row.quantity);
                 }
             }
             for units in origins {
-                self.accounts.add_change(item_number, &units.location, units.quantity.cast_signed().wrapping_neg());
+                self.accounts.add_sale(item_number, &units.location, units.quantity);
+            }
+        }
+    }
+
+    fn read_journal_row(&mut self, revision: Revision, row: &JournalRow) {
+        let has_shelves = (1..=revision).contains(&self.shelves_since);
+        for entry in &row.entries {
+            for line in &entry.lines {
+                self.read_journal_line(line);
+                if has_shelves && entry.kind == EntryKind::Added {
+                    self.accounts.note_all_shelf_changes(line.item_number);
+                }
             }
         }
     }
 
     fn read_journal_line(&mut self, line: &JournalLine) {
+        for change in &line.shelves {
+            self.accounts.add_shelf_change(line.item_number, change);
+        }
         if line.locations.is_empty() {
             self.accounts.add_change(line.item_number, MAIN, line.on_hand_change);
         }

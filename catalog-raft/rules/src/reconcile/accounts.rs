@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, io, num::Wrapping};
 
 use catalog_model::{
     ItemNumber, Order, Version,
-    v2::{MAIN, Profile, Sells, Shop},
+    v2::{MAIN, Profile, Sells, ShelfChange, Shop},
 };
 
 use super::report::{Difference, Reconciliation};
@@ -26,6 +26,18 @@ struct Sums {
     committed: Sum,
     /// The units that orders have not shipped yet.
     open: Sum,
+    /// Owed and promised units, which are on no shelf.
+    absent: Sum,
+    journal_on_shelf: Sum,
+    journal_committed: Sum,
+}
+
+/// What the journal has recorded of an item since it was added or opened, and so can be compared.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Recorded {
+    Nothing,
+    OnHand,
+    OnHandAndShelves,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -42,6 +54,8 @@ struct Account {
     kind: Kind,
     /// The version of the item's last change or sale. `None` if the item is withdrawn.
     version: Option<Version>,
+    /// Whether the item was added at a feature level whose journal has the changes of shelves.
+    has_all_shelf_changes: bool,
     main: Sums,
 }
 
@@ -65,7 +79,13 @@ impl Accounts {
         if self.items.last().is_some_and(|last| last.item_number >= item_number) {
             return Err(crate::rows::misplaced("item", item_number));
         }
-        let mut account = Account { item_number, kind: Kind::WithoutStock, version: None, main: Sums::default() };
+        let mut account = Account {
+            item_number,
+            kind: Kind::WithoutStock,
+            version: None,
+            has_all_shelf_changes: false,
+            main: Sums::default(),
+        };
         if let Row::Live(item) = row {
             account.kind = Kind::Tracked;
             account.version = Some(item.version);
@@ -136,6 +156,9 @@ impl Accounts {
                 self.sums(item_number, MAIN).on_hand -= sum(shelf.available);
             }
         }
+        for balance in &row.balances {
+            self.sums(item_number, &balance.location).absent += sum(balance.owed) + sum(balance.promised);
+        }
     }
 
     pub fn add_open(&mut self, item_number: ItemNumber, location: &str, units: u64) {
@@ -151,25 +174,46 @@ impl Accounts {
         }
     }
 
+    /// Adds an order's units, as if they had left the shelf at once.
+    pub fn add_sale(&mut self, item_number: ItemNumber, location: &str, units: u64) {
+        let sums = self.sums(item_number, location);
+        sums.journal -= sum(units);
+        sums.journal_on_shelf -= sum(units);
+    }
+
+    pub fn add_shelf_change(&mut self, item_number: ItemNumber, change: &ShelfChange) {
+        let sums = self.sums(item_number, &change.location);
+        sums.journal_on_shelf += change.shelf_change;
+        sums.journal_committed += change.committed_change;
+    }
+
+    pub fn note_all_shelf_changes(&mut self, item_number: ItemNumber) {
+        if let Some(at) = self.position(item_number) {
+            self.items[at].has_all_shelf_changes = true;
+        }
+    }
+
     pub fn compare(mut self, journal: JournalStart, report: &mut Reconciliation) {
         for account in &self.items {
-            let mut has_journal = false;
-            if account.kind == Kind::Untracked {
+            let recorded = if account.kind == Kind::Untracked {
                 report.not_checked.untracked_items += 1;
+                Recorded::Nothing
             } else if account.lacks_opening(journal) {
                 report.not_checked.items_without_opening += 1;
+                Recorded::Nothing
             } else {
                 report.items += 1;
-                has_journal = true;
-            }
-            account.main.compare(account.item_number, MAIN, has_journal, report);
+                let has_shelves = account.kind == Kind::Tracked && account.has_all_shelf_changes;
+                if has_shelves { Recorded::OnHandAndShelves } else { Recorded::OnHand }
+            };
+            account.main.compare(account.item_number, MAIN, recorded, report);
             for (location, sums) in self.others.remove(&account.item_number).unwrap_or_default() {
-                sums.compare(account.item_number, &location, has_journal, report);
+                sums.compare(account.item_number, &location, recorded, report);
             }
         }
         for (item_number, locations) in self.others {
             for (location, sums) in locations {
-                sums.compare(item_number, &location, true, report);
+                sums.compare(item_number, &location, Recorded::OnHand, report);
             }
         }
     }
@@ -199,8 +243,8 @@ impl Accounts {
 }
 
 impl Sums {
-    fn compare(&self, item_number: ItemNumber, location: &str, has_journal: bool, report: &mut Reconciliation) {
-        if has_journal && self.journal != self.on_hand {
+    fn compare(&self, item_number: ItemNumber, location: &str, recorded: Recorded, report: &mut Reconciliation) {
+        if recorded != Recorded::Nothing && self.journal != self.on_hand {
             let location = location.to_owned();
             report.add(Difference::OnHand { item_number, location, on_hand: self.on_hand.0, journal: self.journal.0 });
         }
@@ -208,6 +252,20 @@ impl Sums {
             let location = location.to_owned();
             let committed = self.committed.0;
             report.add(Difference::Committed { item_number, location, committed, open_in_orders: self.open.0 });
+        }
+        // The shelf is derived from the figures above, so an error in those would be reported twice.
+        let are_figures_right = self.journal == self.on_hand && self.committed == self.open;
+        let on_shelf = self.on_hand + self.committed - self.absent;
+        let differs = on_shelf != self.journal_on_shelf || self.committed != self.journal_committed;
+        if recorded == Recorded::OnHandAndShelves && are_figures_right && differs {
+            report.add(Difference::Shelf {
+                item_number,
+                location: location.to_owned(),
+                on_shelf: on_shelf.0,
+                committed: self.committed.0,
+                journal_on_shelf: self.journal_on_shelf.0,
+                journal_committed: self.journal_committed.0,
+            });
         }
     }
 }

@@ -54,6 +54,14 @@ pub enum Difference {
         committed: i64,
         open_in_orders: i64,
     },
+    Shelf {
+        item_number: ItemNumber,
+        location: String,
+        on_shelf: i64,
+        committed: i64,
+        journal_on_shelf: i64,
+        journal_committed: i64,
+    },
     /// More was paid back for an order than was paid. The amounts are in minor units of the order's currency.
     PaidBack {
         order: String,
@@ -71,6 +79,11 @@ impl fmt::Display for Difference {
             Self::Committed { item_number, location, committed, open_in_orders } => write!(
                 f,
                 "item {item_number} at {location}: {committed} committed, but orders have {open_in_orders} left to ship"
+            ),
+            Self::Shelf { item_number, location, on_shelf, committed, journal_on_shelf, journal_committed } => write!(
+                f,
+                "item {item_number} at {location}: {on_shelf} on the shelf and {committed} committed, but the \
+                 journal's shelves add up to {journal_on_shelf} and {journal_committed}"
             ),
             Self::PaidBack { order, paid, paid_back } => {
                 write!(f, "order {order}: {paid_back} returned and refunded, but only {paid} paid, in minor units")

@@ -4,16 +4,18 @@ use std::io::Cursor;
 
 use catalog_model::{
     Line, OrderId,
-    v2::{Action, Refund, Return, Withdrawal},
+    v2::{Action, EntryKind, Refund, Return, Withdrawal},
 };
 use serde::{Serialize, de::DeserializeOwned};
 
 use super::{
-    Level, Limits, Replica, Row, Store, add,
+    Level, Limits, Replica, Row, Store,
+    absent_units::with_shipments,
+    add,
     channels::{line, report},
     rows::{self, OrderExtras, RowWrite, StoredShelves, Table},
     shop::{Shop, buy, edit_profile, hold},
-    warehouse::{purchase_from, three_locations},
+    warehouse::{purchase_from, ship, three_locations},
 };
 use crate::reconcile::{Difference, MAX_DIFFERENCES, NotChecked, Reconciler, Reconciliation, Spill};
 
@@ -107,6 +109,30 @@ fn committed_units_differ_from_what_orders_have_left_to_ship() {
     shop.ok(Action::Buy(purchase_from(&[(1, 2)], &["north"], true)));
     let books = planted(&shop, Table::Shelves, |row: &mut StoredShelves| row.shelves[0].committed -= 1);
     assert_eq!(said(&books), ["item 1 at north: 1 committed, but orders have 2 left to ship"]);
+}
+
+#[test]
+fn the_shelves_in_the_journal_differ_from_the_stock() {
+    let mut shop = three_locations();
+    let order = shop.ok(Action::Buy(purchase_from(&[(1, 2)], &["north"], true)));
+    shop.ok(ship(order, &[(1, 1)], None));
+    let books = planted(&shop, Table::Journal, |row: &mut rows::JournalRow| {
+        let shipments = row.entries.iter_mut().filter(|entry| entry.kind == EntryKind::Shipment);
+        shipments.for_each(|entry| entry.lines[0].shelves.clear());
+    });
+    let expected = "item 1 at north: 2 on the shelf and 1 committed, but the journal's shelves add up to 3 and 2";
+    assert_eq!(said(&books), [expected]);
+}
+
+#[test]
+fn an_order_lacks_what_it_took_from_the_shelf_of_an_untracked_item() {
+    let mut shop = with_shipments(&[9]);
+    shop.ok(edit_profile(1, |profile| profile.tracked = Some(false)));
+    shop.ok(buy(&[(1, 2)]));
+    shop.ok(edit_profile(1, |profile| profile.tracked = Some(true)));
+    let books = planted(&shop, Table::OrderExtras, |extras: &mut OrderExtras| extras.shelf_changes.clear());
+    let expected = "item 1 at main: 9 on the shelf and 2 committed, but the journal's shelves add up to 9 and 0";
+    assert_eq!(said(&books), [expected]);
 }
 
 #[test]
