@@ -6,18 +6,25 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog_model::{
     CommandId, KeyOrigin, OrderId,
     v2::{
-        Action, Command, Data, OrderDetails, Outcome, PastShelf, PastStockQuery, ReadScope, SALES_STEP_MS, Sales,
-        SalesQuery,
+        Action, Command, Data, Erasure, OrderDetails, Outcome, PastShelf, PastStockQuery, ReadScope, SALES_STEP_MS,
+        Sales, SalesQuery,
     },
 };
 
-use super::released_hashes::actions::Actions;
+use super::{released_hashes::actions::Actions, retention::erase_after};
 use crate::{
     Level, MemoryStore,
     reports::{Bounds, LaterChanges, Reports},
+    retention::DAY_MS,
 };
 
 const ENTRIES: u64 = 60;
+/// A quarter hour in 2023, because erasure by age distrusts dates before 2020.
+const START_MS: u64 = 1_888_889 * SALES_STEP_MS;
+
+fn time_of(index: u64) -> u64 {
+    START_MS + index * SALES_STEP_MS
+}
 
 /// The units on the shelf, the committed units and the price, by item and location.
 type Shelves = BTreeMap<(u64, String), (u64, u64, Option<u64>)>;
@@ -30,7 +37,7 @@ struct Shown {
     withdrawn: BTreeSet<u64>,
 }
 
-/// A store in which log entry `n` has the time `n` quarter hours, and lies on the very start of that period.
+/// A store in which log entry `n` lies on the very start of the `n`-th quarter hour after [`START_MS`].
 struct Trade {
     store: MemoryStore,
     actions: Actions,
@@ -93,14 +100,17 @@ impl Trade {
         for action in &mut drawn {
             let discount = actions.draws.pick(&[None, Some(1), Some(7)]).filter(|_| self.store.level >= Level::Ten);
             match action {
-                Action::ReportOrder(report) => report.discount = discount,
+                Action::ReportOrder(report) => {
+                    report.discount = discount;
+                    report.customer = Some("ada".into());
+                }
                 Action::Buy(purchase) => purchase.discount = discount,
                 _ => {}
             }
         }
         let command =
             |(n, action)| Command::new(CommandId(u128::from(index) << 8 | n), KeyOrigin::Made, index - 1, action);
-        for answer in self.store.apply(index * SALES_STEP_MS, (0..).zip(drawn).map(command).collect()).answers {
+        for answer in self.store.apply(time_of(index), (0..).zip(drawn).map(command).collect()).answers {
             match answer.outcome {
                 Outcome::Placed(details) | Outcome::Reported(details) => self.note_order(index, details),
                 Outcome::Held(hold) => self.actions.holds.push(hold.id),
@@ -155,7 +165,7 @@ impl Trade {
     /// Reads all pages of the stock before entry `index`, and whether they are estimates. `between` runs after each
     /// step.
     fn past_stock(&mut self, index: u64, mut between: impl FnMut(&mut Self)) -> (Vec<PastShelf>, bool) {
-        let mut query = PastStockQuery::new(index * SALES_STEP_MS, 0, self.actions.draws.pick(&[1, 3, 1000]));
+        let mut query = PastStockQuery::new(time_of(index), 0, self.actions.draws.pick(&[1, 3, 1000]));
         let mut changes = LaterChanges::new(query.time_ms);
         let mut shelves = Vec::new();
         loop {
@@ -171,11 +181,16 @@ impl Trade {
     }
 
     fn sales(&self, whole_kits: bool) -> Sales {
-        let mut query = SalesQuery::new((1..=ENTRIES + 1).map(|index| index * SALES_STEP_MS).collect());
+        let mut query = SalesQuery::new((1..=ENTRIES + 1).map(time_of).collect());
         query.item_limit = 100;
         query.whole_kits = whole_kits;
         let (_, Data::Sales(sales)) = self.reports().read(&ReadScope::Sales(query), 0, None).unwrap() else { panic!() };
         sales
+    }
+
+    /// The stock at several past times, and the sales with their discounts.
+    fn month_end(&mut self) -> ([Vec<PastShelf>; 3], Sales) {
+        ([10, 35, 50].map(|index| self.past_stock(index, |_| {}).0), self.sales(false))
     }
 }
 
@@ -247,7 +262,7 @@ fn estimates_from_level_nine_on_are_right_for_nearly_all_shelves_of_tracked_item
 #[test]
 fn sums_that_are_ahead_of_the_shelves_are_not_used() {
     let mut trade = Trade::new(1);
-    let query = PastStockQuery::new(SALES_STEP_MS, 0, 1000);
+    let query = PastStockQuery::new(time_of(1), 0, 1000);
     let older = trade.store.catalogue().present_shelves(0);
     trade.step();
     trade.bounds = Bounds::default();
@@ -279,6 +294,29 @@ fn each_period_has_the_discounts_of_its_orders_and_of_their_later_versions() {
         }
     }
     assert!(lowered > 10, "{lowered}");
+}
+
+#[test]
+fn erasure_changes_neither_past_stock_nor_sales() {
+    let mut erased = [0; 2];
+    for seed in seeds().take(24) {
+        let mut trade = Trade::new(seed);
+        let before = trade.month_end();
+        let time_ms = time_of(ENTRIES + 1) + 2 * DAY_MS;
+        let is_by_age = seed % 2 == 1;
+        let action = match is_by_age {
+            true => erase_after(Some(1)),
+            false => Action::Erase(Erasure::new(trade.orders.keys().copied().collect())),
+        };
+        let command = Command::new(CommandId(1), KeyOrigin::Made, ENTRIES, action);
+        let mut entries = vec![trade.store.apply(time_ms, vec![command])];
+        entries.extend(trade.store.erase_aged(time_ms));
+        erased[usize::from(is_by_age)] += entries.iter().map(|entry| entry.erased.len()).sum::<usize>();
+        assert_eq!(trade.month_end(), before, "seed {seed}");
+        while trade.index() {}
+        assert_eq!(trade.month_end(), before, "seed {seed}, indexed");
+    }
+    assert!(erased.iter().all(|orders| *orders > 10), "{erased:?}");
 }
 
 #[test]
