@@ -6,6 +6,7 @@ mod full_scan;
 mod holds;
 mod results;
 mod stores;
+mod unlisted_units;
 
 /// The number of orders in the larger store of the tests of costs. The smaller store has a tenth of that.
 fn store_size() -> u64 {

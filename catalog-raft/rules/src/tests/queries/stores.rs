@@ -119,7 +119,7 @@ impl Builder {
         self.act(report("7", 1, &[unmatched]));
     }
 
-    fn index(&mut self) {
+    pub fn index(&mut self) {
         while let Some(batch) = self.store.reports().next_batch().unwrap() {
             self.store.write_index(&batch);
         }
