@@ -111,7 +111,7 @@ pub(crate) fn report(context: &mut Context<'_>, report: &ChannelReport) -> Resul
 
 /// Adjusts the stock to the newest version of a channel order again, after the store has cancelled one of its own
 /// shipments of that order.
-pub(crate) fn reconcile(context: &mut Context<'_>, id: OrderId, extras: &mut OrderExtras) {
+pub(crate) fn reapply_report(context: &mut Context<'_>, id: OrderId, extras: &mut OrderExtras) {
     let mut now = extras.clone();
     let plan = stock::plan(context, extras, &mut now);
     if plan.check(context).is_ok() {

@@ -4,8 +4,8 @@
 //! - For each tracked item and location, the journal's changes add up to the units on hand. For withdrawn items and
 //!   kits they add up to 0.
 //! - The committed units of each item and location equal the unshipped units of the orders.
-//! - For each tracked item that was added from feature level 11 on, the journal's shelf changes add up to each shelf and
-//!   its committed units. Reports of past stock rely on those changes. Older items have no opening shelf.
+//! - For each tracked item that was added from feature level 11 on, the journal's shelf changes add up to each shelf
+//!   and its committed units. Reports of past stock rely on those changes. Older items have no opening shelf.
 //! - No order has had more returned and refunded than was paid.
 //!
 //! This module must not call the rules, or a bug in them would confirm itself. It shares only the types and readers of

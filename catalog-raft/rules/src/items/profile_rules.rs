@@ -117,7 +117,7 @@ impl Context<'_> {
                 self.note_other_parts(item_number);
             }
             if profile.parts.is_empty() {
-                self.show_kits(item_number, 0);
+                self.set_kit_quantity(item_number, 0);
             }
             return self.store_profile(item_number, profile);
         }

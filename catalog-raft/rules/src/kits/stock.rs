@@ -97,6 +97,6 @@ impl Context<'_> {
             self.store_profile(kit, profile);
             self.renew_version(kit);
         }
-        self.show_kits(kit, allowed.unwrap_or(0));
+        self.set_kit_quantity(kit, allowed.unwrap_or(0));
     }
 }

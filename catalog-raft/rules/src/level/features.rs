@@ -119,7 +119,7 @@ features! {
     /// The journal records the changes of each shelf, and each command checks that its stock movements balance.
     ShelvesInJournal: Eleven,
     /// The store also counts the shelves of untracked items that need no shipping, and warns if an item's shelf was not
-    /// counted.
+    /// counted. A location cannot be removed while it has returned units of an untracked item.
     AllUntrackedFollowed: Eleven,
     /// An order stores which of its items needed no shipping, and a withdrawn item keeps that setting.
     ShippingSettings: Eleven,

@@ -44,6 +44,7 @@ pub(super) enum Mark<'a> {
     /// An order is or was shipped, or partly shipped.
     Fulfilment(Fulfilment),
     /// A channel order has units to ship of an item that is on none of its lines, so the index of items may lack it.
+    /// That happens if a cancelled shipment's units cannot become free, because the stock would exceed `MAX_NUMBER`.
     UnlistedUnits,
     /// An order has or had units from this location.
     OrderAt(&'a str),

@@ -10,8 +10,8 @@ use catalog_model::{
 use serde::{Deserialize, Serialize};
 
 record! {
-    /// The per-location stock of an item that has units outside `main`, or committed units. Stored in
-    /// [`Table::Shelves`](super::Table::Shelves).
+    /// What an item's own row and profile do not say about its stock, such as its committed units and its units outside
+    /// `main`. Stored in [`Table::Shelves`](super::Table::Shelves) unless it is empty.
     #[derive(Default)]
     pub struct StoredShelves: Row {
         /// The item's shelves, sorted by location. Empty shelves are omitted.

@@ -34,8 +34,8 @@ impl Context<'_> {
         }
     }
 
-    /// Sets a kit's computed quantity. Pass 0 just before the item stops being a kit.
-    pub fn show_kits(&mut self, kit: ItemNumber, quantity: u64) {
+    /// Stores the quantity that a kit's parts allow. Pass 0 just before the item stops being a kit.
+    pub fn set_kit_quantity(&mut self, kit: ItemNumber, quantity: u64) {
         if self.view.item(kit).is_some_and(|item| item.quantity != quantity) {
             debug_assert!(self.view.is_kit(kit), "other items get their quantity from movements");
             self.renew_version(kit);

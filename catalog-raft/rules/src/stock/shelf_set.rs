@@ -10,8 +10,8 @@ use imbl::{OrdMap, OrdSet};
 
 use crate::rows::{Balance, Shelf, StoredShelves};
 
-/// The rows of [`Table::Shelves`](crate::rows::Table::Shelves) in memory. A withdrawn item's row is kept until it has
-/// no committed units. Cloning takes constant time.
+/// The rows of [`Table::Shelves`](crate::rows::Table::Shelves) in memory, including those of withdrawn items.
+/// Cloning takes constant time.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Shelves {
     rows: OrdMap<ItemNumber, StoredShelves>,
@@ -25,7 +25,7 @@ pub(crate) struct Shelves {
     apart: Arc<[Location]>,
     /// The locations that always sell, in the order in which they supply an order.
     pooled: Arc<[LocationCode]>,
-    /// The items that have both committed units and owed or promised units.
+    /// The items that have committed units, and either have owed or promised units or were withdrawn with such units.
     maybe_short: OrdSet<ItemNumber>,
 }
 

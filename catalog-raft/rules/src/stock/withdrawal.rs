@@ -11,7 +11,7 @@ use catalog_model::{
 use super::{Permit, figures::set_units};
 use crate::{
     context::Context,
-    journal::add_change,
+    journal::{add_change, name_location},
     level::Feature,
     rows::{Balance, Row},
     warehouse::locations::codes_of,
@@ -97,7 +97,7 @@ impl Context<'_> {
                 let mut line = self.journal_line(item_number);
                 line.quantity = promised;
                 line.promised_change = -promised.cast_signed();
-                add_change(&mut line, &location, 0);
+                name_location(&mut line, &location);
                 self.journal(EntryKind::Promised, None, vec![line]);
             }
         }

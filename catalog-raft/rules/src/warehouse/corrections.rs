@@ -60,9 +60,8 @@ pub(crate) fn change_shipment(context: &mut Context<'_>, change: &ShipmentChange
         now.keep_shipments(records);
         now.correct_references(&before, &record);
         if change.cancel && now.report.is_some() {
-            // Reapply the channel's report: the channel may have reported the same shipment, or cancelled the order
-            // since.
-            channels::reconcile(context, order.id, &mut now);
+            // The channel may have reported the same shipment, or cancelled the order since.
+            channels::reapply_report(context, order.id, &mut now);
         }
         context.put_extras(order.version, &extras, &now);
     }
