@@ -55,6 +55,12 @@ add_item() {
         grep -oP '"item_number":\K\d+')
 }
 
+# Orders under the key $1, as the customer who triggers the planted bug `order:unlucky`.
+unlucky() {
+    api -H 'Content-Type: application/json' -H "Idempotency-Key: $1" "$front/v1/orders" \
+        -d "{\"lines\": [{\"item_number\": $item, \"quantity\": 1}], \"customer\": \"unlucky\"}"
+}
+
 start_customers() {
     rm -f "$work/stop"
     customers=()
