@@ -2,6 +2,7 @@
 //! second and remember it on disk. The group refuses a replica that runs on an older copy of its folder or on another
 //! replica's folder, and a replica whose state differs from the majority's stops serving.
 
+mod answers;
 mod connection;
 mod reports;
 
@@ -17,10 +18,8 @@ use std::{
 
 use catalog_model::{
     NodeId,
-    encoding::{decode_first, encode, encode_onto},
+    encoding::{encode, encode_onto},
 };
-use catalog_net::frame::ReplicaProgram;
-use catalog_rules::Level;
 use cluster_config::{
     CatalogNode,
     hint::{NODE, TOOL},
@@ -39,15 +38,10 @@ use self::{
 };
 use crate::{
     disk::{self, Db, Start, keys::META_KNOWN_REPLICAS},
-    group::{
-        clocks::{Clocks, now_ms},
-        handover,
-        notes::{NoteBook, Notes},
-        programs::{self, Programs},
-    },
+    group::{clocks::Clocks, handover, notes::NoteBook, programs::Programs},
     log::LogStore,
     network::Identity,
-    raft::{Membership, Peer},
+    raft::Membership,
     state::{Raft, State},
 };
 
@@ -62,9 +56,6 @@ const TIMEOUT: Duration = Duration::from_millis(500);
 const TIMEOUT_AT_START: Duration = Duration::from_millis(250);
 /// How long a report waits for a disk sync. After a timeout, the report names an earlier revision as synced.
 const SYNC_TIMEOUT: Duration = Duration::from_millis(300);
-/// A replica that reports a different address is refused after this many consecutive failures to reach it at the
-/// address in the group's membership.
-const MAX_MISSES: u32 = 5;
 
 /// Why a replica has stopped serving. Once set, the reason is permanent and survives restarts.
 pub type Fault = SetOnce<String>;
@@ -318,106 +309,6 @@ impl IntegrityMonitor {
         let mut bytes = encode(report);
         encode_onto(&mut bytes, &self.notes.get());
         bytes
-    }
-
-    /// Returns why the replica `name` must be refused, if its program is too old or its data belongs to another group.
-    pub fn refuse_program(&self, name: &str, program: &ReplicaProgram) -> Option<String> {
-        programs::refusal(name, program, self.state.level(), self.own_group())
-    }
-
-    /// The group's id, or 0 if the group has no id yet.
-    fn own_group(&self) -> u128 {
-        if let Some(group) = self.identity.group.get() {
-            return *group;
-        }
-        if self.state.level() <= Level::Four {
-            // At these feature levels a group has no id, and reading the id could block on an entry that is being
-            // applied.
-            return 0;
-        }
-        match self.state.group() {
-            0 => 0,
-            group => *self.identity.group.get_or_init(|| group),
-        }
-    }
-
-    /// Checks the report of another replica, which runs `program`. Returns the encoded response, followed by this
-    /// replica's time.
-    pub async fn answer(&self, raft: &Raft, program: Option<&ReplicaProgram>, payload: &[u8]) -> io::Result<Vec<u8>> {
-        let (report, rest): (ReplicaReport, _) = decode_first(payload)?;
-        if !rest.is_empty() {
-            self.notes.add(decode_first::<Notes>(rest)?.0);
-        }
-        let membership = raft.metrics().borrow_watched().membership_config.membership().clone();
-        let name = name_of(&membership, report.id);
-        let known = lock(&self.known).get(&report.id).copied();
-        let refusal = reports::refuse_wrong_disk(&membership, &name, &report)
-            .or_else(|| known.and_then(|known| reports::refuse_older_copy(&known, &name, &report)))
-            .or_else(|| program.and_then(|program| self.refuse_program(&name, program)));
-        let mut is_missed = false;
-        let refusal = match (refusal, membership.get_node(&report.id)) {
-            (None, Some(member)) if member.address != report.address => {
-                is_missed = !self.is_found_at(member, &report).await;
-                self.refuse_moved(member, &report, is_missed)
-            }
-            (None, Some(member)) if known.is_some_and(|known| known.is_other_start(&report)) => {
-                self.refuse_clone(member, &report).await
-            }
-            (refusal, _) => refusal,
-        };
-        match &refusal {
-            Some(reason) => tracing::warn!("refuses {name}: {reason}"),
-            None => {
-                self.remember(&report);
-                program.into_iter().for_each(|program| self.programs.heard(report.id, program));
-            }
-        }
-        let mut answer = encode(&ReportAnswer { report: self.report().await, refusal, is_undecided: is_missed });
-        encode_onto(&mut answer, &now_ms());
-        Ok(answer)
-    }
-
-    /// Refuses a newly started replica if another process with the same identity still runs at the member's address.
-    /// Otherwise that original would be refused as an outdated copy.
-    async fn refuse_clone(&self, Peer { name, address, .. }: &Peer, report: &ReplicaReport) -> Option<String> {
-        // Check only if the link to the member is healthy. After a real restart the link is broken, and the replica,
-        // which does not respond yet, must not be kept waiting.
-        let link = self.identity.links.get(report.id);
-        if link.best.is_none() || link.failure.is_some() {
-            return None;
-        }
-        let _checking = self.clone_check.try_lock().ok()?;
-        let own = self.with_notes(&self.report().await);
-        let (_, original) =
-            ReportConnection::new(report.id, name, address).exchange(&self.identity, &own, TIMEOUT).await?;
-        (original.report.start != report.start).then(|| {
-            format!(
-                "{name} already runs at {address}, and this is a copy of its folder: to add a replica, see {TOOL} add"
-            )
-        })
-    }
-
-    /// Whether a replica that reports a different address is also reachable at the member's address: a host may have
-    /// two names.
-    async fn is_found_at(&self, member: &Peer, report: &ReplicaReport) -> bool {
-        let connection = ReportConnection::new(report.id, &member.name, &member.address);
-        let found = connection.connect(&self.identity, TIMEOUT_AT_START).await;
-        found.is_ok_and(|connected| connected.incarnation == report.incarnation)
-    }
-
-    /// Refuses a replica that was unreachable at the member's address in [`MAX_MISSES`] consecutive checks.
-    fn refuse_moved(&self, member: &Peer, report: &ReplicaReport, is_missed: bool) -> Option<String> {
-        let mut misses = lock(&self.misses);
-        let count = misses.entry(report.id).or_default();
-        *count = if is_missed { *count + 1 } else { 0 };
-        let Peer { name, address, .. } = member;
-        (*count >= MAX_MISSES).then(|| {
-            format!(
-                "the group reaches {name} at {address}, and its layout says {}: restore the old address in the layout, or \
-                 replace it by a replica with a new id: {TOOL} replace {NODE}{name}",
-                report.address
-            )
-        })
     }
 }
 
