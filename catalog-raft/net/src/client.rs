@@ -32,6 +32,7 @@ pub(crate) mod group;
 mod health;
 mod lag;
 mod leader;
+mod leadership;
 mod link;
 mod links;
 mod members;
@@ -40,19 +41,20 @@ mod operate;
 mod options;
 mod reads;
 mod relay;
+mod submit;
 #[cfg(test)]
 mod tests;
 
 pub use backup::{BackupPart, BackupStream};
 use catalog_model::{
-    Answer, Command, NodeId, Revision,
-    protocol::{Data, MAX_SUBMIT, ReadAt, ReadScope, Refusal, Request, Response, Status},
+    Answer, NodeId, Revision,
+    protocol::{Data, ReadAt, ReadScope, Refusal, Request, Response, Status},
     v2::{
         self,
         legacy::{OrderForm, ResponseForm},
     },
 };
-use leader::Leadership;
+use leadership::Leadership;
 use link::ReplicaLink;
 pub(crate) use link::pause;
 use links::ReplicaLinks;
@@ -240,68 +242,6 @@ impl CatalogClient {
     /// Counters for [`CatalogClient::submit`].
     pub fn deliveries(&self) -> &Deliveries {
         &self.0.shared.deliveries
-    }
-
-    /// Commits 1 to [`MAX_SUBMIT`] commands, in order. Finds the leader, follows redirects, and retries with the same
-    /// command ids after elections and lost responses, until `deadline`.
-    ///
-    /// # Errors
-    /// [`Error::Refused`] only if no attempt can have taken effect; otherwise [`Error::Unknown`].
-    pub async fn submit(&self, commands: Vec<Command>, deadline: Instant) -> Result<Submitted, Error> {
-        let form = ResponseForm::of_commands(&commands);
-        let submitted = self.submit_v2(commands.into_iter().map(Into::into).collect(), deadline).await?;
-        Ok(Submitted { leader: submitted.leader, answers: form.answers(submitted.answers) })
-    }
-
-    /// Commits [`v2`] commands as [`CatalogClient::submit`] does. A command that the group's feature level does not
-    /// support yet gets [`v2::Outcome::UpgradeRequired`], and the other commands are still executed.
-    ///
-    /// # Errors
-    /// [`Error::Refused`] only if no attempt can have taken effect; otherwise [`Error::Unknown`].
-    pub async fn submit_v2(&self, commands: Vec<v2::Command>, deadline: Instant) -> Result<v2::Submitted, Error> {
-        let mut submitted = self.submit_with_notes(commands, deadline).await?;
-        submitted.answers.iter_mut().for_each(|answer| drop(answer.outcome.take_notes()));
-        Ok(submitted)
-    }
-
-    /// Commits commands as [`CatalogClient::submit_v2`] does, but keeps the extra notes that the replica attaches to
-    /// outcomes.
-    #[doc(hidden)]
-    pub async fn submit_with_notes(
-        &self,
-        commands: Vec<v2::Command>,
-        deadline: Instant,
-    ) -> Result<v2::Submitted, Error> {
-        self.submit_timed(commands, deadline, &mut Timing::default()).await
-    }
-
-    /// Commits commands as [`CatalogClient::submit_with_notes`] does, and records the time spent in each stage in
-    /// `timing`.
-    #[doc(hidden)]
-    pub async fn submit_timed(
-        &self,
-        commands: Vec<v2::Command>,
-        deadline: Instant,
-        timing: &mut Timing,
-    ) -> Result<v2::Submitted, Error> {
-        let count = commands.len();
-        if !(1..=MAX_SUBMIT).contains(&count) {
-            return Err(Error::Refused(Refusal::Invalid(format!(
-                "a request must have 1 to {MAX_SUBMIT} commands, not {count}"
-            ))));
-        }
-        self.deliveries().sizes.observe(count as u64);
-        let group = self.group();
-        let mut request = v2::Request::Submit { commands, wait_ms: 0 };
-        match leader::ask(&self.0.shared, &mut request, None, deadline, timing).await? {
-            v2::Response::Submitted(submitted) if submitted.answers.len() == count => {
-                let newest = submitted.answers.iter().map(|answer| answer.version.revision).max();
-                self.0.shared.newest.learn(group, newest.unwrap_or(0));
-                Ok(submitted)
-            }
-            // The leader received the commands, but its response is malformed, so their outcome is unknown.
-            _ => Err(Error::Unknown),
-        }
     }
 
     /// Reads data. If `replica` is given, only that replica is tried, once. Otherwise reads rotate among the nearest
