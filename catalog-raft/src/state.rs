@@ -20,6 +20,7 @@ mod restored;
 mod row_check;
 mod snapshot;
 mod snapshot_failures;
+mod status;
 mod stock_buffer;
 pub mod watch_buffer;
 

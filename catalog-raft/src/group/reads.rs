@@ -291,8 +291,6 @@ impl Reads {
 
     pub fn status(&self) -> Status {
         let metrics = self.raft.metrics().borrow_watched().clone();
-        let (applied, state_hash, items, orders) = self.state.summary();
-        let membership = metrics.membership_config.membership();
         let role = match metrics.state {
             _ if self.fault.get().is_some() => DIFFERS,
             ServerState::Leader => "leader",
@@ -301,24 +299,15 @@ impl Reads {
             ServerState::Learner => "learner",
             ServerState::Shutdown => "shutdown",
         };
+        let status = self.state.status(&self.name, *self.raft.node_id(), role, metrics.membership_config.membership());
         Status {
-            node: self.name.to_string(),
-            id: *self.raft.node_id(),
-            role: role.to_owned(),
             leader: metrics.current_leader,
             term: metrics.current_term,
-            last_log: metrics.last_log_index.unwrap_or(0).max(applied),
-            committed: metrics.local_committed.map_or(0, |id| id.index).max(applied),
-            applied,
+            last_log: metrics.last_log_index.unwrap_or(0).max(status.applied),
+            committed: metrics.local_committed.map_or(0, |id| id.index).max(status.applied),
             snapshot: metrics.snapshot.map_or(0, |id| id.index),
             purged: metrics.purged.map_or(0, |id| id.index),
-            state_hash,
-            items,
-            orders,
-            voters: membership.voter_ids().collect(),
-            learners: membership.non_write_voter_ids().collect(),
-            durability: "fsync".to_owned(),
-            version: server_kit::version::text().to_owned(),
+            ..status
         }
     }
 

@@ -12,7 +12,7 @@ use anyhow::Context;
 use axum::{
     Json, Router,
     extract::State,
-    http::{HeaderValue, StatusCode, header},
+    http::{StatusCode, header},
     middleware::map_response,
     response::{IntoResponse, Response},
     routing::get,
@@ -45,7 +45,7 @@ use tokio::{
 };
 
 use super::{advice::NextStep, note};
-use crate::{log::LogStore, metrics_page::write_halted, raft::Membership, state};
+use crate::{log::LogStore, metrics_page::write_halted, raft::Membership, serve::http::no_store, state};
 
 const LIMITS: http::Limits = http::Limits { connections: 256, quarters_of_files: 3, head: Duration::from_secs(30) };
 /// The maximum number of connections to the peer port that are handled at once. Others wait in the kernel's backlog.
@@ -74,26 +74,14 @@ impl Halted {
         log: &LogStore,
         security: Arc<Security>,
     ) -> io::Result<Self> {
-        let (applied, state_hash, items, orders) = state.summary();
         let membership = Membership::from(state::read_applied(state.db())?.membership);
         let status = Status {
-            node: node.name.clone(),
-            id: node.id,
-            role: HALTED.to_owned(),
-            leader: None,
             term: entry.term,
             last_log: log.last_index(),
             committed: entry.index,
-            applied,
             snapshot: state.current_snapshot().revision(),
             purged: log.purged_index(),
-            state_hash,
-            items,
-            orders,
-            voters: membership.voter_ids().collect(),
-            learners: membership.non_write_voter_ids().collect(),
-            durability: "fsync".to_owned(),
-            version: server_kit::version::text().to_owned(),
+            ..state.status(&node.name, node.id, HALTED, &membership)
         };
         let next_step = Mutex::new(NextStep::Wait);
         Ok(Self { entry, data: state.dir().to_owned(), status, level: state.level() as u8, security, next_step })
@@ -185,11 +173,6 @@ pub async fn serve(
     note::allow_retry(&halted.data, &halted.entry).context("the note about the failed entry cannot be written")?;
     tracing::info!("{} is down, and will try entry {} again at its next start", halted.status.node, halted.entry.index);
     Ok(())
-}
-
-async fn no_store(mut response: Response) -> Response {
-    response.headers_mut().insert(header::CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    response
 }
 
 async fn ready(State(halted): State<Arc<Halted>>) -> Response {
