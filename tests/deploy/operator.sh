@@ -113,8 +113,8 @@ restarted() { processes | { grep -vxFf running || true; } | cut -d ' ' -f 2 | so
 assert_restarted() { [ "$(restarted)" = "$1" ] || fail "'$(restarted)' have restarted, and not '$1'"; }
 archivers() {
     for machine in $(running_machines); do
-        on "$machine" 'journalctl --boot --output cat --unit catalog-store-archive' | grep -oE 'taking over|standing by|stopped' |
-            tail -n 1 | sed -n "s/taking over/$machine/p"
+        on "$machine" 'journalctl --boot --output cat --unit catalog-store-archive' |
+            grep -oP '(INFO|WARN) \S+ \K(taking over|standing by|stopped)' | tail -n 1 | sed -n "s/taking over/$machine/p"
     done
 }
 one_archives() { [ "$(archivers | wc -l)" -eq 1 ]; }
