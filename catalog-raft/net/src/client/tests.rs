@@ -6,7 +6,7 @@ use std::sync::{
     atomic::{AtomicBool, AtomicU64},
 };
 
-use catalog_model::{Action, CommandId, Item, KeyOrigin, Line, Outcome, Version};
+use catalog_model::{Action, Command, CommandId, Item, KeyOrigin, Line, Outcome, Version};
 use tokio::task::JoinSet;
 
 use super::{
