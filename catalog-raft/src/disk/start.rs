@@ -57,9 +57,12 @@ pub fn is_first_program(db: &Db) -> io::Result<bool> {
 /// Records that the build `starting` uses this disk. If the last start had the same build, its "since" values are kept.
 /// Call [`begin`] next: it counts this start, and syncs the record before any entry is applied.
 pub fn record_build(db: &Db, starting: BuildInUse) -> io::Result<()> {
-    let unchanged = read_build(db)?.filter(|in_use| in_use.build == starting.build);
+    let recorded = read_build(db)?;
+    // The record of another build must go even if space is low, because a rescue relies on it to drop an entry.
+    let is_outdated = recorded.as_ref().is_some_and(|in_use| in_use.build != starting.build);
+    let unchanged = if is_outdated { None } else { recorded };
     let BuildInUse { build, since_index, since_ms } = unchanged.unwrap_or(starting);
-    if !db.space().is_low_now() {
+    if is_outdated || !db.space().is_low_now() {
         write(db, META_BUILD, &(build, since_index, since_ms, count_of_starts(db)? + 1));
     }
     Ok(())
@@ -117,4 +120,27 @@ pub(super) fn write<T: Serialize>(db: &Db, key: &[u8], value: &T) {
     let mut batch = rocksdb::WriteBatch::default();
     batch.put_cf(db.cf(CF_META), key, to_bytes(value));
     db.write(batch);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A rescue would otherwise conclude that only the earlier build has run, and drop an entry that the later build
+    /// has acknowledged.
+    #[test]
+    fn another_build_is_recorded_on_an_almost_full_disk_too() {
+        let dir = tempfile::tempdir().unwrap();
+        let db = Db::open(dir.path()).unwrap();
+        let start = |build: &str, since_index| {
+            record_build(&db, BuildInUse { build: build.to_owned(), since_index, since_ms: 0 }).unwrap();
+            begin(&db).unwrap();
+            read_build(&db).unwrap().map(|in_use| (in_use.build, in_use.since_index))
+        };
+        assert_eq!(start("faulty", 1), Some(("faulty".to_owned(), 1)));
+        db.space().pretend_low();
+        assert_eq!(start("faulty", 2), Some(("faulty".to_owned(), 1)));
+        assert_eq!(start("fixed", 3), Some(("fixed".to_owned(), 3)));
+        assert_eq!(start("faulty", 4), Some(("faulty".to_owned(), 4)));
+    }
 }
