@@ -132,11 +132,12 @@ fn examine(fleet: &Fleet) -> anyhow::Result<Vec<Folder>> {
 fn resumed(plan: Plan, folders: &[Folder]) -> Option<Next> {
     let readable = folders.iter().filter_map(|folder| folder.found.as_ref().ok());
     let (old, restored): (Vec<_>, Vec<_>) = readable.partition(|found| found.group == plan.group);
-    // The restored store can have taken orders only if a majority of its replicas was restored.
     if restored.len() > folders.len() / 2 {
         return restored.iter().all(|found| found.failed.is_none()).then_some(Next::Finish);
     }
-    old.iter().all(|found| found.revision <= plan.revision).then_some(Next::Restore(plan))
+    // A restored minority may be what is left of a store that has sold, and has lost disks since.
+    let is_current = restored.is_empty() && old.iter().all(|found| found.revision <= plan.revision);
+    is_current.then_some(Next::Restore(plan))
 }
 
 fn fetch_backup(fleet: &Fleet, folders: &[Folder], folder: &Path, is_forced: bool) -> anyhow::Result<Plan> {
@@ -187,10 +188,15 @@ mod tests {
 
     #[test]
     fn a_saved_backup_is_never_restored_over_later_sales() {
-        for words in ["old old old", "empty old old", "empty empty empty", "restored empty empty"] {
+        for words in ["old old old", "empty old old", "empty empty empty"] {
             assert_eq!(after_interruption(words), "restore", "{words}");
         }
         assert_eq!(after_interruption("restored restored empty"), "finish");
         assert_eq!(after_interruption("old newer newer"), "begin again");
+        assert_eq!(
+            after_interruption("restored empty empty"),
+            "begin again",
+            "it may have sold, and then lost two disks"
+        );
     }
 }
