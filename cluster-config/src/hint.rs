@@ -21,6 +21,10 @@ pub const UPGRADE: Argument = Argument { make: "make upgrade", installed: "clust
 pub const ADDRESSES: Argument =
     Argument { make: "CLIENT=host:port PEER=host:port", installed: "--client host:port --peer host:port" };
 
+/// The environment variable that our container images set.
+const IN_CONTAINER: &str = "CATALOG_STORE_IN_CONTAINER";
+const REPLACE_IN_CONTAINER: &str =
+    "see the steps for containers in docs/operations/failed-entries.md#replace-a-halted-replica";
 const MAKE: &str = "make";
 const PROGRAM: &str = "cluster-config";
 /// The copy of `cluster-config` that `up` installs. It is suggested if the program is not on `PATH`, as with an
@@ -39,6 +43,21 @@ static AVAILABLE: LazyLock<&str> = LazyLock::new(|| {
         PROGRAM
     }
 });
+
+/// Whether this program runs in a container. Compose or Kubernetes manages the servers then, and [`TOOL`] cannot.
+pub fn is_in_container() -> bool {
+    env::var_os(IN_CONTAINER).is_some()
+}
+
+/// How to replace the replica `name` by one with a new id.
+pub fn replace(name: &str) -> String {
+    if is_in_container() { REPLACE_IN_CONTAINER.to_owned() } else { format!("{TOOL} replace {NODE}{name}") }
+}
+
+/// Like [`replace`], for a replica that still runs.
+pub fn stop_and_replace(name: &str) -> String {
+    if is_in_container() { replace(name) } else { format!("{TOOL} stop {NODE}{name}, then {}", replace(name)) }
+}
 
 /// The systemd unit of a server: `catalog-raft@2` for `catalog-2`.
 pub fn unit(node: &str) -> String {

@@ -10,6 +10,12 @@ use crate::shop::Shop;
 
 /// Starts `node` and waits until it has ended with `words`.
 async fn is_refused(cluster: &TestCluster, node: &str, words: &str) {
+    let told = last_words(cluster, node).await;
+    assert!(told.contains(words) && told.contains(&format!("cluster-config replace {node}")), "{told:.2000}");
+}
+
+/// Starts `node`, and returns what it logs until it ends.
+async fn last_words(cluster: &TestCluster, node: &str) -> String {
     let told_before = cluster.log(node).len();
     cluster.launch(node);
     eventually("it has ended", || async {
@@ -18,8 +24,7 @@ async fn is_refused(cluster: &TestCluster, node: &str, words: &str) {
     })
     .await;
     let log = cluster.log(node);
-    let told = &log[told_before.min(log.len())..];
-    assert!(told.contains(words) && told.contains(&format!("cluster-config replace {node}")), "{told:.2000}");
+    log[told_before.min(log.len())..].to_owned()
 }
 
 fn put(from: &std::path::Path, to: &std::path::Path) {
@@ -59,6 +64,18 @@ async fn the_folder_of_another_replica_is_refused() {
     put(&cluster.data("catalog-3"), &cluster.data("catalog-2"));
     cluster.restart("catalog-3").await;
     is_refused(&cluster, "catalog-2", "this is not the disk with which catalog-2 is a member").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_container_with_a_lost_disk_advises_no_command_that_it_lacks() {
+    let cluster = TestCluster::start("lost-volume", Options::new()).await;
+    cluster.stop("catalog-2").await;
+    fs::remove_dir_all(cluster.data("catalog-2")).expect("its folder");
+    let variable = ("CATALOG_STORE_IN_CONTAINER".into(), "yes".into());
+    cluster.override_start("catalog-2", |start| start.environment.push(variable));
+    let told = last_words(&cluster, "catalog-2").await;
+    assert!(told.contains("this disk is empty") && told.contains("the steps for containers"), "{told:.2000}");
+    assert!(!told.contains("cluster-config"), "{told:.2000}");
 }
 
 /// Otherwise it would serve but receive nothing, because the other replicas use the old address.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use cluster_config::hint::{NODE, TOOL};
+use cluster_config::hint;
 
 /// The state that a replica reports.
 #[derive(Debug, Clone, Copy)]
@@ -24,7 +24,8 @@ pub fn find_disagreement<'a>(told: impl Iterator<Item = ReplicaState<'a>>) -> Op
     let revision = same[0].applied;
     Some(format!(
         "{names} do not have the same state at revision {revision}, as they must: replace the replica whose state hash \
-         differs from the others ({TOOL} replace {NODE}NAME)"
+         differs from the others ({})",
+        hint::replace("NAME")
     ))
 }
 

@@ -13,7 +13,7 @@ use catalog_net::{
 };
 use cluster_config::{
     Layout,
-    hint::{NODE, TOOL},
+    hint::{self, TOOL},
 };
 use openraft::async_runtime::watch::WatchReceiver;
 use serde::{Deserialize, Serialize};
@@ -50,7 +50,8 @@ struct ProbeAnswer {
     "this disk is empty, but {name} has already been a member of the group with another disk, whose votes and entries \
      are missing here. \
      If you are restoring a backup, {witness} still has its old folder: move that aside, and restore again. \
-     Otherwise restore the old disk, or replace it by a replica with a new id: {TOOL} replace {NODE}{name}"
+     Otherwise restore the old disk, or replace it by a replica with a new id: {}",
+    hint::replace(.name)
 )]
 pub struct DiskLost {
     name: String,

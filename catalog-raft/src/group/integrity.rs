@@ -20,10 +20,7 @@ use catalog_model::{
     NodeId,
     encoding::{encode, encode_onto},
 };
-use cluster_config::{
-    CatalogNode,
-    hint::{NODE, TOOL},
-};
+use cluster_config::{CatalogNode, hint};
 use futures::future::join_all;
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::{
@@ -250,7 +247,8 @@ impl IntegrityMonitor {
         let own = &self.identity.name;
         let why = format!(
             "the state of {own} {finding}, so it no longer serves: \
-             stop it and replace it by a replica with a new id: {TOOL} stop {NODE}{own}, then {TOOL} replace {NODE}{own}"
+             stop it and replace it by a replica with a new id: {}",
+            hint::stop_and_replace(own)
         );
         tracing::error!("{why}");
         disk::start::write_fault(&self.db, &why);

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Mutex, time::Duration};
 use catalog_model::NodeId;
 use catalog_net::frame::ReplicaProgram;
 use catalog_rules::Level;
-use cluster_config::hint::{NODE, TOOL};
+use cluster_config::hint;
 use tokio::time::{Instant, sleep};
 
 /// How long a replica counts as running after its last report. Reports come every second.
@@ -55,7 +55,8 @@ pub fn refusal(name: &str, program: &ReplicaProgram, level: Level, group: u128) 
     if ![0, group].contains(its_group) && group != 0 {
         return Some(format!(
             "{name} has data of another group, such as that of before a restore: move its folder aside, and have it join under a new \
-             id: {TOOL} replace {NODE}{name}"
+             id: {}",
+            hint::replace(name)
         ));
     }
     (*newest_level < level as u8).then(|| {

@@ -2,12 +2,8 @@
 //! entry on which it failed.
 
 use catalog_model::protocol::Status;
-use cluster_config::hint::{TOOL, UPGRADE};
+use cluster_config::hint::{self, TOOL, UPGRADE};
 use server_kit::failed_entry::{FailedEntry, RUNBOOK};
-
-/// The environment variable that our container images set. They contain neither `make` nor `cluster-config`, so the
-/// advice differs.
-const IN_CONTAINER: &str = "CATALOG_STORE_IN_CONTAINER";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum NextStep {
@@ -54,7 +50,7 @@ impl NextStep {
     pub(super) fn text(&self, name: &str) -> String {
         let mut install = UPGRADE.to_string();
         let mut rescue = format!("{TOOL} rescue");
-        if std::env::var_os(IN_CONTAINER).is_some() {
+        if hint::is_in_container() {
             install = "recreate the containers with its image".to_owned();
             rescue = "follow the manual's steps for a rescue by hand".to_owned();
         }

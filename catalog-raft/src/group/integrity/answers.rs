@@ -5,7 +5,7 @@ use std::io;
 use catalog_model::encoding::{decode_first, encode, encode_onto};
 use catalog_net::frame::ReplicaProgram;
 use catalog_rules::Level;
-use cluster_config::hint::{NODE, TOOL};
+use cluster_config::hint::{self, TOOL};
 use openraft::async_runtime::watch::WatchReceiver;
 
 use super::{
@@ -119,8 +119,7 @@ impl IntegrityMonitor {
         (*count >= MAX_MISSES).then(|| {
             format!(
                 "the group reaches {name} at {address}, and its layout says {}: restore the old address in the layout, or \
-                 replace it by a replica with a new id: {TOOL} replace {NODE}{name}",
-                report.address
+                 replace it by a replica with a new id: {}", report.address, hint::replace(name)
             )
         })
     }

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use catalog_model::{NodeId, Revision};
-use cluster_config::hint::{NODE, TOOL};
+use cluster_config::hint;
 use serde::{Deserialize, Serialize};
 
 use crate::{disk::Start, raft::Membership};
@@ -78,7 +78,7 @@ pub fn refuse_wrong_disk(membership: &Membership, name: &str, report: &ReplicaRe
     (!is_empty && member.incarnation != report.incarnation).then(|| {
         format!(
             "this is not the disk with which {name} is a member of the group: its folder was lost, or belongs to another replica; \
-             restore the old one, or replace it by a replica with a new id: {TOOL} replace {NODE}{name}"
+             restore the old one, or replace it by a replica with a new id: {}", hint::replace(name)
         )
     })
 }
@@ -99,7 +99,8 @@ pub fn refuse_older_copy(known: &KnownReplica, name: &str, report: &ReplicaRepor
     };
     Some(format!(
         "the folder of {name} is an older copy of itself: {had}; votes and entries that it has confirmed since are lost, so it \
-         must not come back: replace it by a replica with a new id: {TOOL} replace {NODE}{name}"
+         must not come back: replace it by a replica with a new id: {}",
+        hint::replace(name)
     ))
 }
 
