@@ -47,9 +47,10 @@ use serde::Serialize;
 use crate::{
     advice,
     cli::{Backup, Buy, Cli, Command, Holds, LocationAction, Orders, WebhookAction},
+    command_line::CommandLine,
     failure::{Exit, Failure},
     http::{Answer, RequestError, Store, StoreRequest},
-    key::{self, Key},
+    key::Key,
     output::Output,
     warnings,
 };
@@ -63,7 +64,7 @@ pub struct Tools {
     /// The currency in which prices are shown, cached after the first read of the shop's settings.
     prices: Option<lookup::Prices>,
     /// The command line to suggest for a retry. Answers to prompts are added to it as options.
-    arguments: Vec<String>,
+    retry: CommandLine,
 }
 
 /// Returns the query parameter `read=linearizable` if `linearizable` is set.
@@ -92,7 +93,7 @@ impl Tools {
     /// Converts a failed write into the command's failure. If the outcome is unknown, the message includes the command
     /// line that retries with the same idempotency key.
     fn write_failed(&self, error: RequestError, key: &Key) -> Failure {
-        let again = key::again(self.arguments.clone(), &key.text);
+        let again = self.retry.with_key(&key.text);
         let hint = format!(
             "run it again with the same key, and it takes effect once: {again} - the store remembers the key for at least 24 hours"
         );
@@ -102,8 +103,7 @@ impl Tools {
     /// Converts the error of a naturally idempotent write, which needs no key, into the command's failure. If the
     /// outcome is unknown, the message says to run the command again.
     fn repeatable_failed(&self, error: RequestError) -> Failure {
-        let again = key::command_line(std::env::args());
-        self.store.failed(error, Some(&format!("run it again, as often as you like: {again}")))
+        self.store.failed(error, Some(&format!("run it again, as often as you like: {}", self.retry)))
     }
 }
 
@@ -126,8 +126,7 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         command => command,
     };
     let store = Store::new(cli.cluster.find(environment)?, timeout)?;
-    let arguments = std::env::args_os().map(|word| word.to_string_lossy().into_owned()).collect();
-    let mut tools = Tools { store, out, has_written: false, prices: None, arguments };
+    let mut tools = Tools { store, out, has_written: false, prices: None, retry: CommandLine::of_this_process() };
     let done = match command {
         Command::List { topic, options } => items::list(&mut tools, topic, None, &options).await,
         Command::Search { words, fuzzy, topic, options } => {

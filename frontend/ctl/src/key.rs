@@ -1,7 +1,6 @@
 //! Idempotency keys of writes.
 
 use catalog_model::CommandId;
-use server_kit::text::shell_word;
 use uuid::Uuid;
 
 /// The idempotency key of a command.
@@ -52,31 +51,6 @@ pub fn of_part(whole: Uuid, part: u64) -> String {
     Uuid::new_v5(&whole, &part.to_be_bytes()).to_string()
 }
 
-/// Joins `arguments` into a command line, quoted for a shell. It names the environment variable instead of an access
-/// token, because the line ends up in scripts and logs.
-pub fn command_line(arguments: impl IntoIterator<Item = String>) -> String {
-    const OPTION: &str = "--token \"$CATALOG_STORE_TOKEN\"";
-    let mut arguments = arguments.into_iter();
-    let mut words = Vec::new();
-    let mut has_options = true;
-    while let Some(word) = arguments.next() {
-        has_options &= word != "--";
-        let is_token = has_options && (word.starts_with("--token=") || word == "--token" && arguments.next().is_some());
-        words.push(if is_token { OPTION.to_owned() } else { shell_word(&word) });
-    }
-    words.join(" ")
-}
-
-/// As [`command_line`], and adds `--key` unless the option is already there.
-pub fn again(arguments: impl IntoIterator<Item = String>, key: &str) -> String {
-    let mut words: Vec<String> = arguments.into_iter().collect();
-    let end = words.iter().position(|word| word == "--").unwrap_or(words.len());
-    if !words[..end].iter().any(|word| word == "--key" || word.starts_with("--key=")) {
-        words.splice(end..end, ["--key".to_owned(), key.to_owned()]);
-    }
-    command_line(words)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -91,19 +65,6 @@ mod tests {
         let keys: std::collections::BTreeSet<String> =
             (0..1000).flat_map(|part| [of_part(whole, part), of_part(Uuid::from_u128(8), part)]).collect();
         assert_eq!(keys.len(), 2000);
-    }
-
-    #[test]
-    fn a_shell_reads_the_repeated_command_line_as_the_same_words() {
-        let words = ["catalogctl", "search", "it's", "", "a b", "--x=1"].map(str::to_owned);
-        let line = again(words.clone(), "k");
-        let script = format!("for word in {line}; do printf '%s\\n' \"$word\"; done");
-        let said = std::process::Command::new("sh").args(["-c", &script]).output().expect("a shell");
-        let said: Vec<String> = String::from_utf8(said.stdout).expect("text").lines().map(str::to_owned).collect();
-        let expected: Vec<String> = words.into_iter().chain(["--key".to_owned(), "k".to_owned()]).collect();
-        assert_eq!(said, expected);
-        assert_eq!(again(["a".to_owned(), "--key=k".to_owned()], "k"), "a --key=k");
-        assert_eq!(again(["a", "--", "--key"].map(str::to_owned), "k"), "a --key k -- --key");
     }
 
     #[test]

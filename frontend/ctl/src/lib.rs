@@ -6,6 +6,7 @@
 pub mod access;
 pub mod advice;
 pub mod cli;
+pub mod command_line;
 pub mod commands;
 pub mod csv;
 pub mod failure;

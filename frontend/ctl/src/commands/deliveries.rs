@@ -44,6 +44,6 @@ async fn ask_about_promised(tools: &mut Tools, item_number: u64, location: &str)
     let there = stock.locations.iter().find(|there| there.location == location);
     let Some(units) = there.map_or(stock.promised, |there| there.promised) else { return Ok(None) };
     let answer = prompt::yes_or_no(format_args!("{units} are promised: does this delivery bring those units?"))?;
-    tools.arguments.extend(["--arrived", if answer { "yes" } else { "no" }].map(Into::into));
+    tools.retry.add("--arrived", if answer { "yes" } else { "no" });
     Ok(Some(answer))
 }

@@ -29,7 +29,7 @@ pub async fn change(tools: &mut Tools, args: &Change) -> Result<(), Failure> {
         per_customer: args.per_customer.map(|limit| limit.0.map(Into::into)),
         ..ItemChange::default()
     };
-    waiting::pin_opening(&mut tools.arguments, profile.opens_at_ms.flatten());
+    waiting::pin_opening(&mut tools.retry, profile.opens_at_ms.flatten());
     let change = change.with_profile(&profile);
     if change == ItemChange::default() {
         return Err(Failure::usage("say what to change, such as --title or --price: see catalogctl change --help"));

@@ -222,7 +222,7 @@ pub async fn add(tools: &mut Tools, new: &Add) -> Result<(), Failure> {
     };
     let profile = new.profile.patch();
     effects::check_opening(&profile, &key, None)?;
-    waiting::pin_opening(&mut tools.arguments, profile.opens_at_ms.flatten());
+    waiting::pin_opening(&mut tools.retry, profile.opens_at_ms.flatten());
     let body = body(&item.with_profile(&profile));
     let item: Item = write(tools, StoreRequest::post("/v1/items", body, &key.text), &key).await?.json()?;
     print(tools, &Item { per_customer: new.per_customer, ..item }).await

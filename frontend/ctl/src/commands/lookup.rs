@@ -145,7 +145,7 @@ impl Tools {
         })?;
         // Replace the SKU with the item number in the command line for retries. By the time of a retry, the SKU may
         // have been removed or given to another item.
-        let mut words = self.arguments.iter_mut().filter(|word| word.strip_prefix("sku:") == Some(sku));
+        let mut words = self.retry.words_mut().filter(|word| word.strip_prefix("sku:") == Some(sku));
         if let (Some(word), None) = (words.next(), words.next()) {
             *word = found.item_number.to_string();
         }

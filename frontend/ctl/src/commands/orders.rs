@@ -77,7 +77,7 @@ pub fn ahead_query(ahead: bool) -> Option<(&'static str, String)> {
 /// Converts a failed order into the command's failure. The store keeps the idempotency keys of orders forever, so the
 /// suggested retry is safe at any time.
 fn not_bought(tools: &Tools, error: RequestError, key: &Key) -> Failure {
-    let again = key::again(std::env::args(), &key.text);
+    let again = tools.retry.with_key(&key.text);
     let id = key::order_id(&key.text);
     let hint = format!(
         "run it again with the same key, and it is bought once: {again} - or see whether it was bought: catalogctl orders {id}"

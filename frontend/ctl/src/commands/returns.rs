@@ -156,7 +156,7 @@ async fn ask_which_units(tools: &mut Tools, key: &str, lines: &[UnitsToReturn]) 
     let shipped = prompt::yes_or_no(format_args!(
         "item {item_number} has {out} shipped and {here} left to ship: is this a return of shipped units?"
     ))?;
-    tools.arguments.push(if shipped { "--shipped" } else { "--unshipped" }.to_owned());
+    tools.retry.add_flag(if shipped { "--shipped" } else { "--unshipped" });
     Ok(Some(!shipped))
 }
 
@@ -168,16 +168,19 @@ fn needs_shipping(order: &Order, item_number: u64) -> bool {
 
 /// Asks the user whether the shipped units of a cancelled order are back on the shelf. Returns `None` without asking if
 /// the customer has no shipped units.
-async fn ask_about_shipped(tools: &Tools, key: &str) -> Result<Option<bool>, Failure> {
+async fn ask_about_shipped(tools: &mut Tools, key: &str) -> Result<Option<bool>, Failure> {
     let Some(order) = read_order(tools, key).await? else { return Ok(None) };
     let Some(to_ship) = &order.to_ship else { return Ok(None) };
     let sold = order.lines.iter().filter(|line| needs_shipping(&order, line.item_number));
     let returned = order.returned.iter().filter(|units| needs_shipping(&order, units.item_number));
     let here = to_ship.iter().map(|units| units.quantity).chain(returned.map(|units| units.quantity));
     let out = here.fold(sold.map(|line| line.quantity).sum(), u64::saturating_sub);
-    (out > 0)
-        .then(|| prompt::yes_or_no(format_args!("the order has {out} shipped: are they back on the shelf?")))
-        .transpose()
+    if out == 0 {
+        return Ok(None);
+    }
+    let are_back = prompt::yes_or_no(format_args!("the order has {out} shipped: are they back on the shelf?"))?;
+    tools.retry.add("--restock-shipped", if are_back { "yes" } else { "no" });
+    Ok(Some(are_back))
 }
 
 /// Whether the store has, or had, an order or a hold with this key.

@@ -111,7 +111,7 @@ async fn includes_committed(tools: &mut Tools, args: &SetStock) -> Result<Option
     let item = if prompt::can_ask() { read_item(tools, &args.item).await? } else { None };
     let Some(units) = item.and_then(|item| committed(&item, args)) else { return Ok(None) };
     let answer = prompt::yes_or_no(format_args!("{units} are sold and not shipped: does your count include them?"))?;
-    tools.arguments.push(if answer { "--on-shelf" } else { "--without-committed" }.to_owned());
+    tools.retry.add_flag(if answer { "--on-shelf" } else { "--without-committed" });
     Ok(Some(answer))
 }
 

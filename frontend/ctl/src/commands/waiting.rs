@@ -9,6 +9,7 @@ use tokio::time::sleep;
 use super::Tools;
 use crate::{
     cli::ItemRef,
+    command_line::CommandLine,
     failure::Failure,
     http::{RequestError, StoreRequest},
     key,
@@ -54,15 +55,15 @@ fn print(tools: &mut Tools, list: &WaitingList) -> Result<(), Failure> {
     rows.try_for_each(|(name, value)| tools.out.line(format_args!("{name:<10}{value}")))
 }
 
-/// Replaces the value of `--opens-at` in `arguments` with the exact time. A retry must send the same body, and a
+/// Replaces the value of `--opens-at` in `retry` with the exact time. A retry must send the same body, and a
 /// relative time such as `+10m` would give a different time.
-pub(super) fn pin_opening(arguments: &mut [String], opens_at_ms: Option<u64>) {
+pub(super) fn pin_opening(retry: &mut CommandLine, opens_at_ms: Option<u64>) {
     let Some(time) = opens_at_ms.and_then(|ms| Timestamp::from_millisecond(ms.try_into().ok()?).ok()) else { return };
-    let Some(at) = arguments.iter().position(|word| word.starts_with("--opens-at")) else { return };
-    match &mut arguments[at..] {
-        [name, value, ..] if name == "--opens-at" => *value = time.to_string(),
-        [joined, ..] => *joined = format!("--opens-at={time}"),
-        [] => {}
+    let mut words = retry.words_mut().skip_while(|word| !word.starts_with("--opens-at"));
+    match (words.next(), words.next()) {
+        (Some(name), Some(value)) if name == "--opens-at" => *value = time.to_string(),
+        (Some(joined), _) => *joined = format!("--opens-at={time}"),
+        (None, _) => {}
     }
 }
 
@@ -100,9 +101,9 @@ mod tests {
     #[test]
     fn the_command_line_for_a_retry_has_the_exact_opening_time() {
         for line in ["change --opens-at +10m 7", "change --opens-at=+10m 7"] {
-            let mut words: Vec<String> = line.split(' ').map(Into::into).collect();
-            pin_opening(&mut words, Some(1_500));
-            assert_eq!(words.join(" "), line.replace("+10m", "1970-01-01T00:00:01.5Z"));
+            let mut retry = CommandLine::new(line.split(' '));
+            pin_opening(&mut retry, Some(1_500));
+            assert_eq!(retry.to_string(), line.replace("+10m", "1970-01-01T00:00:01.5Z"));
         }
     }
 }

@@ -6,7 +6,7 @@ use item_files::{Outline, Remedy, escaped, field_names};
 
 use crate::{
     cli::{Cli, Command, Import},
-    key::command_line,
+    command_line::CommandLine,
 };
 
 /// The options that an option replaces besides itself, because it excludes them or changes what they refer to.
@@ -23,34 +23,23 @@ const KEYS: [&str; 3] = ["sku", "source_id", "product"];
 /// The command line of an import, with the answers given so far.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Answers {
-    /// The words before `--`, to which options can be appended.
-    words: Vec<String>,
-    rest: Vec<String>,
+    pub command: CommandLine,
 }
 
 impl Answers {
-    pub fn new(mut words: Vec<String>) -> Self {
-        let rest = words.split_off(words.iter().position(|word| word == "--").unwrap_or(words.len()));
-        Self { words, rest }
-    }
-
-    pub fn command(&self) -> String {
-        command_line([&self.words[..], &self.rest].concat())
-    }
-
     /// Parses the command line, as a new process would.
     pub fn parse(&self) -> Result<Import, String> {
         let first_line = |error: clap::Error| {
             error.to_string().lines().next().unwrap_or_default().trim_start_matches("error: ").to_owned()
         };
-        let cli = Cli::try_parse_from(self.words.iter().chain(&self.rest)).map_err(first_line)?;
+        let cli = Cli::try_parse_from(self.command.words()).map_err(first_line)?;
         cli.check()?;
         let Command::Import(import) = cli.command else { unreachable!("only options are changed") };
         Ok(import)
     }
 
     pub fn confirm(&mut self) {
-        self.words.push("--yes".to_owned());
+        self.command.add_flag("--yes");
     }
 
     /// Applies a correction such as `2=title` or `sheets all`. `outline` is the reading that the person sees.
@@ -105,7 +94,7 @@ impl Answers {
             _ => return Err(format!("\"{}\" is no meaning: type ? to see them all", escaped(meaning))),
         };
         let is_key = KEYS.contains(&&*meaning);
-        let replaced = self.remove("--column", |choice| {
+        let replaced = self.command.remove("--column", |choice| {
             let (earlier, key) = choice.split_once('=').unwrap_or_default();
             let is_here =
                 !key.is_empty() && (key == position.to_string() || key.to_lowercase() == column.name.to_lowercase());
@@ -124,58 +113,33 @@ impl Answers {
         let (meaning, key) = value.split_once('=').unwrap_or_default();
         // Keep what the import has found by itself, because further options could change its guesses.
         if outline.is_translated {
-            self.replace("--headers", "translated");
+            self.command.replace("--headers", "translated");
         }
         if option == "--column" {
             if key.parse::<usize>().is_ok() || outline.header_row.is_none() {
-                self.replace("--header-row", &outline.header_row.map_or("none".to_owned(), |line| line.to_string()));
+                self.command
+                    .replace("--header-row", &outline.header_row.map_or("none".to_owned(), |line| line.to_string()));
             }
-            self.remove(option, |other| {
+            self.command.remove(option, |other| {
                 other == value || meaning != "none" && other.split('=').next() == Some(meaning)
             });
-            return self.add(option, value);
+            return self.command.add(option, value);
         }
         let is_read = |name: &str| outline.visible_sheets.iter().any(|one| one.is_read && escaped(&one.name) == name);
         if option == "--sheet" && !(is_read(value) && outline.places.is_empty()) {
-            ["--column", "--header-row", "--heading-rows"].iter().for_each(|other| _ = self.remove(other, |_| true));
+            ["--column", "--header-row", "--heading-rows"]
+                .iter()
+                .for_each(|other| _ = self.command.remove(other, |_| true));
         }
         let others = REPLACED.iter().filter(|(known, _)| *known == option).flat_map(|(_, others)| *others);
-        others.for_each(|other| _ = self.remove(other, |_| true));
+        others.for_each(|other| _ = self.command.remove(other, |_| true));
         if option == "--heading-rows" && value != "none" {
             // A list replaces only the earlier list for the same sheet.
             let sheet = |list: &str| list.rsplit_once('!').map(|(sheet, _)| sheet.to_owned());
-            self.remove(option, |other| sheet(other) == sheet(value));
-            return self.add(option, value);
+            self.command.remove(option, |other| sheet(other) == sheet(value));
+            return self.command.add(option, value);
         }
-        self.replace(option, value);
-    }
-
-    fn replace(&mut self, option: &str, value: &str) {
-        self.remove(option, |_| true);
-        self.add(option, value);
-    }
-
-    fn add(&mut self, option: &str, value: &str) {
-        if value.starts_with('-') {
-            self.words.push(format!("{option}={value}"));
-        } else {
-            self.words.extend([option, value].map(Into::into));
-        }
-    }
-
-    /// Removes each use of `option` whose value `is_meant`, and returns how many there were.
-    fn remove(&mut self, option: &str, is_meant: impl Fn(&str) -> bool) -> usize {
-        let mut words = std::mem::take(&mut self.words).into_iter().peekable();
-        let mut removed = 0;
-        while let Some(word) = words.next() {
-            let is_joined = word.strip_prefix(option).and_then(|rest| rest.strip_prefix('=')).is_some_and(&is_meant);
-            if is_joined || word == option && words.next_if(|value| is_meant(value)).is_some() {
-                removed += 1;
-            } else {
-                self.words.push(word);
-            }
-        }
-        removed
+        self.command.replace(option, value);
     }
 }
 

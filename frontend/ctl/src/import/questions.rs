@@ -3,7 +3,7 @@
 use import_plan::{Inquiry, PLACEHOLDER, keeps_rows};
 use item_files::{Faults, Places, Remedy};
 
-use crate::{failure::Failure, key::command_line};
+use crate::{command_line::CommandLine, failure::Failure};
 
 pub fn refusal(file: &str, places: &Places, Inquiry { questions, arguments, .. }: &Inquiry) -> Failure {
     let is_about_delivery =
@@ -21,7 +21,7 @@ pub fn refusal(file: &str, places: &Places, Inquiry { questions, arguments, .. }
         for Remedy { condition, examples, arguments, is_suggested } in &question.remedies {
             let examples = if examples.is_empty() { String::new() } else { format!(" ({})", examples.join("; ")) };
             let mark = if *is_suggested { "  (suggested)" } else { "" };
-            text += &format!("\n  {condition}{examples}: {}{mark}", command_line(arguments.clone()));
+            text += &format!("\n  {condition}{examples}: {}{mark}", CommandLine::new(arguments));
         }
     }
     let is_answered =
@@ -34,10 +34,9 @@ pub fn refusal(file: &str, places: &Places, Inquiry { questions, arguments, .. }
         } else {
             "if the suggested answers are right, run".to_owned()
         };
-        let mut words: Vec<_> = std::env::args_os().map(|word| word.to_string_lossy().into_owned()).collect();
-        let end = words.iter().position(|word| word == "--").unwrap_or(words.len());
-        words.splice(end..end, arguments.clone());
-        text += &format!("\n{first}{step}:\n  {}", command_line(words));
+        let mut command = CommandLine::of_this_process();
+        arguments.chunks_exact(2).for_each(|pair| command.add(&pair[0], &pair[1]));
+        text += &format!("\n{first}{step}:\n  {command}");
     }
     Failure::refused(text)
 }

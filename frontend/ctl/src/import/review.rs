@@ -10,7 +10,7 @@ use super::{
     reading::{FIRST_COLUMNS, describe},
     source::Source,
 };
-use crate::{cli::Import, failure::Failure, http::Store, output::note, prompt};
+use crate::{cli::Import, command_line::CommandLine, failure::Failure, http::Store, output::note, prompt};
 
 /// How many of the resulting changes are shown.
 const FIRST_ROWS: usize = 5;
@@ -39,7 +39,7 @@ pub async fn review(store: &Store, source: &Source, args: &Import) -> Result<Opt
     if !args.choices().asks || !plan::needs_review(store, source, args).await? {
         return Ok(None);
     }
-    let mut history = vec![Answers::new(std::env::args_os().map(|word| word.to_string_lossy().into()).collect())];
+    let mut history = vec![Answers { command: CommandLine::of_this_process() }];
     // The name of the file may not be Unicode.
     let parse = |answers: &Answers| Ok::<_, String>(Import { file: args.file.clone(), ..answers.parse()? });
     let mut last_outline = Outline::default();
@@ -70,7 +70,7 @@ pub async fn review(store: &Store, source: &Source, args: &Import) -> Result<Opt
             let corrected = match typed.as_deref().map_or("n".to_owned(), str::to_lowercase).as_str() {
                 "n" | "no" | "q" | "quit" if history.len() == 1 => return Err(Failure::refused("nothing was changed")),
                 "n" | "no" | "q" | "quit" => {
-                    let command = answers.command();
+                    let command = answers.command;
                     return Err(Failure::refused(format_args!(
                         "nothing was changed; to continue from here, run:\n  {command}"
                     )));
@@ -79,10 +79,10 @@ pub async fn review(store: &Store, source: &Source, args: &Import) -> Result<Opt
                     next.confirm();
                     note(format_args!(
                         "to repeat this import without questions, or to continue it, run:\n  {}",
-                        next.command()
+                        next.command
                     ));
                     return Ok(Some(Import {
-                        repetition: Some(next.command()),
+                        repetition: Some(next.command.to_string()),
                         ..parse(&next).map_err(Failure::usage)?
                     }));
                 }

@@ -1,106 +1,13 @@
 //! At a terminal, an import shows its reading, takes corrections, and prints a command that does the same.
 
-use std::{
-    fs::{self, File},
-    io::{Read, Write},
-    process::{Command, Stdio},
-};
+use std::fs;
 
 use rand::{SeedableRng, rngs::StdRng, seq::SliceRandom};
-use tempfile::TempDir;
-use zip::{ZipWriter, write::SimpleFileOptions};
 
-use crate::{
-    Run,
-    fake_store::{FakeStore, Reply},
-    questions::euro_store,
-    run,
-};
+use crate::{Run, desk::Desk, fake_store::Reply, run};
 
-const PROMPTS: [&str; 2] = ["[y/n] ", "or n to stop: "];
 const CTRL_C: &str = "\u{3}";
 const CTRL_D: &str = "\u{4}";
-
-/// A store that sells in euros, and a folder with the file `items`.
-struct Desk {
-    store: FakeStore,
-    folder: TempDir,
-}
-
-impl Desk {
-    fn with(file: &str) -> Self {
-        let desk = Self { store: euro_store(), folder: tempfile::tempdir().unwrap() };
-        fs::write(desk.folder.path().join("items"), file).unwrap();
-        desk
-    }
-
-    /// Replaces the file with a workbook, whose sheets are given as CSV.
-    fn put_sheets(&self, sheets: &[(&str, &str)]) {
-        let cell =
-            |text| format!("<table:table-cell office:value-type='string'><text:p>{text}</text:p></table:table-cell>");
-        let row = |line: &str| {
-            format!(
-                "<table:table-row>{}</table:table-row>",
-                line.split(',').map(String::from).map(cell).collect::<Vec<_>>().concat()
-            )
-        };
-        let table = |(name, csv): &(&str, &str)| {
-            format!(
-                "<table:table table:name=\"{name}\">{}</table:table>",
-                csv.lines().map(row).collect::<Vec<_>>().concat()
-            )
-        };
-        let tables = sheets.iter().map(table).collect::<Vec<_>>().concat();
-        let mut zip = ZipWriter::new(File::create(self.folder.path().join("items")).unwrap());
-        for (name, text) in [
-            ("mimetype", "application/vnd.oasis.opendocument.spreadsheet"),
-            ("META-INF/manifest.xml", "<m/>"),
-            ("content.xml", &format!("<office:document-content>{tables}</office:document-content>")),
-        ] {
-            zip.start_file(name, SimpleFileOptions::default()).unwrap();
-            zip.write_all(text.as_bytes()).unwrap();
-        }
-        zip.finish().unwrap();
-    }
-
-    fn program(&self, name: &str) -> Command {
-        let mut command = Command::new(name);
-        command.current_dir(&self.folder).env("CATALOG_STORE_ADDRESS", &self.store.address);
-        command.env_remove("CATALOG_STORE_CONFIG").env("NO_COLOR", "1").env("SHELL", "/bin/sh");
-        command
-    }
-
-    fn script(&self, command: &str) -> Run {
-        Run::of(&self.program("sh").args(["-c", command]).stdin(Stdio::null()).output().unwrap())
-    }
-
-    /// Runs `command` in a pseudo-terminal, and types one of `answers` at each prompt. Fails if a prompt has no answer.
-    #[track_caller]
-    fn terminal(&self, command: &str, answers: &[&str]) -> Run {
-        let mut script = self.program("script");
-        script.args(["--quiet", "--return", "--command", &format!("exec {command}"), "/dev/null"]);
-        let mut child = script.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("util-linux has script");
-        let mut keyboard = child.stdin.take().unwrap();
-        let mut terminal = child.stdout.take().unwrap();
-        let mut answers = answers.iter();
-        let mut screen = Vec::new();
-        let mut buffer = [0; 4096];
-        while let count @ 1.. = terminal.read(&mut buffer).unwrap() {
-            screen.extend(&buffer[..count]);
-            if PROMPTS.iter().any(|prompt| screen.ends_with(prompt.as_bytes())) {
-                let answer = answers.next().unwrap_or_else(|| panic!("{}", String::from_utf8_lossy(&screen)));
-                let enter = if answer.ends_with(char::is_control) { "" } else { "\n" };
-                keyboard.write_all(format!("{answer}{enter}").as_bytes()).unwrap();
-            }
-        }
-        let status = child.wait().unwrap().code().unwrap_or(-1);
-        Run { status, out: String::from_utf8(screen).unwrap().replace("\r\n", "\n"), err: String::new() }
-    }
-
-    fn items(&self) -> String {
-        run(&self.store, "export").expect(0).out
-    }
-}
 
 fn import(options: &str) -> String {
     format!("{} import items {options}", env!("CARGO_BIN_EXE_catalogctl"))
