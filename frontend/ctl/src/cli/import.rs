@@ -15,7 +15,7 @@ use money::Decimal;
 use serde::{Deserialize, Serialize};
 
 use super::values::CountOptions;
-use crate::prompt;
+use crate::{command_line::CommandLine, prompt};
 
 pub(super) const IMPORT: &str = "\
 Import items, stock counts or a delivery from a file.
@@ -125,9 +125,9 @@ pub struct Import {
     /// Ask nothing at a terminal, and import the file as a script would
     #[arg(long)]
     pub yes: bool,
-    /// The command that has the answers given at a terminal.
+    /// The command line with the answers given at a terminal.
     #[arg(skip)]
-    pub repetition: Option<String>,
+    pub answered: Option<CommandLine>,
 }
 
 /// The options that say how to read an item file: its columns, encoding, sheet and locations.
@@ -251,6 +251,15 @@ impl Import {
             has_arrived: self.arrived,
             ..self.reading.options()
         }
+    }
+
+    /// Returns the command that continues or repeats this import without questions, if it was confirmed at a terminal.
+    pub fn repetition(&self) -> Option<String> {
+        let mut command = self.answered.clone()?;
+        // Starting again would set the stock a second time, and so bring back the units that were sold meanwhile.
+        command.remove_flag("--restart");
+        command.add_flag("--yes");
+        Some(command.to_string())
     }
 
     /// Returns the user's choices for planning the import: how to read the file, and what to do with existing items.

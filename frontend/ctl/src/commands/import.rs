@@ -59,11 +59,11 @@ pub fn check_only(args: &Import, mut out: Output) -> Result<(), Failure> {
 
 pub async fn import(tools: &mut Tools, args: &Import) -> Result<(), Failure> {
     let is_delivery = args.stock == Some(Stock::Add);
-    let source = if is_delivery { Source::open_to_read(&args.file)? } else { Source::open(&args.file)? };
+    let mut source = if is_delivery { Source::open_to_read(&args.file)? } else { Source::open(&args.file)? };
     if args.preview {
         return plan::preview(&tools.store, &mut tools.out, &source, args).await;
     }
-    let reviewed = review(&tools.store, &source, args).await?;
+    let reviewed = review(&tools.store, &mut source, args).await?;
     let args = reviewed.as_ref().unwrap_or(args);
     if args.stock == Some(Stock::Add) {
         let delivery = plan::prepare_delivery(&tools.store, &source, args).await?;
@@ -115,7 +115,8 @@ async fn carry_out(
         ));
     }
     let bar = output::bar(checked.rows, "importing");
-    let mut run = Run { tools, source, planned, checked: &checked, tracker, bar, stopped: None };
+    let mut run =
+        Run { tools, source, planned, checked: &checked, tracker, bar, is_restart: args.restart, stopped: None };
     let interrupted = tokio::select! {
         done = run.all(args, existing, stock) => { done?; false }
         interrupted = tokio::signal::ctrl_c() => interrupted.is_ok(),
@@ -167,6 +168,7 @@ struct Run<'a> {
     checked: &'a Checked,
     tracker: Tracker,
     bar: ProgressBar,
+    is_restart: bool,
     /// The number of the batch that stopped the import, and the reason. Once this is set, no further batch is sent.
     stopped: Option<(u64, NotDone)>,
 }
@@ -199,10 +201,11 @@ impl Run<'_> {
                 Stopped::Changed(at) => self.with_progress(source.changed(&at)),
                 Stopped::Held(why) => Failure::refused(self.so_far(&why)),
                 Stopped::BelowHeld(rows) => Failure::refused(format_args!(
-                    "more units are held than counted, so no stock of this part was set:\n{}\n{}; to continue, run this again \
+                    "more units are held than counted, so no stock of this part was set:\n{}\n{}; to continue, run this again{} \
                      when the holds have ended, or with --end-holds, which ends the newest ones; --accept-shortage records the missing units as owed",
                     rows.lines_in(&source.name, &places),
-                    self.progress()
+                    self.progress(),
+                    if self.is_restart { " without --restart," } else { "" }
                 )),
                 Stopped::NotSaved(error) => self.with_progress(source.not_saved(&error)),
                 Stopped::Failed(RequestError::Refused { problem, .. }) => {
@@ -339,7 +342,9 @@ impl Run<'_> {
     }
 
     fn so_far(&self, why: &str) -> String {
-        let next = if self.source.progress.is_some() {
+        let next = if self.is_restart {
+            "run the same command again, but without --restart, to continue from here; no row takes effect twice"
+        } else if self.source.progress.is_some() {
             "run the same command again to continue from here; no row takes effect twice"
         } else {
             "an import of standard input cannot continue: run it again with --existing keep"

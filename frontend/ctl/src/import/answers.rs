@@ -38,10 +38,6 @@ impl Answers {
         Ok(import)
     }
 
-    pub fn confirm(&mut self) {
-        self.command.add_flag("--yes");
-    }
-
     /// Applies a correction such as `2=title` or `sheets all`. `outline` is the reading that the person sees.
     pub fn correct(&mut self, typed: &str, outline: &Outline) -> Result<(), String> {
         let several: Vec<_> = typed.split([' ', ',']).filter(|word| !word.is_empty()).collect();

@@ -8,7 +8,7 @@ use super::{
     reading::{FIRST_COLUMNS, describe},
     source::Source,
 };
-use crate::{cli::Import, failure::Failure, output::note};
+use crate::{cli::Import, command_line::CommandLine, failure::Failure, output::note};
 
 /// Why reading an import file stopped: the file raised a question for the user, or something else failed.
 #[derive(Debug)]
@@ -45,7 +45,8 @@ pub async fn inquire<T>(
             note(describe(&source.name, &outline, FIRST_COLUMNS));
         }
         source.print_notes();
-        refusal(&source.name, &source.places(), &inquiry)
+        let command = args.answered.clone().unwrap_or_else(CommandLine::of_this_process);
+        refusal(&source.name, &source.places(), &inquiry, command)
     })
 }
 

@@ -15,7 +15,6 @@ use super::{
     batches::{Batches, RowStream},
     check::Checked,
     counts::WantedCount,
-    rows::digest_of,
     source::Source,
 };
 use crate::{
@@ -69,7 +68,7 @@ impl Planned {
             shape,
             changed_prices: Some(plan.changed_prices()),
             places: plan.places().clone(),
-            command: args.repetition.clone(),
+            command: args.repetition(),
             options: options_text(args),
             new_locations,
             count_guards: plan.counts.iter().map(|count| count.if_on_shelf).collect(),
@@ -114,12 +113,9 @@ impl Planned {
 
     /// Returns the file's digest and the number of rows to send, which the progress file needs.
     pub fn checked(&self, source: &Source) -> Result<Checked, Failure> {
-        let digest = digest_of(source.again()?).map_err(|error| {
-            Failure::refused(format_args!("{} cannot be read: {error}; check the file, and run it again", source.name))
-        })?;
         // The digest's suffix keeps a streamed import from resuming the progress of a planned import.
         Ok(Checked {
-            digest: digest + "-planned",
+            digest: source.digest()? + "-planned",
             rows: (self.releases.len() + self.rows.len()) as u64,
             remarks: Vec::new(),
             currency: None,

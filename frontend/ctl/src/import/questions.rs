@@ -5,7 +5,13 @@ use item_files::{Faults, Places, Remedy};
 
 use crate::{command_line::CommandLine, failure::Failure};
 
-pub fn refusal(file: &str, places: &Places, Inquiry { questions, arguments, .. }: &Inquiry) -> Failure {
+/// The answers are suggested as further options of `command`.
+pub fn refusal(
+    file: &str,
+    places: &Places,
+    Inquiry { questions, arguments, .. }: &Inquiry,
+    mut command: CommandLine,
+) -> Failure {
     let is_about_delivery =
         |question: &Faults| question.remedies.iter().any(|remedy| remedy.arguments[0] == "--delivery");
     let mut text = match &questions[..] {
@@ -34,7 +40,6 @@ pub fn refusal(file: &str, places: &Places, Inquiry { questions, arguments, .. }
         } else {
             "if the suggested answers are right, run".to_owned()
         };
-        let mut command = CommandLine::of_this_process();
         arguments.chunks_exact(2).for_each(|pair| command.add(&pair[0], &pair[1]));
         text += &format!("\n{first}{step}:\n  {command}");
     }

@@ -35,7 +35,7 @@ n                 stops, and changes nothing
 topic is the category, quantity is the stock, and cost is the price in minor units. All meanings:";
 
 /// Returns the arguments with which the person has confirmed the import, or `None` if there is nothing to ask.
-pub async fn review(store: &Store, source: &Source, args: &Import) -> Result<Option<Import>, Failure> {
+pub async fn review(store: &Store, source: &mut Source, args: &Import) -> Result<Option<Import>, Failure> {
     if !args.choices().asks || !plan::needs_review(store, source, args).await? {
         return Ok(None);
     }
@@ -45,6 +45,8 @@ pub async fn review(store: &Store, source: &Source, args: &Import) -> Result<Opt
     let mut last_outline = Outline::default();
     loop {
         let answers = history.last().expect("the first is never taken back").clone();
+        source.reopen_if_replaced(&args.file)?;
+        let digest = source.digest()?;
         let Trial { outline, result } = plan::trial(store, source, &parse(&answers).map_err(Failure::usage)?).await?;
         // After a correction that makes the file unreadable, further corrections refer to the reading before it.
         if !outline.columns.is_empty() {
@@ -76,15 +78,17 @@ pub async fn review(store: &Store, source: &Source, args: &Import) -> Result<Opt
                     )));
                 }
                 "y" | "yes" if result.is_ok() => {
-                    next.confirm();
-                    note(format_args!(
-                        "to repeat this import without questions, or to continue it, run:\n  {}",
-                        next.command
-                    ));
-                    return Ok(Some(Import {
-                        repetition: Some(next.command.to_string()),
-                        ..parse(&next).map_err(Failure::usage)?
-                    }));
+                    source.reopen_if_replaced(&args.file)?;
+                    if source.digest()? != digest {
+                        note(format_args!("{} has changed, so nothing was imported yet: check it again", source.name));
+                        break;
+                    }
+                    // Not with `--yes`: a sale during the dialogue may raise a question that a script would skip.
+                    let confirmed = parse(&answers).map_err(Failure::usage)?;
+                    let confirmed = Import { answered: Some(answers.command), ..confirmed };
+                    let command = confirmed.repetition().expect("it has answers");
+                    note(format_args!("to repeat this import without questions, or to continue it, run:\n  {command}"));
+                    return Ok(Some(confirmed));
                 }
                 "y" | "yes" => {
                     Err("the file cannot be imported yet: answer or correct what is listed above".to_owned())

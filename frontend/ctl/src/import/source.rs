@@ -4,6 +4,7 @@ use std::{
     cell::RefCell,
     fs::{self, File},
     io::{self, Seek},
+    os::unix::fs::MetadataExt,
     path::{Path, PathBuf},
 };
 
@@ -16,10 +17,11 @@ use super::{
     check::{self, Checked, Faults},
     progress::{self, Tracker, Unusable},
     questions,
-    rows::Unreadable,
+    rows::{Unreadable, digest_of},
 };
 use crate::{
     cli::{Existing, Stock},
+    command_line::CommandLine,
     failure::Failure,
     output::{self, note, warn},
 };
@@ -95,6 +97,22 @@ impl Source {
         })
     }
 
+    /// Opens `path` again if it is another file now, because many editors save by replacing the file.
+    pub fn reopen_if_replaced(&mut self, path: &Path) -> Result<(), Failure> {
+        let identity = |data: io::Result<fs::Metadata>| data.ok().map(|data| (data.dev(), data.ino()));
+        let is_replaced = identity(fs::metadata(path)).is_some_and(|now| Some(now) != identity(self.file.metadata()));
+        if self.progress.is_some() && is_replaced {
+            *self = Self::open(path)?;
+        }
+        Ok(())
+    }
+
+    pub fn digest(&self) -> Result<String, Failure> {
+        digest_of(self.again()?).map_err(|error| {
+            Failure::refused(format_args!("{} cannot be read: {error}; check the file, and run it again", self.name))
+        })
+    }
+
     /// The file, rewound to its start.
     pub fn again(&self) -> Result<&File, Failure> {
         let mut file = &self.file;
@@ -159,7 +177,7 @@ impl Source {
     pub fn wrong(&self, faults: &Faults) -> Failure {
         let mut inquiry = Inquiry::new(Choices::default());
         inquiry.presume(faults.clone(), false);
-        questions::refusal(&self.name, &self.places(), &inquiry)
+        questions::refusal(&self.name, &self.places(), &inquiry, CommandLine::of_this_process())
     }
 
     /// Removes the collected notes. Used after a pass over the file that ended in a question, because the next pass

@@ -172,3 +172,54 @@ fn a_resumed_count_names_the_sheet_of_an_item_that_has_become_a_kit() {
     run(&desk.store, "change sku:SIX --parts S1").expect(0);
     desk.script(&import("--sheets all")).expect(0).says("(first in line 2 of the sheet \"Two\")");
 }
+
+#[test]
+fn the_dialogue_follows_a_file_that_an_editor_saves() {
+    const CORRECTED: &str = "Vara,Price\nMug,5\n";
+    for replaces_file in [true, false] {
+        let save = |desk: &Desk| {
+            let path = desk.folder.path().join("items");
+            if replaces_file {
+                fs::remove_file(&path).unwrap();
+            }
+            fs::write(path, CORRECTED).unwrap();
+        };
+        let desk = Desk::with("Vara,Price\nMug,ask\n");
+        let typed = ["1=title", "", "y"];
+        desk.terminal_with(&import(""), &typed, |index| _ = (index == 1).then(|| save(&desk))).expect(0);
+        assert_eq!(desk.store.state().item(1).cost, 500);
+
+        // A yes confirms only what was shown.
+        let desk = Desk::with("Vara,Price\nMug,2\n");
+        let typed = ["1=title", "y", "n"];
+        let dialogue = desk.terminal_with(&import(""), &typed, |index| _ = (index == 1).then(|| save(&desk)));
+        dialogue.expect(1).prints("has changed").prints("add \"Mug\": €5.00");
+        assert!(desk.store.state().item_numbers().is_empty());
+    }
+}
+
+#[test]
+fn a_sale_during_the_dialogue_of_a_count_raises_its_question() {
+    let desk = Desk::with("SKU,Name,Price,Stock\nA,Mug,2,9\n");
+    desk.script(&import("")).expect(0);
+    run(&desk.store, "shop --shipments yes").expect(0);
+    fs::write(desk.folder.path().join("items"), "Kod,Stock\nA,7\n").unwrap();
+    let sell = |index| _ = (index == 1).then(|| run(&desk.store, "buy 1x2").expect(0));
+    let dialogue = desk.terminal_with(&import(""), &["1=sku", "y"], sell);
+    dialogue.expect(1).prints("2 sold and not shipped").prints("--column sku=Kod --count CHOOSE");
+}
+
+#[test]
+fn a_restarted_import_continues_without_restarting_again() {
+    let rows = |units: u64| (1..=1100).map(|number| format!("\nS{number},Can,{units}")).collect::<Vec<_>>().concat();
+    let desk = Desk::with(&format!("SKU,Name,Stock{}", rows(0)));
+    desk.script(&import("")).expect(0);
+    run(&desk.store, "change 1 --price 2 --on-sale yes").expect(0);
+    fs::write(desk.folder.path().join("items"), format!("Kod,Vara,Stock{}", rows(5))).unwrap();
+    desk.store.reply_with([Reply::ServeReads, Reply::LoseAnswer, Reply::Refuse(503, "unavailable", Some("3000"))]);
+    let interrupted = desk.terminal(&import("--restart --timeout 30"), &["1=sku", "y"]).expect(4);
+    run(&desk.store, "buy 1x2").expect(0);
+    desk.script(printed_command(&interrupted)).expect(0);
+    assert_eq!([1, 1100].map(|number| desk.store.state().item(number).quantity), [3, 5]);
+    interrupted.prints("run the same command again, but without --restart,");
+}
