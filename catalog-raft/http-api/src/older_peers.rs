@@ -60,9 +60,11 @@ pub fn is_busy_with_backup(why: &str) -> bool {
     why.contains(BUSY)
 }
 
-/// Whether the message of a 400 or 422 says that the front end does not know a parameter, a field or a body.
+/// Whether the message of a 400 or 422 says that the front end does not know a parameter, a field, a body or the sales
+/// report by month.
 pub fn is_unknown_input(detail: &str) -> bool {
-    ["there is no argument", "unknown field", "needs no body"].iter().any(|words| detail.contains(words))
+    let sentences = ["there is no argument", "unknown field", "needs no body", "by must be day or item"];
+    sentences.iter().any(|words| detail.contains(words))
 }
 
 /// The message of a 429 or 503 without its advice about retries, for a problem that has no field `reason`.
