@@ -76,7 +76,7 @@ impl Mapping {
             self.is_shelf = figure == "on_shelf";
             let column_of = |figure: &str| {
                 let wanted = format!("{figure}:{name}").to_lowercase();
-                self.names.iter().position(|other| other.to_lowercase() == wanted)
+                self.unused().find(|other| self.names[*other].to_lowercase() == wanted)
             };
             let priority = column_of("priority");
             let unsold = if self.is_delivery { None } else { column_of(UNSOLD_COLUMN) };

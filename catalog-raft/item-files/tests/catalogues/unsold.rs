@@ -110,6 +110,8 @@ fn each_location_has_its_own_unsold_units() {
     assert_eq!(row.elsewhere, [("north".into(), 2)]);
     assert_eq!(added(Options { locations: Some(AllLocations::Sum), ..Options::default() }).quantity, 8);
     assert_eq!(added(Options { location: Some("north".into()), ..Options::default() }).quantity, 2);
+    let row = added(Options { columns: vec!["none=unsold:north".parse().unwrap()], ..Options::default() });
+    assert_eq!((row.quantity, row.elsewhere), (6, vec![("north".into(), 5)]));
 
     assert_eq!(counts(&file, ticket_at_two_locations()), [0; 0]);
     let edited = file.replace(",15,", ",19,").replace(",10,5,", ",10,9,");
