@@ -59,6 +59,8 @@ pub struct Faults {
     /// Set if the error is resolved by setting the store's currency: the file's currency code, or an empty text if the
     /// file does not name one.
     pub needed_currency: Option<&'static str>,
+    /// Whether too few columns have a meaning to identify or change any item, so that the user must give some.
+    pub lacks_meanings: bool,
 }
 
 impl From<Unreadable> for Faults {

@@ -197,7 +197,10 @@ impl Mapping {
             mapping.settle_sku(lines, options);
             mapping.find_false_barcodes(lines);
         }
-        mapping.find_key(lines).map_err(|why| refuse(format!("{why}; the columns are: {}", mapping.found())))?;
+        if let Err(why) = mapping.find_key(lines) {
+            let why = format!("{why}; the columns are: {}", mapping.found());
+            return Err(Faults { lacks_meanings: true, ..refuse(why) });
+        }
         mapping.settle_parts(lines);
         mapping.limit_if_delivery();
         mapping.limit_if_partial();

@@ -175,6 +175,7 @@ fn question(faults: Faults, places: &Places) -> PreviewQuestion {
         error_count: faults.count,
         choices: faults.remedies.iter().map(choice).collect(),
         needed_currency: faults.needed_currency.map(Into::into),
+        lacks_meanings: faults.lacks_meanings,
     }
 }
 

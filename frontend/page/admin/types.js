@@ -303,6 +303,7 @@
  * @property {number} error_count
  * @property {Array<PreviewChoice>} choices
  * @property {string} [needed_currency]
+ * @property {boolean} [lacks_meanings]
  */
 
 /**

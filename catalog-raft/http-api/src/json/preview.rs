@@ -160,13 +160,17 @@ pub struct PreviewQuestion {
     pub errors: Vec<PreviewError>,
     /// The total number of errors that this problem causes.
     pub error_count: u64,
-    /// The possible answers. If there are none, you must correct the file or the shop's settings.
+    /// The possible answers. If there are none, you must correct the file, its reading or the shop's settings.
     pub choices: Vec<PreviewChoice>,
     /// Present if setting the shop's currency resolves the problem: the code of the file's currency, or an empty string
     /// if the file does not name one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub needed_currency: Option<String>,
+    /// Whether too few columns have a meaning to identify or change any item. Such a question has no `choices`: answer
+    /// it with the parameter `column`.
+    #[serde(default)]
+    pub lacks_meanings: bool,
 }
 
 /// One way to read a file.

@@ -52,7 +52,7 @@ impl Mapping {
             "there is no title, price or stock: add --column title=COLUMN, price=COLUMN or quantity=COLUMN; the columns are: {}",
             self.found()
         );
-        Err(Faults::question(header, why, Vec::new()))
+        Err(Faults { lacks_meanings: true, ..Faults::question(header, why, Vec::new()) })
     }
 
     /// The skipped columns of a generic table whose headings allow them to be the missing price or stock.

@@ -296,3 +296,13 @@ fn a_recalculation_record_is_no_proof_of_results() {
     assert!(refusal.errors[0].detail.contains("B2 (Price) has a formula"), "{refusal:?}");
     assert_eq!(rows(&read(xls_with_recalc_id(&table(Some(2.0))), "")), ["Mug: €2.00, not tracked"]);
 }
+
+#[test]
+fn a_question_says_whether_columns_lack_their_meanings() {
+    for (file, lacks_meanings) in
+        [("Kod,Vara\nA1,Mug\n", true), ("SKU,Vara\nA1,Mug\n", true), ("Name,Price\nMug,ask\n", false)]
+    {
+        let flags: Vec<_> = read(file, "").questions.iter().map(|question| question.lacks_meanings).collect();
+        assert_eq!(flags, [lacks_meanings], "{file}");
+    }
+}

@@ -41,16 +41,9 @@ function choiceButton({ condition, parameter, value, examples, suggested }, opti
   return h("span", { "data-key": `${parameter}=${value}` }, element);
 }
 
-/**
- * Whether a question is answered in the list of columns, and so has no answers of its own.
- * @type {(question: Preview["questions"][number]) => boolean}
- */
-const lacksMeanings = ({ errors, choices }) => choices.length === 0 && /^(no column identifies the items|there is no title, price or stock)/.test(errors[0]?.detail ?? "");
-
 /** @type {(question: Preview["questions"][number]) => string[]} */
-function textsOf(question) {
-  const { errors, choices, needed_currency } = question;
-  if (lacksMeanings(question)) return ["no column is known to have the titles. Give each column its meaning under “Columns”."];
+function textsOf({ errors, choices, needed_currency, lacks_meanings }) {
+  if (lacks_meanings) return ["no column is known to have the titles. Give each column its meaning under “Columns”."];
   if (choices[0]?.parameter === "count") return ["some of these items have units that are sold and not shipped. Does the file’s count include them?"];
   const isAboutRows = needed_currency === undefined && (choices.length === 0 || choices.some(({ parameter }) => ABOUT_ROWS.includes(parameter)));
   return errors.map((error) => (isAboutRows ? `${lineName(error)}: ${error.detail}` : error.detail));
@@ -59,8 +52,8 @@ function textsOf(question) {
 /** @type {(preview: Preview, options: import("./options.js").ImportOptions) => HTMLElement} */
 export function questionsCard(preview, options) {
   // While an earlier question keeps the file from being opened, there is no list of columns to answer in.
-  const questions = preview.questions.filter((question, index) => index === 0 || preview.reading || !lacksMeanings(question));
-  const hasAnswers = (/** @type {Preview["questions"][number]} */ question) => question.choices.length > 0 || lacksMeanings(question);
+  const questions = preview.questions.filter((question, index) => index === 0 || preview.reading || !question.lacks_meanings);
+  const hasAnswers = (/** @type {Preview["questions"][number]} */ question) => question.choices.length > 0 || question.lacks_meanings;
   const blocks = questions.map((question, index) => {
     const { error_count, choices, needed_currency } = question;
     const wanted = needed_currency !== undefined;
