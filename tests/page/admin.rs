@@ -2,6 +2,7 @@
 
 mod access;
 mod baskets;
+mod blocked;
 mod bulk;
 mod bulk_pairs;
 mod channels;

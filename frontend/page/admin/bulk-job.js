@@ -270,7 +270,10 @@ async function sendRow(field, { number, revision, from, to, guard }, key, sentAt
     await attempt(field === "withdrawn" ? { method: "DELETE", path } : { method: "PATCH", path, body }, key);
     return "";
   } catch (error) {
-    if (!(error instanceof Problem) || isUncertain(error)) throw error;
+    if (!(error instanceof Problem)) throw error;
+    // Only the operator can lift a block, and the other rows must not wait for that.
+    if (error.code === "request-blocked") return (await read())[field] === to ? "" : error.message;
+    if (isUncertain(error)) throw error;
     if (error.code === "expired") return (await read())[field] === to ? "" : "unconfirmed";
     return error.code in REASONS ? error.code : error.message;
   }

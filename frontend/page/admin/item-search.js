@@ -17,22 +17,31 @@ export async function getItems({ attributes, ...filter }, signal = undefined) {
 }
 
 /** @type {(items: Item[]) => Item[]} */
-const distinct = (items) => [...new Map(items.map((item) => [item.item_number, item])).values()];
+export const distinct = (items) => [...new Map(items.map((item) => [item.item_number, item])).values()];
 
 /**
  * Extracts the digits from an item number written like "#12".
  * @type {(text: string) => string | undefined}
  */
-const numberIn = (text) => /^#([1-9]\d{0,15})$/.exec(text)?.[1];
+export const numberIn = (text) => /^#([1-9]\d{0,15})$/.exec(text)?.[1];
 
 /**
  * Returns the barcodes to look up for a scan. Scanners send a UPC-A with or without the leading zero of its EAN-13
  * form.
  * @type {(code: string) => string[]}
  */
-export function barcodesFor(code) {
+function barcodesFor(code) {
   if (/^\d{12}$/.test(code)) return [code, `0${code}`];
   return /^0\d{12}$/.test(code) ? [code, code.slice(1)] : [code];
+}
+
+/**
+ * Returns a query for each thing that a code can be: a SKU, a barcode, or a number written like "#12".
+ * @type {(code: string) => Query[]}
+ */
+export function queriesFor(code) {
+  const numbers = numberIn(code);
+  return [{ sku: code }, ...barcodesFor(code).map((barcode) => ({ barcode })), ...(numbers ? [{ numbers }] : [])];
 }
 
 /**
@@ -40,9 +49,7 @@ export function barcodesFor(code) {
  * @type {(code: string, filter?: Query, signal?: AbortSignal) => Promise<Item[]>}
  */
 export async function byCode(code, filter = {}, signal = undefined) {
-  const numbers = numberIn(code);
-  const queries = [{ sku: code }, ...barcodesFor(code).map((barcode) => ({ barcode })), ...(numbers ? [{ numbers }] : [])];
-  const found = await Promise.all(queries.map((query) => getItems({ ...filter, ...query }, signal)));
+  const found = await Promise.all(queriesFor(code).map((query) => getItems({ ...filter, ...query }, signal)));
   return distinct(found.flatMap(({ rows }) => rows));
 }
 

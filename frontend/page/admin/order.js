@@ -11,6 +11,7 @@ import { choiceField, reasonField, valuesOf } from "./fields.js";
 import { Filters } from "./lists.js";
 import { Panel, patch } from "./live.js";
 import { loadLocations } from "./locations.js";
+import { REFUNDS, RETURNS, SHIPMENTS, checkUnchanged } from "./order-changes.js";
 import { orderSums, soldTable } from "./order-lines.js";
 import { orderTimeline } from "./order-timeline.js";
 import { newWarningRemark, warningsCard } from "./order-warnings.js";
@@ -47,7 +48,11 @@ async function cancelOrder(order) {
     submit: "Cancel order",
     dismiss: "Keep order",
     isDestructive: true,
-    write: () => ({ method: "POST", path: `/v1/orders/${order.id}/cancel`, body: { ...valuesOf([reason]), ...(out && answer()) }, done: `Cancelled order ${orderName(order)}.` }),
+    write: () => {
+      const body = { ...valuesOf([reason]), ...(out && answer()) };
+      const write = { method: "POST", path: `/v1/orders/${order.id}/cancel`, body, done: `Cancelled order ${orderName(order)}.` };
+      return checkUnchanged(order, REFUNDS, RETURNS, SHIPMENTS).then(() => write);
+    },
     explain: ({ code }) => (code === "cancellation-unclear" ? "Not saved: units were shipped in the meantime. Close this form and check the order." : undefined),
     onDone: (/** @type {import("./page-types.js").Alerts} */ after) => {
       const wasShipped = !out && after.warnings?.some(({ code }) => code === "cancellation-unclear");

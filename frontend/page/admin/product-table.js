@@ -9,7 +9,6 @@ import { patch } from "./live.js";
 import { productKey } from "./products.js";
 import { itemLink, muted, table } from "./widgets.js";
 
-/** @typedef {import("./types.js").Item} Item */
 /** @typedef {import("./products.js").Product} Product */
 /** @typedef {Product & {isVariant?: boolean}} Row */
 

@@ -4,10 +4,8 @@ import { isolated } from "../dom.js";
 import { money } from "../settings.js";
 import { openForm } from "./dialogs.js";
 import { amountField, invalid, reasonField, selectField, valuesOf } from "./fields.js";
+import { REFUNDS, checkUnchanged } from "./order-changes.js";
 import { lineLabel, netOf, orderName } from "./purchases.js";
-import { get } from "./requests.js";
-
-const CHANGED = "Not saved: another refund was recorded since you opened this form. Close it and check the order.";
 
 /** @param {import("./types.js").Order} order */
 export function refundOrder(order) {
@@ -30,12 +28,8 @@ export function refundOrder(order) {
     write: () => {
       const body = valuesOf(fields);
       if (body.amount === 0) invalid("Enter an amount above zero.");
-      const path = `/v1/orders/${order.id}`;
       const done = `Recorded a refund of ${format(body.amount)} for order ${orderName(order)}.`;
-      const write = { method: "POST", path: `${path}/refunds`, body, done };
-      // Check for new refunds first, because the store would accept the same refund from two different users.
-      return get(path, { read: "linearizable" }).then(({ refunded = 0 }) =>
-        (refunded === (order.refunded ?? 0) ? write : invalid(CHANGED)));
+      return checkUnchanged(order, REFUNDS).then(() => ({ method: "POST", path: `/v1/orders/${order.id}/refunds`, body, done }));
     },
     explain: ({ code, facts }) =>
       (code === "refund-too-large" ? `Not saved: only ${format(facts.left)} is left to pay back.` : undefined),

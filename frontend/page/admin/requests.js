@@ -19,6 +19,7 @@ let lastWrite = { revision: 0, at: 0 };
 const MESSAGES = {
   "upgrade-required": () => "This needs a finished upgrade. Ask whoever runs the store to run “catalogctl upgrade finish”.",
   "index-not-ready": ({ percent }) => `The store is indexing earlier orders: ${percent ?? 0}% done. This will appear when it has finished.`,
+  "request-blocked": () => "This request is blocked, because it triggers a bug in the store. Ask whoever runs the store to lift the block.",
   "token-needed": () => "Sign in to do this.",
   "not-permitted": ({ right }) => `Your token lacks the right “${right}”. Sign in with another one.`,
   "sku-taken": ({ item_number }) => `Item #${item_number} already has this SKU. Choose another, or remove it there first.`,

@@ -11,6 +11,7 @@ import { linesOf, orderName, unitsIn } from "./purchases.js";
 import { get } from "./requests.js";
 import { scanInto } from "./scan/routing.js";
 import { missingUnits } from "./waiting-orders.js";
+import { DAMAGE_UNRECORDED } from "./warnings.js";
 
 /** @typedef {import("./types.js").Order} Order */
 /** @typedef {import("./types.js").Location} Location */
@@ -127,7 +128,8 @@ export function reallocate(order, locations) {
       const path = `/v1/orders/${order.id}/reallocations`;
       const body = { ...values, lines, restock: values.restock === "yes" };
       if (body.restock) return { method: "POST", path, body, done };
-      return { method: "POST", path, body: { ...body, missing: values.restock === "no" }, olderBodies: [body], done };
+      const missing = values.restock === "no";
+      return { method: "POST", path, body: { ...body, missing }, olderBodies: [body], olderWarning: missing ? undefined : DAMAGE_UNRECORDED, done };
     },
     explain: ({ code, facts }) => (code === "below-zero" ? tooFew(locations, facts) : undefined),
   });

@@ -7,7 +7,7 @@ import { tokenForClick } from "../token.js";
 import { isolateQuoted } from "./format.js";
 import { patch, refreshPanels } from "./live.js";
 import { warningsOfWrite } from "./order-warnings.js";
-import { Problem, readFrom, retrying } from "./requests.js";
+import { Problem, isTooOld, readFrom, retrying } from "./requests.js";
 import { showWarnings, warningsOfWithdrawal } from "./warnings.js";
 import { button, toast } from "./widgets.js";
 
@@ -18,6 +18,7 @@ import { button, toast } from "./widgets.js";
  * @property {object} [body]
  * @property {object[]} [olderBodies] fallback bodies, tried in order if the store rejects `body` because its upgrade is
  *   not finished
+ * @property {string} [olderWarning] what the user must know if a fallback body was saved
  * @property {string} done the success message for the user
  * @property {string} [nonce] makes this a write of its own, although an unconfirmed one has the same request
  */
@@ -90,7 +91,7 @@ export const isUncertain = ({ isTransient, code }) => isTransient || NOT_FINAL.i
  * Sends a write without retrying transient errors, and throws a `Problem` if the write fails.
  * @type {(write: Omit<Write, "done">, key: string) => Promise<any>}
  */
-export async function attempt({ method, path, body, olderBodies = [] }, key) {
+export async function attempt({ method, path, body, olderBodies = [], olderWarning }, key) {
   for (;;) {
     const answer = await tryOnce(path, { method, body, key }).catch((error) => (error instanceof TokenNeeded ? error : null));
     if (answer instanceof TokenNeeded) {
@@ -100,8 +101,10 @@ export async function attempt({ method, path, body, olderBodies = [] }, key) {
     if (!answer || answer.status >= 300) {
       const problem = new Problem(answer);
       const [older, ...rest] = olderBodies;
-      if (older && problem.code === "upgrade-required") return attempt({ method, path, body: older, olderBodies: rest }, key);
-      throw problem;
+      if (!older || !isTooOld(problem)) throw problem;
+      const data = await attempt({ method, path, body: older, olderBodies: rest }, key);
+      if (olderWarning) showWarnings([{ code: problem.code, detail: olderWarning }]);
+      return data;
     }
     readFrom(answer.revision ?? 0);
     showWarnings([...warningsOfWrite(answer.data), ...warningsOfWithdrawal(path, answer.headers)]);

@@ -122,7 +122,7 @@ async fn a_basket_is_sold_returned_and_refunded_to_the_cent() {
     admin.choose("Refund").await;
     admin.fill("amount", "10").await;
     admin.post(&format!("/v1/orders/{id}/refunds"), json!({"amount": 1000})).await;
-    admin.is_refused("another refund").await;
+    admin.is_refused("a refund was recorded since").await;
     admin.choose("Cancel").await;
 
     admin.choose("Sign out").await;

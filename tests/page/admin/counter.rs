@@ -1,6 +1,8 @@
 //! Selling, taking back and exchanging at the counter, with a scanner and the keyboard.
 
+mod refusals;
 mod slips;
+mod unshipped;
 mod worth;
 
 use cluster_config::Right;

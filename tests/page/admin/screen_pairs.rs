@@ -12,7 +12,8 @@ fn item(title: &str, sku: &str) -> Value {
     json!({"title": title, "topic": "Home", "cost": 900, "quantity": 3, "sku": sku})
 }
 
-async fn start(name: &str, level: Option<&str>) -> Option<Admin> {
+/// Starts a store with shipments and three mugs. `level` keeps its upgrade unfinished.
+pub(super) async fn start(name: &str, level: Option<&str>) -> Option<Admin> {
     let browser = browser(name).await?;
     let (cluster, ()) = TestCluster::start_after(name, empty_store(), |cluster| {
         cluster.override_start("catalog-1", |start| {

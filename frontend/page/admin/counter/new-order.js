@@ -1,6 +1,6 @@
 //! The form with which staff record a sale, at the counter or by telephone, with what the customer really pays.
 
-import { count, h, isolated } from "../../dom.js";
+import { h, isolated } from "../../dom.js";
 import { hasShipments, money } from "../../settings.js";
 import { may } from "../access.js";
 import { checkField, discountField, invalid, selectField, textField, valuesOf } from "../fields.js";
@@ -12,6 +12,7 @@ import { address, button } from "../widgets.js";
 import { ItemLines } from "./item-lines.js";
 import { COUNTER_KEY, announce, openLineForm, withKey } from "./line-form.js";
 import { clearOutcome, showOutcome } from "./outcome.js";
+import { causeOfRefusal } from "./refusals.js";
 import { twinField } from "./twin-field.js";
 
 /** @typedef {import("../types.js").Order} Order */
@@ -23,7 +24,7 @@ import { twinField } from "./twin-field.js";
 /** @typedef {{shipped?: boolean, location?: string, channel?: string}} Habits */
 
 const HABITS_KEY = "admin-counter";
-/** The value of "Sold from" while the remembered location is gone. No location's code has this character. */
+/** The value of "Sold from" while the remembered location cannot sell. No location's code has this character. */
 const UNCHOSEN = "?";
 
 /** @returns {Habits} the choices of this browser's last sale */
@@ -67,9 +68,10 @@ function sourceField(usual) {
   const read = async () => {
     const locations = await loadLocations(true, new AbortController().signal);
     if (locations.length === 0) return undefined;
-    const choices = [["", "Any location"], ...locationChoices(locations)];
+    const selling = locations.filter(({ sells }) => sells !== "never");
+    const choices = [["", "Any location"], ...locationChoices(selling)];
     // Falling back to any location would take the units from a shelf that nobody chose.
-    const isGone = usual && locations.every(({ code }) => code !== usual);
+    const isGone = usual && selling.every(({ code }) => code !== usual);
     const field = selectField("location", "Sold from", isGone ? [[UNCHOSEN, "Choose a location…"], ...choices] : choices, isGone ? UNCHOSEN : usual);
     element.replaceChildren(field.element);
     element.hidden = false;
@@ -82,17 +84,6 @@ function sourceField(usual) {
   }));
   load().catch(() => {});
   return { element, load };
-}
-
-/** @type {(lines: ItemLines, problem: import("../requests.js").Problem) => string | undefined} */
-function explainRefusal(lines, { code, facts }) {
-  const title = lines.titleOf(facts.item_number);
-  if (!title) return undefined;
-  if (code === "out-of-stock" && facts.waiting) return `Not placed: customers are on the waiting list for “${title}”.`;
-  if (code === "out-of-stock") return `Not placed: the order needs ${count(facts.wanted)} of “${title}”, with ${count(facts.left)} available. If the shelf has more, count it.`;
-  if (code === "not-on-sale") return `Not placed: “${title}” is hidden. Remove its line, or make it active.`;
-  if (code === "no-such-item") return `Not placed: “${title}” was withdrawn. Remove its line.`;
-  return code === "customer-needed" ? `Not placed: “${title}” has a limit per customer. Enter the customer.` : undefined;
 }
 
 /** @param {{exchange?: Exchange, scans?: string[], intro?: string}} start */
@@ -149,7 +140,7 @@ export function newOrder({ exchange, scans = [], intro } = {}) {
     const channel = names.channel?.toLowerCase();
     if (channel && !/^[a-z\d_-]+$/.test(channel)) invalid("A channel’s code has only letters from a to z, digits, - and _.");
     const location = from?.read() ?? undefined;
-    if (location === UNCHOSEN) invalid(`Not placed: the location “${usual.location}” of the last sale was removed. Choose another under “Sold from”.`);
+    if (location === UNCHOSEN) invalid(`Not placed: the location “${usual.location}” of the last sale was removed, or has stopped selling. Choose another under “Sold from”.`);
     const shipped = handedOver?.read();
     keepHabits({ shipped, location, channel });
     shown = sum - off;
@@ -186,7 +177,9 @@ export function newOrder({ exchange, scans = [], intro } = {}) {
     },
     explain: async (problem) => {
       const changed = problem.code === "price-changed" ? await lines.refresh().catch(() => []) : [];
-      return changed.length ? priceChanged(changed) : explainRefusal(lines, problem);
+      if (changed.length) return priceChanged(changed);
+      const cause = causeOfRefusal(problem, (number) => lines.titleOf(number), !source.element.hidden);
+      return cause && `Not placed: ${cause}`;
     },
     onDone: finish,
   });

@@ -2,12 +2,15 @@
 
 import { many } from "../../dom.js";
 import { currency, money } from "../../settings.js";
+import { fullTitle } from "../../variants.js";
 import { may } from "../access.js";
 import { checkField, choiceField, invalid, reasonField, selectField, valuesOf } from "../fields.js";
 import { locationChoices } from "../locations.js";
+import { REFUNDS, SHIPMENTS, checkUnchanged } from "../order-changes.js";
 import { newWarningRemark } from "../order-warnings.js";
+import { lineOf } from "../packing/parcels.js";
 import { orderName, returnedTotal, unitsIn } from "../purchases.js";
-import { get } from "../requests.js";
+import { DAMAGE_UNRECORDED } from "../warnings.js";
 import { button, toast } from "../widgets.js";
 import { openLineForm } from "./line-form.js";
 import { newOrder } from "./new-order.js";
@@ -17,8 +20,6 @@ import { returnWorth } from "./return-worth.js";
 
 /** @typedef {import("../types.js").Order} Order */
 /** @typedef {import("../types.js").Location} Location */
-
-const REFUNDED = "Not saved: a refund was recorded since you opened this form, so the amount may be wrong. Close it and check the order.";
 
 /** @type {(order: Order, locations: Location[]) => import("../fields.js").Field[]} */
 function optionFields(order, locations) {
@@ -38,6 +39,17 @@ function optionFields(order, locations) {
     ...(locations.length && order.fulfilment !== "unshipped" ? [selectField("location", isMixed ? "Location of shipped units" : "Location", places)] : []),
     reasonField("too small"),
   ];
+}
+
+/**
+ * Explains why the order lacks the units. The form has checked them against all that was left of the order, but not
+ * against what is left to ship.
+ * @type {(order: Order, facts: {item_number: number, left: number}, isUnshipped?: boolean) => string}
+ */
+function explainExcess(order, { item_number, left }, isUnshipped) {
+  if (!isUnshipped) return "Not saved: some of these units were returned in the meantime. Close this form and check the order.";
+  return `Not saved: the order has ${many(left, "unit")} of “${fullTitle(lineOf(order, item_number))}” left to ship.`
+    + " Take back shipped units, and items such as postage, in a return of their own.";
 }
 
 /** @type {(order: Order, after: Order, shown: number | undefined) => void} */
@@ -73,16 +85,15 @@ export function returnItems(order, locations) {
     const chosen = lines.read();
     if (chosen.length === 0) invalid("Scan what comes back, or enter its units.");
     const { missing, ...values } = valuesOf(options);
-    // The store's own check, `if_returned`, does not notice refunds.
-    const { refunded = 0 } = await get(`/v1/orders/${order.id}`, { read: "linearizable" });
-    if (refunded !== (order.refunded ?? 0)) invalid(REFUNDED);
+    // The store itself checks for other returns, by `if_returned`.
+    await checkUnchanged(order, REFUNDS, SHIPMENTS);
     const plain = { lines: chosen, ...values };
     const guarded = { ...plain, if_returned: unitsIn(order.returned) };
     const olderBodies = missing === undefined ? [plain] : [guarded, plain];
     const done = `Returned items from order ${orderName(order)}.`;
-    return { method: "POST", path: `/v1/orders/${order.id}/returns`, body: { ...guarded, missing }, olderBodies, done };
+    const olderWarning = missing === false ? DAMAGE_UNRECORDED : undefined;
+    return { method: "POST", path: `/v1/orders/${order.id}/returns`, body: { ...guarded, missing }, olderBodies, olderWarning, done };
   };
-  const meanwhile = order.fulfilment === "partly-shipped" ? "returned or shipped" : "returned";
   openLineForm(lines.entry, sums, {
     title: `Return items of order ${orderName(order)}`,
     intro: `The store records the return. Pay the money back at your till or with your payment provider.${cap}`,
@@ -94,6 +105,6 @@ export function returnItems(order, locations) {
       return request();
     },
     onDone: (after) => finish(order, after, worth()),
-    explain: ({ code }) => (code === "not-bought" ? `Not saved: some of these units were ${meanwhile} in the meantime. Close this form and check the order.` : undefined),
+    explain: ({ code, facts }) => (code === "not-bought" ? explainExcess(order, facts, valuesOf(options).unshipped) : undefined),
   });
 }

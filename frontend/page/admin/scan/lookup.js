@@ -3,7 +3,7 @@
 import { partsText } from "../../sold.js";
 import { fullTitle } from "../../variants.js";
 import { may } from "../access.js";
-import { barcodesFor, getItems } from "../item-search.js";
+import { distinct, getItems, numberIn, queriesFor } from "../item-search.js";
 import { Problem, get, getLatestStock, retrying, unlessMissing } from "../requests.js";
 import { recorded } from "./units.js";
 
@@ -38,12 +38,10 @@ async function hidden(name) {
  * @type {(code: string) => Promise<Found>}
  */
 export async function findByCode(code) {
-  const numbers = /^#([1-9]\d{0,14})$/.exec(code)?.[1];
   try {
-    const queries = [{ sku: code }, ...barcodesFor(code).map((barcode) => ({ barcode })), ...(numbers ? [{ numbers }] : [])];
-    const found = await Promise.all(queries.map(list));
-    const items = [...new Map(found.flatMap((one) => one.items).map((item) => [item.item_number, item])).values()];
-    return { items: items.length ? items : await hidden(numbers ?? `sku:${encodeURIComponent(code)}`), revision: found[0].revision };
+    const found = await Promise.all(queriesFor(code).map(list));
+    const items = distinct(found.flatMap((one) => one.items));
+    return { items: items.length ? items : await hidden(numberIn(code) ?? `sku:${encodeURIComponent(code)}`), revision: found[0].revision };
   } catch (error) {
     // If the store rejects the code as invalid, such as the long text of a QR code, then no item has that code.
     if (error instanceof Problem && [400, 414, 422, 431].includes(error.status)) return { items: [], revision: 0 };

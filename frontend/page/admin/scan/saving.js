@@ -19,6 +19,8 @@ const MAX_ROWS = 1000;
 /** Error codes that a concurrent stock change can cause. The save then reads the stock again and retries. */
 const RACES = ["stock-changed", "below-zero", "delivery-unclear", "no-such-item", "item-is-kit"];
 const MAX_RACES = 5;
+/** Error codes that only the operator can end. To keep retrying would hold up all later scans. */
+const LASTING = ["upgrade-required", "request-blocked"];
 /** How many items the confirmation of a count names. */
 const SHOWN_GAPS = 20;
 
@@ -149,7 +151,8 @@ export async function settle(sent) {
     await attempt({ method: "POST", path: "/v1/stock:batch", body: sent.body }, sent.key);
     if (isOpen()) finish(sent);
   } catch (error) {
-    if (!(error instanceof Problem) || (isUncertain(error) && error.code !== "upgrade-required")) throw error;
+    if (!(error instanceof Problem) || (isUncertain(error) && !LASTING.includes(error.code))) throw error;
+    if (error.code === "request-blocked" && !isFresh) return askWhetherSaved(sent, "is blocked now, because it triggers a bug in the store");
     if (error.code === "expired") return askWhetherSaved(sent, "the store cannot tell whether it arrived");
     const goOn = await afterRefusal(sent, error);
     if (!isOpen()) return true;

@@ -1,0 +1,99 @@
+//! Returns and cancellations of units that have not been shipped never leave a wrong shelf unnoticed.
+
+use reqwest::Method;
+use serde_json::json;
+
+use super::OUTCOME;
+use crate::admin::{Admin, VIEW, basket, screen_pairs::start};
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_return_does_not_restock_units_that_were_shipped_while_its_form_was_open() {
+    let Some(admin) = start("admin-return-shipped", None).await else { return };
+    let postage = json!({"title": "Postage", "topic": "Fees", "cost": 400, "quantity": 9, "requires_shipping": false});
+    admin.post("/v1/items", postage).await;
+    let lines = json!([{"item_number": 1, "quantity": 2}, {"item_number": 2, "quantity": 1}]);
+    let order = format!("orders/{}", admin.create("/v1/orders", json!({"lines": lines})).await);
+    admin.visit(&order, "To ship").await;
+    admin.choose("Return items").await;
+    admin.fill("item-1", "1").await;
+    admin.post(&format!("/v1/{order}/shipments"), json!({"lines": [{"item_number": 1, "quantity": 1}]})).await;
+    admin.is_refused("a shipment was recorded or cancelled since you opened this form").await;
+    admin.choose("Cancel").await;
+
+    admin.sees(VIEW, "Partly shipped").await;
+    admin.choose("Return items").await;
+    admin.fill("item-1", "1").await;
+    admin.fill("item-2", "1").await;
+    admin.select("unshipped", "yes").await;
+    admin.is_refused("the order has 0 units of “Postage” left to ship").await;
+    admin.fill("item-2", "0").await;
+    admin.save().await;
+    admin.sees(OUTCOME, "Pay back €9.00.").await;
+    let stock = admin.get("/v1/items/1/stock?read=linearizable").await;
+    assert_eq!([&stock["on_shelf"], &stock["available"]], [2, 2]);
+    admin.has_no_errors().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_cancellation_is_refused_if_its_amount_or_its_shipped_units_are_out_of_date() {
+    let Some(admin) = start("admin-cancel-outdated", None).await else { return };
+    let order = format!("orders/{}", admin.create("/v1/orders", basket("ada", 1, 3)).await);
+    let one = json!({"lines": [{"item_number": 1, "quantity": 1}]});
+    admin.post(&format!("/v1/{order}/shipments"), one.clone()).await;
+    for (change, body, refusal) in [
+        ("shipments", one.clone(), "a shipment was recorded or cancelled since"),
+        ("refunds", json!({"amount": 100}), "a refund was recorded since"),
+        ("returns", one, "units were returned since"),
+    ] {
+        admin.visit("orders", "1 order").await;
+        admin.visit(&order, "Partly shipped").await;
+        admin.choose("Cancel order").await;
+        admin.select("restock_shipped", "yes").await;
+        admin.post(&format!("/v1/{order}/{change}"), body).await;
+        admin.is_refused(refusal).await;
+        admin.choose("Keep order").await;
+    }
+    admin.has_no_errors().await;
+}
+
+async fn is_told_to_count(admin: &Admin) {
+    admin.save().await;
+    admin.sees(".warnings", "cannot tell damaged units from missing ones").await;
+    admin.choose("Dismiss").await;
+    admin.until("!document.querySelector('.warnings .notice')").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_store_at_level_10_says_that_it_cannot_record_damage() {
+    let Some(admin) = start("admin-damaged-upgrade", Some("10")).await else { return };
+    admin.write(Method::PUT, "/v1/locations/north", json!({})).await;
+    let first = admin.create("/v1/orders", basket("ada", 1, 1)).await;
+    let second = admin.create("/v1/orders", basket("bob", 1, 1)).await;
+    let third = admin.create("/v1/orders", basket("cy", 1, 1)).await;
+    admin.write(Method::PUT, "/v1/items/1/stock", json!({"on_shelf": 1, "accept_shortage": true})).await;
+    admin.patch("/v1/items/1", json!({"add_quantity": 1, "location": "north"})).await;
+
+    admin.visit(&format!("orders/{first}"), "To ship").await;
+    admin.choose("Return items").await;
+    admin.click("[name=restock]").await;
+    admin.select("missing", "no").await;
+    is_told_to_count(&admin).await;
+
+    admin.visit(&format!("orders/{second}"), "To ship").await;
+    admin.choose("Change location").await;
+    admin.select("to", "north").await;
+    admin.select("restock", "damaged").await;
+    is_told_to_count(&admin).await;
+
+    // Level 10 takes all such units as not found, so that answer loses nothing.
+    admin.visit(&format!("orders/{third}"), "To ship").await;
+    admin.choose("Return items").await;
+    admin.click("[name=restock]").await;
+    admin.select("missing", "yes").await;
+    admin.save().await;
+    assert_eq!(admin.text(".warnings").await, "");
+
+    admin.visit("reports?period=today", "Discounts are summed only once the store's upgrade is finished.").await;
+    admin.visit("reports/stock", "This needs a finished upgrade.").await;
+    admin.has_no_errors().await;
+}
