@@ -145,6 +145,11 @@ async fn drill(archive: &TestArchive, cluster: &TestCluster) {
     support::assert_ctl(archive, cluster, &arguments, 0, "the state hash was the replicas'").await;
 }
 
+async fn assert_past_stock(cluster: &TestCluster) {
+    let journal = read(cluster, "/v1/journal?limit=1000&read=linearizable").await;
+    Shop::new(cluster).assert_past_stock_follows(journal["entries"].as_array().unwrap()).await;
+}
+
 /// What a recovery must bring back.
 async fn facts(cluster: &TestCluster) -> Value {
     json!([
@@ -284,6 +289,7 @@ async fn a_shop_with_all_features_is_recovered_to_before_a_wrong_import() {
     packer.import("sku,price\nLID,0.01\n", 403).await;
     let lid = read(cluster, "/v1/items/sku:LID").await;
     assert_eq!(json!([lid["quantity"], lid["cost"]]), json!([7, 200]));
+    assert_past_stock(cluster).await;
     drill(&archive, cluster).await;
 
     let (backup, _) = archive.recover(&["--until", &point.to_string()]).await.unwrap();
@@ -316,5 +322,6 @@ async fn a_shop_with_all_features_is_recovered_to_before_a_wrong_import() {
     cluster.wait_archived().await.unwrap();
     assert_eq!(post(cluster, "/v1/orders/ada/shipments", "rest", json!({})).await["fulfilment"], "shipped");
     assert_eq!(packer.send(Method::POST, "/v1/orders/eve/shipments", json!({}), 200).await["fulfilment"], "shipped");
+    assert_past_stock(cluster).await;
     drill(&archive, cluster).await;
 }

@@ -6,8 +6,10 @@ use crate::{Answer, Client, Request, TestCluster, eventually};
 use serde_json::{Value, json};
 
 mod customers;
+mod past_stock;
 
 pub use customers::{Customers, some_buys};
+pub use past_stock::unix_ms;
 
 /// Body of a successful buy.
 pub const BOUGHT: &str = "\"Record successfully bought\"";

@@ -1,15 +1,13 @@
 //! `/v1/stock`: each past day has the stock that the store showed on that day, also after a restore.
 
-use std::{collections::BTreeMap, fs, time::SystemTime};
+use std::{collections::BTreeMap, fs};
 
-use catalog_model::{
-    protocol::ReadAt,
-    v2::{Data, PastStockQuery, ReadScope},
-};
 use serde_json::{Value, json};
-use server_kit::security::transport::catalog_client;
-use tests::{Options, TIMEOUT, TestCluster, secure::operator, shop::Shop};
-use tokio::{process::Command, time::Instant};
+use tests::{
+    Options, TestCluster,
+    shop::{Shop, unix_ms},
+};
+use tokio::process::Command;
 
 use super::{Dev, program};
 
@@ -60,11 +58,6 @@ fn list(value: &Value) -> &[Value] {
     value.as_array().expect("a list")
 }
 
-fn unix_ms(time: &Value) -> u64 {
-    let time = humantime::parse_rfc3339(time.as_str().expect("a time")).expect("RFC 3339");
-    time.duration_since(SystemTime::UNIX_EPOCH).expect("after 1970").as_millis() as u64
-}
-
 fn shelf(item: &Value, at: &Value, cost: &Value) -> ((u64, String), [u64; 3]) {
     let location = at["location"].as_str().expect("a code").to_owned();
     ((number(&item["item_number"]), location), [&at["on_shelf"], &at["committed"], cost].map(number))
@@ -100,12 +93,8 @@ impl Dev {
 
 /// Reads a replica directly, because the days of the test clock have not begun for a front end.
 async fn restored_shelves(cluster: &TestCluster, time_ms: u64) -> Shelves {
-    let layout = &cluster.cluster.layout;
-    let catalog = catalog_client(layout, "test", &operator(layout));
-    let scope = ReadScope::PastStock(PastStockQuery::new(time_ms, 0, 1000));
-    let read = catalog.read_v2(None, &scope, ReadAt::Linearizable, Instant::now() + TIMEOUT).await;
-    let Data::PastStock(page) = read.expect("a page").data else { panic!("no page of past stock") };
-    assert!(page.next.is_none() && !page.is_estimate, "{page:?}");
+    let page = Shop::new(cluster).past_stock(time_ms).await;
+    assert!(!page.is_estimate, "{page:?}");
     let shelves = page.shelves.iter().map(|it| {
         ((it.item_number, it.location.to_string()), [it.on_shelf, it.committed, it.unit_cost.expect("a price")])
     });
