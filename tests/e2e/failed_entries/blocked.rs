@@ -1,14 +1,24 @@
 //! Any kind of request can cause a panic, so the block must work for each kind.
 
+use catalog_model::v2::{Action, ChannelLine, ChannelReport};
 use reqwest::Method;
 use serde_json::{Value, json};
 use tests::{Options, Request, TestCluster, shop::Shop};
 
 const BLOCKED: &str = "01a21f4a-9bba-76ac-8640-77cc8092a738";
 
+/// A channel's report takes no idempotency key, so only a fingerprint can block it. This is that of version 2 of Etsy's
+/// order 7, with two units of item 1.
+fn fingerprint_of_report() -> String {
+    let mut line = ChannelLine::new(2);
+    line.item_number = Some(1);
+    let report = ChannelReport::new("etsy".into(), "7".into(), 2, vec![line]);
+    format!("{:016x}", catalog_rules::fingerprint_of(&Action::ReportOrder(Box::new(report))))
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_kind_of_write_is_refused_under_a_blocked_key_and_succeeds_under_another() {
-    let options = Options::single().set("blocked_requests", json!([BLOCKED]));
+    let options = Options::single().set("blocked_requests", json!([BLOCKED, fingerprint_of_report()]));
     let cluster = TestCluster::start("blocked", options).await;
     let shop = Shop::new(&cluster);
     shop.patch("/v1/shop", json!({"shipments": true})).await.expect(200);
@@ -48,5 +58,13 @@ async fn each_kind_of_write_is_refused_under_a_blocked_key_and_succeeds_under_an
         assert_eq!(journal().await["entries"], before["entries"], "{method} {path}");
         let accepted = send(&format!("free-{at}")).await;
         assert!(matches!(accepted.status, 200 | 201), "{method} {path}: {}", accepted.text());
+    }
+
+    let stock = shop.stock(1).await;
+    for (version, status, sold) in [(1, 200, 1), (2, 422, 1), (3, 200, 3), (2, 422, 3)] {
+        let report = json!({"version": version, "lines": [{"item_number": 1, "quantity": version}]});
+        let answer = shop.put("/v1/channels/etsy/orders/7", report).await.expect(status).json();
+        assert_eq!(answer["type"] == "/problems/request-blocked", status == 422, "{answer}");
+        assert_eq!(shop.stock(1).await, stock - sold, "after version {version}");
     }
 }

@@ -63,6 +63,9 @@ async fn a_block_denies_no_order_that_was_placed_before() {
     // The planted bug would also hit a replay, which a bug in the execution of an order cannot.
     scene.tool(FIXED, "restart all", 0, "").await;
     assert_eq!(earlier(&scene).await["id"], placed["id"]);
+    scene.sh(FIXED, &format!("catalogctl erase-customer {VICTIM}"), 0, "").await;
+    let erased = earlier(&scene).await;
+    assert!(erased["id"] == placed["id"] && erased["erased"] == true, "{erased}");
     scene.shop().post_under("later", "frontend-1", "/v1/orders", scene.victims_order()).await.expect(422);
 }
 
