@@ -4,6 +4,7 @@
 mod blocked;
 mod rescue;
 mod scene;
+mod whole_shop;
 
 use std::time::{SystemTime, UNIX_EPOCH};
 

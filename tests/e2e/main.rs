@@ -40,6 +40,7 @@ mod shipped;
 mod sick_replicas;
 mod snapshots;
 mod stale_folders;
+mod trade;
 mod upgrades;
 mod waiting;
 mod watch;

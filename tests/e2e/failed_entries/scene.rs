@@ -159,14 +159,18 @@ impl Scene {
         .await;
     }
 
-    /// Checks that the store sells, and has each acknowledged order once and no other. Returns the victim's final
-    /// status.
-    pub async fn finish(&mut self) -> u16 {
-        self.wait_for_sales().await;
+    pub async fn stop_customers(&mut self) {
         self.is_over.store(true, Relaxed);
         for task in self.tasks.drain(..) {
             task.await.unwrap();
         }
+    }
+
+    /// Checks that the store sells, and has each acknowledged order once and no other. Returns the victim's final
+    /// status.
+    pub async fn finish(&mut self) -> u16 {
+        self.wait_for_sales().await;
+        self.stop_customers().await;
         let victim = match self.victim.take() {
             Some(victim) => victim.await.unwrap(),
             None => 0,
