@@ -12,6 +12,7 @@ mod failed_entry;
 mod features;
 mod mixed_group;
 mod operator_folder;
+mod reports;
 
 use std::{
     path::{Path, PathBuf},
