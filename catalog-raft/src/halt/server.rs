@@ -45,7 +45,7 @@ use tokio::{
 };
 
 use super::{advice::NextStep, note};
-use crate::{log::LogStore, metrics_page::write_halted, raft::Membership, serve::http::no_store, state};
+use crate::{log::LogStore, metrics_page::write_halted, raft::Membership, state};
 
 const LIMITS: http::Limits = http::Limits { connections: 256, quarters_of_files: 3, head: Duration::from_secs(30) };
 /// The maximum number of connections to the peer port that are handled at once. Others wait in the kernel's backlog.
@@ -160,7 +160,7 @@ pub async fn serve(
         .route("/v1/status", get(status))
         .route("/metrics", get(metrics))
         .fallback(unavailable)
-        .layer(map_response(no_store))
+        .layer(map_response(async |response: Response| ([(header::CACHE_CONTROL, "no-store")], response)))
         .with_state(halted.clone());
     let gate = Gate::new(layout, security.clone(), None);
     let service = TowerToHyperService::new(router);

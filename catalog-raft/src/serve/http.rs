@@ -97,7 +97,7 @@ fn router(api: Arc<Api>) -> Router {
 }
 
 /// Adds `Cache-Control: no-store` to a response that has no `Cache-Control` header.
-pub(crate) async fn no_store(mut response: Response) -> Response {
+async fn no_store(mut response: Response) -> Response {
     response.headers_mut().entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
     response
 }

@@ -127,7 +127,7 @@ pub struct Import {
     pub yes: bool,
     /// The command line with the answers given at a terminal.
     #[arg(skip)]
-    pub answered: Option<CommandLine>,
+    pub answered: Option<Box<CommandLine>>,
 }
 
 /// The options that say how to read an item file: its columns, encoding, sheet and locations.

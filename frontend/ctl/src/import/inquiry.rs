@@ -45,7 +45,7 @@ pub async fn inquire<T>(
             note(describe(&source.name, &outline, FIRST_COLUMNS));
         }
         source.print_notes();
-        let command = args.answered.clone().unwrap_or_else(CommandLine::of_this_process);
+        let command = args.answered.as_deref().cloned().unwrap_or_else(CommandLine::of_this_process);
         refusal(&source.name, &source.places(), &inquiry, command)
     })
 }

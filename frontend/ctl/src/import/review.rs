@@ -85,7 +85,7 @@ pub async fn review(store: &Store, source: &mut Source, args: &Import) -> Result
                     }
                     // Not with `--yes`: a sale during the dialogue may raise a question that a script would skip.
                     let confirmed = parse(&answers).map_err(Failure::usage)?;
-                    let confirmed = Import { answered: Some(answers.command), ..confirmed };
+                    let confirmed = Import { answered: Some(Box::new(answers.command)), ..confirmed };
                     let command = confirmed.repetition().expect("it has answers");
                     note(format_args!("to repeat this import without questions, or to continue it, run:\n  {command}"));
                     return Ok(Some(confirmed));
