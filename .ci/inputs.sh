@@ -17,7 +17,7 @@ common_settings=$(.ci/build/releases)
 
 harness='tests/Cargo.toml tests/src tests/mutants/mutant.rs'
 runner='.ci/check/tests .config'
-all_tests="tests :!tests/*.md $unit_tests $runner $page $libraries $deployment"
+all_tests="tests :!tests/*.md :!tests/deploy $unit_tests $runner $page $libraries $deployment"
 
 declare -A inputs_of_ci=(
     [check]=.
