@@ -174,6 +174,7 @@ fn the_release_check_depends_on_what_it_runs_and_not_on_the_rest() {
         ("from-1.4.0", "tests/e2e/upgrades/", "frontend/page/"),
         ("ci-test", "docs/guides/", "run/"),
         ("ci-long", "frontend/page/", "docs/guides/"),
+        ("new-clone", "tests/e2e/", "tests/deploy/"),
         ("systemd-go-live", "docs/operations/go-live.md", "docs/operations/monitoring.md"),
         ("bench", "tests/bench/", "docs/benchmarks.md"),
     ] {
