@@ -110,6 +110,21 @@ async fn replicas_without_descriptors_under_load_break_no_promise() {
     assert_eq!(episode.faults.get(Kind::NoFiles.name()), Some(&2));
 }
 
+/// Episodes must tell such an exit from one that a flipped bit or a bug has caused.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_replica_that_loses_its_descriptors_while_it_starts_logs_the_cause() {
+    let cluster = TestCluster::start("no-files-at-start", Options::single()).await;
+    cluster.cluster.kill("catalog-1").unwrap();
+    cluster.start_node("catalog-1").unwrap();
+    let _limit = cluster.limit_files("catalog-1", NO_FILES).unwrap();
+    eventually("its log names the cause", || async {
+        let has_started = cluster.log("catalog-1").contains("has run out of file descriptors");
+        ensure!(has_started || cluster.has_exited_exhausted("catalog-1"), "{}", cluster.log("catalog-1"));
+        Ok(())
+    })
+    .await;
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn idle_connections_make_room_for_buyers_and_probes() {
     server_kit::server::raise_file_limit();

@@ -236,10 +236,20 @@ impl<'a> FaultInjector<'a> {
         !self.down.contains(node) && !self.layer().is_to_die(node)
     }
 
+    /// Whether a fault has taken a server's space or file descriptors, and its log gives that as the cause of its exit.
+    fn has_run_out(&self, node: &str) -> bool {
+        let has_lacked = self.disks.volume(node).is_some() || self.lacked_files.contains(node);
+        has_lacked && self.cluster.has_exited_exhausted(node)
+    }
+
     /// A replica with a flipped bit may run if the bit has no effect. If it has ended, its log must say what to do.
     fn judge_damaged(&mut self, now: Duration, node: &str) {
         if self.cluster.cluster.process(node).is_some() || self.down.contains(node) {
             self.note(now, &format!("{node} runs with a flipped bit, or was ended"));
+            return;
+        }
+        if self.has_run_out(node) {
+            self.note(now, &format!("{node} has a flipped bit, but a lack of file descriptors has ended it"));
             return;
         }
         let log = self.cluster.log(node);

@@ -243,8 +243,7 @@ impl FaultInjector<'_> {
             let last = lines[lines.len().saturating_sub(LAST_WORDS)..].join(" | ");
             let what = format!("{node} ended by itself before {} ms: {last}", now.as_millis());
             self.note(now, &what);
-            let may_have_run_out = self.disks.volume(&node).is_some() || self.lacked_files.contains(&node);
-            if !may_have_run_out || !self.cluster.has_exited_exhausted(&node) {
+            if !self.has_run_out(&node) {
                 self.violations.push(Violation { property: "no_exit", what });
             }
             // Restarts it at the next step, as an operator would. The rest of the episode needs it.
