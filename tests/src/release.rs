@@ -14,8 +14,8 @@ const NEWEST_LEVEL: &str = "CATALOG_TEST_NEWEST_LEVEL";
 /// The newest level of the release that they pretend to be. It lacks commands that the load sends.
 pub const EARLIER_LEVEL: u8 = 5;
 /// The newest level of this release.
-pub const NEWEST: u8 = 11;
-pub const FORMAT: u32 = 12;
+pub const NEWEST: u8 = 12;
+pub const FORMAT: u32 = 13;
 /// How long an upgrade may take to finish once all replicas run this release.
 const FINISHED_WITHIN: Duration = Duration::from_secs(10);
 

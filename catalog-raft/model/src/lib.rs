@@ -9,6 +9,7 @@ pub mod encoding;
 pub mod frame;
 #[cfg(test)]
 mod golden;
+pub mod levels;
 pub mod outcomes;
 pub mod protocol;
 pub mod record;

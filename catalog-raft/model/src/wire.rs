@@ -22,8 +22,6 @@ use crate::{
     },
 };
 
-/// The feature level that this program announces. The program can decode all variants up to this level.
-pub const NEWEST_LEVEL: u8 = 11;
 /// The first feature level whose readers receive length-prefixed outcomes and journal entries.
 pub const SIZED_LEVEL: u8 = 7;
 /// The kind of a response frame whose answers or journal entries are length-prefixed.

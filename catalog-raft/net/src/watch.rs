@@ -8,9 +8,9 @@ use catalog_model::{
     Event, NodeId, Revision,
     encoding::encode,
     frame::invalid,
+    levels::NEWEST_LEVEL,
     protocol::{WATCH, WATCH_FROM, WATCH_IDLE_MS, WatchFrame, WatchFrom},
     stock_events::{StockEvent, decode_frame},
-    wire::NEWEST_LEVEL,
 };
 use tokio::time::{Instant, sleep_until, timeout_at};
 use tokio_util::task::AbortOnDropHandle;

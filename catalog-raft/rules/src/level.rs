@@ -56,20 +56,22 @@ pub enum Level {
     /// their items change, and when an item is withdrawn. A return moves its items' share of an earlier refund to the
     /// other items.
     Eleven = 11,
+    /// Has the rules of level 11.
+    Twelve = 12,
 }
 
-const _: () = assert!(Level::NEWEST as u8 == catalog_model::wire::NEWEST_LEVEL);
+const _: () = assert!(Level::NEWEST as u8 == catalog_model::levels::NEWEST_LEVEL);
 
 impl Level {
-    pub const NEWEST: Self = Self::Eleven;
+    pub const NEWEST: Self = Self::Twelve;
     /// The lowest feature level at which new log entries are written. Every release that can join the same Raft group
     /// supports it.
     pub const LOWEST_WRITTEN: Self = Self::Four;
 
     /// The feature level with this number, or `None` if this release does not support it.
     pub fn of(number: u8) -> Option<Self> {
-        use Level::{Eight, Eleven, Five, Four, Nine, One, Seven, Six, Ten, Three, Two};
-        let all = [One, Two, Three, Four, Five, Six, Seven, Eight, Nine, Ten, Eleven];
+        use Level::{Eight, Eleven, Five, Four, Nine, One, Seven, Six, Ten, Three, Twelve, Two};
+        let all = [One, Two, Three, Four, Five, Six, Seven, Eight, Nine, Ten, Eleven, Twelve];
         all.into_iter().find(|level| *level as u8 == number)
     }
 
@@ -84,6 +86,7 @@ impl Level {
             Self::Nine => 10,
             Self::Ten => 11,
             Self::Eleven => 12,
+            Self::Twelve => 13,
         }
     }
 
@@ -101,7 +104,7 @@ impl Level {
             Self::Two | Self::Three | Self::Four | Self::Five | Self::Six => {
                 (time_ms.wrapping_mul(SPREAD) >> 33) as u32
             }
-            Self::Seven | Self::Eight | Self::Nine | Self::Ten | Self::Eleven => (group >> 97) as u32,
+            Self::Seven | Self::Eight | Self::Nine | Self::Ten | Self::Eleven | Self::Twelve => (group >> 97) as u32,
         }
     }
 }

@@ -22,7 +22,7 @@ pub use self::{
 
 /// The newest version of the snapshot format. A replica writes the version that belongs to its group's feature level:
 /// see [`Level::format`](catalog_rules::Level::format).
-pub const FORMAT: u32 = 12;
+pub const FORMAT: u32 = 13;
 /// The oldest version of the snapshot format that can be read. In version 2, all item rows are up to date, and the
 /// trailer has no hash. The header's state is a [`MetaBefore`](catalog_rules::rows::MetaBefore) up to version 3, a
 /// [`Meta4`](catalog_rules::rows::Meta4) in version 4, and a [`Meta5`](catalog_rules::rows::Meta5) in version 5. From

@@ -5,7 +5,7 @@ use catalog_rules::rows::Table;
 
 /// The newest version of the disk format. A database's version is checked when it is opened, and follows the group's
 /// feature level: see [`Level::format`](catalog_rules::Level::format).
-pub const FORMAT: u32 = 12;
+pub const FORMAT: u32 = 13;
 /// The format version of a new database. An older database is raised to this version when it is opened. It belongs to
 /// [`Level::LOWEST_WRITTEN`](catalog_rules::Level).
 pub const FIRST_FORMAT: u32 = 5;

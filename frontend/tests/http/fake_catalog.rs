@@ -11,13 +11,14 @@ use bytes::Bytes;
 use catalog_model::{
     Event, Item, Revision,
     encoding::{decode, encode},
+    levels::NEWEST_LEVEL,
     protocol::{self, CHUNK, Envelope, ReadAt, Refusal, Status, WATCH, WatchFrame, WatchFrom},
     stock_events::{self, StockEvent},
     v2::{
         self, Action, Answer, Attempt, Command, Data, ItemDetails, NewItem, ReadScope, Request, Response, Submitted,
         WebhookProgress, legacy::ResponseForm,
     },
-    wire::{NEWEST_LEVEL, ResponseEncoding},
+    wire::ResponseEncoding,
 };
 use catalog_net::{
     OwnedReadHalf, OwnedWriteHalf,

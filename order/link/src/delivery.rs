@@ -12,8 +12,8 @@ use std::{
 use catalog_model::{
     Version,
     encoding::encode,
+    levels::NEWEST_LEVEL,
     v2::{Answer, Command, FIRST_LEVEL, Outcome},
-    wire::NEWEST_LEVEL,
 };
 use catalog_net::{
     backoff::Backoff,

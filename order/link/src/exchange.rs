@@ -11,7 +11,7 @@ use std::{
 };
 
 use bytes::{Bytes, BytesMut};
-use catalog_model::wire::NEWEST_LEVEL;
+use catalog_model::levels::NEWEST_LEVEL;
 use catalog_net::{Transport, batch::MAX_IN_FLIGHT, is_certificate_error, is_own_certificate_refused};
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::{

@@ -4,9 +4,10 @@
 use std::io;
 
 use catalog_model::{
+    levels::NEWEST_LEVEL,
     protocol::Envelope,
     v2::{self, Data, EntryKind, Outcome, Response, UnrecognizedOutcome},
-    wire::{NEWEST_LEVEL, ResponseEncoding, SIZED_RESPONSE, decode_response},
+    wire::{ResponseEncoding, SIZED_RESPONSE, decode_response},
 };
 use catalog_net::frame::{self, Connected, write_frame};
 use tests::TIMEOUT;

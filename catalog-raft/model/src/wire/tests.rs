@@ -1,6 +1,7 @@
 //! What readers of each level get, and what they do with variants of later versions.
 
 use super::*;
+use crate::levels::NEWEST_LEVEL;
 use crate::{
     CommandId, Order,
     golden::hex,

@@ -10,9 +10,10 @@ use bytes::BytesMut;
 use catalog_model::{
     NodeId,
     encoding::encode,
+    levels::NEWEST_LEVEL,
     protocol::{self, Envelope},
     v2::{self, Request, Response, legacy::Downgrade},
-    wire::{NEWEST_LEVEL, decode_response},
+    wire::decode_response,
 };
 use tokio::sync::oneshot;
 use tokio_util::task::AbortOnDropHandle;

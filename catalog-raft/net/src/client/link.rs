@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use catalog_model::{NodeId, protocol::Status, wire::NEWEST_LEVEL};
+use catalog_model::{NodeId, levels::NEWEST_LEVEL, protocol::Status};
 use tokio::{sync::watch, time::Instant};
 
 use super::{connection::Connection, group::Group, options::ReplicaAddress};
