@@ -84,7 +84,7 @@ impl Batch {
         if level >= Level::Six {
             encode_onto(&mut bytes, commands);
         } else {
-            let legacy: Option<Vec<_>> = commands.commands.iter().map(Command::to_legacy).collect();
+            let legacy: Option<Vec<_>> = commands.commands.iter().map(Command::to_stored).collect();
             encode_onto(&mut bytes, &(commands.time_ms, legacy.expect("the proposer has checked their levels")));
         }
         Self(bytes.into())

@@ -15,12 +15,12 @@ pub mod protocol;
 pub mod record;
 pub mod rights;
 pub mod stock_events;
-mod v1;
+mod stored;
 pub mod v2;
 pub mod wire;
 mod words;
 
-pub use v1::{
+pub use stored::{
     Action, Answer, Buyer, Change, Command, CommandId, Event, Existing, FullOrder, GuardedLine, Hold, InvalidKey, Item,
     ItemNumber, KeyOrigin, Line, MAX_BUYER_TEXT, MAX_HOLD_SECONDS, MAX_HOLDS, MAX_IMPORT, MAX_LINES, MAX_NAMED_ROWS,
     MAX_NUMBER, MAX_TITLE, MAX_TOPIC, NewItem, NodeId, Order, OrderId, OrderLine, Outcome, Purchase, Revision, Stock,

@@ -1,7 +1,7 @@
 //! The extensible types for commands, outcomes and reads, with one type for each concept.
 //!
-//! The types of the same names in the crate's root and in [`protocol`](crate::protocol) are frozen, because programs
-//! build them with struct literals and match them exhaustively. [`legacy`] converts between the two sets.
+//! The types of the same names in the crate's root are stored encodings, which never change. [`stored`] converts
+//! between the two sets.
 //!
 //! Structs here are [records](mod@crate::record): call `new`, then set optional fields. New enum variants go at the
 //! end. In this workspace, a `match` that must cover every variant denies `clippy::wildcard_enum_match_arm`.
@@ -27,6 +27,7 @@ mod records;
 mod retention;
 mod sales;
 mod sorting;
+pub mod stored;
 #[cfg(test)]
 mod tests;
 mod tokens;

@@ -259,7 +259,7 @@ impl CatalogClient {
     ) -> Result<ReadAnswer, Error> {
         let v2::ReadAnswer { revision, replica, data } =
             self.read_v2(replica, &view.clone().into(), at, deadline).await?;
-        Ok(ReadAnswer { revision, replica, data: data.into_legacy(OrderForm::of_scope(view)) })
+        Ok(ReadAnswer { revision, replica, data: data.into_stored(OrderForm::of_scope(view)) })
     }
 
     /// Reads data as [`CatalogClient::read`] does, using the [`v2`] types.

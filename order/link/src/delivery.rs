@@ -202,7 +202,7 @@ impl Delivery {
         let commands = sent.iter().map(|&i| &self.items[i].command);
         let level = commands.clone().map(|command| command.action.min_level()).fold(known.min(FIRST_LEVEL), u8::max);
         let body = if level < FIRST_LEVEL {
-            encode(&PlaceBatch { commands: commands.filter_map(Command::to_legacy).collect(), wait_ms })
+            encode(&PlaceBatch { commands: commands.filter_map(Command::to_stored).collect(), wait_ms })
         } else {
             Batch::encode(&PlaceBatch { commands: commands.collect(), wait_ms })
         };

@@ -84,7 +84,7 @@ impl Orders {
     /// [`NotPlaced`] says whether the order may have been placed.
     pub async fn place(&self, command: Command, deadline: Instant) -> Result<Placed, NotPlaced> {
         let form = OrderForm::of_action(&command.action);
-        Ok(crate::v2::into_legacy(self.place_v2(command.into(), deadline).await?, form))
+        Ok(crate::v2::into_stored(self.place_v2(command.into(), deadline).await?, form))
     }
 
     /// Like [`Orders::place`], for a [`v2`] command. A command that no order server supports gets the outcome

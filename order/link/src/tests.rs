@@ -107,7 +107,7 @@ async fn batch(State(fake): State<Arc<Fake>>, body: Bytes) -> impl IntoResponse 
     let answer = |command: catalog_model::v2::Command| match fake.mode() {
         Mode::Overloaded => Err(NotPlaced::Overloaded),
         Mode::Unknown => Err(NotPlaced::Unknown),
-        _ => Ok(placed(&command.to_legacy().unwrap_or_else(|| order(0))).into()),
+        _ => Ok(placed(&command.to_stored().unwrap_or_else(|| order(0))).into()),
     };
     match fake.mode() {
         Mode::Hang => std::future::pending().await,

@@ -29,8 +29,8 @@ pub const LEVEL_HEADER: &str = "catalog-level";
 pub(crate) type Results = Vec<Result<Placed, NotPlaced>>;
 type SizedResult = Result<(NodeId, SizedAnswer), NotPlaced>;
 
-pub(crate) fn into_legacy(Placed { leader, answer }: Placed, form: OrderForm) -> crate::Placed {
-    crate::Placed { leader, answer: answer.into_legacy(form) }
+pub(crate) fn into_stored(Placed { leader, answer }: Placed, form: OrderForm) -> crate::Placed {
+    crate::Placed { leader, answer: answer.into_stored(form) }
 }
 
 impl From<crate::Placed> for Placed {
@@ -102,7 +102,7 @@ impl Encoding {
             Ok(Placed { leader, answer: Answer { outcome, ..answer } })
         });
         if let Some(forms) = &self.legacy {
-            let answers = results.zip(forms).map(|(result, form)| result.map(|placed| into_legacy(placed, *form)));
+            let answers = results.zip(forms).map(|(result, form)| result.map(|placed| into_stored(placed, *form)));
             encode(&BatchAnswer { answers: answers.collect() })
         } else if self.level < SIZED_LEVEL {
             encode(&results.collect::<Vec<_>>())

@@ -137,7 +137,7 @@ impl State {
             Request::Read { view, at, .. } => {
                 self.last_read = Some(at);
                 let form = OrderForm::of_scope(&view);
-                let data = self.store.read(&view.into()).into_legacy(form);
+                let data = self.store.read(&view.into()).into_stored(form);
                 Some(Response::Read { revision: self.revision(), data, last: true })
             }
             // Its group never changes.

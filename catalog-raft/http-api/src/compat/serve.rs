@@ -4,7 +4,7 @@ use axum::{
     http::{Method, StatusCode},
     response::Response,
 };
-use catalog_model::v2::{Outcome, legacy::OrderForm};
+use catalog_model::v2::{Outcome, stored::OrderForm};
 
 use super::{Operation, command_action, error_body, methods_of, parse_get, parse_post, write_body};
 use crate::{
@@ -32,10 +32,10 @@ pub async fn write(call: &Call, operation: &Operation) -> Result<Response, Refus
     let decided = call.backend.write(action.into(), &key, call.author(), call.deadline()).await;
     let placed = decided.map_err(|why| Refused::from(not_placed(&why, &key)).with(IDEMPOTENCY_KEY, &key.text))?;
     let (status, body) = match placed.answer.outcome.plain() {
-        // `write_body` takes the legacy `Outcome` type, which has no variant for a refusal about a kit.
+        // `write_body` takes the stored encoding of an outcome, which has no variant for a refusal about a kit.
         outcome @ Outcome::BasketRefused(_) => (422, error_body(&refusal(outcome).detail)),
         Outcome::Blocked(_) => (422, error_body(BLOCKED)),
-        _ => write_body(operation, &placed.answer.outcome.into_legacy(OrderForm::Plain)),
+        _ => write_body(operation, &placed.answer.outcome.into_stored(OrderForm::Plain)),
     };
     let mut response = response::json(StatusCode::from_u16(status).unwrap_or(StatusCode::OK), body);
     response::from_state(&mut response, placed.answer.version.revision, call.backend.replica_name(placed.leader));

@@ -112,7 +112,7 @@ fn actions_keep_their_bytes_and_their_levels() {
         [6, 4, 6, 1, 6, 1, 6, 4, 4, 4, 4, 6, 6, 6, 6, 6, 7, 7, 7, 7, 7, 7, 8, 8, 8, 9, 10, 10, 10, 10]
     );
     for (action, _) in actions {
-        let back = action.to_legacy().map(Action::from);
+        let back = action.to_stored().map(Action::from);
         assert_eq!(back, (action.min_level() < FIRST_LEVEL).then_some(action));
     }
 }

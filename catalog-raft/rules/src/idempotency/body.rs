@@ -88,7 +88,7 @@ impl Body {
                 Self::new(fingerprint(&("v2", action)), None)
             }
             // A retry across an upgrade must have the fingerprint that the earlier release stored.
-            other => match other.to_legacy() {
+            other => match other.to_stored() {
                 Some(legacy) => Self::new(fingerprint(&(false, legacy)), None),
                 None => Self::new(fingerprint(&("v2", other)), None),
             },

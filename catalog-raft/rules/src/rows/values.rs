@@ -81,7 +81,7 @@ pub enum Remembered {
 impl From<&v2::Outcome> for Remembered {
     /// Stores the outcome in full, in the legacy encoding if that can express it.
     fn from(outcome: &v2::Outcome) -> Self {
-        outcome.to_legacy().map_or_else(|| Self::Extended(Box::new(outcome.clone())), |old| Self::Other(Box::new(old)))
+        outcome.to_stored().map_or_else(|| Self::Extended(Box::new(outcome.clone())), |old| Self::Other(Box::new(old)))
     }
 }
 

@@ -138,7 +138,7 @@ impl Parts {
 
     /// Like [`Parts::next_v2`], but converts the data to the older, frozen protocol.
     pub fn next_part(&mut self) -> Option<(protocol::Data, bool)> {
-        self.next_v2().map(|(data, last)| (data.into_legacy(OrderForm::Full), last))
+        self.next_v2().map(|(data, last)| (data.into_stored(OrderForm::Full), last))
     }
 
     /// The next part, and whether it is the last.

@@ -41,6 +41,6 @@ pub fn bad_request(detail: String) -> Problem {
 
 pub(super) fn frozen(action: v2::Action) -> Result<Action, Problem> {
     action
-        .to_legacy()
+        .to_stored()
         .ok_or_else(|| bad_request("the body has optional fields that cannot be used here: remove them".to_owned()))
 }

@@ -1,6 +1,6 @@
 //! Conversions of requests and responses, for connections with an earlier release at one end.
 
-use super::outcomes::OrderForm;
+use super::OrderForm;
 use crate::{
     NodeId, Revision, Version, protocol as old,
     v2::{Answer, Command, Data, FIRST_LEVEL, Outcome, ReadScope, Request, Response, Submitted},
@@ -53,7 +53,7 @@ impl ResponseForm {
 
     /// Converts `v2` answers to the frozen v1 types that their commands expect.
     pub fn answers(&self, answers: Vec<Answer>) -> Vec<crate::Answer> {
-        answers.into_iter().zip(&self.0).map(|(answer, form)| answer.into_legacy(*form)).collect()
+        answers.into_iter().zip(&self.0).map(|(answer, form)| answer.into_stored(*form)).collect()
     }
 
     /// Converts a `v2` response to the frozen v1 types that its request expects.
@@ -64,7 +64,7 @@ impl ResponseForm {
             }
             Response::Read { revision, data, last } => {
                 let form = self.0.first().copied().unwrap_or(OrderForm::Full);
-                old::Response::Read { revision, data: data.into_legacy(form), last }
+                old::Response::Read { revision, data: data.into_stored(form), last }
             }
             Response::Refused(refusal) => old::Response::Refused(refusal),
             Response::Control(response) => response,
@@ -134,7 +134,7 @@ impl Downgrade {
         match request {
             Request::Submit { mut commands, wait_ms } => {
                 let downgrade = Self::to_level(&mut commands, FIRST_LEVEL - 1);
-                let commands: Vec<_> = commands.iter().filter_map(Command::to_legacy).collect();
+                let commands: Vec<_> = commands.iter().filter_map(Command::to_stored).collect();
                 // Only the leader can confirm that the group's feature level is too low, so send it a request even if
                 // no command is left.
                 let request = if commands.is_empty() {
@@ -145,7 +145,7 @@ impl Downgrade {
                 (request, downgrade)
             }
             Request::Read { scope, at, wait_ms } => (
-                old::Request::Read { view: scope.clone().into_legacy(), at, wait_ms },
+                old::Request::Read { view: scope.clone().into_stored(), at, wait_ms },
                 Self { scope: Some(Box::new(scope)), ..Self::default() },
             ),
             Request::Control(request) => (request, Self::default()),

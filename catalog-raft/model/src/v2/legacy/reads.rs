@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::outcomes::OrderForm;
+use super::OrderForm;
 use crate::{
     MAX_NUMBER, protocol as old,
     v2::{
@@ -36,7 +36,7 @@ impl From<old::ReadScope> for ReadScope {
 impl ReadScope {
     /// Converts the scope to the closest v1 read, for a replica of an earlier release, whose items have no profiles.
     /// Pass the result of that read to [`ReadScope::narrow`].
-    pub(super) fn into_legacy(self) -> old::ReadScope {
+    pub(super) fn into_stored(self) -> old::ReadScope {
         use old::ReadScope as Old;
         match self {
             Self::Item(number) | Self::WaitingList(number) => Old::Item(number),
@@ -109,7 +109,7 @@ impl ReadScope {
         }
     }
 
-    /// Turns the result of the v1 read from [`ReadScope::into_legacy`] into the result for this scope. Returns
+    /// Turns the result of the v1 read from [`ReadScope::into_stored`] into the result for this scope. Returns
     /// `UpgradeRequired` if v1 cannot serve the scope.
     pub(super) fn narrow(&self, data: Data) -> Data {
         match (self, data) {
@@ -161,7 +161,7 @@ impl From<old::Data> for Data {
 
 impl Data {
     /// Converts the result of a v1 read to the frozen v1 type.
-    pub fn into_legacy(self, form: OrderForm) -> old::Data {
+    pub fn into_stored(self, form: OrderForm) -> old::Data {
         use old::Data as Old;
         let plain = |details: OrderDetails| Arc::unwrap_or_clone(details.order);
         match (self, form) {
@@ -169,11 +169,11 @@ impl Data {
             (Self::Items { items, more }, _) => Old::Items { items: each(items, |details| details.item), more },
             (Self::Order(order), OrderForm::Plain) => Old::Order(order.ok().map(plain)),
             (Self::Order(order), OrderForm::Full) => {
-                Old::FullOrder(order.ok().map(|order| Box::new(order.into_legacy())))
+                Old::FullOrder(order.ok().map(|order| Box::new(order.into_stored())))
             }
             (Self::Orders { orders, more, .. }, OrderForm::Plain) => Old::Orders { orders: each(orders, plain), more },
             (Self::Orders { orders, more, .. }, OrderForm::Full) => {
-                Old::FullOrders { orders: each(orders, OrderDetails::into_legacy), more }
+                Old::FullOrders { orders: each(orders, OrderDetails::into_stored), more }
             }
             // Hide waiting-list entries, because an earlier release would mistake them for holds.
             (Self::Hold(hold), _) => {

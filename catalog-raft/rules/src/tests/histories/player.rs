@@ -69,7 +69,7 @@ impl Player {
         for command in &mut commands {
             self.date(command);
             if entry.level < Level::Six {
-                *command = command.to_legacy().expect("the log of a level can hold its commands").into();
+                *command = command.to_stored().expect("the log of a level can hold its commands").into();
             }
         }
         commands

@@ -121,7 +121,7 @@ fn commands_of(actions: Vec<Action>, index: u64, level: Level) -> Vec<Command> {
         let id = CommandId(u128::from(index) << 8 | commands.len() as u128);
         let origin = if index.is_multiple_of(2) { KeyOrigin::Client } else { KeyOrigin::Made };
         let command = Command::new(id, origin, index - 1, action);
-        commands.push(if level < Level::Six { command.to_legacy().unwrap().into() } else { command });
+        commands.push(if level < Level::Six { command.to_stored().unwrap().into() } else { command });
     }
     commands
 }

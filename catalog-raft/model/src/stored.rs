@@ -1,6 +1,7 @@
-//! The first version of the types for commands, outcomes, items, orders and changes.
+//! Stored encodings: the commands, outcomes, items, orders and changes whose bytes are in logs, rows, fingerprints and
+//! state hashes. Every store contains them, whatever its feature level.
 //!
-//! These types are released and frozen: they gain no variant and no field. [`v2`](crate::v2) has the extensible types.
+//! These types gain no variant and no field. [`v2`](crate::v2) has the extensible commands and outcomes.
 
 mod command;
 mod command_id;
