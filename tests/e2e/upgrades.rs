@@ -1,9 +1,11 @@
-//! Upgrades, one server at a time. Programs built for tests can pretend to be of an earlier release.
+//! Upgrades, one server at a time. Programs built for tests can pretend to be of the previous release.
+
+use std::path::PathBuf;
 
 use serde_json::Value;
 use tests::{
     Options, TestCluster, eventually,
-    release::{FORMAT, NEWEST},
+    release::{EARLIER_LEVEL, FORMAT, NEWEST},
 };
 
 use crate::shop::{Customers, Shop, some_buys};
@@ -14,7 +16,7 @@ async fn level(shop: &Shop<'_>, node: &str) -> Value {
     shop.get_at(node, "/v1/status").await.expect(200).json()["level"].clone()
 }
 
-async fn wait_for_level(cluster: &TestCluster, shop: &Shop<'_>, wanted: u64) {
+async fn wait_for_level(cluster: &TestCluster, shop: &Shop<'_>, wanted: u8) {
     for node in cluster.catalogs() {
         eventually(&format!("{node} is at level {wanted}"), || async {
             let level = level(shop, &node).await;
@@ -23,6 +25,13 @@ async fn wait_for_level(cluster: &TestCluster, shop: &Shop<'_>, wanted: u64) {
         })
         .await;
     }
+}
+
+/// Waits for the backup of the state before the rise to the newest level, which a replica writes after that rise.
+async fn rollback_backup(cluster: &TestCluster, node: &str) -> PathBuf {
+    let backup = cluster.data(node).join(format!("before-level-{NEWEST}.backup"));
+    eventually(&format!("{} exists", backup.display()), || async { std::fs::metadata(&backup) }).await;
+    backup
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -35,7 +44,7 @@ async fn replicas_are_upgraded_one_at_a_time_and_can_go_back_until_the_level_ris
     let item = shop.own_item(1, 1_000_000).await;
     let scenario = async {
         some_buys(&shop, item.number).await;
-        wait_for_level(&cluster, &shop, 5).await;
+        wait_for_level(&cluster, &shop, EARLIER_LEVEL).await;
         let upgrade = async |node: &str, earlier| {
             cluster.set_earlier(node, earlier);
             cluster.stop(node).await;
@@ -46,7 +55,7 @@ async fn replicas_are_upgraded_one_at_a_time_and_can_go_back_until_the_level_ris
         let all_are_new = async || {
             eventually("all are known to run the new version", || async {
                 let said = cluster.ctl(&["upgrade"]).await;
-                anyhow::ensure!(said.contains(&format!("rises from level 5 to {NEWEST} in")), "{said}");
+                anyhow::ensure!(said.contains(&format!("rises from level {EARLIER_LEVEL} to {NEWEST} in")), "{said}");
                 Ok(())
             })
             .await;
@@ -61,9 +70,8 @@ async fn replicas_are_upgraded_one_at_a_time_and_can_go_back_until_the_level_ris
         upgrade("catalog-3", true).await;
         upgrade("catalog-3", false).await;
         all_are_new().await;
-        assert!(cluster.ctl(&["upgrade", "hold"]).await.contains("held at level 5"));
-        cluster.ctl(&["snapshot"]).await;
-        wait_for_level(&cluster, &shop, 5).await;
+        assert!(cluster.ctl(&["upgrade", "hold"]).await.contains(&format!("held at level {EARLIER_LEVEL}")));
+        wait_for_level(&cluster, &shop, EARLIER_LEVEL).await;
         eventually("the upgrade is finished", || async {
             let (succeeded, said) = cluster.runs("catalogctl", &["upgrade", "finish"]).await;
             anyhow::ensure!(
@@ -73,21 +81,21 @@ async fn replicas_are_upgraded_one_at_a_time_and_can_go_back_until_the_level_ris
             Ok(())
         })
         .await;
-        wait_for_level(&cluster, &shop, NEWEST.into()).await;
+        wait_for_level(&cluster, &shop, NEWEST).await;
         some_buys(&shop, item.number).await;
     };
     let (bought, _) = Customers::buy_during(&shop, item.number, 2, scenario).await;
     assert_eq!(shop.stock(item.number).await, 1_000_000 - bought);
     cluster.wait_equal_hashes().await;
     for node in cluster.catalogs() {
-        let rollback = cluster.data(&node).join(format!("before-level-{NEWEST}.backup"));
+        let rollback = rollback_backup(&cluster, &node).await;
         cluster.ctl(&["backup", "--check", rollback.to_str().expect("a path that is text")]).await;
     }
 
     cluster.set_earlier("catalog-2", true);
     cluster.kill("catalog-2").await;
     cluster.launch("catalog-2");
-    eventually("the earlier release cannot go on", || async {
+    eventually("the previous release cannot go on", || async {
         anyhow::ensure!(cluster.cluster.process("catalog-2").is_none(), "it runs");
         Ok(())
     })

@@ -1,43 +1,35 @@
-//! Mixes releases in one cluster. Programs built for tests can pretend to be of an earlier release, which does not know
-//! the newest level.
+//! Mixes releases in one cluster. Programs built for tests can pretend to be of the previous release, which does not
+//! know the newest level.
 
 use std::path::PathBuf;
 
 use anyhow::{Context, ensure};
-use catalog_model::protocol::{Rise, UpgradeStep};
+use catalog_model::{
+    levels::OLDEST_LIVE_LEVEL,
+    protocol::{Rise, UpgradeStep},
+};
 use tokio::time::{Duration, Instant};
 
 use crate::{cluster::TestCluster, eventually::try_eventually, watcher::direct_client};
 
 /// The environment variable with the newest level that a program is to know.
 const NEWEST_LEVEL: &str = "CATALOG_TEST_NEWEST_LEVEL";
-/// The newest level of the release that they pretend to be. It lacks commands that the load sends.
-pub const EARLIER_LEVEL: u8 = 5;
+/// The level of the previous release, which is the only one that programs can pretend to have.
+pub const EARLIER_LEVEL: u8 = OLDEST_LIVE_LEVEL;
 /// The newest level of this release.
 pub const NEWEST: u8 = 12;
 pub const FORMAT: u32 = 13;
 /// How long an upgrade may take to finish once all replicas run this release.
 const FINISHED_WITHIN: Duration = Duration::from_secs(10);
 
-/// The folder with the real programs of the release that `make test-upgrade` starts from.
+/// The folder with the real programs of the previous release, which is the newest one in the changelog.
 pub fn released_binaries() -> Option<PathBuf> {
     binaries_in("CATALOG_STORE_RELEASED_BIN")
 }
 
-pub fn binaries_of_1_1_0() -> Option<PathBuf> {
-    binaries_in("CATALOG_STORE_1_1_BIN")
-}
-
+/// The folder with the real programs of 1.2.0, which stands for all releases that are too old for a rolling upgrade.
 pub fn binaries_of_1_2_0() -> Option<PathBuf> {
     binaries_in("CATALOG_STORE_1_2_BIN")
-}
-
-pub fn binaries_of_1_3_0() -> Option<PathBuf> {
-    binaries_in("CATALOG_STORE_1_3_BIN")
-}
-
-pub fn binaries_of_1_4_0() -> Option<PathBuf> {
-    binaries_in("CATALOG_STORE_1_4_BIN")
 }
 
 /// The folder with scripts that run this version's arm64 programs under qemu-user.
@@ -45,8 +37,8 @@ pub fn arm64_binaries() -> Option<PathBuf> {
     binaries_in("CATALOG_STORE_ARM64_BIN")
 }
 
-/// The folder with `examples/client_1_0.rs` as 1.0.0 compiles it.
-pub fn client_of_1_0_0() -> Option<PathBuf> {
+/// The folder with `examples/released_client.rs` as the previous release compiles it.
+pub fn released_client() -> Option<PathBuf> {
     binaries_in("CATALOG_STORE_CLIENT_BIN")
 }
 
@@ -60,7 +52,7 @@ fn binaries_in(variable: &str) -> Option<PathBuf> {
 }
 
 impl TestCluster {
-    /// Has `node` run the earlier release, or this one, from its next start on.
+    /// Has `node` run the previous release, or this one, from its next start on.
     pub fn set_earlier(&self, node: &str, earlier: bool) {
         self.override_start(node, |start| {
             start.environment.retain(|(name, _)| name != NEWEST_LEVEL);

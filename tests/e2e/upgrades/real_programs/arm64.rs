@@ -26,7 +26,7 @@ async fn an_arm64_replica_follows_leads_and_exchanges_snapshots_with_equal_hashe
     // With long timeouts, only a handover changes the leader.
     let options = Options::new().steady().items_csv(items_csv(&[&ITEMS[..], &HELD].concat()));
     let cluster = TestCluster::start("arm64", options.raft("log_kept_entries", 20)).await;
-    let selling = Selling { customers: 4, rate: 100, seconds: 2, new_commands: true, sku_clients: 1 };
+    let selling = Selling { customers: 4, rate: 100, seconds: 2, sku_clients: 1 };
     let mut trial = Trial::begin_with(cluster, 1, 2, true, Some(selling)).await.expect("a cluster that serves");
     let cluster = &trial.cluster;
     // The first snapshot goes to arm64, and the second comes from there.

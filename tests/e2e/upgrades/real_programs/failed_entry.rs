@@ -1,18 +1,18 @@
-//! A store of an earlier release has an entry on which the rules of this release panic.
+//! A store of the previous release has an entry on which the rules of this release panic.
 
 use serde_json::json;
-use tests::{Options, archive::TestArchive, release::binaries_of_1_4_0, shop::Shop};
+use tests::{Options, archive::TestArchive, shop::Shop};
 
-use super::start_old;
+use super::start_previous;
 use crate::backup::sh;
 
 const WITH_BUG: &str = "CATALOG_TEST_PLANTED_BUG=order:unlucky";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_recovery_tools_stop_before_a_failed_entry_from_1_4_0() {
+async fn the_recovery_tools_stop_before_a_failed_entry_of_the_previous_release() {
     let archive = TestArchive::unencrypted();
     let options = archive.add_to(Options::new().steady().set("deadline_ms", 2_000));
-    let Some((cluster, old, ..)) = start_old(binaries_of_1_4_0(), "old-failed-entry", options).await else { return };
+    let Some((cluster, old, _)) = start_previous("old-failed-entry", options).await else { return };
     cluster.cluster.install(&old.join("catalogctl")).unwrap();
     archive.start(&cluster).unwrap();
     cluster.wait_archived().await.unwrap();
@@ -35,7 +35,7 @@ async fn the_recovery_tools_stop_before_a_failed_entry_from_1_4_0() {
 
     local_cluster::run_folder::remember(&cluster.cluster).unwrap();
     let rescue = format!("{WITH_BUG} cluster-config --run-dir \"$PWD\" rescue");
-    sh(&cluster, &rescue, 1, "last ran 1.4.0 or an earlier release").await;
+    sh(&cluster, &rescue, 1, "has run build ").await;
     sh(&cluster, &format!("{rescue} --force"), 0, "blocked requests: ").await;
     assert_eq!(shop.units_ordered(1).await, 1);
 }

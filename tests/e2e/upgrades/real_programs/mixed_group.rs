@@ -1,49 +1,19 @@
 //! Raft between replicas of two releases, in both directions.
 
-use std::path::PathBuf;
-
 use serde_json::json;
-use tests::{
-    Options,
-    net::Cut,
-    release::{binaries_of_1_2_0, binaries_of_1_3_0, binaries_of_1_4_0, released_binaries},
-    shop::Shop,
-    trial::Trial,
-};
+use tests::{Options, net::Cut, shop::Shop, trial::Trial};
 
-use super::{make_leader, outrun_stopped_replica, start_from, start_old, wait_for_progress};
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_group_of_both_releases_elects_after_a_kill_and_after_a_pause() {
-    lose_leaders(released_binaries()).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_group_with_replicas_from_1_2_0_elects_after_a_kill_and_after_a_pause() {
-    lose_leaders(binaries_of_1_2_0()).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_group_with_replicas_from_1_3_0_elects_after_a_kill_and_after_a_pause() {
-    lose_leaders(binaries_of_1_3_0()).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_group_with_replicas_from_1_4_0_elects_after_a_kill_and_after_a_pause() {
-    lose_leaders(binaries_of_1_4_0()).await;
-}
+use super::{make_leader, outrun_stopped_replica, start_from, start_previous, switch, wait_for_progress};
 
 /// Leaders of both releases are killed and paused, so that a follower of each release must vote for the other.
-async fn lose_leaders(old: Option<PathBuf>) {
-    let Some((cluster, _, new, _)) = start_old(old, "upgrade-elections", Options::new()).await else {
-        return;
-    };
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_group_of_both_releases_elects_after_a_kill_and_after_a_pause() {
+    let Some((cluster, _, new)) = start_previous("upgrade-elections", Options::new()).await else { return };
     let (shop, mut orders) = (Shop::new(&cluster), 0);
     // Each round upgrades one replica, and then loses one whose two peers run different releases.
     for (upgraded, lost) in [(1, 3), (3, 1)] {
         let (upgraded, node) = (format!("catalog-{upgraded}"), format!("catalog-{lost}"));
-        cluster.stop(&upgraded).await;
-        start_from(&cluster, &upgraded, &new).await;
+        switch(&cluster, &[&upgraded], &new).await;
         make_leader(&cluster, lost).await;
         cluster.pause(&node).await;
         shop.order_with_retries(&format!("paused-{lost}"), 1).await;
@@ -59,33 +29,14 @@ async fn lose_leaders(old: Option<PathBuf>) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn handovers_and_snapshots_go_to_and_from_1_2_0() {
-    hand_over_and_send_snapshots(binaries_of_1_2_0()).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn handovers_and_snapshots_go_to_and_from_1_3_0() {
-    hand_over_and_send_snapshots(binaries_of_1_3_0()).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn handovers_and_snapshots_go_to_and_from_1_4_0() {
-    hand_over_and_send_snapshots(binaries_of_1_4_0()).await;
-}
-
-async fn hand_over_and_send_snapshots(old: Option<PathBuf>) {
+async fn handovers_and_snapshots_go_in_both_directions() {
     // With long timeouts, only a handover changes the leader.
-    let Some((cluster, old, new, _)) = start_old(old, "upgrade-raft", Options::new().steady()).await else {
-        return;
-    };
+    let Some((cluster, old, new)) = start_previous("upgrade-raft", Options::new().steady()).await else { return };
     let mut trial = Trial::begin(cluster, 1, 2).await.expect("a cluster that serves");
     let cluster = &trial.cluster;
     // catalog-1 is alone with its release, so each snapshot and each vote that it gets comes from the other release.
     for (own, others) in [(&new, &old), (&old, &new)] {
-        for node in ["catalog-2", "catalog-3"] {
-            cluster.stop(node).await;
-            start_from(cluster, node, others).await;
-        }
+        switch(cluster, &["catalog-2", "catalog-3"], others).await;
         let installed = || cluster.log("catalog-1").matches("installing the snapshot").count();
         cluster.stop("catalog-1").await;
         let before = installed();
@@ -107,24 +58,11 @@ async fn hand_over_and_send_snapshots(old: Option<PathBuf>) {
     assert_eq!(report.violations, []);
 }
 
-/// 1.3.0 takes no append in parts, and passes on no request. But it can be the leader behind a replica that does.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn long_entries_and_relayed_requests_go_to_and_from_1_3_0() {
-    send_long_entries_and_relay(binaries_of_1_3_0()).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn long_entries_and_relayed_requests_go_to_and_from_1_4_0() {
-    send_long_entries_and_relay(binaries_of_1_4_0()).await;
-}
-
-async fn send_long_entries_and_relay(old: Option<PathBuf>) {
+async fn long_entries_and_relayed_requests_go_in_both_directions() {
     let options = Options::new().proxied().steady();
-    let Some((cluster, _, new, _)) = start_old(old, "upgrade-long", options).await else { return };
-    for node in ["catalog-1", "frontend-1"] {
-        cluster.stop(node).await;
-        start_from(&cluster, node, &new).await;
-    }
+    let Some((cluster, _, new)) = start_previous("upgrade-long", options).await else { return };
+    switch(&cluster, &["catalog-1", "frontend-1"], &new).await;
     let shop = Shop::new(&cluster);
     let item = |sku: String| json!({"sku": sku, "title": "Long", "attributes": {"description": "x".repeat(4_000)}});
     for leader in [1, 2] {

@@ -1,10 +1,7 @@
 //! The operator's folder and the bundles of a release are stored data. The release's own programs write them for each
 //! run, because the certificates in a saved copy would expire.
 
-use std::{
-    fs,
-    path::{Path, PathBuf},
-};
+use std::{fs, path::Path};
 
 use installer::bundle::Bundle;
 use local_cluster::launch::{BINARIES, free_addresses};
@@ -12,18 +9,11 @@ use server_kit::security::token_file;
 use tests::{
     cluster::binaries,
     eventually,
-    release::{binaries_of_1_2_0, binaries_of_1_3_0, binaries_of_1_4_0},
+    release::{binaries_of_1_2_0, released_binaries},
 };
 use tokio::process::Command;
 
 const BUNDLE: &str = "shop/machines/127.0.0.1.bundle";
-
-/// Whether a release's `token remove` leaves a line in the token file.
-#[derive(PartialEq)]
-enum Removals {
-    Recorded,
-    Unrecorded,
-}
 
 fn command(programs: &Path, folder: &Path, line: &str) -> Command {
     let mut words = line.split(' ');
@@ -70,24 +60,30 @@ fn unpack(folder: &Path) -> u64 {
 
 #[tokio::test]
 async fn a_folder_and_a_bundle_from_1_2_0_run_and_change_a_store() {
-    run_and_change_a_store(binaries_of_1_2_0(), Removals::Unrecorded).await;
+    let Some(old) = binaries_of_1_2_0() else { return };
+    let folder = tempfile::tempdir().unwrap();
+    run_and_change_a_store(&old, folder.path()).await;
 }
 
 #[tokio::test]
-async fn a_folder_and_a_bundle_from_1_3_0_run_and_change_a_store() {
-    run_and_change_a_store(binaries_of_1_3_0(), Removals::Unrecorded).await;
-}
-
-#[tokio::test]
-async fn a_folder_and_a_bundle_from_1_4_0_run_and_change_a_store() {
-    run_and_change_a_store(binaries_of_1_4_0(), Removals::Recorded).await;
-}
-
-async fn run_and_change_a_store(old: Option<PathBuf>, removals: Removals) {
-    let Some(old) = old else { return };
-    let (new, folder) = (binaries().unwrap(), tempfile::tempdir().unwrap());
+async fn a_folder_and_a_bundle_of_the_previous_release_run_and_change_a_store_and_can_go_back() {
+    let Some(old) = released_binaries() else { return };
+    let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
-    let token = write_folder(&old, folder).await;
+    run_and_change_a_store(&old, folder).await;
+
+    token_file::remove(&folder.join("shop/tokens.toml"), "staff").unwrap();
+    // After a rollback, the previous release reads what this one has written.
+    run(&old, folder, "catalogctl -c shop/layout.toml token add packer --can stock").await.unwrap();
+    run(&old, folder, "catalogctl -c shop/layout.toml token remove packer").await.unwrap();
+    let tokens = token_file::Contents::read(&folder.join("shop/tokens.toml")).unwrap();
+    assert_eq!(tokens.removed.len(), 2, "its commands keep the record of a removal");
+}
+
+/// Lets the programs in `old` write an operator's folder in `folder`, and then uses only today's programs.
+async fn run_and_change_a_store(old: &Path, folder: &Path) {
+    let new = binaries().unwrap();
+    let token = write_folder(old, folder).await;
     let (serial, written) = (unpack(folder), fs::read(folder.join(BUNDLE)).unwrap());
     run(&new, folder, "cluster-config -c shop/layout.toml bundle").await.unwrap();
     assert!(fs::read(folder.join(BUNDLE)).unwrap() == written, "an unchanged folder keeps its bundles");
@@ -105,11 +101,4 @@ async fn run_and_change_a_store(old: Option<PathBuf>, removals: Removals) {
     assert!(unpack(folder) > serial);
     let buy = format!("--token {} buy 1 --key till", till.lines().next().unwrap());
     eventually("the new token buys", || ctl(&buy)).await;
-    token_file::remove(&folder.join("shop/tokens.toml"), "staff").unwrap();
-    // After a rollback, the earlier release reads what this one has written.
-    run(&old, folder, "catalogctl -c shop/layout.toml token add packer --can stock").await.unwrap();
-    run(&old, folder, "catalogctl -c shop/layout.toml token remove packer").await.unwrap();
-    let tokens = token_file::Contents::read(&folder.join("shop/tokens.toml")).unwrap();
-    let own = usize::from(removals == Removals::Recorded);
-    assert_eq!(tokens.removed.len(), 1 + own, "its commands keep the record of a removal");
 }
