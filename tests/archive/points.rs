@@ -1,7 +1,7 @@
 //! Recovery to a revision or a time: the state is the one that the replicas had, without the customers who were erased
 //! since.
 
-use std::{fs::File, io::Read, path::Path};
+use std::path::Path;
 
 use local_cluster::launch::ARCHIVER;
 use rand::{Rng, SeedableRng, rngs::StdRng, seq::IndexedRandom};
@@ -112,18 +112,14 @@ async fn a_recovery_crosses_a_change_of_level_and_a_restore() {
     archive.start(&cluster).unwrap();
     cluster.wait_archived().await.unwrap();
     buy_archived(&cluster, 2).await;
-    let at_level_5 = cluster.wait_equal_hashes().await;
+    let before_the_rise = cluster.wait_equal_hashes().await;
     cluster.finish_upgrade().await.unwrap();
     buy_archived(&cluster, 3).await;
-    let at_level_7 = cluster.wait_equal_hashes().await;
-    let (old, _) = archive.recover(&["--until", &at_level_5.0.to_string()]).await.unwrap();
-    assert_eq!(support::state_of(&old), at_level_5);
-    assert!(
-        snapshot_file::decompressor(File::open(&old).unwrap()).unwrap().read(&mut [0]).is_err(),
-        "old releases read it"
-    );
-    let (backup, _) = archive.recover(&["--until", &at_level_7.0.to_string()]).await.unwrap();
-    assert_eq!(support::state_of(&backup), at_level_7);
+    let after_the_rise = cluster.wait_equal_hashes().await;
+    let (old, _) = archive.recover(&["--until", &before_the_rise.0.to_string()]).await.unwrap();
+    assert_eq!(support::state_of(&old), before_the_rise);
+    let (backup, _) = archive.recover(&["--until", &after_the_rise.0.to_string()]).await.unwrap();
+    assert_eq!(support::state_of(&backup), after_the_rise);
 
     // The same archiver goes on with the new history.
     support::restore(&cluster, &backup).await;
@@ -135,8 +131,8 @@ async fn a_recovery_crosses_a_change_of_level_and_a_restore() {
     assert_eq!([&status["store"]["history"], &status["histories"][1]["restored_from"]], [second, first]);
     assert_refused(&archive, &[], &[first, second, "name one with --history"]).await;
     assert_eq!(
-        recovered(&archive, &["--history", &first[..12], "--until", &at_level_7.0.to_string()]).await,
-        at_level_7
+        recovered(&archive, &["--history", &first[..12], "--until", &after_the_rise.0.to_string()]).await,
+        after_the_rise
     );
     let (backup, _) = archive.recover(&["--history", second]).await.unwrap();
     assert_eq!(support::state_of(&backup), restored);

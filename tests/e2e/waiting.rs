@@ -86,17 +86,6 @@ async fn places_outlast_a_failover_a_restart_and_a_restore() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn waiting_lists_need_a_finished_upgrade() {
-    let earlier = |cluster: &TestCluster| cluster.set_earlier("catalog-1", true);
-    let (cluster, ()) = TestCluster::start_after("limited-sale-level-5", Options::single(), earlier).await;
-    for command in ["hold 1 --wait --customer ada", "change 1 --opens-at +1h", "open 1"] {
-        sh(&cluster, &format!("catalogctl {command}"), 1, "catalogctl upgrade finish").await;
-    }
-    sh(&cluster, "catalogctl waiting-list 1", 0, "waiting   0").await;
-    sh(&cluster, "catalogctl hold 1 --customer ada >/dev/null; catalogctl holds", 0, "ada").await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn units_that_were_sold_after_the_backup_go_to_nobody_else() {
     let cluster = &TestCluster::start("restored-sale", Options::single()).await;
     let shop = Shop::new(cluster);

@@ -1,5 +1,5 @@
 //! The back office of a trial: a consumer of the journal, erasures of customers, limited sales with their customers, a
-//! warehouse, a shop with kits, and another system. They use items of their own, and wait for the level that they need.
+//! warehouse, a shop with kits, and another system. They use items of their own.
 
 use std::sync::Arc;
 

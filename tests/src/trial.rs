@@ -141,7 +141,7 @@ impl Trial {
     }
 
     /// Adds a consumer of the journal, limited sales, kits, and up to `erasures` erasures. The trial must have
-    /// customers who hold, and the group must have level 10 when it is judged.
+    /// customers who hold.
     pub fn start_office(&mut self, seed: u64, erasures: u32) {
         self.office = Some(Office::start(&self.cluster.cluster.layout, seed, erasures, self.load.began()));
     }

@@ -24,7 +24,6 @@ pub mod same_everywhere;
 #[cfg(test)]
 mod testing;
 mod times;
-pub mod upgrade;
 
 use lives::Facts;
 
@@ -34,11 +33,10 @@ type Judged = Result<u64, Violation>;
 type Check = fn(&Facts<'_>) -> Judged;
 
 /// All checks, by the names that a report has them under.
-const ALL: [(&str, Check); 14] = [
+const ALL: [(&str, Check); 13] = [
     ("conservation", conservation::check),
     ("counts", counts::check),
     ("replaced", replaced::check),
-    ("upgrade", upgrade::check),
     ("holds", holds::check),
     ("holds_last", holds_last::check),
     ("holds_end", holds_end::check),

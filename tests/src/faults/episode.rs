@@ -20,7 +20,7 @@ use crate::{
     trial::{Report, SERVES_WITHIN, Trial},
 };
 
-/// How long the load continues after an upgrade, so that new commands meet holds of the earlier level.
+/// How long the load continues after an upgrade, so that holds of the earlier level end at the newest level.
 const AFTER_UPGRADE: Duration = Duration::from_secs(2);
 
 /// One episode in so many has neither shipments nor locations.

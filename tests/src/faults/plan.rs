@@ -159,8 +159,7 @@ impl Plan {
                 .choose(&mut rng)
                 .filter(|_| rng.random_ratio(1, 3))
                 .map(|megabits| megabits * MEGABIT),
-            // The earlier release of a mixed episode knows no descriptions.
-            import: (rng.random_ratio(1, 3) && !small_disks).then(|| rng.random_range(IMPORT_BYTES)).filter(|_| !mixed),
+            import: (rng.random_ratio(1, 3) && !small_disks).then(|| rng.random_range(IMPORT_BYTES)),
             secure: rng.random_ratio(1, 4),
             faults,
             lasts,

@@ -225,11 +225,6 @@ impl Asked {
         matches!(self.ask, Ask::Hold(..)) && (has_ended || matches!(self.reply, Reply::Held(_) | Reply::Unknown))
     }
 
-    /// Whether a group refuses it until its upgrade is finished.
-    pub fn needs_newest_level(&self) -> bool {
-        self.replaces.is_some() || matches!(self.ask, Ask::Count(_))
-    }
-
     /// Whether it was refused with this code.
     pub fn was_refused(&self, why: &str) -> bool {
         matches!(&self.reply, Reply::Refused(code, _) if code == why)

@@ -174,17 +174,6 @@ impl Caller {
         }
     }
 
-    /// Waits until the group has level 6. Returns false if the clients are stopped first.
-    pub async fn wait_for_upgrade(&mut self) -> anyhow::Result<bool> {
-        while !self.is_stopped() {
-            if self.get("/v1/journal?limit=1").await?.unless(&["upgrade-required"])?.is_some() {
-                return Ok(true);
-            }
-            self.pause(POLL_MS).await;
-        }
-        Ok(false)
-    }
-
     /// Adds an item, unless it exists.
     pub async fn add_item(
         &mut self,

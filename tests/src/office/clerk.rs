@@ -9,7 +9,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::caller::{Caller, POLL_MS, Reply};
+use super::caller::{Caller, Reply};
 use crate::history::{
     Item,
     warehouse::{LineEvent, Place, Shortage, Step},
@@ -30,22 +30,13 @@ struct Clerk {
     step: Step,
 }
 
-/// Waits for the upgrade if need be. Returns false if the clients are stopped first.
-pub(super) async fn turn_on_shipments(caller: &mut Caller) -> anyhow::Result<bool> {
-    let turn_on = json!({"shipments": true});
-    while caller.write(Method::PATCH, "/v1/shop", &turn_on).await?.unless(&["upgrade-required"])?.is_none() {
-        if caller.is_stopped() {
-            return Ok(false);
-        }
-        caller.pause(POLL_MS).await;
-    }
-    Ok(true)
+pub(super) async fn turn_on_shipments(caller: &mut Caller) -> anyhow::Result<()> {
+    caller.write(Method::PATCH, "/v1/shop", &json!({"shipments": true})).await?.success()?;
+    Ok(())
 }
 
 pub(super) async fn run(mut caller: Caller, items: [Item; 2]) -> anyhow::Result<()> {
-    if !turn_on_shipments(&mut caller).await? {
-        return Ok(());
-    }
+    turn_on_shipments(&mut caller).await?;
     for (code, sells) in LOCATIONS {
         caller.write(Method::PUT, &format!("/v1/locations/{code}"), &json!({"sells": sells})).await?.success()?;
     }

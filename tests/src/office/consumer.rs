@@ -20,7 +20,6 @@ struct Page {
 }
 
 pub(super) async fn run(mut caller: Caller) -> anyhow::Result<()> {
-    caller.wait_for_upgrade().await?;
     while !caller.is_stopped() {
         // The cursor alone must be enough, also at a replica that is behind it.
         caller.revision = 0;
@@ -63,9 +62,7 @@ fn commit(caller: &Caller, entries: Vec<Consumed>, cursor: String) {
 async fn read_page(caller: &mut Caller) -> anyhow::Result<()> {
     let limit = [1, 7, 100, 1000, 1000][caller.rng.random_range(0..5)];
     let path = next_page(caller, limit);
-    // Before the first entry, nothing keeps it from a replica that has yet to apply the upgrade.
-    let Some(reply) = caller.get(&path).await?.unless(&["upgrade-required"])? else { return Ok(()) };
-    let Page { mut entries, mut next, .. } = reply.parse()?;
+    let Page { mut entries, mut next, .. } = caller.get(&path).await?.success()?.parse()?;
     if !entries.is_empty() && caller.rng.random_ratio(1, 3) {
         let last = caller.rng.random_range(0..entries.len());
         entries.truncate(last + 1);

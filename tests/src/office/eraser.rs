@@ -35,7 +35,6 @@ pub(super) async fn run(mut caller: Caller, erasures: u32) -> anyhow::Result<()>
     Ok(())
 }
 
-/// The orders do not wait for an upgrade, so some are older than the index that must find them.
 async fn order_and_erase(caller: &mut Caller, customer: &str) -> anyhow::Result<()> {
     let mut orders = Vec::new();
     for quantity in 1..=3 {
@@ -45,7 +44,7 @@ async fn order_and_erase(caller: &mut Caller, customer: &str) -> anyhow::Result<
         orders.push(ErasedOrder { id, request, placed, retries: Vec::new() });
     }
     caller.pause(500..3000).await;
-    if caller.wait_for_upgrade().await? {
+    if !caller.is_stopped() {
         let body = json!({"customer": customer});
         while caller.write(Method::POST, "/v1/customers:erase", &body).await?.success()?.body["more"] == true {}
         caller.history().erased.extend(orders);

@@ -6,7 +6,7 @@ use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
 use super::{
-    caller::{Caller, POLL_MS, line},
+    caller::{Caller, line},
     cashier,
 };
 use crate::{
@@ -27,12 +27,7 @@ struct List {
 
 pub(super) async fn run(mut caller: Caller) -> anyhow::Result<()> {
     let import = json!({"items": PRICES.map(|(item, cost)| row(item, cost)), "existing": "keep"});
-    while caller.write(Method::POST, "/v1/items:batch", &import).await?.unless(&["upgrade-required"])?.is_none() {
-        if caller.is_stopped() {
-            return Ok(());
-        }
-        caller.pause(POLL_MS).await;
-    }
+    caller.write(Method::POST, "/v1/items:batch", &import).await?.success()?;
     caller.history().kits.delivered = PARTS.map(|part| (part, FIRST_STOCK)).into();
     // A client that fails must not interrupt the others, whose books would then lack a write.
     let (first, second, visitor) =

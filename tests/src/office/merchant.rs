@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::{
-    caller::{Caller, POLL_MS, Reply, line},
+    caller::{Caller, Reply, line},
     clerk::turn_on_shipments,
     marketplace::{MarketOrder, SKU},
 };
@@ -52,17 +52,10 @@ struct Merchant {
 }
 
 pub(super) async fn run(mut caller: Caller) -> anyhow::Result<()> {
-    if !turn_on_shipments(&mut caller).await? {
-        return Ok(());
-    }
+    turn_on_shipments(&mut caller).await?;
     caller.add_item(TRADED, 0, None).await?;
     let first = json!({"add_quantity": 1, "promised": true});
-    while caller.write(Method::PATCH, &item(), &first).await?.unless(&["upgrade-required"])?.is_none() {
-        if caller.is_stopped() {
-            return Ok(());
-        }
-        caller.pause(POLL_MS).await;
-    }
+    caller.write(Method::PATCH, &item(), &first).await?.success()?;
     caller.write(Method::PATCH, &item(), &json!({"sku": SKU})).await?.success()?;
     let mut merchant = Merchant { caller, books: Books { incoming: 1, ..Books::default() } };
     while !merchant.caller.is_stopped() {

@@ -143,9 +143,6 @@ impl Partner {
 
     /// Subscribes, and follows the feed at any front end.
     pub(super) async fn run(self, mut caller: Caller) -> anyhow::Result<()> {
-        if !caller.wait_for_upgrade().await? {
-            return Ok(());
-        }
         for (types, batch) in [("*", 1000), ("item.changed", 20)] {
             let body = json!({"url": self.receiver.url("/hook"), "types": [types], "after": "start", "batch": batch});
             let added = caller.write(Method::POST, "/v1/webhooks", &body).await?.success()?;
@@ -177,8 +174,7 @@ impl Partner {
     /// Returns whether there is more.
     async fn read_feed(&self, caller: &mut Caller, query: &str) -> anyhow::Result<bool> {
         let after = self.state().cursor.as_ref().map(|cursor| format!("&after={cursor}")).unwrap_or_default();
-        let reply = caller.get(&format!("/v1/items:changes?{query}{after}")).await?;
-        let Some(mut page) = reply.unless(&["upgrade-required"])?.map(|reply| reply.body) else { return Ok(true) };
+        let mut page = caller.get(&format!("/v1/items:changes?{query}{after}")).await?.success()?.body;
         let mut state = self.state();
         for item in serde_json::from_value::<Vec<Value>>(page["items"].take())? {
             keep(&mut state.seen.pulled_items, item);

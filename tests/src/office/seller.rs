@@ -70,7 +70,7 @@ impl Sale {
 pub(super) async fn run(mut caller: Caller, kind: Kind) -> anyhow::Result<()> {
     caller.add_plentiful_item().await?;
     let mut item = PLENTIFUL + 1 + kind as Item;
-    while caller.wait_for_upgrade().await? {
+    while !caller.is_stopped() {
         let opens_at = if kind == Kind::Timed { Timestamp::now() + OPENS_AFTER } else { Timestamp::now() + FAR_AHEAD };
         caller.add_item(item, UNITS, Some(opens_at)).await?;
         let record = Mutex::new(LimitedSale { item, ..LimitedSale::default() });

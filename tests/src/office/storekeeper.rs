@@ -39,9 +39,7 @@ struct Storekeeper {
 }
 
 pub(super) async fn run(mut caller: Caller) -> anyhow::Result<()> {
-    if !turn_on_shipments(&mut caller).await? {
-        return Ok(());
-    }
+    turn_on_shipments(&mut caller).await?;
     caller.add_item(KEPT, 0, None).await?;
     let (orders, units, chore) = Default::default();
     let mut keeper = Storekeeper { caller, orders, units, is_cellar_closed: true, chore };

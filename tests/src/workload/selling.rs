@@ -37,19 +37,17 @@ pub struct Selling {
     pub rate: u32,
     /// How long a hold lasts, in seconds.
     pub seconds: u64,
-    /// Whether stock is counted and holds are replaced. Front ends of the previous release know neither.
-    pub new_commands: bool,
     /// Number of clients that order by SKU, move SKUs and switch tracking, on items of their own.
     pub sku_clients: u32,
 }
 
 impl Selling {
     /// As many holds as a large sale has.
-    pub const BUSY: Self = Self { customers: 200, rate: 2000, seconds: 10, new_commands: true, sku_clients: 3 };
+    pub const BUSY: Self = Self { customers: 200, rate: 2000, seconds: 10, sku_clients: 3 };
     /// Holds that end within a short run.
-    pub const SHORT: Self = Self { customers: 12, rate: 300, seconds: 3, new_commands: true, sku_clients: 3 };
+    pub const SHORT: Self = Self { customers: 12, rate: 300, seconds: 3, sku_clients: 3 };
     /// What a simulated client can do in little real time.
-    pub const SIMULATED: Self = Self { customers: 3, rate: 40, seconds: 3, new_commands: true, sku_clients: 0 };
+    pub const SIMULATED: Self = Self { customers: 3, rate: 40, seconds: 3, sku_clients: 0 };
 
     /// Starts the customers. `buyer` makes a connection to a front end.
     pub(super) fn start(
@@ -66,20 +64,11 @@ impl Selling {
             let rng = StdRng::seed_from_u64(seed.wrapping_mul(7_000_003).wrapping_add(at.into()));
             let (items, later) = (items.to_vec(), BTreeMap::new());
             let (limited, enough) = (limited.clone(), enough.clone());
-            let shopper = Shopper {
-                hands,
-                rng,
-                items,
-                seconds: self.seconds,
-                replaces: self.new_commands,
-                later,
-                limited,
-                enough,
-            };
+            let shopper = Shopper { hands, rng, items, seconds: self.seconds, later, limited, enough };
             let pause = Duration::from_secs(1) * self.customers / self.rate;
             tokio::spawn(shopper.work(pause, at == 0))
         };
-        let stocktaker = items.last().filter(|_| self.new_commands).map(|item| {
+        let stocktaker = items.last().map(|item| {
             let (client, rng) = (Customer::new(buyer(0), began), StdRng::seed_from_u64(!seed));
             tokio::spawn(stocktaker::run(client, rng, *item, enough.clone()))
         });

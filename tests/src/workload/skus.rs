@@ -60,16 +60,11 @@ fn choose(rng: &mut StdRng) -> SkuCommand {
     }
 }
 
-/// Retries until the write is decided. Only the first one may have to wait for an upgrade.
+/// Retries until the write is decided.
 async fn write(client: &mut Buyer, key: Uuid, command: SkuCommand, stop: &AtomicBool) {
-    let (mut deadline, too_early) = (None, SkuOutcome::Refused("upgrade-required".to_owned()));
+    let mut deadline = None;
     let decision = loop {
         match attempt(client, key, command).await {
-            Some((_, outcome)) if command == SkuCommand::Create && outcome == too_early => {
-                if stop.load(Relaxed) {
-                    return;
-                }
-            }
             Some(decision) => break Some(decision),
             None => client.next_front(),
         }

@@ -19,8 +19,8 @@ mod tests {
 
     #[test]
     fn rejects_any_difference() {
-        rejects("journal_agrees", |_, reports| reports.journal[1].time_ms += 1);
-        rejects("journal_agrees", |_, reports| reports.journal[1].by = Some("till".into()));
+        rejects("journal_agrees", |_, reports| reports.journal[3].time_ms += 1);
+        rejects("journal_agrees", |_, reports| reports.journal[3].by = Some("till".into()));
         rejects("journal_agrees", |_, reports| drop(reports.journal.pop()));
     }
 }

@@ -23,6 +23,6 @@ mod tests {
         rejects("journal_once", |history, _| drop(history.consumed.pop()));
         rejects("journal_once", |history, _| history.consumed.insert(1, history.consumed[1].clone()));
         rejects("journal_once", |_, reports| reports.journal[0].lines[0].on_hand_change += 1);
-        rejects("journal_once", |_, reports| reports.journal[4].lines[0].corrected += 1);
+        rejects("journal_once", |_, reports| reports.journal[6].lines[0].corrected += 1);
     }
 }

@@ -1,5 +1,5 @@
-//! From its first entry on, the journal has exactly the orders of the ledger. `no_lost_ack` and `holds` show that the
-//! ledger has the acknowledged orders of the other clients.
+//! The journal has exactly the orders of the ledger. `no_lost_ack` and `holds` show that the ledger has the
+//! acknowledged orders of the other clients.
 //!
 //! A channel's order shows its newest version, whose lines may be split or repriced. So it is compared by item, with
 //! its corrections. The merchant never changes how many units were ordered. A correction of any other order only moves
@@ -14,7 +14,6 @@ use super::same;
 use crate::history::reports::{OfficeHistory, Reports};
 
 pub(super) fn check(history: &OfficeHistory, reports: &Reports) -> anyhow::Result<usize> {
-    let since = reports.journal.first().context("the journal is empty")?.cursor.version;
     let entries = || reports.journal.iter().filter(|entry| entry.kind == EntryKind::Order);
     let ids: HashSet<u128> = entries().filter_map(|entry| Some(entry.order?.0)).collect();
     for id in &history.orders {
@@ -43,7 +42,7 @@ pub(super) fn check(history: &OfficeHistory, reports: &Reports) -> anyhow::Resul
         journal.push((entry.order, entry.cursor.version, rows));
     }
     let mut ledger = Vec::new();
-    for details in reports.orders.iter().filter(|details| details.order.version >= since) {
+    for details in &reports.orders {
         let rows = details.order.lines.iter().map(|line| row(line.item_number, line.quantity, line.unit_cost));
         let rows = if details.reported.is_some() { by_item(rows) } else { rows.collect() };
         ledger.push((Some(details.order.id), details.order.version, rows));
@@ -75,14 +74,14 @@ mod tests {
     #[test]
     fn rejects_an_order_without_exactly_one_true_entry() {
         rejects("journal_orders", |history, _| history.orders.push(uuid::Uuid::max()));
-        rejects("journal_orders", |_, reports| drop(reports.journal.remove(1)));
-        rejects("journal_orders", |_, reports| reports.journal.push(reports.journal[1].clone()));
-        rejects("journal_orders", |_, reports| reports.journal[1].lines[0].unit_cost += 1);
-        rejects("journal_orders", |_, reports| reports.journal[4].lines[0].corrected += 1);
+        rejects("journal_orders", |_, reports| drop(reports.journal.remove(3)));
+        rejects("journal_orders", |_, reports| reports.journal.push(reports.journal[3].clone()));
+        rejects("journal_orders", |_, reports| reports.journal[3].lines[0].unit_cost += 1);
+        rejects("journal_orders", |_, reports| reports.journal[6].lines[0].corrected += 1);
         rejects("journal_orders", |_, reports| reports.orders[2].reported = None);
         rejects("journal_orders", |_, reports| {
-            let mut without_refund = reports.journal[4].clone();
-            without_refund.order = reports.journal[1].order;
+            let mut without_refund = reports.journal[6].clone();
+            without_refund.order = reports.journal[3].order;
             without_refund.lines[0].corrected = 0;
             reports.journal.push(without_refund);
         });

@@ -34,8 +34,8 @@ mod tests {
 
     #[test]
     fn rejects_a_missing_or_repeated_movement() {
-        rejects("journal_sums", |_, reports| drop(reports.journal.remove(2)));
-        rejects("journal_sums", |_, reports| reports.journal.push(reports.journal[2].clone()));
+        rejects("journal_sums", |_, reports| drop(reports.journal.remove(4)));
+        rejects("journal_sums", |_, reports| reports.journal.push(reports.journal[4].clone()));
     }
 
     #[test]

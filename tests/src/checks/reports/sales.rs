@@ -1,5 +1,5 @@
-//! Sales by period and by item equal the sums of a full scan. A return counts at its own time, or at its order's if it
-//! is older than the journal. A channel's order counts at its first price, which only the journal has.
+//! Sales by period and by item equal the sums of a full scan. A return counts at its own time. A channel's order counts
+//! at its first price, which only the journal has.
 
 use std::{
     cmp::Reverse,
@@ -45,14 +45,11 @@ pub(super) fn check(_: &OfficeHistory, reports: &Reports) -> anyhow::Result<usiz
         for line in &details.order.lines {
             add(details.order.time_ms, line.item_number, line.unit_cost, line.quantity, 0);
         }
-        // Only an order from before the journal has undated returns, and it has one price for each item.
-        let costs: BTreeMap<_, _> = details.order.lines.iter().map(|line| (line.item_number, line.unit_cost)).collect();
-        for (item, cost) in costs {
+        for item in details.order.lines.iter().map(|line| line.item_number) {
             let returned =
                 details.returned.iter().find(|back| back.item_number == item).map_or(0, |back| back.quantity);
-            let undated = returned.checked_sub(dated.get(&(Some(details.order.id), item)).copied().unwrap_or(0));
-            let undated = undated.with_context(|| format!("the journal has more returns than {details:?}"))?;
-            add(details.order.time_ms, item, cost, 0, undated);
+            let units = dated.get(&(Some(details.order.id), item)).copied().unwrap_or(0);
+            ensure!(units == returned, "the journal takes back {units} of {details:?}");
         }
     }
     check_refunds(reports)?;
@@ -121,10 +118,11 @@ mod tests {
         rejects("sales", |_, reports| reports.sales.periods[0].sold.amount += 1);
         rejects("sales", |_, reports| reports.sales.items[0].totals.returned.units -= 1);
         rejects("sales", |_, reports| reports.sales.items.clear());
+        rejects("sales", |_, reports| reports.orders[0].returned[0].quantity += 1);
         rejects("sales", |_, reports| reports.sales.items[0].refunded = 1);
         rejects("sales", |_, reports| reports.sales.refunded = vec![0, 1]);
         rejects("sales", |_, reports| reports.sales.items[0].corrected = 0);
         rejects("sales", |_, reports| reports.sales.corrected.reverse());
-        rejects("sales", |_, reports| reports.journal[2].time_ms = reports.journal[1].time_ms);
+        rejects("sales", |_, reports| reports.journal[4].time_ms = reports.journal[3].time_ms);
     }
 }

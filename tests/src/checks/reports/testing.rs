@@ -31,18 +31,20 @@ fn order(revision: u64, id: u128) -> OrderDetails {
     OrderDetails::new(order.into(), Buyer::default(), vec![Line { item_number: 1, quantity: 1 }])
 }
 
-/// The first order and its return are older than the journal, and it is erased. The second is returned in the next
-/// period. The third is a channel's, which has lowered its price from 12.
+/// The first order is returned at once, and it is erased. The second is returned in the next period. The third is a
+/// channel's, which has lowered its price from 12.
 pub fn correct() -> (OfficeHistory, Reports) {
     let mut journal = vec![
-        entry(5, EntryKind::Opening, None, 9),
+        entry(1, EntryKind::Opening, None, 10),
+        entry(2, EntryKind::Order, Some(1), -2),
+        entry(3, EntryKind::Return, Some(1), 1),
         entry(6, EntryKind::Order, Some(2), -2),
         entry(12, EntryKind::Return, Some(2), 1),
         entry(13, EntryKind::Order, Some(3), -2),
         entry(14, EntryKind::Correction, Some(3), 0),
     ];
-    journal[3].lines[0].unit_cost = 12;
-    journal[4].lines[0].corrected = -4;
+    journal[5].lines[0].unit_cost = 12;
+    journal[6].lines[0].corrected = -4;
     let mut orders = vec![order(2, 1), order(6, 2), order(13, 3)];
     orders[0].erased = true;
     orders[2].returned.clear();

@@ -35,10 +35,7 @@ impl<'a> Times<'a> {
         let plain = history.writes.iter().filter_map(|write| Some((write.start, write.end, write.decided_at()?)));
         let (mut answered, mut sent): (Vec<_>, Vec<_>) =
             plain.map(|(start, end, revision)| ((end, revision), (start, revision))).unzip();
-        // `upgrade-required` needs no log entry, so it also comes while the store takes no writes and its time stands
-        // still.
-        let is_logged = |asked: &&Asked| asked.is_decided() && !asked.was_refused("upgrade-required");
-        for asked in history.selling.asked.iter().filter(is_logged) {
+        for asked in history.selling.asked.iter().filter(|asked| asked.is_decided()) {
             let Some(revision) = asked.revision else { continue };
             answered.push((asked.end, revision));
             // The others may be answered with what an earlier request did.
@@ -126,15 +123,16 @@ mod tests {
     use crate::history::selling::Reply;
 
     #[test]
-    fn only_responses_that_need_an_entry_show_that_the_time_went_on() {
+    fn only_decided_requests_show_that_the_time_went_on() {
         let (from, to) = (Duration::from_secs(5), Duration::from_secs(13));
-        let may_lack = |code: &str| {
+        let may_lack = |reply: Reply| {
             let (mut history, _) = correct();
             for asked in history.selling.asked.iter_mut().filter(|asked| (from..to).contains(&asked.start)) {
-                asked.reply = Reply::Refused(code.to_owned(), None);
+                asked.reply = reply.clone();
             }
             Times::of(&history).may_lack(from, to)
         };
-        assert_eq!(["out-of-stock", "upgrade-required"].map(may_lack), [Duration::ZERO, to - from]);
+        let refused = Reply::Refused("out-of-stock".to_owned(), None);
+        assert_eq!([refused, Reply::Undone].map(may_lack), [Duration::ZERO, to - from]);
     }
 }

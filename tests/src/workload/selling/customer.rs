@@ -1,6 +1,6 @@
 //! A customer who holds, buys, returns and cancels: sends requests, interprets the answers and records them.
 
-use std::{collections::BTreeSet, io};
+use std::io;
 
 use serde::Deserialize;
 use tokio::time::Instant;
@@ -193,15 +193,15 @@ fn read_reply(asked: &Asked, answer: &Answer) -> Option<Reply> {
         (_, 404 | 409) => {
             let Problem { r#type: code, item_number } = serde_json::from_slice(&answer.body).ok()?;
             let code = code.rsplit('/').next().unwrap_or_default().to_owned();
-            refusals(asked).contains(code.as_str()).then_some(Reply::Refused(code, item_number))
+            refusals(asked).contains(&code.as_str()).then_some(Reply::Refused(code, item_number))
         }
         _ => None,
     }
 }
 
 /// The codes with which the store may refuse a request.
-fn refusals(asked: &Asked) -> BTreeSet<&'static str> {
-    let codes: &[&str] = match &asked.ask {
+fn refusals(asked: &Asked) -> &'static [&'static str] {
+    match &asked.ask {
         Ask::Hold(..) => {
             &["out-of-stock", "price-changed", "limit-reached", "cancelled", "no-such-hold", "already-bought"]
         }
@@ -217,6 +217,5 @@ fn refusals(asked: &Asked) -> BTreeSet<&'static str> {
             (false, Some(_)) => &["stock-changed", "below-held"],
         },
         Ask::Cancel | Ask::SetCost(..) | Ask::SetLimit(..) => &[],
-    };
-    codes.iter().copied().chain(asked.needs_newest_level().then_some("upgrade-required")).collect()
+    }
 }

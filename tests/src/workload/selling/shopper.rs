@@ -46,8 +46,6 @@ pub(super) struct Shopper {
     pub items: Vec<Item>,
     /// How long a hold lasts.
     pub seconds: u64,
-    /// Whether some holds are replaced.
-    pub replaces: bool,
     pub later: BTreeMap<(Instant, Uuid), (Plan, Asked)>,
     /// Whether the limit is set.
     pub limited: Arc<AtomicBool>,
@@ -112,7 +110,6 @@ impl Shopper {
             14..18 => self.plan(soon, Plan::Extend, held),
             18..21 => self.all_at_once(&held, [Ask::BuyHold, Ask::BuyHold, Ask::BuyHold]).await,
             21..23 => self.all_at_once(&held, [Ask::BuyHold, Ask::Release, Ask::BuyHold]).await,
-            _ if !self.replaces => {}
             23..27 => self.plan(Duration::ZERO, Plan::Replace, held),
             27..31 => self.plan(soon, Plan::Replace, held),
             31 => self.plan(lasts + Duration::from_secs_f64(late), Plan::Replace, held),

@@ -36,7 +36,7 @@ pub(super) async fn run(mut client: Customer, mut rng: StdRng, item: Item, stop:
         if let Some(previous) = previous.filter(|_| rng.random_ratio(1, 4)) {
             client.repeat(&previous).await;
         }
-        previous = (asked.is_decided() && !asked.was_refused("upgrade-required")).then(|| asked.clone());
+        previous = asked.is_decided().then(|| asked.clone());
         client.history.selling.asked.push(asked);
     }
     client.finish()
