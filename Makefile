@@ -55,8 +55,8 @@ ONLY ?=
 SUITE ?=
 # Some stages of `make release-check`, separated by spaces, to run even if they have passed.
 STAGES ?=
-# The commit of the release that `make test-upgrade` starts from.
-FROM ?= 8f07379
+# The commit of the release that `make test-upgrade` starts from: 04c470fa for 1.2.0. Default: the newest release.
+FROM ?=
 # A folder of built programs, for `make test-systemd` and `make test-kubernetes`. Default: build them.
 PROGRAMS ?=
 # For `make test-systemd`: the release that is upgraded, 1.2.0 or later. Default: the newest.
@@ -170,11 +170,8 @@ restore: build ## prepares a backup, which the next make up restores; first run 
 	@if [ -z '$(BACKUP)' ]; then echo 'name a backup: make restore BACKUP=backups/...' >&2; exit 1; fi
 	@$(BUILT)/cluster-config $(layout) restore --from $(BUILT) '$(BACKUP)'
 
-# A build would delay the rescue, so it is made only for a cluster whose programs lack the command.
 rescue: ## makes the store sell again after its replicas have halted, or most disks are lost; run it again to resume [FORCE=yes]
-	@if [ ! -x $(INSTALLED) ]; then echo 'no cluster here: run make up first' >&2; exit 1; fi
-	@if $(INSTALLED) rescue --help >/dev/null 2>&1; then $(INSTALLED) $(layout) rescue $(force); \
-	else $(MAKE) --no-print-directory build && $(BUILT)/cluster-config $(layout) rescue --from $(BUILT) $(force); fi
+	$(installed) rescue $(force)
 
 ##@ Try failures
 pause: ## freezes a node (SIGSTOP) [NODE=...]
@@ -235,7 +232,7 @@ test-full: tools ## runs the other tests: long fault and browser suites, hosts, 
 test-rules: tools ## runs only the tests of the rules [ONLY=part_of_a_name]
 	@$(CARGO) test --locked --quiet -p catalog-rules --lib -- $(ONLY)
 
-test-upgrade: tools ## tests a rolling upgrade from the real programs of an earlier release [FROM=8f07379]
+test-upgrade: tools ## tests rolling upgrades from the real programs of the newest release, or the upgrade from 1.2.0 [FROM=04c470fa]
 	@$(tests) upgrade '$(FROM)'
 
 .PHONY: test-arm64 test-systemd test-kubernetes release-check

@@ -21,7 +21,7 @@ jobs:
     steps:
       - uses: actions/checkout@v6
         with:
-          # The upgrade tests build earlier releases from their commits.
+          # The upgrade tests build the newest release from its commit.
           fetch-depth: 0
           persist-credentials: false
 
@@ -40,7 +40,7 @@ jobs:
         run: |
           "$CONDA/bin/conda" create --quiet --yes --prefix "$RUNNER_TEMP/micromamba" --override-channels --channel conda-forge micromamba
 
-      # RocksDB, compiled dependencies, earlier releases and test tools.
+      # RocksDB, compiled dependencies, the newest release and test tools.
       - uses: actions/cache@v5
         with:
           path: ~/.cache/catalog-store

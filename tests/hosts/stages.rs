@@ -171,7 +171,7 @@ fn the_release_check_depends_on_what_it_runs_and_not_on_the_rest() {
         ("faults", "tests/src/checks/", "docs/"),
         ("faults-secure", "tests/src/faults/", "README.md"),
         ("mutants", "tests/faults/", "tests/page/"),
-        ("from-1.4.0", "tests/e2e/upgrades/", "frontend/page/"),
+        ("from-1.2.0", "tests/e2e/upgrades/", "frontend/page/"),
         ("ci-test", "docs/guides/", "run/"),
         ("ci-long", "frontend/page/", "docs/guides/"),
         ("new-clone", "tests/e2e/", "tests/deploy/"),

@@ -13,8 +13,8 @@ use std::{
 use anyhow::{Context, anyhow, bail, ensure};
 use local_cluster::launch::BINARIES;
 
-/// The client programs of earlier releases, which tests expect beside the servers.
-const EXAMPLES: [&str; 2] = ["client_program", "client_1_0"];
+/// The client program that tests expect beside the servers.
+const EXAMPLE: &str = "released_client";
 
 /// The folder of the programs: `CATALOG_STORE_BIN`, which `make` sets, or else cargo's, after it has been brought up to
 /// date.
@@ -36,12 +36,10 @@ fn build_programs() -> anyhow::Result<PathBuf> {
     // Unlike `eprintln!`, this is not captured.
     writeln!(std::io::stderr(), "building the servers that the tests run, in {}", folder.display())?;
     let programs = BINARIES.iter().chain(&["cluster-config", "catalogctl"]).map(|name| format!("--bin={name}"));
-    let targets = Vec::from_iter(programs.chain(EXAMPLES.map(|name| format!("--example={name}"))));
+    let targets = Vec::from_iter(programs.chain([format!("--example={EXAMPLE}")]));
     build(env!("CARGO_MANIFEST_DIR").as_ref(), folder, &targets)?;
-    for name in EXAMPLES {
-        // It exists from the second run on.
-        let _ = symlink(Path::new("examples").join(name), folder.join(name));
-    }
+    // The link exists from the second run on.
+    let _ = symlink(Path::new("examples").join(EXAMPLE), folder.join(EXAMPLE));
     Ok(folder.to_owned())
 }
 
