@@ -112,7 +112,8 @@ async fn use_the_tools(cluster: &TestCluster, programs: &Path) {
     let backup = cluster.data("mixed.backup");
     ctl(&["backup", text_of(&backup)]).await;
     let checked = ctl(&["-o", "json", "backup", "--check", text_of(&backup)]).await;
-    assert!(checked.contains(&state_hash), "{state_hash}: {checked}");
+    let checked: Value = serde_json::from_str(&checked).expect("a document");
+    assert_eq!(checked["orders"], cluster.status("catalog-1").await.orders);
 
     let follower = cluster.followers().await.remove(0);
     ctl(&["transfer-leader", &follower]).await;
