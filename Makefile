@@ -59,8 +59,6 @@ STAGES ?=
 FROM ?=
 # A folder of built programs, for `make test-systemd` and `make test-kubernetes`. Default: build them.
 PROGRAMS ?=
-# For `make test-systemd`: the release that is upgraded, 1.2.0 or later. Default: the newest.
-RELEASE ?=
 # For `make bench`: samples per figure (3, or 9 for ONLY=page), each of SECONDS (3), and the number of failovers (20).
 ROUNDS ?=
 TIMES ?=
@@ -239,8 +237,8 @@ test-upgrade: tools ## tests rolling upgrades from the real programs of the newe
 test-arm64: tools ## cross-builds the programs for arm64, and tests them under qemu-user; needs x86-64 and micromamba [ONLY=part_of_a_name]
 	@$(tests) arm64
 
-test-systemd: $(if $(PROGRAMS),,build) ## tests the Debian package under a real systemd; needs root and micromamba [PROGRAMS=FOLDER ONLY=units,by-hand,go-live,one-machine,access,recovery,rescue,upgrade,verdict SEED=1 RELEASE=1.4.0]
-	@ONLY='$(ONLY)' SEED='$(SEED)' RELEASE='$(RELEASE)' tests/deploy/systemd '$(or $(PROGRAMS),$(BUILT))'
+test-systemd: $(if $(PROGRAMS),,build) ## tests the Debian package under a real systemd; needs root and micromamba [PROGRAMS=FOLDER ONLY=units,by-hand,go-live,one-machine,access,recovery,rescue,upgrade,verdict SEED=1]
+	@ONLY='$(ONLY)' SEED='$(SEED)' tests/deploy/systemd '$(or $(PROGRAMS),$(BUILT))'
 
 test-kubernetes: $(if $(PROGRAMS),,build) ## tests the Helm chart on a real Kubernetes; needs root, Docker and micromamba [PROGRAMS=FOLDER]
 	@tests/deploy/kubernetes '$(or $(PROGRAMS),$(BUILT))'
