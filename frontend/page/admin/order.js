@@ -33,14 +33,10 @@ const unitsKept = (order) => unitsIn(order.lines) - unitsIn(order.returned);
 const summary = (units, amount, { currency }) => `${many(units, "unit")} worth ${money(amount, currency)}`;
 
 /** @param {Order} order */
-async function cancelOrder(order) {
+function cancelOrder(order) {
   const reason = reasonField("ordered twice");
   const out = order.fulfilment ? unitsIn(goodsOf(order, order.lines)) - unitsIn(goodsOf(order, order.returned)) - unitsIn(order.to_ship) : 0;
   const shipped = choiceField("restock_shipped", `The ${many(out, "shipped unit")}`, [["no", "Not back"], ["yes", "Back on the shelf"]], "Say whether the shipped units are back.");
-  // Send `restock_shipped: true` only with `strict_stock`. Other stores restock by default, and may be too old to
-  // accept the field.
-  const isStrict = out > 0 && (await get("/v1/shop").then((shop) => shop.strict_stock, () => true));
-  const answer = () => (shipped.read() === "no" ? { restock_shipped: false } : isStrict && { restock_shipped: true });
   openForm({
     title: `Cancel order ${orderName(order)}?`,
     intro: `This ${out ? "cancels" : "puts"} ${summary(unitsKept(order), netOf(order), order)}${out ? "" : " back into stock"}, and cannot be undone. Refund the money with your payment provider.`,
@@ -49,7 +45,7 @@ async function cancelOrder(order) {
     dismiss: "Keep order",
     isDestructive: true,
     write: () => {
-      const body = { ...valuesOf([reason]), ...(out && answer()) };
+      const body = { ...valuesOf([reason]), ...(out && { restock_shipped: shipped.read() === "yes" }) };
       const write = { method: "POST", path: `/v1/orders/${order.id}/cancel`, body, done: `Cancelled order ${orderName(order)}.` };
       return checkUnchanged(order, REFUNDS, RETURNS, SHIPMENTS).then(() => write);
     },

@@ -11,7 +11,6 @@ import { linesOf, orderName, unitsIn } from "./purchases.js";
 import { get } from "./requests.js";
 import { scanInto } from "./scan/routing.js";
 import { missingUnits } from "./waiting-orders.js";
-import { DAMAGE_UNRECORDED } from "./warnings.js";
 
 /** @typedef {import("./types.js").Order} Order */
 /** @typedef {import("./types.js").Location} Location */
@@ -63,10 +62,8 @@ const ALL_PARTS = "*";
  * @returns {import("./writes.js").Write}
  */
 export function shipmentWrite(order, body, from) {
-  const isSplit = order.to_ship?.some(({ location }) => location !== from);
-  const olderBodies = [{ ...body, from }, ...(from ? [{ ...(isSplit && { location: from }), ...body }] : [])];
   const done = `Shipped ${many(unitsIn(body.lines), "unit")} of order ${orderName(order)}.`;
-  return { method: "POST", path: `/v1/orders/${order.id}/shipments`, body: { ...body, from, if_shipped: unitsIn(order.shipped) }, olderBodies, done };
+  return { method: "POST", path: `/v1/orders/${order.id}/shipments`, body: { ...body, from, if_shipped: unitsIn(order.shipped) }, done };
 }
 
 const CHANGED = "Not saved: some of these units were shipped or taken back in the meantime. Close this form and check the order.";
@@ -93,7 +90,7 @@ export function shipOrder(order, locations, packersLocation) {
     write: () => {
       if (isSplit && !part.read()) invalid("Choose which location’s part you ship.");
       const write = shipmentWrite(order, { lines: units.read(), ...valuesOf([...options, reference]) }, origin());
-      // Check for changes first: the store's own check detects only other shipments, and only from feature level 10.
+      // Check for changes first: the store's own check detects only other shipments.
       return get(`/v1/orders/${order.id}`, { read: "linearizable" }).then((now) => (packingState(now) === packingState(order) ? write : invalid(CHANGED)));
     },
     explain: ({ code, facts }) => {
@@ -127,9 +124,8 @@ export function reallocate(order, locations) {
       const done = `${locationName(locations, values.to)} now ships ${many(unitsIn(lines), "unit")} of order ${orderName(order)}.`;
       const path = `/v1/orders/${order.id}/reallocations`;
       const body = { ...values, lines, restock: values.restock === "yes" };
-      if (body.restock) return { method: "POST", path, body, done };
-      const missing = values.restock === "no";
-      return { method: "POST", path, body: { ...body, missing }, olderBodies: [body], olderWarning: missing ? undefined : DAMAGE_UNRECORDED, done };
+      const missing = body.restock ? undefined : values.restock === "no";
+      return { method: "POST", path, body: { ...body, missing }, done };
     },
     explain: ({ code, facts }) => (code === "below-zero" ? tooFew(locations, facts) : undefined),
   });

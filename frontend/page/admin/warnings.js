@@ -9,10 +9,6 @@ import { button } from "./widgets.js";
 /** The most warnings shown at once. An import can produce a warning for every row. */
 const MAX_SHOWN = 5;
 
-/** Below level 11, the store takes written-off units of an item that owes units as missing, and keeps its shelf. */
-export const DAMAGE_UNRECORDED = "until its upgrade is finished, the store cannot tell damaged units from missing ones."
-  + " If one of these items had owed units, count it";
-
 /**
  * The warnings that have not been dismissed, keyed by their text.
  * @type {Map<string, Warning>}

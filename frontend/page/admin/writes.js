@@ -7,7 +7,7 @@ import { tokenForClick } from "../token.js";
 import { isolateQuoted } from "./format.js";
 import { patch, refreshPanels } from "./live.js";
 import { warningsOfWrite } from "./order-warnings.js";
-import { Problem, isTooOld, readFrom, retrying } from "./requests.js";
+import { Problem, readFrom, retrying } from "./requests.js";
 import { showWarnings, warningsOfWithdrawal } from "./warnings.js";
 import { button, toast } from "./widgets.js";
 
@@ -16,9 +16,6 @@ import { button, toast } from "./widgets.js";
  * @property {string} method
  * @property {string} path
  * @property {object} [body]
- * @property {object[]} [olderBodies] fallback bodies, tried in order if the store rejects `body` because its upgrade is
- *   not finished
- * @property {string} [olderWarning] what the user must know if a fallback body was saved
  * @property {string} done the success message for the user
  * @property {string} [nonce] makes this a write of its own, although an unconfirmed one has the same request
  */
@@ -91,21 +88,14 @@ export const isUncertain = ({ isTransient, code }) => isTransient || NOT_FINAL.i
  * Sends a write without retrying transient errors, and throws a `Problem` if the write fails.
  * @type {(write: Omit<Write, "done">, key: string) => Promise<any>}
  */
-export async function attempt({ method, path, body, olderBodies = [], olderWarning }, key) {
+export async function attempt({ method, path, body }, key) {
   for (;;) {
     const answer = await tryOnce(path, { method, body, key }).catch((error) => (error instanceof TokenNeeded ? error : null));
     if (answer instanceof TokenNeeded) {
       if (await tokenForClick(answer)) continue;
       throw new Problem({ status: answer.problem.status, data: answer.problem });
     }
-    if (!answer || answer.status >= 300) {
-      const problem = new Problem(answer);
-      const [older, ...rest] = olderBodies;
-      if (!older || !isTooOld(problem)) throw problem;
-      const data = await attempt({ method, path, body: older, olderBodies: rest }, key);
-      if (olderWarning) showWarnings([{ code: problem.code, detail: olderWarning }]);
-      return data;
-    }
+    if (!answer || answer.status >= 300) throw new Problem(answer);
     readFrom(answer.revision ?? 0);
     showWarnings([...warningsOfWrite(answer.data), ...warningsOfWithdrawal(path, answer.headers)]);
     return answer.data;
@@ -119,7 +109,9 @@ export async function attempt({ method, path, body, olderBodies = [], olderWarni
  * @returns {Promise<any>} the body of the response
  */
 export async function send(write) {
-  const earlier = pending.find((other) => JSON.stringify(other.write) === JSON.stringify(write));
+  // Compare only these fields, because a write in the browser's storage can have others.
+  const identityOf = (/** @type {Write} */ { method, path, body, done, nonce }) => JSON.stringify([method, path, body, done, nonce]);
+  const earlier = pending.find((other) => identityOf(other.write) === identityOf(write));
   const entry = earlier ?? { write, key: newKey(), at: Date.now() };
   if (Date.now() - entry.at > RETRY_WITHIN_MS) {
     throw new Unconfirmed("This change is too old to repeat safely. Check whether it took effect, then dismiss its notice.");

@@ -123,20 +123,14 @@ async fn another_store_at_the_same_address_is_offered_no_undo() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_change_from_before_the_end_of_an_upgrade_is_undone_after_it() {
-    for level in ["6", "7"] {
-        let Some(browser) = browser("admin-undo-upgrade").await else { return };
-        let (cluster, ()) = TestCluster::start_after("admin-undo-upgrade", mugs(), |cluster| {
-            cluster.override_start("catalog-1", |start| {
-                start.environment.push(("CATALOG_TEST_NEWEST_LEVEL".into(), level.into()));
-            });
-        })
-        .await;
-        let admin = Admin::new(browser, cluster);
-        preview_a_rise(&admin).await;
-        confirm(&admin).await;
-        admin.cluster.finish_upgrade().await.unwrap();
-        admin.reload().await;
-        undo(&admin, "Undone: 5 items.").await;
-        assert_eq!(prices(&admin).await, json!([1000, 1000, 1000, 1000, 1000]));
-    }
+    let Some(browser) = browser("admin-undo-upgrade").await else { return };
+    let earlier = |cluster: &TestCluster| cluster.set_earlier("catalog-1", true);
+    let (cluster, ()) = TestCluster::start_after("admin-undo-upgrade", mugs(), earlier).await;
+    let admin = Admin::new(browser, cluster);
+    preview_a_rise(&admin).await;
+    confirm(&admin).await;
+    admin.cluster.finish_upgrade().await.unwrap();
+    admin.reload().await;
+    undo(&admin, "Undone: 5 items.").await;
+    assert_eq!(prices(&admin).await, json!([1000, 1000, 1000, 1000, 1000]));
 }

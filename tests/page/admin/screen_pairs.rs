@@ -1,10 +1,8 @@
 //! The scan screen, the product form and packing, across a restore and during an upgrade.
 
 use serde_json::{Value, json};
-use tests::TestCluster;
 
 use super::{Admin, VIEW, basket, products::empty_store, scan::RESULT};
-use crate::browser::browser;
 
 const VERDICT: &str = ".station:not([aria-busy]) .verdict";
 
@@ -12,16 +10,9 @@ fn item(title: &str, sku: &str) -> Value {
     json!({"title": title, "topic": "Home", "cost": 900, "quantity": 3, "sku": sku})
 }
 
-/// Starts a store with shipments and three mugs. `level` keeps its upgrade unfinished.
-pub(super) async fn start(name: &str, level: Option<&str>) -> Option<Admin> {
-    let browser = browser(name).await?;
-    let (cluster, ()) = TestCluster::start_after(name, empty_store(), |cluster| {
-        cluster.override_start("catalog-1", |start| {
-            start.environment.extend(level.map(|level| ("CATALOG_TEST_NEWEST_LEVEL".into(), level.into())));
-        });
-    })
-    .await;
-    let admin = Admin::new(browser, cluster);
+/// Starts a store with shipments and three mugs.
+pub(super) async fn start(name: &str) -> Option<Admin> {
+    let admin = Admin::start(name, empty_store()).await?;
     admin.patch("/v1/shop", json!({"currency": "EUR", "shipments": true})).await;
     admin.post("/v1/items", item("Mug", "MUG")).await;
     Some(admin)
@@ -29,7 +20,7 @@ pub(super) async fn start(name: &str, level: Option<&str>) -> Option<Admin> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn screens_that_were_open_during_a_restore_change_nothing_else() {
-    let Some(admin) = start("screens-restore", None).await else { return };
+    let Some(admin) = start("screens-restore").await else { return };
     let backup = admin.cluster.data("shop.backup");
     admin.cluster.ctl(&["backup", backup.to_str().unwrap()]).await;
     admin.post("/v1/items", item("Teapot", "POT")).await;
@@ -54,28 +45,19 @@ async fn screens_that_were_open_during_a_restore_change_nothing_else() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_screens_work_before_an_upgrade_is_finished() {
-    let Some(admin) = start("screens-upgrade", Some("8")).await else { return };
-    admin.visit("items/1", "Mug").await;
-    admin.choose("Edit").await;
-    admin.fill("cost", "12").await;
-    admin.save().await;
-    let order = admin.post("/v1/orders", basket("ada", 1, 1)).await;
-    assert_eq!(order["total"], 1200);
-    admin.visit("pack/next", "Ship and next").await;
-    admin.sees(VIEW, "Mug").await;
-    admin.choose("Ship and next").await;
-    admin.sees(VIEW, "You shipped 1 parcel.").await;
-
-    // Owed units need the next level. The count must wait in the draft, and not be lost.
+async fn a_count_that_needs_a_finished_upgrade_stays_in_the_draft() {
+    let Some(admin) = start("screens-upgrade").await else { return };
     admin.create("/v1/orders", basket("bob", 1, 2)).await;
     admin.visit("count", "Mug").await;
+    let refuse = "window.realFetch = fetch;
+        window.fetch = async (url, options) => url.startsWith('/v1/stock:batch')
+          ? Response.json({type: '/problems/upgrade-required'}, {status: 409}) : realFetch(url, options);";
+    admin.script(refuse).await;
     admin.scan_all(&["MUG", "CMD.SAVE"]).await;
-    admin.answers("More units are held or still to ship", "Record them as owed").await;
     admin.sees(RESULT, "upgrade").await;
     admin.has_lines("1:1").await;
-    assert_eq!(admin.get("/v1/items/1/stock").await["on_shelf"], 2);
-    admin.cluster.finish_upgrade().await.unwrap();
+    assert_eq!(admin.get("/v1/items/1/stock").await["on_shelf"], 3);
+    admin.script("window.fetch = realFetch").await;
     admin.scan("CMD.SAVE").await;
     admin.answers("More units are held or still to ship", "Record them as owed").await;
     admin.sees(RESULT, "Saved.").await;
@@ -85,7 +67,7 @@ async fn the_screens_work_before_an_upgrade_is_finished() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_scanned_delivery_goes_to_those_who_wait() {
-    let Some(admin) = start("screens-waiting", None).await else { return };
+    let Some(admin) = start("screens-waiting").await else { return };
     admin.create("/v1/holds", basket("ada", 1, 3)).await;
     for customer in ["bob", "cy"] {
         let mut place = basket(customer, 1, 2);

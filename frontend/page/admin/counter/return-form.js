@@ -10,7 +10,6 @@ import { REFUNDS, SHIPMENTS, checkUnchanged } from "../order-changes.js";
 import { newWarningRemark } from "../order-warnings.js";
 import { lineOf } from "../packing/parcels.js";
 import { orderName, returnedTotal, unitsIn } from "../purchases.js";
-import { DAMAGE_UNRECORDED } from "../warnings.js";
 import { button, toast } from "../widgets.js";
 import { openLineForm } from "./line-form.js";
 import { newOrder } from "./new-order.js";
@@ -87,12 +86,9 @@ export function returnItems(order, locations) {
     const { missing, ...values } = valuesOf(options);
     // The store itself checks for other returns, by `if_returned`.
     await checkUnchanged(order, REFUNDS, SHIPMENTS);
-    const plain = { lines: chosen, ...values };
-    const guarded = { ...plain, if_returned: unitsIn(order.returned) };
-    const olderBodies = missing === undefined ? [plain] : [guarded, plain];
+    const body = { lines: chosen, ...values, if_returned: unitsIn(order.returned), missing };
     const done = `Returned items from order ${orderName(order)}.`;
-    const olderWarning = missing === false ? DAMAGE_UNRECORDED : undefined;
-    return { method: "POST", path: `/v1/orders/${order.id}/returns`, body: { ...guarded, missing }, olderBodies, olderWarning, done };
+    return { method: "POST", path: `/v1/orders/${order.id}/returns`, body, done };
   };
   openLineForm(lines.entry, sums, {
     title: `Return items of order ${orderName(order)}`,

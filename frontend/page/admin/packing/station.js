@@ -330,7 +330,7 @@ export class Station {
   /** @type {(form: ParcelForm, parcel: Parcel) => Promise<void>} */
   async #send(form, { order, location, lines }) {
     this.#say(`Shipping order ${orderName(order)}…`);
-    // Check for changes first: the store's own check detects only other shipments, and only from feature level 10.
+    // Check for changes first: the store's own check detects only other shipments.
     await this.#refuseIfChanged(form);
     const write = shipmentWrite(order, { lines, reference: this.#label || undefined }, this.#locations.length ? location : undefined);
     /** @type {Order} */

@@ -34,7 +34,7 @@ export function readChanges(rows, { title, shared, table }, more) {
     const options = optionsOf(row);
     const wanted = { ...own[index], options: row.choice.size ? options : null };
     if (!item) {
-      // Omit default values: until an upgrade is finished, the store rejects a new boolean field even at its default.
+      // Omit what a new item has by default: empty fields, and boolean fields that are on.
       const isGiven = (/** @type {[string, unknown]} */ [, value]) => value !== null && value !== true;
       const values = Object.entries({ title: variantTitle(title, options), ...inherited, ...wanted }).filter(isGiven);
       return withinLimits({ row, values: Object.fromEntries(values) });

@@ -1,6 +1,6 @@
 //! Builds the single request that saves a product, after comparing the edits with the store's current state. Each
 //! change includes the values that it replaces, so the store refuses to overwrite somebody else's edit. The comparison
-//! here shows the user the conflicting values. Below feature level 10, it is also the only conflict check for a batch.
+//! here shows the user the conflicting values.
 
 import { newKey } from "../../api.js";
 import { many } from "../../dom.js";
@@ -93,9 +93,11 @@ export class Saving {
     // Each batch row needs a key. An update must not use a new variant's SKU as its key, because the row would then
     // overwrite any other item with that SKU.
     const keyOf = (/** @type {Change} */ { row, values }) => (row.item ? { item_number: row.item.item_number } : (isUpdate || !values.sku) && { source_id: `admin:${newKey()}` });
-    const unguarded = { existing: isUpdate ? "update" : "refuse", items: changes.map((change) => ({ ...keyOf(change), ...change.values })) };
-    const items = changes.map(({ row: { item }, values }, index) => ({ ...unguarded.items[index], if_unchanged: item && this.#replaced(item, values) }));
-    return { method: "POST", path: "/v1/items:batch", body: { ...unguarded, items }, olderBodies: isUpdate ? [unguarded] : [] };
+    const items = changes.map((change) => {
+      const { row: { item }, values } = change;
+      return { ...keyOf(change), ...values, if_unchanged: item && this.#replaced(item, values) };
+    });
+    return { method: "POST", path: "/v1/items:batch", body: { existing: isUpdate ? "update" : "refuse", items } };
   }
 
   /**

@@ -4,11 +4,11 @@ use reqwest::Method;
 use serde_json::json;
 
 use super::OUTCOME;
-use crate::admin::{Admin, VIEW, basket, screen_pairs::start};
+use crate::admin::{VIEW, basket, screen_pairs::start};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_return_does_not_restock_units_that_were_shipped_while_its_form_was_open() {
-    let Some(admin) = start("admin-return-shipped", None).await else { return };
+    let Some(admin) = start("admin-return-shipped").await else { return };
     let postage = json!({"title": "Postage", "topic": "Fees", "cost": 400, "quantity": 9, "requires_shipping": false});
     admin.post("/v1/items", postage).await;
     let lines = json!([{"item_number": 1, "quantity": 2}, {"item_number": 2, "quantity": 1}]);
@@ -36,7 +36,7 @@ async fn a_return_does_not_restock_units_that_were_shipped_while_its_form_was_op
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_cancellation_is_refused_if_its_amount_or_its_shipped_units_are_out_of_date() {
-    let Some(admin) = start("admin-cancel-outdated", None).await else { return };
+    let Some(admin) = start("admin-cancel-outdated").await else { return };
     let order = format!("orders/{}", admin.create("/v1/orders", basket("ada", 1, 3)).await);
     let one = json!({"lines": [{"item_number": 1, "quantity": 1}]});
     admin.post(&format!("/v1/{order}/shipments"), one.clone()).await;
@@ -56,44 +56,31 @@ async fn a_cancellation_is_refused_if_its_amount_or_its_shipped_units_are_out_of
     admin.has_no_errors().await;
 }
 
-async fn is_told_to_count(admin: &Admin) {
-    admin.save().await;
-    admin.sees(".warnings", "cannot tell damaged units from missing ones").await;
-    admin.choose("Dismiss").await;
-    admin.until("!document.querySelector('.warnings .notice')").await;
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_store_at_level_10_says_that_it_cannot_record_damage() {
-    let Some(admin) = start("admin-damaged-upgrade", Some("10")).await else { return };
+async fn only_damaged_units_leave_a_shelf_that_is_short() {
+    let Some(admin) = start("admin-damaged-or-missing").await else { return };
     admin.write(Method::PUT, "/v1/locations/north", json!({})).await;
     let first = admin.create("/v1/orders", basket("ada", 1, 1)).await;
     let second = admin.create("/v1/orders", basket("bob", 1, 1)).await;
-    let third = admin.create("/v1/orders", basket("cy", 1, 1)).await;
+    admin.create("/v1/orders", basket("cy", 1, 1)).await;
     admin.write(Method::PUT, "/v1/items/1/stock", json!({"on_shelf": 1, "accept_shortage": true})).await;
     admin.patch("/v1/items/1", json!({"add_quantity": 1, "location": "north"})).await;
+    let on_main_shelf =
+        async || admin.get("/v1/items/1/stock?read=linearizable").await["locations"][0]["on_shelf"].clone();
 
     admin.visit(&format!("orders/{first}"), "To ship").await;
     admin.choose("Return items").await;
     admin.click("[name=restock]").await;
-    admin.select("missing", "no").await;
-    is_told_to_count(&admin).await;
+    admin.select("missing", "yes").await;
+    admin.save().await;
+    assert_eq!(on_main_shelf().await, 1);
 
     admin.visit(&format!("orders/{second}"), "To ship").await;
     admin.choose("Change location").await;
     admin.select("to", "north").await;
     admin.select("restock", "damaged").await;
-    is_told_to_count(&admin).await;
-
-    // Level 10 takes all such units as not found, so that answer loses nothing.
-    admin.visit(&format!("orders/{third}"), "To ship").await;
-    admin.choose("Return items").await;
-    admin.click("[name=restock]").await;
-    admin.select("missing", "yes").await;
     admin.save().await;
+    assert_eq!(on_main_shelf().await, 0);
     assert_eq!(admin.text(".warnings").await, "");
-
-    admin.visit("reports?period=today", "Discounts are summed only once the store's upgrade is finished.").await;
-    admin.visit("reports/stock", "This needs a finished upgrade.").await;
     admin.has_no_errors().await;
 }
