@@ -22,13 +22,7 @@ async function readUnsold(numbers) {
   const list = await ask(`/v1/items?numbers=${numbers}&stock=true&attributes=false`).catch(() => null);
   /** @type {(Item & {held: number})[]} */
   const items = list?.status === 200 ? list.data.items : [];
-  const unsold = new Map(items.map((item) => [item.item_number, item.quantity + item.held]));
-  // During an upgrade, older servers reject the list query, so read each item's stock separately.
-  for (const number of list?.status === 400 || list?.status === 409 ? numbers : []) {
-    const answer = await ask(`/v1/items/${number}/stock`).catch(() => null);
-    if (answer?.status === 200) unsold.set(number, answer.data.available + answer.data.held);
-  }
-  return unsold;
+  return new Map(items.map((item) => [item.item_number, item.quantity + item.held]));
 }
 
 export class Availability {

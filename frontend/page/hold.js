@@ -27,7 +27,7 @@ export function heldState({ id, lines: rows, basket, total, currency, seconds_le
   return { id, lines, total, currency, state, ticket, position, until: Date.now() + seconds_left * 1000, isOver: seconds_left === 0, wish: null };
 }
 
-/** Whether it is a place in a waiting list that has not become a hold. Older servers send no state. */
+/** Whether it is a place in a waiting list that has not become a hold. A hold in the browser's storage can lack a state. */
 export const isPlace = ({ state = "held" }) => state !== "held" && state !== "ended";
 
 export class Hold {

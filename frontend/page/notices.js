@@ -1,7 +1,7 @@
 //! Tells how an order or a hold ended, and offers what can be done about a refusal.
 
 import { byId, count, h, isolated } from "./dom.js";
-import { orderId, stateOf } from "./order-row.js";
+import { orderId } from "./order-row.js";
 import { goods, money, noun } from "./settings.js";
 import { soldLines } from "./sold.js";
 
@@ -26,7 +26,7 @@ export class Notices {
     this.clear();
     if (end.hold) return null;
     const isReleased = (end.isReleased || end.isPlace) && !end.problem && !end.order;
-    const stands = end.order && !["cancelled", "returned"].includes(stateOf(end.order));
+    const stands = end.order && !["cancelled", "returned"].includes(end.order.state);
     const place = byId(stands || isReleased ? "bought" : "refused");
     if (end.order) place.append(...thanks(end));
     else if (isReleased) place.append(h("p", {}, end.isPlace ? "You have left the waiting list." : `Nothing is on hold any more.${back()}`));
@@ -91,8 +91,7 @@ export class Notices {
       case "/problems/cancelled":
         return [say("it was cancelled")];
       case "/problems/upgrade-required":
-        if (isPlace) return [say("the shop is being upgraded, and has no waiting lists yet. Try again later")];
-        return [say("the shop is being upgraded. You can pay for the hold as it is, or let it go and hold something else")];
+        return [say("the shop is being upgraded. Try again later")];
       case "/problems/request-blocked":
         return [say("the shop cannot process this request. Please contact the shop")];
       case "/problems/too-many-holds":
@@ -137,7 +136,7 @@ function thanks({ order, source, isLate }) {
     "partly-returned": [`Bought ${what}.`, " Some have been returned since."],
     returned: ["Returned.", ` Your order of ${what} was placed, and all of it has been taken back since.`],
     cancelled: ["Cancelled.", ` Your order of ${what} was placed, and has been cancelled since.`],
-  }[stateOf(order)] ?? [`Bought ${what}.`];
+  }[order.state] ?? [`Bought ${what}.`];
   return [
     h("p", {}, h("b", {}, headline), rest),
     orderId(order.id),

@@ -19,12 +19,6 @@ const returnedBooks = (order) => sum(order.returned ?? []);
 
 const BADGES = { "partly-returned": "Partly returned", returned: "All returned", cancelled: "Cancelled" };
 
-/** The state of an order. During an upgrade, an older server may answer without one. */
-export function stateOf(order) {
-  const returned = returnedBooks(order);
-  return order.state ?? (returned === 0 ? "placed" : returned < sum(order.lines) ? "partly-returned" : "returned");
-}
-
 /** The whole id of an order, as the API and catalogctl accept it, with a button that copies it. */
 export function orderId(id) {
   const code = h("code", {}, id);
@@ -84,7 +78,7 @@ export class OrderRow {
     setText(this.refunded, order.refunded ? `${money(order.refunded, order.currency)} refunded` : "");
     this.refunded.hidden = !order.refunded;
     setText(this.total, money(order.total, order.currency));
-    setText(this.badge, BADGES[stateOf(order)] ?? "");
+    setText(this.badge, BADGES[order.state] ?? "");
     setText(this.toggle, this.#isOpen ? "Close" : "Return");
     setAttr(this.toggle, "aria-label", `${this.#isOpen ? "Close the returns" : `Return ${noun()}s`} of order ${order.id.slice(-8)}`);
     setAttr(this.toggle, "aria-expanded", String(this.#isOpen));

@@ -77,17 +77,11 @@ export class Refresher {
     const numbers = changes.map((change) => change.item_number);
     const minRevision = Math.max(...changes.map((change) => change.revision));
     const answer = await ask(`/v1/items?numbers=${numbers}&limit=${BATCH}`, { minRevision }).catch(() => null);
-    if (answer?.status === 200) {
-      /** @type {{items: Change[], revision: number}} */
-      const { items, revision } = answer.data;
-      const found = new Set(items.map((item) => item.item_number));
-      this.#onRead(items, numbers.filter((number) => !found.has(number)), revision);
-    } else if (answer?.status === 400 || answer?.data?.type === "/problems/upgrade-required") {
-      // Older servers have no more data about an item than its event contains, so use the events.
-      this.#onRead(changes, [], minRevision);
-    } else {
-      return false;
-    }
+    if (answer?.status !== 200) return false;
+    /** @type {{items: Change[], revision: number}} */
+    const { items, revision } = answer.data;
+    const found = new Set(items.map((item) => item.item_number));
+    this.#onRead(items, numbers.filter((number) => !found.has(number)), revision);
     for (const change of changes) {
       if (this.#pending.get(change.item_number) === change) this.#pending.delete(change.item_number);
     }

@@ -33,7 +33,6 @@ export class Search {
   isCut = false;
   error = "";
   #query = "";
-  #isRanked = false;
   #timer = 0;
   #asking = new AbortController();
 
@@ -52,9 +51,8 @@ export class Search {
    */
   start(text, topic, sort) {
     const { isPartial } = this.catalogue;
-    const filters = { ...(text && { q: text, match: "fuzzy" }), ...(topic && { topic }), ...(isPartial && sort && { sort }) };
+    const filters = { ...(text && { q: text, match: "fuzzy", sort: "relevance" }), ...(topic && { topic }), ...(isPartial && sort && { sort }) };
     this.#query = text || isPartial ? String(new URLSearchParams(filters)) : "";
-    this.#isRanked = Boolean(text) && !filters.sort;
     Object.assign(this, { found: new Set(), isPending: Boolean(this.#query), isCut: false, error: "" });
     this.#asking.abort();
     clearTimeout(this.#timer);
@@ -75,9 +73,7 @@ export class Search {
     const { isPartial } = this.catalogue;
     const query = `${this.#query}&attributes=${isPartial}`;
     try {
-      // Older servers reject sorting by relevance, with varying statuses, so retry unsorted after any error.
-      const ranked = this.#isRanked && (await readMatches(`${query}&sort=relevance`, signal).catch(() => null));
-      const { items, next } = ranked || (await readMatches(query, signal));
+      const { items, next } = await readMatches(query, signal);
       if (signal.aborted) return;
       if (isPartial) this.catalogue.keep(items);
       Object.assign(this, { found: new Set(items.map((item) => item.item_number)), isCut: Boolean(next), error: "" });

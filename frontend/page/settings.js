@@ -49,8 +49,6 @@ try {
 export async function loadSettings() {
   const answer = await ask("/v1/shop").catch(() => null);
   if (!answer) throw new Error("the shop cannot be reached");
-  // Older servers have no settings.
-  if (answer.status === 404 || answer.data?.type === "/problems/upgrade-required") return;
   if (answer.status !== 200) throw new Error("the shop cannot answer at the moment");
   const { name, currency, decimals, former_currencies, shipments, low_stock, image_origins } = answer.data;
   update({ name, currency, decimals, former_currencies, shipments, low_stock, image_origins });

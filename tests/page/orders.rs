@@ -10,7 +10,7 @@ use crate::{
 };
 
 /// Buys a book. The page gets no response until the order has been cancelled elsewhere.
-pub async fn buy_and_cancel_unseen(browser: &Browser) {
+async fn buy_and_cancel_unseen(browser: &Browser) {
     browser
         .script(
             "const ask = window.fetch;

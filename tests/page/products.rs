@@ -153,13 +153,4 @@ async fn the_list_sorts_and_copes_with_dead_pictures_paths_and_hebrew() {
     }
     browser.type_into("#search", "mug").await;
     lists(&browser, "5,1").await;
-    // To an older server, `relevance` is an unknown order.
-    browser
-        .script(
-            "const ask = fetch; window.fetch = (url, options) => ask(url.replace('=relevance', '=unknown'), options)",
-        )
-        .await;
-    browser.type_into("#search", "s").await;
-    lists(&browser, "1,5").await;
-    assert_eq!(browser.text("#found").await, "2 items match");
 }

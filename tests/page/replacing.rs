@@ -1,12 +1,11 @@
-//! Customers change a hold without losing it, and can shop before an upgrade is finished.
+//! Customers change a hold without losing it.
 
 use serde_json::json;
 use tests::{Options, TestCluster};
 
 use crate::{
     browser::browser,
-    holds::{HOLD, LET_GO, PAY, change, hold},
-    orders::buy_and_cancel_unseen,
+    holds::{HOLD, PAY, change, hold},
     shop::{add, lose_first_answers, open, stock},
 };
 
@@ -42,26 +41,20 @@ async fn a_hold_of_the_last_books_is_changed_in_one_step() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_page_sells_during_an_upgrade() {
-    let Some(browser) = browser("the_page_sells_during_an_upgrade").await else { return };
-    let earlier = |cluster: &TestCluster| cluster.set_earlier("catalog-1", true);
-    let (cluster, ()) = TestCluster::start_after("page-upgrade", Options::single(), earlier).await;
+async fn a_hold_stays_if_its_change_needs_a_finished_upgrade() {
+    let Some(browser) = browser("a_hold_stays_if_its_change_needs_a_finished_upgrade").await else { return };
+    let cluster = TestCluster::start("page-upgrade", Options::single()).await;
     open(&browser, &cluster).await;
-    buy_and_cancel_unseen(&browser).await;
-    browser.until_text("#refused", "all of it has been taken back").await;
-    browser.until_text(".order .badge", "All returned").await;
-    hold(&browser, &[1]).await;
-    browser.click(LET_GO).await;
-    browser.until_text("#bought", "back in your basket").await;
-    hold(&browser, &[1]).await;
+    hold(&browser, &[5, 5]).await;
+    let refuse = "window.realFetch = fetch;
+        window.fetch = async (url, options) => url === '/v1/holds'
+          ? Response.json({type: '/problems/upgrade-required'}, {status: 409}) : realFetch(url, options);";
+    browser.script(refuse).await;
     browser.click(ONE_LESS).await;
     browser.until_text("#refused", "The hold was not changed: the shop is being upgraded").await;
     browser.until(&format!("document.querySelector({ONE_LESS:?})")).await;
-    browser.click(PAY).await;
-    browser.until_text("#bought", "Bought 2 books for 100").await;
 
-    hold(&browser, &[5, 5]).await;
-    cluster.finish_upgrade().await.unwrap();
+    browser.script("window.fetch = realFetch").await;
     browser.click(ONE_LESS).await;
     browser.until_text(PAY, "Pay 30").await;
     assert_eq!(browser.text("#errors").await, "");

@@ -240,8 +240,8 @@ async function positionAfter(earlier) {
   } catch (error) {
     const code = error instanceof Problem ? error.code : "";
     if (code === "cursor-gone") return null;
-    if (!["token-needed", "not-permitted", "upgrade-required"].includes(code)) throw error;
-    // The change feed, whose cursor detects a restore, is not available. Detect a restore from the revision instead.
+    if (!["token-needed", "not-permitted"].includes(code)) throw error;
+    // This token may not read the change feed, whose cursor detects a restore. Detect a restore from the revision.
     page = { ...(await get("/v1/items", query)), next: earlier?.cursor };
   }
   const advance = earlier ? page.revision - earlier.revision : 0;

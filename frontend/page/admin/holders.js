@@ -6,7 +6,7 @@ import { may } from "./access.js";
 import { openForm } from "./dialogs.js";
 import { RETRIES, showProgress } from "./job.js";
 import { Panel } from "./live.js";
-import { get, ignoring, retrying } from "./requests.js";
+import { get, retrying } from "./requests.js";
 import { button, card, link, muted, table } from "./widgets.js";
 import { attempt } from "./writes.js";
 
@@ -58,13 +58,6 @@ function askToRelease(holder) {
   });
 }
 
-/** @type {(signal: AbortSignal) => Promise<Holder[]>} */
-async function readHolders(signal) {
-  // Holds record their token only once the store's upgrade is finished, so an older store has no summary.
-  const none = ignoring(({ code }) => ["upgrade-required", "not-found"].includes(code), { holders: [] });
-  return (await get("/v1/holds:summary", {}, signal).catch(none)).holders;
-}
-
 /** @param {import("./page-types.js").Page} page */
 export function holdersPanel(page) {
   /**
@@ -82,7 +75,7 @@ export function holdersPanel(page) {
   ];
   if (may("edit")) columns.push(["Action", releaseButton, "number"]);
   return new Panel(page, async (signal) => {
-    holders = await readHolders(signal);
+    holders = (await get("/v1/holds:summary", {}, signal)).holders;
     return [holders.some(({ by }) => by) && card("By token", null, table("Holds by token", columns, holders, ({ by }) => by ?? ""))];
   });
 }

@@ -2,7 +2,7 @@
 
 import { may } from "./access.js";
 import { PAGE_SIZE } from "./lists.js";
-import { Problem, get, getRows, ignoring, isTooOld } from "./requests.js";
+import { Problem, get, getRows } from "./requests.js";
 import { address } from "./widgets.js";
 
 /** @typedef {import("./types.js").Item} Item */
@@ -10,11 +10,8 @@ import { address } from "./widgets.js";
 /** @typedef {{rows: Item[], next: string | null, revision?: number, total?: number, exact?: Item[]}} Items */
 
 /** @type {(query: Query, signal?: AbortSignal) => Promise<Items>} */
-export async function getItems({ attributes, ...filter }, signal = undefined) {
-  const query = { stock: true, on_sale: may("read") && "any", limit: PAGE_SIZE, ...filter };
-  const lean = attributes && (await getRows("items", { ...query, attributes }, signal).catch(unlessTooOld));
-  return lean || getRows("items", query, signal);
-}
+export const getItems = (filter, signal = undefined) =>
+  getRows("items", { stock: true, on_sale: may("read") && "any", limit: PAGE_SIZE, ...filter }, signal);
 
 /** @type {(items: Item[]) => Item[]} */
 export const distinct = (items) => [...new Map(items.map((item) => [item.item_number, item])).values()];
@@ -54,13 +51,6 @@ export async function byCode(code, filter = {}, signal = undefined) {
 }
 
 /**
- * A `catch` handler that returns `null` if the replicas are too old for the request. Release 1.0.0 cannot count items,
- * search fuzzily or omit attributes.
- * @type {(error: unknown) => null}
- */
-const unlessTooOld = ignoring(isTooOld, null);
-
-/**
  * Searches for items, with exact matches of `q` first. `earlier` is a previous page with the same filters, whose count
  * and exact matches are reused.
  * @type {(query: Query, signal: AbortSignal, earlier?: Items) => Promise<Items>}
@@ -68,16 +58,15 @@ const unlessTooOld = ignoring(isTooOld, null);
 export async function findItems({ q, after, sort, attributes, limit = PAGE_SIZE, ...filter }, signal, earlier = undefined) {
   const text = String(q ?? "");
   const query = { ...filter, q, after, sort, attributes, limit };
-  const [exact, summary, fuzzy] = await Promise.all([
+  const [exact, summary, { rows, next, revision }] = await Promise.all([
     earlier?.exact ?? (text ? byCode(text, filter, signal) : []),
-    earlier ?? get("/v1/items:summary", { on_sale: may("read") && "any", ...filter, q, match: "fuzzy" }, signal).catch(unlessTooOld),
-    text ? getItems({ ...query, match: "fuzzy" }, signal).catch(unlessTooOld) : null,
+    earlier ?? get("/v1/items:summary", { on_sale: may("read") && "any", ...filter, q, match: "fuzzy" }, signal),
+    getItems({ ...query, match: text && "fuzzy" }, signal),
   ]);
-  const { rows, next, revision } = fuzzy ?? (await getItems(query, signal));
   // The server's text search and count do not understand item numbers like "#12", so return only the exact matches.
   if (text && numberIn(text) && exact.length) return { rows: exact, next: null, revision, total: exact.length, exact };
   const others = rows.filter((row) => exact.every((item) => item.item_number !== row.item_number));
-  return { rows: after ? others : [...exact, ...others], next, revision, total: summary?.total, exact };
+  return { rows: after ? others : [...exact, ...others], next, revision, total: summary.total, exact };
 }
 
 /**

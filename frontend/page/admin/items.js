@@ -55,10 +55,7 @@ export function itemsPage(page) {
   const read = productReader();
   const list = pagedList(page, {
     load: async (signal) => {
-      const wanted = { ...filter(), q: query.q, sort: sort(), after: query.after };
-      // Replicas of release 1.1.0 cannot sort by relevance, so retry unsorted. Any other error recurs in the retry.
-      const ranked = query.q && !wanted.sort && (await read({ ...wanted, sort: "relevance" }, signal).catch(() => null));
-      const found = ranked || (await read(wanted, signal));
+      const found = await read({ ...filter(), q: query.q, sort: sort() || (query.q && "relevance"), after: query.after }, signal);
       selection.show({ rows: found.rows.flatMap(({ matches }) => matches), total: found.total }, signal);
       return { ...found, summary: summary(found) };
     },

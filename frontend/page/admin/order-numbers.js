@@ -1,7 +1,7 @@
 //! Finds orders by human-readable numbers: the shop's reference, a channel's order number, or a shortened id.
 
 import { orderName, shortId } from "./purchases.js";
-import { getRows, ignoring, isTooOld } from "./requests.js";
+import { getRows } from "./requests.js";
 
 /** @typedef {import("./page-types.js").Query} Query */
 /** @typedef {import("./types.js").Order} Order */
@@ -28,18 +28,12 @@ function readingsOf(text) {
 }
 
 /**
- * A `catch` handler that returns no orders if the store is too old for a filter, because no order can match it then.
- * @type {(error: unknown) => {rows: Order[]}}
- */
-export const noneIfTooOld = ignoring(isTooOld, { rows: [] });
-
-/**
  * The orders with a number such as "SO-7", "#1042" or "etsy 1042", and the filter that lists them.
  * @type {(text: string, signal?: AbortSignal) => Promise<{filter: Query, rows: Order[]} | undefined>}
  */
 export async function byNumber(text, signal = undefined) {
   const found = await Promise.all(readingsOf(text).map(async (filter) =>
-    ({ filter, rows: (await getRows("orders", { ...filter, order: "newest", limit: MAX_MATCHES }, signal).catch(noneIfTooOld)).rows })));
+    ({ filter, rows: (await getRows("orders", { ...filter, order: "newest", limit: MAX_MATCHES }, signal)).rows })));
   return found.find(({ rows }) => rows.length > 0);
 }
 

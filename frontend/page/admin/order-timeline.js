@@ -5,7 +5,6 @@ import { money } from "../settings.js";
 import { lineTitle } from "../variants.js";
 import { may } from "./access.js";
 import { dateTime, signedMoney } from "./format.js";
-import { noneIfTooOld } from "./order-numbers.js";
 import { unitsIn } from "./purchases.js";
 import { Problem, get } from "./requests.js";
 import { card } from "./widgets.js";
@@ -57,7 +56,7 @@ async function findCredits(order, signal) {
     await search(item, "refund", (entries) => hasAllRefunds(order, entries));
   }
   // Search to the end, because the order does not record how many corrections it has had.
-  if (channel) await search(undefined, "correction", () => false).catch(noneIfTooOld);
+  if (channel) await search(undefined, "correction", () => false);
   return [...found.values()];
 }
 

@@ -8,7 +8,6 @@ import { getItems } from "./item-search.js";
 import { Panel } from "./live.js";
 import { customerOf, orderLink, unitsIn } from "./purchases.js";
 import { getRows, ignoring } from "./requests.js";
-import { unlessReadyIsUnknown } from "./waiting-orders.js";
 import { badge, card, link, muted, table, variantLink } from "./widgets.js";
 
 /** @typedef {import("./types.js").Item} Item */
@@ -60,9 +59,7 @@ export async function waitingOrdersCard(item, signal) {
   if (!item.owed || !may("read")) return null;
   const { item_number } = item;
   const query = { item: item_number, fulfilment: hasShipments() && "unshipped", order: hasShipments() ? "oldest" : "newest", limit: ROWS };
-  const found = await getRows("orders", { ...query, ready: hasShipments() && "false" }, signal)
-    .catch((error) => unlessReadyIsUnknown(error) ?? getRows("orders", query, signal))
-    .catch(unlessRefused);
+  const found = await getRows("orders", { ...query, ready: hasShipments() && "false" }, signal).catch(unlessRefused);
   /** @type {import("./types.js").Order[]} */
   const orders = found?.rows ?? [];
   const title = hasShipments() ? "Orders that wait" : "Latest orders";

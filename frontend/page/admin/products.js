@@ -2,7 +2,7 @@
 
 import { findItems, getItems } from "./item-search.js";
 import { PAGE_SIZE } from "./lists.js";
-import { ignoring, withQuery } from "./requests.js";
+import { withQuery } from "./requests.js";
 
 /** @typedef {import("./types.js").Item} Item */
 /** @typedef {import("./item-search.js").Items} Items */
@@ -60,12 +60,6 @@ function batches(handles) {
 }
 
 /**
- * A `catch` handler that returns `null` if the server is too old: release 1.2.0 accepts only one product per query.
- * @type {(error: unknown) => null}
- */
-const unlessTooOld = ignoring(({ code }) => ["upgrade-required", "bad-request"].includes(code), null);
-
-/**
  * Reads the variants that match `query` for each of the products `handles`. The result is keyed by handle.
  * @type {(handles: string[], query: Query, signal: AbortSignal) => Promise<Map<string, {rows: Item[], next?: string |
  *   null}>>}
@@ -74,7 +68,7 @@ async function readVariants(handles, query, signal) {
   const read = (/** @type {string[]} */ product, /** @type {number} */ limit) => getItems({ ...query, product, attributes: "false", limit }, signal);
   const found = new Map();
   for (const batch of batches(handles)) {
-    const all = batch.length > 1 ? await read(batch, MAX_SHARED_READ).catch(unlessTooOld) : null;
+    const all = batch.length > 1 ? await read(batch, MAX_SHARED_READ) : null;
     if (all && !all.next) {
       grouped(all.rows).forEach((rows) => found.set(rows[0].product, { rows }));
       continue;

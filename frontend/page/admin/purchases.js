@@ -110,12 +110,8 @@ export const needsId = ({ basket = [] }, { id, item_number }) =>
 /** @type {(order: import("./types.js").Order, line: import("../sold.js").SoldLine) => string} */
 export const lineLabel = (order, line) => (needsId(order, line) ? `${lineTitle(line)}, line ${isolated(line.id)}` : lineTitle(line));
 
-/**
- * Returns the value of an order's returns. Older servers omit `returned_total`, so it is then calculated here.
- * @type {(order: import("./types.js").Order) => number}
- */
-export const returnedTotal = (order) =>
-  order.returned_total ?? pricedLinesOf(order).reduce((sum, line) => sum + line.returned * line.unit_cost, 0);
+/** @type {(order: import("./types.js").Order) => number} The value of an order's returns. */
+export const returnedTotal = (order) => order.returned_total ?? 0;
 
 /** @type {(order: import("./types.js").Order) => number} What the customer has paid and not got back. */
 export const netOf = (order) => order.total - returnedTotal(order) - (order.refunded ?? 0);

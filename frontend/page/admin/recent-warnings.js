@@ -23,8 +23,7 @@ const rowsOf = ({ order = "", channel, order_reference, time, lines }, items) =>
 });
 
 /**
- * Creates the overview's card of recent warnings. The card is hidden until a warning has been read, because older
- * stores reject the query.
+ * Creates the overview's card of recent warnings. The card is hidden if there are none.
  * @type {(page: import("./page-types.js").Page) => HTMLElement}
  */
 export function recentWarnings(page) {

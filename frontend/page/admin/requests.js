@@ -81,14 +81,8 @@ export async function get(path, query = {}, signal = undefined) {
 }
 
 /** @type {(number: number | string, signal?: AbortSignal) => Promise<any>} */
-export function getLatestStock(number, signal = undefined) {
-  const path = `/v1/items/${number}/stock`;
-  return get(path, { read: "linearizable" }, signal).catch((error) => {
-    // Front ends up to release 1.3.0 reject the parameter `read` on this route, and always return the latest stock.
-    if (error instanceof Problem && error.status === 400) return get(path, {}, signal);
-    throw error;
-  });
-}
+export const getLatestStock = (number, signal = undefined) =>
+  get(`/v1/items/${number}/stock`, { read: "linearizable" }, signal);
 
 /**
  * Returns a `catch` handler that turns an expected `Problem` into `fallback`, and rethrows every other error.
@@ -98,12 +92,6 @@ export const ignoring = (isExpected, fallback) => (error) => {
   if (error instanceof Problem && isExpected(error)) return fallback;
   throw error;
 };
-
-/**
- * Whether the store refused a request because it needs a newer release, or a finished upgrade.
- * @param {Problem} problem
- */
-export const isTooOld = ({ code }) => code === "upgrade-required";
 
 /** A `catch` handler that turns a 404 into `null`. */
 export const unlessMissing = ignoring(({ status }) => status === 404, null);

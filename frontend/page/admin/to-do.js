@@ -6,10 +6,8 @@ import { may } from "./access.js";
 import { ZONE, daysAgo } from "./format.js";
 import { getItems } from "./item-search.js";
 import { Panel } from "./live.js";
-import { noneIfTooOld } from "./order-numbers.js";
 import { awaitsItems } from "./reported.js";
 import { getRows } from "./requests.js";
-import { unlessReadyIsUnknown } from "./waiting-orders.js";
 import { countStoppedWebhooks } from "./webhooks.js";
 import { address, card, link } from "./widgets.js";
 
@@ -37,26 +35,24 @@ const orders = (query, signal) => getRows("orders", { ...query, limit: MOST + 1 
 /** @type {(signal: AbortSignal) => Promise<Task[]>} */
 async function shipping(signal) {
   if (!hasShipments() || !may("read")) return [];
-  /** @type {(label: string, tone: string, ready?: string) => Promise<Task>} */
+  /** @type {(label: string, tone: string, ready: string) => Promise<Task>} */
   const task = async (label, tone, ready) => {
     const { rows } = await orders({ fulfilment: "unshipped", order: "oldest", ready }, signal);
     return { ...measure(rows), noun: "order", label, tone, href: address("pack", { ready }) };
   };
-  const both = await Promise.all([task("ready to ship", "info", "true"), task("waiting for stock", "warn", "false")]).catch(unlessReadyIsUnknown);
-  return both ?? [await task("to ship", "info")];
+  return Promise.all([task("ready to ship", "info", "true"), task("waiting for stock", "warn", "false")]);
 }
 
 /** @type {(signal: AbortSignal) => Promise<Task[]>} */
 async function owed(signal) {
-  const found = await getItems({ owed: true, attributes: "false", limit: MOST + 1 }, signal).catch(noneIfTooOld);
-  const rows = /** @type {import("./types.js").Item[]} */ (found.rows);
+  const { rows } = await getItems({ owed: true, attributes: "false", limit: MOST + 1 }, signal);
   return [{ ...measure(rows, (item) => item.owed ?? 0), noun: "unit", label: "owed", tone: "bad", href: address("items", { show: "owed" }) }];
 }
 
 /** @type {(signal: AbortSignal) => Promise<Task[]>} */
 async function unmatched(signal) {
   if (!may("read")) return [];
-  const { rows } = await orders({ unmatched: true, order: "newest" }, signal).catch(noneIfTooOld);
+  const { rows } = await orders({ unmatched: true, order: "newest" }, signal);
   const size = measure(rows, (order) => (awaitsItems(order) ? 1 : 0));
   return [{ ...size, noun: "order", label: "with unmatched lines", tone: "warn", href: address("orders", { unmatched: true }) }];
 }

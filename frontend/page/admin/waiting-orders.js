@@ -5,7 +5,6 @@ import { fullTitle } from "../variants.js";
 import { locationName } from "./locations.js";
 import { lineOf } from "./packing/parcels.js";
 import { waitingAt } from "./purchases.js";
-import { ignoring, isTooOld } from "./requests.js";
 
 /** @typedef {import("./types.js").Order} Order */
 /** @typedef {import("./types.js").Location} Location */
@@ -13,12 +12,6 @@ import { ignoring, isTooOld } from "./requests.js";
 /** @type {(filters: import("./lists.js").Filters) => HTMLElement} */
 export const readyFilter = (filters) =>
   filters.select("ready", "Stock", [["", "Any"], ["true", "Ready to ship"], ["false", "Waiting"]]);
-
-/**
- * A `catch` handler that returns `null` if the filter `ready` is rejected, as it is by servers of release 1.3.0.
- * @type {(error: unknown) => null}
- */
-export const unlessReadyIsUnknown = ignoring((problem) => isTooOld(problem) || problem.status === 400, null);
 
 /**
  * Describes the units that an order is waiting for, like "2 × Mug at North", or returns "".

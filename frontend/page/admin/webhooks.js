@@ -6,7 +6,7 @@ import { closeDialog, openDialog, openForm } from "./dialogs.js";
 import { invalid, selectField, textField, unitsField } from "./fields.js";
 import { dateTime, duration } from "./format.js";
 import { Panel } from "./live.js";
-import { get, ignoring, isTooOld } from "./requests.js";
+import { get } from "./requests.js";
 import { actions, badge, blank, button, facts, muted, titleBar, toast } from "./widgets.js";
 import { send } from "./writes.js";
 
@@ -129,8 +129,7 @@ function describe(webhook) {
 
 /** @type {(signal: AbortSignal) => Promise<number>} */
 export async function countStoppedWebhooks(signal) {
-  // A store that is too old for webhooks has no failing webhooks.
-  const { webhooks } = await get("/v1/webhooks", {}, signal).catch(ignoring(isTooOld, { webhooks: [] }));
+  const { webhooks } = await get("/v1/webhooks", {}, signal);
   return webhooks.filter(needsAttention).length;
 }
 

@@ -74,27 +74,22 @@ async fn it_offers_what_the_token_permits_and_signs_out() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn it_says_what_it_waits_for_and_recovers_by_itself() {
     let Some(browser) = browser("admin-waits").await else { return };
-    let (cluster, ()) =
-        TestCluster::start_after("admin-waits", Options::single(), |cluster| cluster.set_earlier("catalog-1", true))
-            .await;
-    let admin = Admin::new(browser, cluster);
+    let admin = Admin::new(browser, TestCluster::start("admin-waits", Options::single()).await);
     shop::open(&admin, &admin.cluster).await;
     let is_loaded = "performance.getEntriesByType('resource').some(({name}) => name.includes('/admin/'))";
     assert_eq!(admin.value(is_loaded).await, false, "customers download the admin");
+    let refuse = "window.realFetch = fetch;
+        window.refusal = [{type: '/problems/upgrade-required'}, {status: 409}];
+        window.fetch = async (url, options) =>
+          url.startsWith('/v1/sales') ? Response.json(...refusal) : realFetch(url, options);";
+    admin.script(refuse).await;
     admin.click("[data-to=admin]").await;
     admin.sees(VIEW, "catalogctl upgrade finish").await;
     assert_eq!(admin.value(is_loaded).await, true);
-    admin.picture("admin-level-5.png", false).await;
+    admin.picture("admin-upgrade-required.png", false).await;
 
     // A small store fills its indexes too fast to be seen at it.
-    let filling = "window.realFetch = fetch;
-        window.fetch = async (url, options) => url.startsWith('/v1/sales')
-          ? Response.json({type: '/problems/index-not-ready', percent: 40}, {status: 503}) : realFetch(url, options);";
-    admin.script(filling).await;
-    admin.cluster.set_earlier("catalog-1", false);
-    admin.cluster.stop("catalog-1").await;
-    admin.cluster.restart("catalog-1").await;
-    admin.cluster.raise_level().await.unwrap();
+    admin.script("window.refusal = [{type: '/problems/index-not-ready', percent: 40}, {status: 503}]").await;
     admin.sees(VIEW, "indexing earlier orders: 40% done").await;
     admin.script("window.fetch = realFetch").await;
     admin.sees(VIEW, "No sales in this period.").await;

@@ -100,17 +100,17 @@ async fn an_empty_store_gets_a_product_with_a_hebrew_title_and_a_dead_picture() 
     admin.has_no_errors().await;
 }
 
-/// Opens a list, and returns the status and address of each request for items until its rows appear. `refuse` is a
-/// JavaScript function that may give a request the status and the type of a problem.
-async fn requests_of(admin: &Admin, address: &str, refuse: &str) -> Vec<String> {
+/// Opens a list, and returns the status and address of each request for items until its rows appear. `respond` is a
+/// JavaScript function that may give a request a status and a body, in place of the store's.
+async fn requests_of(admin: &Admin, address: &str, respond: &str) -> Vec<String> {
     admin.visit("settings", "Low stock").await;
     let script = format!(
         "window.realFetch ??= fetch;
-         const [log, refuse] = [[], {refuse}];
+         const [log, respond] = [[], {respond}];
          window.shown = null;
          window.fetch = async (url, options) => {{
-           const [status, type] = refuse(url) || [];
-           const response = status ? Response.json({{type: `/problems/${{type}}`}}, {{status}}) : await realFetch(url, options);
+           const [status, body] = respond(url) || [];
+           const response = status ? Response.json(body, {{status}}) : await realFetch(url, options);
            if (url.startsWith('/v1/items')) log.push(`${{response.status}} ${{url}}`);
            return response;
          }};
@@ -145,14 +145,15 @@ async fn sixty_products_load_with_a_few_requests_and_fit_on_a_phone() {
             .sees(VIEW, if address.ends_with("out") { "50 of 60 items" } else { "50 products · 150 of 180 items" })
             .await;
     }
-    let once =
-        "(url) => url.includes('product=') && !window.wasRefused && (window.wasRefused = [429, 'rate-exceeded'])";
+    let once = "(url) => url.includes('product=') && !window.wasRefused
+        && (window.wasRefused = [429, {type: '/problems/rate-exceeded'}])";
     let log = requests_of(&admin, "items", once).await;
     assert!(log.iter().any(|line| line.starts_with("429")) && answered(&log) <= 5, "{log:#?}");
-    // During an upgrade each product takes a request, which may exceed the rate. None is answered twice.
-    let old = "(url) => url.split('product=').length > 2 && [409, 'upgrade-required']";
-    let log = requests_of(&admin, "items", old).await;
-    assert_eq!(answered(&log), 54, "{log:#?}");
+    // If the variants are too many for one read, each product takes a request, which may exceed the rate. None is
+    // answered twice.
+    let too_many = "(url) => url.split('product=').length > 2 && [200, {items: Array(10000).fill({}), next: '1'}]";
+    let log = requests_of(&admin, "items", too_many).await;
+    assert_eq!(answered(&log), 55, "{log:#?}");
     admin.sees(VIEW, "50 products · 150 of 180 items").await;
 
     admin.script("window.fetch = realFetch").await;

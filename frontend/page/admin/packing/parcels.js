@@ -121,8 +121,7 @@ export class Shelves {
       const taken = this.#taken.get(key) ?? 0;
       // The shelf limits a parcel only if the item has owed or promised units. The store applies the same rule.
       const there = this.shortage(item_number, location) ? this.stockAt(item_number, location).on_shelf ?? 0 : Infinity;
-      // Leave out units that this order waits for, because older orders, even unlisted ones, come first. Replicas of
-      // release 1.3.0 do not report waiting units.
+      // Leave out units that this order waits for, because older orders, even unlisted ones, come first.
       const own = quantity - unitsIn(waitingAt(order, location), item_number);
       const units = Math.min(own, there - taken);
       this.#taken.set(key, taken + units);

@@ -3,9 +3,7 @@
 import { isolated } from "../../dom.js";
 import { getItems, itemFilter } from "../item-search.js";
 import { locationName } from "../locations.js";
-import { noneIfTooOld } from "../order-numbers.js";
 import { getRows, retrying } from "../requests.js";
-import { unlessReadyIsUnknown } from "../waiting-orders.js";
 import { dueAt, unmatchedOf } from "./parcels.js";
 
 /** @typedef {import("../types.js").Order} Order */
@@ -64,14 +62,10 @@ export async function oldestToShip(scope, most, signal) {
 
 /**
  * Reads the oldest orders that are ready to pack. Orders that wait for stock are included only if `scope` asks for
- * them, or if the store is too old to filter them out.
+ * them.
  * @type {typeof oldestToShip}
  */
-export async function oldestToPack(scope, most, signal) {
-  const ready = scope.ready || "true";
-  const found = await oldestToShip({ ...scope, ready }, most, signal).catch(unlessReadyIsUnknown);
-  return found ?? oldestToShip({ ...scope, ready: undefined }, most, signal);
-}
+export const oldestToPack = (scope, most, signal) => oldestToShip({ ...scope, ready: scope.ready || "true" }, most, signal);
 
 /**
  * Whether `oldestToPack` leaves out any orders because they wait for stock.
@@ -79,8 +73,8 @@ export async function oldestToPack(scope, most, signal) {
  */
 export async function skipsWaiting(scope, signal) {
   if (scope.ready === "false") return false;
-  const found = await oldestToShip({ ...scope, ready: "false" }, 1, signal).catch(unlessReadyIsUnknown);
-  return Boolean(found?.orders.length);
+  const { orders } = await oldestToShip({ ...scope, ready: "false" }, 1, signal);
+  return orders.length > 0;
 }
 
 /**
@@ -91,7 +85,7 @@ export async function skipsWaiting(scope, signal) {
 export async function withUnmatchedLines({ channel, item }, signal) {
   if (item) return [];
   const query = { unmatched: true, channel: channel?.toLowerCase(), order: "newest", limit: PAGE_SIZE };
-  const { rows } = await withRetries(() => getRows("orders", query, signal)).catch(noneIfTooOld);
+  const { rows } = await withRetries(() => getRows("orders", query, signal));
   return rows.filter((order) => unmatchedOf(order).length > 0).reverse();
 }
 

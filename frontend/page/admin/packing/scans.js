@@ -1,6 +1,6 @@
 //! Identifies a code that a packer has scanned: an order, an item, a used shipping label, or a new shipping label.
 
-import { byNumber, noneIfTooOld, suffixIn } from "../order-numbers.js";
+import { byNumber, suffixIn } from "../order-numbers.js";
 import { orderName } from "../purchases.js";
 import { get, getRows, unlessMissing } from "../requests.js";
 import { findByCode } from "../scan/lookup.js";
@@ -15,7 +15,7 @@ async function ordersWith(code, signal) {
   const byId = ID.test(code) && (await get(`/v1/orders/${code}`, {}, signal).catch(unlessMissing));
   if (byId) return [byId];
   const rows = (await byNumber(code, signal))?.rows ?? [];
-  if (!rows.length && suffixIn(code)) return (await getRows("orders", { fulfilment: "unshipped", id_suffix: suffixIn(code), limit: 2 }, signal).catch(noneIfTooOld)).rows;
+  if (!rows.length && suffixIn(code)) return (await getRows("orders", { fulfilment: "unshipped", id_suffix: suffixIn(code), limit: 2 }, signal)).rows;
   // Prefer exact matches, so that "1042" finds the shop's own order and not "etsy 1042".
   const exact = rows.filter((order) => orderName(order) === code);
   return exact.length ? exact : rows;
@@ -31,7 +31,7 @@ export async function identify(code, signal) {
   const [orders, { items }, { rows: labelled }] = await Promise.all([
     withRetries(() => ordersWith(code, signal)),
     findByCode(code),
-    withRetries(() => getRows("orders", { shipment_reference: code, limit: 1 }, signal)).catch(noneIfTooOld),
+    withRetries(() => getRows("orders", { shipment_reference: code, limit: 1 }, signal)),
   ]);
   return { orders, items, labelled };
 }

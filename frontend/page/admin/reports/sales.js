@@ -75,8 +75,7 @@ function fileOf(report, name) {
     ...[row.sold, row.returned, row.net].flatMap(({ units, amount }) => [units, amountCell(amount, decimals)]),
     code,
     ...(isByItem ? [optionsCell(row.options)] : []),
-    ...[row.refunded, row.corrected].map((sum) => amountCell(sum?.amount ?? 0, decimals)),
-    report.discounts_known ? amountCell(row.discounted?.amount ?? 0, decimals) : "",
+    ...[row.refunded, row.corrected, row.discounted].map((sum) => amountCell(sum?.amount ?? 0, decimals)),
   ]);
   return { name, header, rows };
 }
@@ -85,9 +84,8 @@ function fileOf(report, name) {
  * Says how the report's amounts add up.
  * @type {(report: SalesReport) => string}
  */
-const arithmetic = ({ total, discounts_known }) => `Net sales are Sold less Returned${total.refunded ? " and Refunded" : ""}${total.corrected ? ", plus Corrected" : ""}.`
-  + `${total.discounted ? " The discounts are already taken off Sold." : ""} A return or refund counts on the day on which it was made.`
-  + (discounts_known ? "" : " Discounts are summed only once the store's upgrade is finished.");
+const arithmetic = ({ total }) => `Net sales are Sold less Returned${total.refunded ? " and Refunded" : ""}${total.corrected ? ", plus Corrected" : ""}.`
+  + `${total.discounted ? " The discounts are already taken off Sold." : ""} A return or refund counts on the day on which it was made.`;
 
 /** @type {(page: Page, reading: Reading, period: Period) => Promise<Result | string>} */
 async function readReport(page, reading, period) {

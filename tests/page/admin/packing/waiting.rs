@@ -7,12 +7,6 @@ use crate::admin::{Admin, ENTER, VIEW, button};
 
 const NOTICE: &str = "Waiting for 1 × <i>Lamp</i>.";
 
-/// Makes the store refuse the filter as replicas of 1.3.0 do.
-const REFUSE_READY: &str = "window.unpatched = fetch;
-    window.fetch = async (url, options) => url.includes('ready=')
-        ? Response.json({type: '/problems/upgrade-required'}, {status: 409})
-        : unpatched(url, options);";
-
 pub async fn orders_that_wait_are_marked_and_skipped(admin: &Admin) {
     let enter = ENTER.to_string();
     let lamp = json!({"title": "<i>Lamp</i>", "topic": "Home", "cost": 900, "quantity": 1, "sku": "LAMP"});
@@ -53,11 +47,4 @@ pub async fn orders_that_wait_are_marked_and_skipped(admin: &Admin) {
     admin.sees(TITLE, "Pack order ADA").await;
     admin.looks_right("shipped-ahead").await;
     admin.visit("pack/next", "No more orders are ready").await;
-
-    admin.script(REFUSE_READY).await;
-    admin.choose("Skip").await;
-    admin.sees(TITLE, "Pack order ADA").await;
-    admin.choose("Skip").await;
-    admin.sees(VIEW, "because you skipped them or shipped a part: ADA.").await;
-    admin.script("window.fetch = unpatched").await;
 }
