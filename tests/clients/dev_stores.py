@@ -105,7 +105,7 @@ class Helper(Case):
         self.assertRaisesRegex(DevStoreError, "absent.csv: there is no such file", DevStore, items="absent.csv")
         program = self.folder / "cluster-config"
         for script, timeout, expected in [
-            ("echo \"error: unrecognized subcommand 'dev'\" >&2", 60, "older than this library. Install"),
+            ("echo 'error: the disk is full' >&2", 60, "has not started: error: the disk is full"),
             ("exec sleep 600", 0.1, "does not serve after 0.1 s"),
         ]:
             program.write_text(f"#!/bin/sh\n{script}\n")

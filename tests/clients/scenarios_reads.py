@@ -5,7 +5,7 @@ import uuid
 from typing import Any
 
 import cluster
-from proxy import hang, problem
+from proxy import hang
 from scenario import Raised, Scenario, lines, new_key
 
 # These choose how a result is cut, ordered or shown, or are narrowest when they are absent.
@@ -94,12 +94,6 @@ class Recency(Scenario):
             for is_first in (True, False):
                 self.call(method, *arguments)
                 self.assertEqual("read=linearizable" in self.proxies.seen[-1].path, is_first, method)
-
-    def test_the_latest_stock_is_read_from_a_front_end_of_1_3_0(self) -> None:
-        item = cluster.new_item()
-        self.proxies.script.append(problem(400, "bad-request", detail='there is no argument "read" here'))
-        self.assertEqual(self.call("stock.get", item["sku"], read="linearizable")["available"], item["quantity"])
-        self.assertEqual(["read=" in seen.path for seen in self.proxies.seen[-2:]], [True, False])
 
     def test_a_call_has_its_own_timeout_and_request_id(self) -> None:
         error = self.fails("NoSuchOrder", "orders.get", new_key())

@@ -52,7 +52,7 @@ export async function runDev(programs, flags, count, timeout) {
       const why = isMissing ? `is not in ${folder || "PATH"}` : `cannot be run (${error.message})`;
       resolve(`the program cluster-config ${why}. ${HOW_TO_INSTALL}`);
     });
-    ended.then(() => resolve(`the dev store has not started: ${explain(errors)}`));
+    ended.then(() => resolve(`the dev store has not started: ${errors.trim()}`));
     timer = setTimeout(() => resolve(`the dev store does not serve after ${timeout} s: ${errors}`), timeout * 1000);
   });
   clearTimeout(timer);
@@ -68,10 +68,4 @@ export async function runDev(programs, flags, count, timeout) {
     errors = "";
   }
   return { lines: result, close };
-}
-
-/** @param {string} errors */
-function explain(errors) {
-  if (!errors.includes("unrecognized subcommand")) return errors.trim();
-  return `${errors.split("\n")[0]}. These programs are older than this library. ${HOW_TO_INSTALL}`;
 }

@@ -1,7 +1,7 @@
 // The methods for the `/v1` routes, grouped by resource. They are documented in index.d.ts.
 
 import { OutcomeUnknown, refusalOf } from "./errors.js";
-import { BadRequest, NoSuchHold } from "./refusals.js";
+import { NoSuchHold } from "./refusals.js";
 import { hasMore } from "./transport.js";
 import { verifyWebhook } from "./webhooks.js";
 import { channelOrderPath, checked, checkedKey, itemOf, itemPath, matchesNothing, members, named, queryString, segment, skuGroups } from "./wire.js";
@@ -65,14 +65,7 @@ export function resources(http) {
 
   /** @type {Declared["stock"]} */
   const stock = {
-    async get(item, query = {}) {
-      const path = `${itemPath(item)}/stock`;
-      return http.read(path, query).catch((error) => {
-        // Front ends up to release 1.3.0 reject the parameter `read` on this route, and always return the latest stock.
-        if (error instanceof BadRequest && error.message.includes('no argument "read"')) return http.read(path);
-        throw error;
-      });
-    },
+    get: async (item, query = {}) => http.read(`${itemPath(item)}/stock`, query),
     count: async (item, { key, ...count }) => http.write("PUT", `${itemPath(item)}/stock`, members(count), key),
     batch: async (counts, { key, ...options } = {}) => http.write("POST", "/stock:batch", members({ ...options, counts }), key),
     transfer: async (lines, { key, ...options }) => http.write("POST", "/transfers", members({ ...options, lines }), key),

@@ -50,8 +50,6 @@ class DevProcess:
         if output is not None and output.count(b"\n") >= count:
             return output.decode().splitlines()[:count]
         errors = self._end().strip()
-        if "unrecognized subcommand" in errors:
-            errors = f"{errors.splitlines()[0]}. These programs are older than this library. {HOW_TO_INSTALL}"
         what = f"does not serve after {timeout:g} s" if output is None else "has not started"
         raise DevStoreError(f"the dev store {what}: {errors}")
 

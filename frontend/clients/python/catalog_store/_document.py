@@ -26,7 +26,7 @@ class Document(dict[str, Any]):
             member = name.removesuffix("_")
             if member in self or member in _hints(type(self)):
                 if member == "sellable" and member not in self:
-                    # Warn rather than raise: existing programs test `sellable` for None and fall back to `quantity`.
+                    # An absent field reads as None, but a `sellable` that is None would pass for unlimited stock.
                     warnings.warn(f"{NOT_FETCHED}. This None does not mean unlimited", RuntimeWarning, stacklevel=2)
                 return self.get(member)
             raise AttributeError(f"{type(self).__name__} has no member {name!r}")

@@ -12,7 +12,7 @@ from typing_extensions import TypedDict, Unpack
 
 from .. import params, types
 from .._errors import StoreError
-from .._refusals import BadRequest, NoSuchHold
+from .._refusals import NoSuchHold
 from .._results import Changes, Page, batch_outcome, changes_of, item_of, placed
 from .._wire import (
     Key,
@@ -113,14 +113,7 @@ class Items(Resource):
 
 class Stock(Resource):
     async def get(self, item: int | str, **recency: Unpack[Recency]) -> types.Stock:
-        path = f"{item_path(item)}/stock"
-        try:
-            return types.Stock(await self._http.read(path, recency))
-        except BadRequest as refusal:
-            if 'no argument "read"' not in str(refusal):
-                raise
-        # Front ends up to release 1.3.0 reject the parameter `read` on this route, and always return the latest stock.
-        return types.Stock(await self._http.read(path))
+        return types.Stock(await self._http.read(f"{item_path(item)}/stock", recency))
 
     async def count(
         self, item: int | str, *, key: Key | None = None, **count: Unpack[params.StockCount]
