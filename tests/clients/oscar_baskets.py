@@ -20,7 +20,7 @@ from proxy import Exchange, Proxies, forward, problem
 # These need the shop that `oscar_checkout` has set up.
 from oscar.test import factories
 
-from catalog_store_oscar import sales
+from catalog_store_oscar import amounts, sales
 
 
 class Baskets(Shop):
@@ -123,27 +123,41 @@ class Baskets(Shop):
         self.assert_money(order, 5397, returned=3598)
         self.assertEqual(self.synced_figure(), 2)
 
-    def test_a_store_below_level_10_gets_unit_prices_and_its_refunds_later(self) -> None:
-        def as_earlier_store(exchange: Exchange) -> None:
-            is_new = exchange.path.endswith("/refunds") or b'"id"' in exchange.body or b'"line"' in exchange.body
-            (refusal if is_new else forward)(exchange)
+    def test_an_order_without_a_basket_is_matched_by_sku(self) -> None:
+        basket = self.at_two_prices()
+        rows = [{"sku": self.item["sku"], "quantity": 4, "unit_cost": 1750}]
+        with mock.patch.object(amounts, "exact_lines", return_value=rows):
+            order = factories.create_order(basket=basket)
+        self.assertNotIn("basket", self.in_store(order)[0])
+        self.record(order, "goodwill", amount="1")
+        self.record(order, "shipped", 2, position=1)
+        self.record(order, "returned", position=1)
+        self.assert_stock(1, committed=2)
+        self.set_status(order, "Cancelled")
+        self.assert_money(order, 7000, returned=3 * 1750, refunded=100)
+
+    def test_edited_quantities_get_a_rounded_unit_price(self) -> None:
+        lines = [("CAN", 2, Decimal(7)), ("CAN", 1, Decimal(3))]
+        sent = amounts.submit(lambda wanted: wanted, lines, {"CAN": 4, "CUP": 1}, "EUR")
+        self.assertEqual(sent, [{"sku": "CAN", "quantity": 4, "unit_cost": 333}, {"sku": "CUP", "quantity": 1}])
+
+    def test_a_refused_refund_holds_up_no_shipment_and_is_sent_later(self) -> None:
+        def refuse_refunds(exchange: Exchange) -> None:
+            (problem(409, "upgrade-required") if exchange.path.endswith("/refunds") else forward)(exchange)
 
         proxies = Proxies()
         self.addCleanup(proxies.close)
         self.addCleanup(store.cache_clear)
         store.cache_clear()
-        refusals = [problem(409, "upgrade-required"), problem(400, "bad-request", detail="unknown field `id`")]
         with mock.patch.dict(settings.CATALOG_STORE, URLS=proxies.urls):
-            while refusals:
-                refusal = refusals.pop()
-                proxies.otherwise = as_earlier_store
-                order = factories.create_order(basket=self.at_two_prices())
-                with self.assertLogs(level="ERROR"):
-                    self.record(order, "goodwill", amount="1")
-                    self.record(order, "shipped", 2, position=1)
-                    self.record(order, "returned", position=1)
-                    self.assertRaisesRegex(CommandError, order.number, self.sync)
-                self.assert_stock(1, committed=2)
-                proxies.otherwise = forward
-                self.set_status(order, "Cancelled")
-                self.assert_money(order, 7000, returned=3 * 1750, refunded=100)
+            proxies.otherwise = refuse_refunds
+            order = factories.create_order(basket=self.at_two_prices())
+            with self.assertLogs(level="ERROR"):
+                self.record(order, "goodwill", amount="1", position=1)
+                self.record(order, "shipped", 2, position=1)
+                self.record(order, "returned", position=1)
+                self.assertRaisesRegex(CommandError, order.number, self.sync)
+            self.assert_stock(1, committed=2)
+            proxies.otherwise = forward
+            self.set_status(order, "Cancelled")
+            self.assert_money(order, 7000, returned=2 * 2500 + 1000, refunded=100)

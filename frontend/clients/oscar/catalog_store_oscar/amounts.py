@@ -5,7 +5,7 @@ from decimal import ROUND_HALF_UP, Decimal
 from itertools import accumulate, pairwise
 from typing import TypeVar
 
-from catalog_store import Refused, UpgradeRequired, params
+from catalog_store import params
 
 from .conf import store
 
@@ -57,21 +57,13 @@ def submit(
 ) -> Result:
     """Calls `send` to hold or order `units`, with the line totals of `lines`.
 
-    Falls back to one rounded unit price per SKU if the store is below feature level 10, or if the quantities of `lines`
-    differ from `units`.
+    If the quantities of `lines` differ from `units`, as after an edit of the order, each SKU gets one rounded unit
+    price instead.
     """
     decimals = decimals_of(currency)
     merged = _merged(lines)
     if {sku: quantity for sku, quantity, _ in merged.values()} == dict(units):
-        # The fallback can reuse the idempotency key, because neither of the errors caught here consumes the key.
-        # "unknown field" comes from a front end of an earlier release.
-        try:
-            return send(exact_lines(lines, decimals))
-        except UpgradeRequired:
-            pass
-        except Refused as refusal:
-            if refusal.problem.status not in (400, 422) or "unknown field" not in refusal.problem.detail:
-                raise
+        return send(exact_lines(lines, decimals))
     wanted: list[params.NewLine] = [{"sku": sku, "quantity": quantity} for sku, quantity in sorted(units.items())]
     for line in wanted:
         if decimals is not None and line["sku"] in merged:

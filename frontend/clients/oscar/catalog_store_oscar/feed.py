@@ -4,7 +4,7 @@ from collections.abc import Iterable
 
 from oscar.core.loading import get_model
 
-from catalog_store import Changes, CursorGone, types
+from catalog_store import Changes, CursorGone
 
 from .conf import store
 from .models import FeedPosition
@@ -24,20 +24,11 @@ def is_restored() -> bool:
     return False
 
 
-def _for_sale(item: types.Item) -> int:
-    """Returns the units that can be sold.
-
-    `sellable` is preferred, because `quantity` includes units needed to cover another location's shortage. Stores of
-    earlier releases return only `quantity`.
-    """
-    sellable: int | None = item.get("sellable")
-    return item.quantity if sellable is None else sellable
-
-
 def copy(pages: Iterable[Changes]) -> None:
     records = get_model("partner", "StockRecord").objects
     for page in pages:
-        available = {item.sku: _for_sale(item) for item in page.items if item.sku and item.tracked}
+        # `quantity` would include units that are needed to cover another location's shortage.
+        available = {item.sku: item["sellable"] for item in page.items if item.sku and item.tracked}
         for record in records.filter(partner_sku__in=list(available)):
             # Add `num_allocated`, because Oscar subtracts the units allocated to orders that predate this app. The
             # lookup can miss, because the database may have matched the SKU case-insensitively.

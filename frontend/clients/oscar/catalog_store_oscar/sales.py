@@ -222,7 +222,7 @@ def _send(attempt: Attempt, order: Any) -> None:
     if is_cancelled and not sold.fulfilment and not setting("RETURNED_EVENTS"):
         if rest := returns.unshipped_lines(order, sold):
             sold = store().orders.take_back(key, lines=rest, key=f"{key}.rest")
-    # Refunds are sent last, so that the stock is correct even in a store below feature level 10, which rejects refunds.
+    # Refunds are sent last, so that the stock is correct even if the store refuses a refund.
     while refund := refunds.next_refund(order, sold):
         state = f"{sold.refunded or 0}.{sold.returned_total or 0}"
         sold = _changed(sold, store().orders.refund(key, key=f"{key}.refund.{state}", **refund))
