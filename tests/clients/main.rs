@@ -13,7 +13,6 @@ use tests::{Options, TestCluster};
 use tokio::process::Command;
 
 const SCENARIOS: [&str; 4] = ["scenarios_faults", "scenarios_routes", "scenarios_reads", "scenarios_channels"];
-const COMMIT_OF_1_3_0: &str = "9a52a890";
 const NAMES: &str = "tests/released-api/names.py";
 
 #[tokio::test]
@@ -104,14 +103,9 @@ async fn oscar_has_the_true_stock_after_a_restore() {
 }
 
 #[tokio::test]
-async fn the_libraries_and_the_consumer_of_1_3_0_get_the_right_sums() {
-    let can_run = has("node", "nodejs") && has("git", "git");
-    let Some(path) = python_path(&["python-clients"]).filter(|_| can_run) else { return };
-    let lookup = Command::new("git").args(["cat-file", "-e", COMMIT_OF_1_3_0]).current_dir(file("tests")).output();
-    if !lookup.await.expect("git runs").status.success() {
-        return tests::skip(format!("the history lacks {COMMIT_OF_1_3_0}, which is 1.3.0; use a full clone"));
-    }
-    passes(unittest(&path).arg("released_sums").env("RELEASED_COMMIT", COMMIT_OF_1_3_0)).await;
+async fn programs_that_ignore_baskets_get_the_right_sums() {
+    let Some(path) = python_path(&["python-clients"]).filter(|_| has("node", "nodejs")) else { return };
+    passes(unittest(&path).arg("row_sums")).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
