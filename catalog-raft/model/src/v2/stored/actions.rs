@@ -53,7 +53,7 @@ impl From<stored::Action> for Action {
                 Self::Buy(Purchase::new(lines.into_iter().map(Into::into).collect(), Buyer::default()))
             }
             stored::Action::Buy(purchase) => Self::Buy(purchase.into()),
-            stored::Action::Hold { purchase, seconds } => Self::Hold(NewHstored::new(purchase.into(), seconds)),
+            stored::Action::Hold { purchase, seconds } => Self::Hold(NewHold::new(purchase.into(), seconds)),
             stored::Action::BuyHold { hold } => Self::BuyHold { hold },
             stored::Action::ExtendHold { hold, seconds } => Self::ExtendHold { hold, seconds },
             stored::Action::ReleaseHold { hold } => Self::ReleaseHold { hold },
