@@ -2,10 +2,7 @@
 
 use std::time::Duration;
 
-use crate::history::{
-    History, Revision,
-    selling::{Ask, Asked},
-};
+use crate::history::{History, Revision, selling::Ask};
 
 /// The store's time goes on by at most this much from one entry to the next, whatever a clock says.
 const LONGEST_STEP: Duration = Duration::from_secs(2);
