@@ -10,12 +10,6 @@ use crate::{cli::Units, output::local_time, problem::Problem};
 /// Returns what is wrong and the next step: the first of the refusal's templates that fits, or else the server's
 /// message.
 pub fn of(problem: &Problem) -> String {
-    if problem.is_from_old_server() {
-        return format!(
-            "the front end is too old for this request ({}): upgrade the servers, then run catalogctl upgrade finish",
-            problem.detail
-        );
-    }
     let templates = Refusal::with_code(&problem.code).map_or(&[][..], |refusal| refusal.catalogctl);
     templates.iter().find_map(|template| fill(template, problem)).unwrap_or_else(|| problem.detail.clone())
 }

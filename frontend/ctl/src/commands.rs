@@ -45,7 +45,6 @@ pub mod webhooks;
 use serde::Serialize;
 
 use crate::{
-    advice,
     cli::{Backup, Buy, Cli, Command, Holds, LocationAction, Orders, WebhookAction},
     command_line::CommandLine,
     failure::{Exit, Failure},
@@ -79,12 +78,7 @@ fn body(document: &impl Serialize) -> Vec<u8> {
 
 impl Tools {
     async fn write(&mut self, request: &StoreRequest) -> Result<Answer, RequestError> {
-        let answer = self.store.send(request).await.map_err(|error| match error {
-            RequestError::Refused { problem, doubt: true } if problem.is_from_old_server() => {
-                RequestError::Unknown(advice::of(&problem))
-            }
-            other => other,
-        })?;
+        let answer = self.store.send(request).await?;
         self.has_written = true;
         warnings::print(&answer);
         Ok(answer)

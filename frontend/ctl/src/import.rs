@@ -16,7 +16,6 @@ pub mod prices;
 pub mod progress;
 pub mod questions;
 mod reading;
-pub mod restock;
 pub mod review;
 pub mod rows;
 pub mod send;

@@ -14,7 +14,6 @@ pub mod find;
 pub mod http;
 pub mod import;
 pub mod key;
-pub mod legacy_stock;
 pub mod output;
 pub mod problem;
 mod prompt;

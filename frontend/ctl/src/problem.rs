@@ -1,6 +1,5 @@
 //! Error responses, as a client parses them.
 
-use http_api::older_peers::is_unknown_input;
 use serde_json::Value;
 use server_kit::text::shown;
 
@@ -16,19 +15,6 @@ pub struct Problem {
 }
 
 impl Problem {
-    /// Whether the request needs newer servers or a higher level. Older front ends reject routes, parameters and
-    /// fields that they do not know, and have no problem type for that.
-    pub fn needs_upgrade(&self) -> bool {
-        matches!(&*self.code, "upgrade-required" | "not-found" | "method-not-allowed")
-            || matches!(self.status, 400 | 422) && is_unknown_input(&self.detail)
-    }
-
-    /// Whether an older front end refused the request without asking the store. That says nothing about an earlier
-    /// attempt at a newer front end.
-    pub fn is_from_old_server(&self) -> bool {
-        self.needs_upgrade() && self.code != "upgrade-required"
-    }
-
     /// Whether the request's access token is missing or invalid, or lacks a right.
     pub fn is_denied(&self) -> bool {
         matches!(self.status, 401 | 403)

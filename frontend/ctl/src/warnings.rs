@@ -6,8 +6,8 @@ use server_kit::text::shown;
 
 use crate::{http::Answer, output::warn};
 
-/// The codes of warnings that are not printed here. `set-stock` and `cancel` print their own versions, because servers
-/// of earlier releases do not send these warnings.
+/// The codes of warnings that are not printed here. `set-stock` and `cancel` print their own versions, which name
+/// the options and commands that help.
 const TOLD_BY_COMMANDS: [&str; 2] = ["count-unclear", "cancellation-unclear"];
 
 #[derive(Deserialize)]

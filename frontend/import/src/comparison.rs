@@ -16,7 +16,7 @@ pub struct Comparison {
 impl Comparison {
     /// Collects the facts about `sheet`. `is_strict` is the shop's setting `strict_stock`.
     pub fn of(sheet: &Sheet, is_strict: bool) -> Self {
-        Self { shape: Shape::of(sheet, is_strict), is_strict, columns: sheet.columns() }
+        Self { shape: Shape::of(sheet), is_strict, columns: sheet.columns() }
     }
 
     /// Returns the import plan, and the delivery's name if the file is a delivery. `past` is used only for deliveries.

@@ -12,20 +12,19 @@ use crate::Shape;
 
 /// The maximum number of rows that the store accepts in one batch.
 pub const BATCH_ROWS: usize = 1000;
-/// The maximum size of a batch's rows as JSON. Every release accepts a body of 1 MiB, and the body needs a few bytes
+/// The maximum size of a batch's rows as JSON. The store accepts a body of 1 MiB, and the body needs a few bytes
 /// besides the rows.
 pub const BATCH_BYTES: usize = 1_000_000;
 
-/// The API row for a step of a plan. With `is_complete`, the row has all five standard fields, as stores below feature
-/// level 6 require.
-pub fn row_of(Step { row, before, .. }: &Step<'_>, is_complete: bool) -> ImportRow {
+/// The API row for a step of a plan.
+pub fn row_of(Step { row, before, .. }: &Step<'_>) -> ImportRow {
     let elsewhere = row.elsewhere.iter().map(|(code, units)| UnitsAt { location: code.to_string(), quantity: *units });
     let json = ImportRow {
         item_number: row.item_number.map(Into::into),
-        title: (is_complete || !row.keep_title).then(|| row.title.to_string()),
-        topic: (is_complete || !row.keep_topic).then(|| row.topic.to_string()),
-        cost: (is_complete || !row.keep_cost).then(|| row.cost.into()),
-        quantity: (is_complete || before.is_none()).then(|| row.quantity.into()),
+        title: (!row.keep_title).then(|| row.title.to_string()),
+        topic: (!row.keep_topic).then(|| row.topic.to_string()),
+        cost: (!row.keep_cost).then(|| row.cost.into()),
+        quantity: before.is_none().then(|| row.quantity.into()),
         locations: (!row.elsewhere.is_empty()).then(|| elsewhere.collect()),
         per_customer: row.per_customer.map(|limit| limit.map(Into::into)),
         ..ImportRow::default()
@@ -81,7 +80,7 @@ pub(crate) fn requests(
     let existing = if existing == Existing::Refuse { Existing::Keep } else { existing };
     let imported = [&plan.releases, &plan.steps]
         .into_iter()
-        .flat_map(|steps| batches(steps.iter().map(|step| (step.line, row_of(step, shape.is_own_format)))))
+        .flat_map(|steps| batches(steps.iter().map(|step| (step.line, row_of(step)))))
         .map(|(lines, items)| request("POST", "/v1/items:batch", &ImportBatch { items, existing }, lines));
     located.chain(counted).chain(imported).collect()
 }

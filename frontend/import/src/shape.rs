@@ -10,26 +10,22 @@ pub struct Shape {
     /// Whether the file has no titles, and so can only change existing items.
     pub is_partial: bool,
     pub has_stock: bool,
-    /// Whether the file is in the store's own format, with its five standard columns.
-    pub is_own_format: bool,
     /// Whether the file's quantities include units that are sold and not shipped.
     #[serde(default)]
     pub is_shelf: bool,
-    /// Whether the count requests confirm that they exclude sold, unshipped units. This is sent only to a shop with
-    /// `strict_stock`, because other stores may be too old to know the field.
+    /// Whether the count requests confirm that they exclude sold, unshipped units.
     #[serde(default)]
     pub without_committed: bool,
 }
 
 impl Shape {
-    /// The properties of `sheet`. `is_strict` is the shop's setting `strict_stock`.
-    pub fn of(sheet: &Sheet, is_strict: bool) -> Self {
+    /// The properties of `sheet`.
+    pub fn of(sheet: &Sheet) -> Self {
         Self {
             is_partial: sheet.is_partial(),
             has_stock: sheet.has_stock(),
-            is_own_format: sheet.is_own_format(),
             is_shelf: sheet.is_shelf(),
-            without_committed: is_strict && sheet.is_without_committed(),
+            without_committed: sheet.is_without_committed(),
         }
     }
 

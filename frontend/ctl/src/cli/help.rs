@@ -80,6 +80,4 @@ held units is refused, unless you give --end-holds. Units that were sold between
 To have the count refused in that case, give --if-on-hand.
 
 In a shop with shipments, count the shelf and give --on-shelf: units that are sold and not shipped are subtracted too. If you \
-left those out, give --without-committed. If sold or held units are missing, --accept-shortage records them as owed.
-
-Below feature level 6 (see catalogctl upgrade), the count of an item with holds is refused.";
+left those out, give --without-committed. If sold or held units are missing, --accept-shortage records them as owed.";

@@ -168,8 +168,7 @@ pub struct ItemFilter {
 }
 
 impl ItemFilter {
-    /// Returns the filters as query parameters. A filter with its default value is `None` and is not sent, because
-    /// older servers reject these parameters.
+    /// Returns the filters as query parameters. A filter with its default value is `None` and is not sent.
     pub fn query(&self) -> [(&'static str, Option<String>); 10] {
         let Self { sku, barcode, product, on_sale, location, max_quantity, in_stock, owed, promised } = self.clone();
         let on_sale = match on_sale {

@@ -177,8 +177,7 @@ impl PeriodOptions {
         zone.map_err(|problem| Failure::usage(format_args!("--{}", problem.detail)))
     }
 
-    /// Returns the query parameters `from`, `to` and `zone`, or nothing if no period was given, because older servers
-    /// reject these parameters.
+    /// Returns the query parameters `from`, `to` and `zone`, or nothing if no period was given.
     pub fn filters(&self) -> Result<Vec<(&'static str, Option<String>)>, Failure> {
         if self.period.is_none() && self.from.is_none() && self.to.is_none() {
             return Ok(Vec::new());

@@ -66,8 +66,7 @@ pub struct SourceOptions {
 }
 
 impl SourceOptions {
-    /// Returns the request fields `locations` and `split`. Defaults are `None` and are not sent, because older servers
-    /// reject both fields.
+    /// Returns the request fields `locations` and `split`. Defaults are `None` and are not sent.
     pub fn fields(&self) -> (Option<Vec<String>>, Option<bool>) {
         ((!self.location.is_empty()).then(|| self.location.clone()), self.no_split.then_some(false))
     }

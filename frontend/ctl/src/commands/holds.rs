@@ -17,7 +17,6 @@ use crate::{
     failure::Failure,
     http::{RequestError, StoreRequest, path_with},
     key,
-    output::note,
 };
 
 pub async fn hold(tools: &mut Tools, hold: &cli::Hold) -> Result<(), Failure> {
@@ -71,9 +70,9 @@ async fn report_place(tools: &mut Tools, mut place: Hold, follow: bool) -> Resul
     Err(Failure::refused(why))
 }
 
-/// Returns the state of a hold. Older servers send no state and have no waiting lists, so the time left decides.
+/// Returns the state of a hold, which the JSON type has as an optional field.
 fn state(hold: &Hold) -> HoldState {
-    hold.state.unwrap_or(if hold.seconds_left > 0 { HoldState::Held } else { HoldState::Ended })
+    hold.state.unwrap_or(HoldState::Held)
 }
 
 pub async fn buy(tools: &mut Tools, hold: &str, ahead: bool, shipped: bool) -> Result<(), Failure> {
@@ -103,13 +102,7 @@ pub async fn release(tools: &mut Tools, hold: &str) -> Result<(), Failure> {
         Ok(_) => {}
         // The hold is gone because an earlier attempt, whose response was lost, has released it.
         Err(RequestError::Refused { problem, doubt: true })
-            if problem.code == "no-such-hold" && !problem.flag("cancelled") =>
-        {
-            // Below feature level 6, the store keeps no record of a released hold, so the hold may never have existed.
-            if !problem.flag("released") {
-                note("a response was lost: there is no such hold now, but it is unknown whether there was one");
-            }
-        }
+            if problem.code == "no-such-hold" && problem.flag("released") => {}
         Err(error) => return Err(tools.repeatable_failed(error)),
     }
     let id = key::order_id(hold);
@@ -145,7 +138,6 @@ pub async fn list(tools: &mut Tools, args: cli::Holds) -> Result<(), Failure> {
         ("reference", args.reference),
         ("by", args.by),
         ("item", tools.item_filter(args.item.as_ref()).await?.map(|number| number.to_string())),
-        // Do not send the default state, because older servers reject the parameter.
         ("state", (args.state != "held").then_some(args.state)),
     ];
     let mut listing = Listing::new(args.limit, TimeZone::system());

@@ -19,15 +19,14 @@ use crate::{
     import::{
         batches::{self, Batch, Batches},
         check::{Checked, TOLD},
-        counts::{self, Wanted, WantedCount},
+        counts::{self, Stopped, Wanted, WantedCount},
         plan,
         planned::{self, Planned},
         prices,
         progress::Tracker,
-        restock::Stopped,
         review::review,
         rows::{Found, Row, Rows, Unreadable},
-        send::{self, Leniency, NotDone, Refused},
+        send::{self, NotDone, Refused},
         source::Source,
     },
     output::{self, Output, note, rows_are},
@@ -199,7 +198,6 @@ impl Run<'_> {
             .await;
             done.map_err(|stopped| match stopped {
                 Stopped::Changed(at) => self.with_progress(source.changed(&at)),
-                Stopped::Held(why) => Failure::refused(self.so_far(&why)),
                 Stopped::BelowHeld(rows) => Failure::refused(format_args!(
                     "more units are held than counted, so no stock of this part was set:\n{}\n{}; to continue, run this again{} \
                      when the holds have ended, or with --end-holds, which ends the newest ones; --accept-shortage records the missing units as owed",
@@ -232,20 +230,11 @@ impl Run<'_> {
             None => Batches::new([batches::streamed(rows()?, existing, &self.checked.digest)], existing),
         };
         let most = if self.planned.is_some_and(Planned::is_ordered) { 1 } else { args.in_flight.into() };
-        let leniency = Leniency {
-            withdrawn: existing != Existing::Refuse,
-            texts: self.planned.is_some_and(|planned| planned.shape.is_own_format),
-            skipped_texts: false.into(),
-        };
-        self.send_all(&mut batches, most, &leniency).await?;
-        if leniency.skipped_texts.get() {
-            note("columns such as sku were skipped: run catalogctl upgrade finish, then import with --existing update");
-        }
-        Ok(())
+        self.send_all(&mut batches, most, existing != Existing::Refuse).await
     }
 
     /// Sends all unfinished batches, at most `most` at a time. Fewer are sent concurrently while the network is slow.
-    async fn send_all(&mut self, batches: &mut Batches<'_>, most: usize, leniency: &Leniency) -> Result<(), Failure> {
+    async fn send_all(&mut self, batches: &mut Batches<'_>, most: usize, skips_withdrawn: bool) -> Result<(), Failure> {
         let store = &self.tools.store;
         let mut under_way = FuturesUnordered::new();
         let mut all_begun = false;
@@ -276,7 +265,7 @@ impl Run<'_> {
                 let may_be_done = self.tracker.may_be_done(batch.number);
                 under_way.push(async move {
                     let sent = Instant::now();
-                    let done = send::send(store, &batch, &key, may_be_done, leniency).await;
+                    let done = send::send(store, &batch, &key, may_be_done, skips_withdrawn).await;
                     (batch, done, bytes, sent.elapsed())
                 });
             }

@@ -31,7 +31,7 @@ impl Prices {
     }
 
     /// Returns the price format for a record, such as an order, that has its own `currency`. Falls back to `self`,
-    /// because older servers do not send a record's currency.
+    /// because a record may have been stored without a currency.
     #[must_use]
     pub fn of_record(self, currency: Option<&str>) -> Self {
         Self(currency.and_then(Currency::from_code).or(self.0))
@@ -60,16 +60,10 @@ impl Prices {
 }
 
 impl Tools {
-    /// Reads the shop's settings. Returns the defaults if the servers are too old to have settings.
+    /// Reads the shop's settings.
     pub(super) async fn shop(&self, linearizable: bool) -> Result<Shop, Failure> {
         let request = StoreRequest::get(path_with("/v1/shop", read_query(linearizable)));
-        Ok(self.store.read_unless(request, Problem::needs_upgrade).await?.unwrap_or_default())
-    }
-
-    /// Whether the shop has `strict_stock` on, or its settings cannot be read. Only then does a request spell out a
-    /// choice that is the store's default anyway, because stores below feature level 8 reject those fields.
-    pub(super) async fn may_be_strict(&self) -> bool {
-        !self.shop(true).await.is_ok_and(|shop| shop.strict_stock.is_none())
+        self.store.read(request).await
     }
 
     /// Returns the price format, reading the shop's currency on first use. Falls back to minor units instead of

@@ -33,18 +33,9 @@ pub fn new_lines(words: &[SaleWord]) -> Result<Vec<NewLine>, Failure> {
     Ok(lines.collect())
 }
 
-/// Returns the state of an order. Older servers send no state, so it is derived from the returned units, which cannot
-/// reveal a cancellation.
+/// Returns the state of an order, which the JSON type has as an optional field.
 pub fn state(order: &Order) -> OrderState {
-    let is_returned = |line: &OrderLine| {
-        order.returned.iter().any(|units| (units.item_number, units.quantity) == (line.item_number, line.quantity))
-    };
-    match order.state {
-        Some(state) => state,
-        None if order.returned.is_empty() => OrderState::Placed,
-        None if order.lines.iter().all(is_returned) => OrderState::Returned,
-        None => OrderState::PartlyReturned,
-    }
+    order.state.unwrap_or(OrderState::Placed)
 }
 
 /// Runs `buy` without `--hold`: places a new order.

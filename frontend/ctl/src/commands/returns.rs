@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use catalog_model::CommandId;
-use http_api::json::{Cancellation, Cancelled, NewReturn, Order, ReturnLine, StockWarning};
+use http_api::json::{Cancellation, Cancelled, NewReturn, Order, ReturnLine};
 
 use super::{Tools, body, orders};
 use crate::{
@@ -68,25 +68,11 @@ pub async fn cancel(
     if restock_shipped.is_none() && !unless_bought && prompt::can_ask() {
         restock_shipped = ask_about_shipped(tools, order).await?;
     }
-    let is_presumed = restock_shipped == Some(true) && !tools.may_be_strict().await;
-    let body = body(&Cancellation {
-        unless_bought: unless_bought.then_some(true),
-        reason,
-        restock_shipped: if is_presumed { None } else { restock_shipped },
-    });
+    let body = body(&Cancellation { unless_bought: unless_bought.then_some(true), reason, restock_shipped });
     let request = StoreRequest::post(key::path("/v1/orders", order) + "/cancel", body, &key::fresh());
     let answer = tools.write(&request).await.map_err(|error| tools.repeatable_failed(error))?;
-    let mut cancelled: Cancelled = answer.json()?;
-    let is_unclear = |warning: &StockWarning| warning.code == "cancellation-unclear";
-    cancelled.warnings.retain(|warning| !(is_presumed && is_unclear(warning)));
-    // Detect shipped units from the order itself, because servers of release 1.1.0 send neither warnings nor shipments.
-    let is_unrecorded = |order: &Order| {
-        order.shipments.is_empty()
-            && order.shipped.iter().flatten().any(|units| needs_shipping(order, units.item_number))
-    };
-    if restock_shipped.is_none()
-        && (cancelled.warnings.iter().any(is_unclear) || cancelled.order.as_ref().is_some_and(is_unrecorded))
-    {
+    let cancelled: Cancelled = answer.json()?;
+    if cancelled.warnings.iter().any(|warning| warning.code == "cancellation-unclear") {
         warn(
             "shipped units of this order count as back in stock: if they are not, remove them with catalogctl add-stock",
         );

@@ -58,8 +58,7 @@ async fn read(tools: &Tools, args: &Sales, currency: Option<String>) -> Result<S
     }
 }
 
-/// Returns the filter parameters that the request for every page of a report needs. The default for `kits` is not sent,
-/// because older servers reject the parameter.
+/// Returns the filter parameters that the request for every page of a report needs.
 fn filters(args: &Sales) -> Query {
     vec![("channel", args.channel.clone()), ("kits", (args.kits != "parts").then(|| args.kits.clone()))]
 }

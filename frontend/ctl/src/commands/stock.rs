@@ -2,16 +2,14 @@
 
 use http_api::json::{Counted, Item, ItemPage, Stock, StockBatch, StockCount, StockRow, StockWarning};
 use serde::Serialize;
-use tokio::time::Instant;
 
 use super::{Tools, body, items};
 use crate::{
     cli::{ItemRef, SetStock},
     failure::Failure,
-    http::{RequestError, StoreRequest},
+    http::StoreRequest,
     key,
-    legacy_stock::{self, ChangeResult},
-    output::{note, warn},
+    output::warn,
     problem::Problem,
     prompt, stock,
 };
@@ -26,7 +24,7 @@ pub async fn set_stock(tools: &mut Tools, args: &SetStock) -> Result<(), Failure
     let count = StockCount {
         accept_shortage: args.options.accept_shortage.then_some(true),
         on_hand: (!is_shelf).then(|| args.quantity.into()),
-        without_committed: (meaning == Some(false) && tools.may_be_strict().await).then_some(true),
+        without_committed: (meaning == Some(false)).then_some(true),
         on_shelf: is_shelf.then(|| args.quantity.into()),
         if_on_shelf: args.if_on_shelf.map(Into::into),
         location: args.location.clone(),
@@ -34,8 +32,6 @@ pub async fn set_stock(tools: &mut Tools, args: &SetStock) -> Result<(), Failure
         end_holds: args.options.end_holds.then_some(true),
         reason: args.options.reason.clone(),
     };
-    let is_of_warehouse =
-        is_shelf || args.options.accept_shortage || args.if_on_shelf.is_some() || args.location.is_some();
     let item_number = match &args.item {
         ItemRef::Number(number) => *number,
         ItemRef::Sku(sku) => {
@@ -49,18 +45,7 @@ pub async fn set_stock(tools: &mut Tools, args: &SetStock) -> Result<(), Failure
     };
     let path = format!("/v1/items/{item_number}");
     let request = StoreRequest::put(format!("{path}/stock"), body(&count), &key.text).repeated(key.is_given);
-    let counted: Stock = match tools.write(&request).await {
-        Ok(answer) => answer.json()?,
-        Err(RequestError::Refused { problem, .. }) if problem.needs_upgrade() && !is_of_warehouse => {
-            if key.is_given {
-                return Err(Failure::refused(
-                    "set-stock --key needs level 6: leave it out, or run catalogctl upgrade finish",
-                ));
-            }
-            return set_by_difference(tools, item_number, args).await;
-        }
-        Err(error) => return Err(tools.write_failed(error, &key)),
-    };
+    let counted: Stock = tools.write(&request).await.map_err(|error| tools.write_failed(error, &key))?.json()?;
     let request = StoreRequest::get(path).not_before(counted.revision);
     let Some(item) = tools.store.read_unless::<Item>(request, Problem::is_denied).await? else {
         return print_unread(tools, &counted, is_clear || !is_unclear(&counted.warnings));
@@ -155,57 +140,4 @@ async fn print(tools: &mut Tools, item: &Item, ended_holds: u64) -> Result<(), F
         tools.out.line(format_args!("holds ended: {ended_holds}"))?;
     }
     Ok(())
-}
-
-/// Sets the stock in a store below feature level 6, which has no count command, by adding the difference. Reports if
-/// sales changed the stock in the meantime.
-async fn set_by_difference(tools: &mut Tools, item_number: u64, args: &SetStock) -> Result<(), Failure> {
-    let quantity = args.quantity;
-    if args.options.reason.is_some() {
-        note(legacy_stock::REASON_IGNORED);
-    }
-    let hint = format!(
-        "check the item (catalogctl show {item_number}), and run this again if its stock is not what you counted"
-    );
-    let deadline = Instant::now() + tools.store.timeout();
-    let mut first = None;
-    loop {
-        let item =
-            legacy_stock::read(&tools.store, item_number).await.map_err(|error| tools.store.failed(error, None))?;
-        let Some(read) = item else {
-            return Err(Failure::refused(format_args!("there is no item {item_number}: see catalogctl list")));
-        };
-        read.check_no_holds().map_err(Failure::refused)?;
-        let last = read.item.quantity;
-        if args.if_on_hand.is_some_and(|expected| expected != last) {
-            return Err(Failure::refused(format_args!(
-                "item {item_number} has {last} units on hand, which differs from --if-on-hand: count again"
-            )));
-        }
-        let first = *first.get_or_insert(last);
-        let result = match read.change_to(quantity, key::fresh()) {
-            None => ChangeResult::Done(Box::new(read.item)),
-            Some(change) => {
-                let sent = change.send(&tools.store, false).await;
-                sent.map_err(|error| tools.store.failed(error, Some(&hint)))?
-            }
-        };
-        match result {
-            ChangeResult::Done(item) => {
-                if first != last {
-                    note(format_args!(
-                        "while this ran, orders or other changes moved the stock from {first} to {last}. It is {quantity} now. If you \
-                         counted units that were sold meanwhile, remove them with catalogctl add-stock"
-                    ));
-                }
-                tools.has_written = true;
-                return print(tools, &Item { held: Some(0), on_hand: Some(quantity), ..*item }, 0).await;
-            }
-            ChangeResult::Conflict if Instant::now() >= deadline => {
-                let why = format!("other requests changed item {item_number} during every attempt to set its stock");
-                return Err(tools.store.failed(RequestError::Unavailable(why), None));
-            }
-            ChangeResult::Conflict => {}
-        }
-    }
 }

@@ -96,7 +96,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn versions_of_earlier_releases_have_no_commit() {
+    fn a_version_may_lack_its_commit() {
         assert_eq!(split_version("0.1.0+8f07379abc"), ("0.1.0", Some("8f07379abc")));
         assert_eq!(split_version("0.1.0"), ("0.1.0", None));
     }

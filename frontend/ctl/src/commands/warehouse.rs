@@ -11,14 +11,13 @@ use crate::{
     http::{Store, StoreRequest},
     key,
     output::{note, warn},
-    problem::Problem,
     prompt,
 };
 
-/// Reads all locations. Returns an empty list if the servers are too old to support locations.
+/// Reads all locations.
 pub async fn locations(store: &Store) -> Result<Vec<Location>, Failure> {
-    let list = store.read_unless(StoreRequest::get("/v1/locations?read=linearizable"), Problem::needs_upgrade).await?;
-    Ok(list.map(|list: LocationList| list.locations).unwrap_or_default())
+    let list: LocationList = store.read(StoreRequest::get("/v1/locations?read=linearizable")).await?;
+    Ok(list.locations)
 }
 
 /// Adds the locations that an import needs.

@@ -22,8 +22,6 @@ use crate::{failure::Failure, problem::Problem};
 pub struct Answer {
     /// The revision that was read, or at which the write was committed.
     pub revision: Option<u64>,
-    /// The entity tag of the item in the body.
-    pub etag: Option<String>,
     pub headers: HeaderMap,
     pub body: Bytes,
     /// Whether an earlier attempt, whose response was lost, may have taken effect.
@@ -85,8 +83,7 @@ fn classify(front: &str, status: u16, headers: &HeaderMap, body: Bytes) -> Attem
     let header = |name: &str| headers.get(name)?.to_str().ok();
     if (200..300).contains(&status) {
         let revision = header("x-revision").and_then(|text| text.parse().ok());
-        let etag = header("etag").map(str::to_owned);
-        return Attempt::Answered(Answer { revision, etag, headers: headers.clone(), body, doubt: false });
+        return Attempt::Answered(Answer { revision, headers: headers.clone(), body, doubt: false });
     }
     let wait =
         header(RETRY_AFTER.as_str()).and_then(|text| text.parse().ok()).map_or(Duration::ZERO, Duration::from_secs);

@@ -74,11 +74,9 @@ impl Hedges {
 fn decides(attempt: &Attempt, is_second: bool) -> bool {
     match attempt {
         Attempt::Answered(_) => true,
-        // The second front end's refusal is not final if it lacks the token or the route: the first front end may have
-        // both, and be carrying out the request.
-        Attempt::Refused(problem) if is_second => {
-            !matches!(&*problem.code, "token-needed" | "not-permitted") && !problem.is_from_old_server()
-        }
+        // The second front end's refusal is not final if it lacks the token: the first front end may have the token,
+        // and be carrying out the request.
+        Attempt::Refused(problem) if is_second => !matches!(&*problem.code, "token-needed" | "not-permitted"),
         Attempt::Refused(_) => true,
         _ => false,
     }
@@ -95,7 +93,7 @@ mod tests {
     async fn responds_after(ms: u64) -> Attempt {
         sleep(Duration::from_millis(ms)).await;
         let (headers, body) = Default::default();
-        Attempt::Answered(Answer { revision: None, etag: None, headers, body, doubt: false })
+        Attempt::Answered(Answer { revision: None, headers, body, doubt: false })
     }
 
     #[tokio::test(start_paused = true)]

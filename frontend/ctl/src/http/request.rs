@@ -39,7 +39,6 @@ pub struct StoreRequest {
     body: Option<Bytes>,
     key: Option<String>,
     min_revision: Option<u64>,
-    if_match: Option<String>,
     /// Whether an earlier run of the command may have sent this request with the same key.
     pub(super) is_repeated: bool,
 }
@@ -47,7 +46,7 @@ pub struct StoreRequest {
 impl StoreRequest {
     fn new(method: Method, path: impl Into<String>, key: Option<&str>) -> Self {
         let key = key.map(str::to_owned);
-        Self { method, path: path.into(), body: None, key, min_revision: None, if_match: None, is_repeated: false }
+        Self { method, path: path.into(), body: None, key, min_revision: None, is_repeated: false }
     }
 
     pub fn get(path: impl Into<String>) -> Self {
@@ -83,12 +82,6 @@ impl StoreRequest {
         Self { min_revision: Some(revision), ..self }
     }
 
-    /// Makes the write conditional: the item is changed only if it still has this entity tag.
-    #[must_use]
-    pub fn if_match(self, etag: &str) -> Self {
-        Self { if_match: Some(etag.to_owned()), ..self }
-    }
-
     /// Sets whether an earlier run of the command may have sent this request with the same key. If so, the request may
     /// have taken effect even if this run did nothing.
     #[must_use]
@@ -111,9 +104,6 @@ impl StoreRequest {
         }
         if let Some(revision) = self.min_revision {
             request = request.header("x-min-revision", revision);
-        }
-        if let Some(etag) = &self.if_match {
-            request = request.header("if-match", etag);
         }
         request
     }

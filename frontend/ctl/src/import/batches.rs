@@ -43,8 +43,7 @@ pub fn streamed<'a>(mut rows: Rows<impl Read + 'a>, existing: Existing, digest: 
             return if rows.digest() == digest { Ok(None) } else { Err(changed) };
         };
         let row = found.row.map_err(|why| Unreadable { line: found.line, why })?;
-        // Send an empty limit only in an update, where it removes the item's limit. Otherwise omit the field, so that
-        // stores below feature level 6 accept the row too.
+        // Send an empty limit only in an update, where it removes the item's limit.
         let limit = rows.per_customer().filter(|limit| limit.is_some() || existing == Existing::Update);
         let row = ImportRow {
             item_number: Some(row.item_number.into()),

@@ -8,6 +8,7 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
+    io,
     time::{Duration, SystemTime},
 };
 
@@ -19,16 +20,14 @@ use item_files::{KIT_QUANTITIES, Places, StoredItem};
 use super::{
     check::Faults,
     progress::Tracker,
-    restock::{self, AT_A_TIME, Stopped},
     rows::Unreadable,
     stock_progress::{Count, ItemStock, PendingCount},
 };
 use crate::{
-    advice,
     cli::CountOptions,
     http::{RequestError, Store, StoreRequest},
-    key, legacy_stock,
-    output::{note, warn},
+    key,
+    output::warn,
     problem::Problem,
     stock, warnings,
 };
@@ -38,6 +37,20 @@ use crate::{
 const KEY_LIFETIME: Duration = Duration::from_secs(22 * 3600);
 /// Item numbers that are at most this far apart are read in one page.
 const MAX_GAP: u64 = 16;
+/// The most concurrent reads of items' stock.
+const CONCURRENT_READS: usize = 16;
+
+/// Why an import stopped while setting stock.
+#[derive(Debug)]
+pub enum Stopped {
+    Failed(RequestError),
+    /// These rows count fewer units than are held.
+    BelowHeld(Faults),
+    /// The progress file cannot be written.
+    NotSaved(io::Error),
+    /// The imported file has changed since it was validated.
+    Changed(Unreadable),
+}
 
 /// The stock that one row of the import file sets for an item.
 #[derive(Debug, Default)]
@@ -75,24 +88,17 @@ pub async fn count_all(
     for _ in 0..tracker.stock_progress().rows {
         let _ = rows.next();
     }
-    restock::resume(store, tracker).await?;
-    let mut has_reason = options.reason.is_some();
+    let progress = tracker.stock_progress();
+    progress.unsure.extend(progress.in_doubt.drain(..).map(|change| change.item_number));
     loop {
         let part = next_part(&mut rows).map_err(Stopped::Changed)?;
         if part.is_empty() {
             return Ok(());
         }
-        if count_part(store, &part, places, options, tracker).await? {
-            tracker.stock_progress().pending = None;
-            tracker.stock_progress().rows += part.len() as u64;
-            tracker.save().map_err(Stopped::NotSaved)?;
-        } else {
-            if std::mem::take(&mut has_reason) {
-                note(legacy_stock::REASON_IGNORED);
-            }
-            let wanted: Vec<_> = part.values().map(|count| (count.item_number, count.on_hand)).collect();
-            restock::set(store, tracker, &wanted).await?;
-        }
+        count_part(store, &part, places, options, tracker).await?;
+        tracker.stock_progress().pending = None;
+        tracker.stock_progress().rows += part.len() as u64;
+        tracker.save().map_err(Stopped::NotSaved)?;
         report(tracker.stock_progress().rows);
     }
 }
@@ -101,28 +107,21 @@ fn next_part(rows: &mut Wanted<'_>) -> Result<Part, Unreadable> {
     rows.take(BATCH_ROWS).map(|row| row.map(|count| ((count.item_number, count.location.clone()), count))).collect()
 }
 
-/// Sets the stock for one batch of counts. Returns false, having changed nothing, if the store is too old to support
-/// counts.
+/// Sets the stock for one batch of counts.
 async fn count_part(
     store: &Store,
     part: &Part,
     places: &Places,
     options: &CountOptions,
     tracker: &mut Tracker,
-) -> Result<bool, Stopped> {
+) -> Result<(), Stopped> {
     if let Some(pending) = tracker.stock_progress().pending.clone()
         && pending.sent_at.elapsed().is_ok_and(|age| age < KEY_LIFETIME)
         && send(store, tracker, pending, true).await?.is_ok()
     {
-        return Ok(true);
+        return Ok(());
     }
-    let Some(current) = read_stock(store, part).await.map_err(Stopped::Failed)? else {
-        if tracker.stock_progress().pending.is_some() {
-            let why = "this front end is too old to report the outcome of an earlier run's count, so upgrade it";
-            return Err(Stopped::Failed(RequestError::Unknown(why.to_owned())));
-        }
-        return Ok(false);
-    };
+    let current = read_stock(store, part).await.map_err(Stopped::Failed)?;
     let is_kit = |wanted: &&WantedCount| current.get(&wanted.item_number).is_some_and(|(item, _)| item.is_kit());
     let skipped: Vec<_> = part.values().filter(is_kit).filter(|wanted| wanted.on_hand > 0).collect();
     if let Some(first) = skipped.first() {
@@ -146,7 +145,7 @@ async fn count_part(
     }
     counts.retain(|count| !progress.unsure.contains(&count.item_number));
     if counts.is_empty() {
-        return Ok(true);
+        return Ok(());
     }
     let batch = PendingCount {
         key: key::fresh(),
@@ -155,8 +154,7 @@ async fn count_part(
         counts: counts.clone(),
     };
     match send(store, tracker, batch, false).await? {
-        Ok(()) => Ok(true),
-        Err(problem) if problem.needs_upgrade() && counts.iter().all(|count| count.location.is_none()) => Ok(false),
+        Ok(()) => Ok(()),
         Err(problem) if problem.code == "below-held" => Err(Stopped::BelowHeld(below_held(part, &counts, &problem))),
         Err(problem) => Err(Stopped::Failed(RequestError::Refused { problem, doubt: false })),
     }
@@ -194,9 +192,6 @@ async fn send(
             return Ok(Ok(()));
         }
         Err(RequestError::Unknown(why)) => return Err(unknown(why)),
-        Err(RequestError::Refused { problem, doubt: true }) if problem.is_from_old_server() => {
-            return Err(unknown(advice::of(&problem)));
-        }
         Err(RequestError::Refused { problem, .. }) => Ok(Err(problem)),
         Err(error) => Err(Stopped::Failed(error)),
     };
@@ -220,24 +215,23 @@ fn below_held(part: &Part, counts: &[Count], problem: &Problem) -> Faults {
     faults
 }
 
-/// Reads the existing items of `part`, each with its revision. Returns `None` if the servers are too old to list stock.
-async fn read_stock(store: &Store, part: &Part) -> Result<Option<BTreeMap<u64, (StoredItem, u64)>>, RequestError> {
+/// Reads the existing items of `part`, each with its revision.
+async fn read_stock(store: &Store, part: &Part) -> Result<BTreeMap<u64, (StoredItem, u64)>, RequestError> {
     let read = |(first, last): (u64, u64)| async move {
         let range = format!("after={}&limit={}", first - 1, last - first + 1);
         let path = format!("/v1/items?stock=true&on_sale=any&read=linearizable&{range}");
         stock::page(store, &StoreRequest::get(path)).await
     };
     let numbers: BTreeSet<_> = part.keys().map(|(item_number, _)| *item_number).collect();
-    let mut pages = stream::iter(ranges(numbers.iter().copied())).map(read).buffered(AT_A_TIME);
+    let mut pages = stream::iter(ranges(numbers.iter().copied())).map(read).buffered(CONCURRENT_READS);
     let mut found = BTreeMap::new();
     while let Some(page) = pages.next().await {
-        let Some(page) = page? else { return Ok(None) };
-        for item in page.items.into_iter().filter(|item| numbers.contains(&item.item_number)) {
+        for item in page?.items.into_iter().filter(|item| numbers.contains(&item.item_number)) {
             let revision = item.revision;
             found.insert(item.item_number, (stored(item), revision));
         }
     }
-    Ok(Some(found))
+    Ok(found)
 }
 
 /// Groups ascending item numbers into inclusive ranges, each small enough to be read as one page.

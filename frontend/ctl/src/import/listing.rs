@@ -1,6 +1,5 @@
 //! Reads all items of a store, on sale or not, for an export or a comparison.
 
-use futures::{StreamExt, TryStreamExt, stream};
 use http_api::json::{Item, ItemPage};
 
 use crate::{
@@ -10,9 +9,6 @@ use crate::{
     output::spinner,
     stock,
 };
-
-/// The number of concurrent requests to older servers, which report held units only for one item at a time.
-const CONCURRENT_READS: usize = 16;
 
 /// Calls `take` with each page of items, at least once. Returns the revision of the first page; no later page is older.
 pub async fn each_page(
@@ -38,17 +34,5 @@ async fn read_page(store: &Store, after: Option<String>, min_revision: u64) -> R
     let query = [("limit", PAGE.to_string())].into_iter().chain(after.map(|after| ("after", after)));
     let path = path_with("/v1/items", query);
     let request = StoreRequest::get(format!("{path}&stock=true&on_sale=any")).not_before(min_revision);
-    if let Some(page) = stock::page(store, &request).await.map_err(|error| store.failed(error, None))? {
-        return Ok(page);
-    }
-    let page: ItemPage = store.read(StoreRequest::get(path).not_before(min_revision)).await?;
-    let complete = |item: Item| async move {
-        match stock::read(store, item.item_number).await {
-            Ok(Some(stock)) => Ok(item.with_stock(stock)),
-            Ok(None) => Ok(item),
-            Err(error) => Err(store.failed(error, None)),
-        }
-    };
-    let items = stream::iter(page.items).map(complete).buffered(CONCURRENT_READS).try_collect().await?;
-    Ok(ItemPage { items, ..page })
+    stock::page(store, &request).await.map_err(|error| store.failed(error, None))
 }

@@ -153,10 +153,9 @@ async fn locations(store: &Store) -> Result<Vec<Location>, Failure> {
     Ok(list.map(|list| list.locations).unwrap_or_default())
 }
 
-/// Reads a setting of the store. Returns `None` if the servers are too old to have it, or if the token may not read it,
-/// in which case no plan is made.
+/// Reads a setting of the store. Returns `None` if the token may not read it, in which case no plan is made.
 async fn read_setting<T: DeserializeOwned>(store: &Store, path: &str) -> Result<Option<T>, Failure> {
-    store.read_unless(StoreRequest::get(path), |problem| problem.needs_upgrade() || problem.is_denied()).await
+    store.read_unless(StoreRequest::get(path), Problem::is_denied).await
 }
 
 pub async fn preview(store: &Store, out: &mut Output, source: &Source, args: &Import) -> Result<(), Failure> {
@@ -309,8 +308,8 @@ fn entries(source: &Source, sheet: Sheet, pricing: Pricing) -> Result<Entries, S
 }
 
 pub(super) async fn currency(store: &Store) -> Result<Option<Currency>, Failure> {
-    let shop: Option<Shop> = store.read_unless(StoreRequest::get(SHOP), Problem::needs_upgrade).await?;
-    Ok(shop.and_then(|shop| Currency::from_code(&shop.currency?)))
+    let shop: Shop = store.read(StoreRequest::get(SHOP)).await?;
+    Ok(shop.currency.as_deref().and_then(Currency::from_code))
 }
 
 /// Returns a revision that includes all writes acknowledged so far.

@@ -61,9 +61,7 @@ pub struct Planned {
 impl Planned {
     /// Converts a plan into its sendable form. `revision` is the store's revision when the file was compared with it.
     pub fn new(plan: Plan<'_>, shape: Shape, new_locations: Vec<Location>, args: &Import, revision: u64) -> Self {
-        let rows = |steps: Vec<Step<'_>>| {
-            steps.into_iter().map(|step| (step.line, row_of(&step, shape.is_own_format))).collect()
-        };
+        let rows = |steps: Vec<Step<'_>>| steps.into_iter().map(|step| (step.line, row_of(&step))).collect();
         Self {
             shape,
             changed_prices: Some(plan.changed_prices()),

@@ -23,7 +23,7 @@ pub fn print(out: &mut Output, name: &str, plan: &Plan<'_>, currency: Option<Cur
         match step.before {
             before if out.is_json() => {
                 let action = if before.is_some() { "update" } else { "add" };
-                out.json(&row(step.line, action, json!(row_of(step, false))))?;
+                out.json(&row(step.line, action, json!(row_of(step))))?;
             }
             None => out.line(format_args!("add {}: {}", quoted(&step.row.title), addition(&step.row, price)))?,
             Some(item) => out.line(format_args!(

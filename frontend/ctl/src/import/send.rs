@@ -12,10 +12,10 @@
 //!   the batch was done. Cost and stock are not compared, because they may have changed since. If a row differs, the
 //!   operator gets its line and decides.
 
-use std::{borrow::Cow, cell::Cell, collections::BTreeSet};
+use std::{borrow::Cow, collections::BTreeSet};
 
 use futures::{StreamExt, stream};
-use http_api::json::{ImportBatch, ImportRow, Imported, Item};
+use http_api::json::{ImportBatch, Imported, Item};
 use serde::Deserialize;
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -24,7 +24,7 @@ use crate::{
     advice,
     http::{RequestError, Store, StoreRequest},
     problem::Problem,
-    stock, warnings,
+    warnings,
 };
 
 /// The most concurrent reads when a batch's rows are compared with the store.
@@ -68,27 +68,16 @@ struct WrongRow {
     why: String,
 }
 
-/// What an import may drop from a refused batch in order to send the batch again.
-#[derive(Debug)]
-pub struct Leniency {
-    /// Whether the rows of withdrawn items may be dropped.
-    pub withdrawn: bool,
-    /// Whether SKUs and other text fields may be dropped if the store is below feature level 6. Such stores have always
-    /// imported files in the store's own format without those fields.
-    pub texts: bool,
-    /// Set once SKUs or other text fields have been dropped from a batch.
-    pub skipped_texts: Cell<bool>,
-}
-
 /// Sends `batch` with the idempotency key `key`. `may_be_done` says whether an earlier run sent it without learning its
-/// outcome. Returns the batch's totals, and the line numbers of rows that were dropped because their items are
+/// outcome. With `skips_withdrawn`, the rows of withdrawn items are dropped from a refused batch, and the rest is sent
+/// again. Returns the batch's totals, and the line numbers of rows that were dropped because their items are
 /// withdrawn.
 pub async fn send(
     store: &Store,
     batch: &Batch,
     key: &str,
     may_be_done: bool,
-    leniency: &Leniency,
+    skips_withdrawn: bool,
 ) -> Result<(Imported, Vec<u64>), NotDone> {
     let mut rest = Cow::Borrowed(batch);
     let mut rest_key = key.to_owned();
@@ -96,8 +85,8 @@ pub async fn send(
     // A refusal lists only some of the withdrawn items, so several rounds may be needed. Each round drops at least one
     // row.
     while !rest.lines.is_empty() {
-        let withdrawn = match send_whole(store, &rest, &rest_key, may_be_done, leniency).await {
-            Err(NotDone::Refused(refused)) if leniency.withdrawn && !refused.withdrawn.is_empty() => refused.withdrawn,
+        let withdrawn = match send_whole(store, &rest, &rest_key, may_be_done).await {
+            Err(NotDone::Refused(refused)) if skips_withdrawn && !refused.withdrawn.is_empty() => refused.withdrawn,
             other => return other.map(|sum| (sum, skipped)),
         };
         let rest = rest.to_mut();
@@ -113,29 +102,8 @@ pub async fn send(
     Ok((Imported::default(), skipped))
 }
 
-async fn send_whole(
-    store: &Store,
-    batch: &Batch,
-    key: &str,
-    mut may_be_done: bool,
-    leniency: &Leniency,
-) -> Result<Imported, NotDone> {
-    let request = StoreRequest::post("/v1/items:batch", batch.body.clone(), key);
-    let mut result = store.send(&request).await;
-
-    if let Err(RequestError::Refused { problem, doubt }) = &result
-        && problem.needs_upgrade()
-    {
-        may_be_done |= *doubt;
-        match without_limits(store, batch, leniency).await {
-            Ok(Some(body)) => {
-                result = store.send(&StoreRequest::post("/v1/items:batch", body, &format!("{key}.no-limits"))).await
-            }
-            Ok(None) => {}
-            Err(error) => result = Err(error),
-        }
-    }
-    match result {
+async fn send_whole(store: &Store, batch: &Batch, key: &str, may_be_done: bool) -> Result<Imported, NotDone> {
+    match store.send(&StoreRequest::post("/v1/items:batch", batch.body.clone(), key)).await {
         Ok(answer) => {
             warnings::print(&answer);
             // The batch was imported, but the response with its totals cannot be parsed.
@@ -146,38 +114,6 @@ async fn send_whole(
         Err(error) if may_be_done => Err(NotDone::Unknown(error.into_detail())),
         Err(error) => Err(NotDone::Unavailable(error.into_detail())),
     }
-}
-
-/// Returns the batch's body without its limits per customer, or `None` unless the store already has exactly those
-/// limits. This lets an export be imported again below feature level 6, where a batch cannot carry limits.
-async fn without_limits(store: &Store, batch: &Batch, leniency: &Leniency) -> Result<Option<Vec<u8>>, RequestError> {
-    let mut body: ImportBatch = serde_json::from_slice(&batch.body).expect("this program wrote the batch");
-    let rows = batch.rows();
-    if rows.is_empty() || has_parts(batch) {
-        return Ok(None);
-    }
-    let mut stocks = stream::iter(rows).map(|row| stock::read(store, row.item_number)).buffered(LOOKS);
-    for row in &mut body.items {
-        let current = stocks.next().await.transpose()?.flatten().and_then(|stock| stock.per_customer);
-        if row.per_customer.take().is_some_and(|wanted| wanted != current.map(Into::into)) {
-            return Ok(None);
-        }
-        let ImportRow { item_number, title, topic, cost, quantity, tracked, on_sale, .. } = row.clone();
-        let bare = ImportRow { item_number, title, topic, cost, quantity, ..ImportRow::default() };
-        if bare != *row {
-            if !leniency.texts || tracked.or(on_sale).is_some() {
-                return Ok(None);
-            }
-            leniency.skipped_texts.set(true);
-            *row = bare;
-        }
-    }
-    Ok(Some(serde_json::to_vec(&body).expect("a struct of text and numbers is always JSON")))
-}
-
-fn has_parts(batch: &Batch) -> bool {
-    let body: ImportBatch = serde_json::from_slice(&batch.body).expect("this program wrote the batch");
-    body.items.iter().any(|row| row.parts.is_some())
 }
 
 async fn refused(store: &Store, batch: &Batch, problem: &Problem, doubt: bool) -> Result<Imported, NotDone> {
@@ -195,7 +131,6 @@ async fn refused(store: &Store, batch: &Batch, problem: &Problem, doubt: bool) -
             let count = different.len() as u64;
             Err(NotDone::Refused(Refused { why: why.to_owned(), lines: different, count, withdrawn: BTreeSet::new() }))
         }
-        _ if doubt && problem.is_from_old_server() => Err(NotDone::Unknown(refusal.why)),
         _ => Err(NotDone::Refused(refusal)),
     }
 }
@@ -218,15 +153,6 @@ fn refusal(batch: &Batch, problem: &Problem) -> Refused {
     };
     let why = match problem.code.as_str() {
         "number-taken" => format!("{count} rows have numbers that are taken, so nothing of their part was added"),
-        _ if problem.needs_upgrade() && has_parts(batch) => {
-            "kits need level 10: upgrade the servers and run catalogctl upgrade finish, or add --column parts="
-                .to_owned()
-        }
-        _ if problem.needs_upgrade() => {
-            "an import that changes limits (per_customer), or has columns such as sku, needs level 6: upgrade the \
-             servers and run catalogctl upgrade finish"
-                .to_owned()
-        }
         _ => advice::of(problem),
     };
     Refused { why, lines: wrong.items.into_iter().filter_map(line).chain(single).collect(), count, withdrawn }

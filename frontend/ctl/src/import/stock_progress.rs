@@ -4,16 +4,16 @@ use std::{fmt, time::SystemTime};
 
 use serde::{Deserialize, Serialize};
 
-use crate::{cli::CountOptions, legacy_stock::Change, output::many};
+use crate::{cli::CountOptions, output::many};
 
 /// How far an import with `--stock set` has got in setting stock.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StockProgress {
-    /// The number of rows that were compared with the store. Their items have the file's stock, except for the changes
-    /// in `in_doubt`.
+    /// The number of rows whose stock counts are finished.
     pub(super) rows: u64,
-    /// The stock changes that may have been sent to a store below feature level 6, and whose outcome is unknown.
-    pub(super) in_doubt: Vec<Change>,
+    /// The stock changes whose outcome is unknown, in a stored progress file of an import into a store below feature
+    /// level 6. They are reported as `unsure`.
+    pub(super) in_doubt: Vec<StoredChange>,
     /// The batch of counts for the next rows, if it may have been sent and its outcome is unknown.
     pub(super) pending: Option<PendingCount>,
     /// Number of holds that counts have ended.
@@ -24,6 +24,12 @@ pub struct StockProgress {
     /// The numbers of the items that somebody else changed while the import was interrupted. It is unknown whether
     /// their stock was set.
     pub unsure: Vec<u64>,
+}
+
+/// A change of one item's stock, as old progress files have it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct StoredChange {
+    pub item_number: u64,
 }
 
 /// Everything that is needed to send a batch of counts again.

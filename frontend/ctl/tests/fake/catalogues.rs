@@ -1,4 +1,4 @@
-//! Imports by key: interrupted, previewed, around withdrawn items, and before the upgrade.
+//! Imports by key: interrupted, previewed, and around withdrawn items.
 
 use std::fs;
 
@@ -49,15 +49,10 @@ fn an_import_skips_withdrawn_items() {
 }
 
 #[test]
-fn our_columns_with_others_import_before_the_upgrade() {
-    let store = FakeStore::before_upgrade(0);
-    let import = |column: &str| {
-        let file = format!("item_number,title,topic,cost,quantity,{column}\n1,a,t,5,1,0\n");
-        ctl_with_input(&store, &["import", "-", "--existing", "update"], &file)
-    };
-    import("on_sale").expect(1).says("upgrade finish");
-    import("sku").expect(0).says("sku were skipped").prints("1 added");
-    import("price").expect(0).says("both cost and price");
+fn a_file_in_our_format_with_a_price_beside_its_cost_gets_a_note() {
+    let store = FakeStore::open(0);
+    let file = "item_number,title,topic,cost,quantity,price\n1,a,t,5,1,0\n";
+    ctl_with_input(&store, &["import", "-", "--existing", "update"], file).expect(0).says("both cost and price");
 }
 
 #[test]

@@ -1,18 +1,46 @@
 //! Stock counts with `set-stock` and `import`: under holds, during sales, and after lost responses.
 
-use std::{fs, path::Path};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
 
-use serde_json::Value;
+use serde_json::{Value, json};
+use tempfile::TempDir;
 
 use crate::{
     ctl,
     fake_store::{FakeStore, Reply},
     run,
-    stock::{arguments, counted},
 };
 
 /// An outage that lasts longer than any `--timeout`.
 const OUTAGE: Reply = Reply::Refuse(503, "unavailable", Some("3000"));
+
+/// A file of items 1 to `count`. The quantity of each is its number.
+fn counted(count: u64) -> (TempDir, PathBuf) {
+    let folder = tempfile::tempdir().expect("a folder");
+    let path = folder.path().join("counted.csv");
+    let rows: String = (1..=count).map(|n| format!("{n},Title {n},t,5,{n}\n")).collect();
+    fs::write(&path, format!("item_number,title,topic,cost,quantity\n{rows}")).expect("a file");
+    (folder, path)
+}
+
+pub fn arguments(file: &Path) -> [&str; 8] {
+    ["import", file.to_str().expect("UTF-8"), "--existing", "update", "--stock", "set", "--timeout", "30"]
+}
+
+#[test]
+fn an_import_sets_stock_if_asked_to() {
+    let store = FakeStore::open(8);
+    let (_folder, file) = counted(10);
+    ctl(&store, &arguments(&file)).expect(0).says("the stock of 8 items was set");
+    assert_eq!(Vec::from_iter((1..=10).map(|n| store.state().item(n).quantity)), Vec::from_iter(1..=10));
+    ctl(&store, &arguments(&file)[..2]).expect(1);
+    let keep = [&arguments(&file)[..2], &["--existing", "keep", "--stock", "set"]].concat();
+    ctl(&store, &keep).expect(2).says("--existing update");
+    ctl(&store, &["import", "-", "--existing", "update", "--stock", "set"]).expect(2).says("needs a file");
+}
 
 #[test]
 fn a_count_includes_held_units() {
@@ -26,6 +54,7 @@ fn a_count_includes_held_units() {
     run(&store, "buy 1x3").expect(1);
     run(&store, "set-stock 1 9 --if-on-hand 2").expect(1).says("has 5 units on hand");
     run(&store, "set-stock 9 1").expect(1).says("item 9");
+    run(&store, "set-stock 1 -10").expect(2);
     run(&store, "hold 5x3 --replaces ada").expect(0);
     let (_folder, file) = counted(7);
     ctl(&store, &arguments(&file)).expect(0).says("the stock of 5 items was set");
@@ -71,21 +100,49 @@ fn a_refused_import_reports_its_finished_counts_and_continues() {
 
 #[test]
 fn a_count_whose_response_is_lost_is_applied_once() {
-    // The second is the retry at a front end that is not upgraded yet.
-    for retry in [OUTAGE, Reply::Refuse(405, "method-not-allowed", None)] {
-        let store = FakeStore::open(3);
-        store.reply_with([Reply::LoseAnswer, retry.clone()]);
-        run(&store, "set-stock 1 10").expect(4).says("--key");
-        store.state().sell(1, 1);
-        run(&store, &format!("set-stock 1 10 --key {}", store.keys()[0])).expect(0);
-        assert_eq!(store.state().item(1).quantity, 9);
+    let store = FakeStore::open(3);
+    store.reply_with([Reply::LoseAnswer, OUTAGE]);
+    run(&store, "set-stock 1 10").expect(4).says("--key");
+    store.state().sell(1, 1);
+    run(&store, &format!("set-stock 1 10 --key {}", store.keys()[0])).expect(0);
+    assert_eq!(store.state().item(1).quantity, 9);
 
-        let (_folder, file) = counted(3);
-        store.reply_with([Reply::ServeReads, Reply::LoseAnswer, retry]);
-        ctl(&store, &arguments(&file)).expect(4);
-        store.state().sell(3, 1);
-        ctl(&store, &[&arguments(&file)[..], &["--end-holds"]].concat()).expect(0).says("the stock of 3 items was set");
-        assert_eq!([1, 2, 3].map(|n| store.state().item(n).quantity), [1, 2, 2]);
+    let (_folder, file) = counted(3);
+    store.reply_with([Reply::ServeReads, Reply::LoseAnswer, OUTAGE]);
+    ctl(&store, &arguments(&file)).expect(4);
+    store.state().sell(3, 1);
+    ctl(&store, &arguments(&file)[..4]).expect(1).says("another --stock");
+    ctl(&store, &[&arguments(&file)[..], &["--end-holds"]].concat()).expect(0).says("the stock of 3 items was set");
+    assert_eq!([1, 2, 3].map(|n| store.state().item(n).quantity), [1, 2, 2]);
+}
+
+#[test]
+fn a_stored_progress_file_with_single_changes_continues_and_reports_those_in_doubt() {
+    let store = FakeStore::open(3);
+    let (_folder, file) = counted(3);
+    store.reply_with([Reply::ServeReads, Reply::Refuse(503, "outcome-unknown", None), OUTAGE]);
+    ctl(&store, &arguments(&file)).expect(4);
+    let path = catalogctl::import::progress::path_of(&file);
+    let mut progress: Value = serde_json::from_slice(&fs::read(&path).expect("a file")).expect("JSON");
+    let change = json!({
+        "item_number": 2, "quantity": 2, "revision": 10, "add_quantity": -98, "if_match": "\"10\"", "key": "a"
+    });
+    progress["restocked"] = json!({"rows": 2, "in_doubt": [change], "set": 1, "unsure": []});
+    fs::write(path, progress.to_string()).expect("a file");
+    ctl(&store, &arguments(&file)).expect(4).says("catalogctl set-stock: 2\n");
+    assert_eq!([1, 2, 3].map(|n| store.state().item(n).quantity), [100, 100, 3]);
+}
+
+#[test]
+fn a_refusal_for_an_unfinished_upgrade_is_shown_and_nothing_is_sent_instead() {
+    let (_folder, file) = counted(3);
+    let update = &arguments(&file)[..4];
+    for command in [&["set-stock", "1", "5"], &arguments(&file)[..], update] {
+        let store = FakeStore::open(3);
+        store.reply_with([Reply::ServeReads, Reply::Refuse(409, "upgrade-required", None)]);
+        ctl(&store, command).expect(1).says("detail of upgrade-required");
+        assert_eq!(store.keys().len(), 1, "{command:?}");
+        let _ = fs::remove_file(catalogctl::import::progress::path_of(&file));
     }
 }
 

@@ -5,7 +5,7 @@ use std::{
     os::unix::fs::{PermissionsExt, symlink},
 };
 
-use crate::{ctl, ctl_with_input, fake_store::FakeStore, run, stock::arguments};
+use crate::{counts::arguments, ctl, ctl_with_input, fake_store::FakeStore, run};
 
 const HEADER: &str = "item_number,title,topic,cost,quantity,held,per_customer\n";
 
@@ -51,22 +51,6 @@ fn an_export_has_opening_times() {
     let file = folder.path().join("items.csv");
     let exported = ctl(&store, &["export", file.to_str().expect("UTF-8"), "-o", "json"]).expect(0);
     assert_eq!(exported.out.matches("2999-12-01T18:00").count(), 22);
-}
-
-#[test]
-fn old_servers_export_limits_and_do_not_drop_them_on_import() {
-    let (store, empty) = (FakeStore::before_upgrade(2), FakeStore::before_upgrade(0));
-    store.state().has_old_front_end = true;
-    run(&store, "hold 1x3").expect(0);
-    run(&store, "limit 2 4").expect(0);
-    let csv = run(&store, "export").expect(0).out;
-    assert_eq!(csv, format!("{HEADER}1,Title 1,t,5,97,3,\n2,Title 2,t,5,100,0,4\n"));
-    let update = ["import", "-", "--existing", "update"];
-    ctl_with_input(&store, &update, &csv.replace("t,5,", "t,6,")).expect(0);
-    ctl_with_input(&store, &update, &csv.replace(",4\n", ",\n")).expect(1).says("changes limits");
-    assert_eq!(store.state().item(2).cost, 6);
-    ctl_with_input(&empty, &["import", "-"], &csv).expect(1).says("catalogctl upgrade finish").says("per_customer");
-    ctl_with_input(&empty, &["import", "-"], &csv.replace(",4\n", ",\n")).expect(0);
 }
 
 #[test]

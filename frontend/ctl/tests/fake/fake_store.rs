@@ -36,8 +36,6 @@ pub enum Reply {
     Serve,
     /// It serves all requests up to the next write, which gets the next reply.
     ServeReads,
-    /// Before it handles the request, somebody buys units of an item: number, units.
-    SellFirst(u64, u64),
     /// It handles it, but the answer is lost.
     LoseAnswer,
     /// It refuses it: status, problem code, `Retry-After`.
@@ -60,8 +58,6 @@ pub struct StoreState {
     pub received: Vec<Received>,
     /// How the next requests are handled. After those, all are served.
     pub replies: VecDeque<Reply>,
-    /// Whether requests about stock are refused as by a front end from before level 6.
-    pub has_old_front_end: bool,
     /// The time of the next log entries.
     pub time_ms: u64,
     /// Whether each request's deadline is over when it arrives.
@@ -90,16 +86,7 @@ pub struct FakeStore {
 impl FakeStore {
     /// A store with items 1 to `count`, at revision 10.
     pub fn open(count: u64) -> Self {
-        Self::at_level(count, Level::NEWEST)
-    }
-
-    /// As [`Self::open`], at level 5.
-    pub fn before_upgrade(count: u64) -> Self {
-        Self::at_level(count, Level::Five)
-    }
-
-    fn at_level(count: u64, level: Level) -> Self {
-        let mut state = StoreState { store: MemoryStore::at_level(level), ..StoreState::default() };
+        let mut state = StoreState { store: MemoryStore::at_level(Level::NEWEST), ..StoreState::default() };
         state.skip_revisions(9);
         let items = (1..=count).map(|n| new_item(n, &format!("Title {n}"), "t")).collect();
         state.submit(CommandId::new(), KeyOrigin::Made, Action::LoadItems { items });
@@ -178,10 +165,6 @@ async fn intercept(State(shared): State<Arc<Shared>>, request: Request, routes: 
     let request = Request::from_parts(head, body.into());
     match next {
         Reply::Serve | Reply::ServeReads => routes.run(request).await,
-        Reply::SellFirst(n, units) => {
-            shared.lock().sell(n, units);
-            routes.run(request).await
-        }
         Reply::LoseAnswer => {
             routes.run(request).await;
             let cut = futures::stream::once(async { Err::<Bytes, _>(std::io::Error::other("cut")) });
@@ -202,23 +185,6 @@ fn reply(status: u16, body: Body) -> Response<Body> {
     let mut answer = Response::new(body);
     *answer.status_mut() = StatusCode::from_u16(status).expect("a status");
     answer
-}
-
-/// How front ends from before level 6 refuse the requests about stock that they do not know.
-fn old_refusal(request: &Received) -> Option<Reply> {
-    const UNKNOWN_PARAMETER: &str = r#"{"type": "/problems/bad-request",
-        "detail": "there is no argument \"stock\" here; known are: topic, q, limit, after, read"}"#;
-    if request.query.contains("stock=") {
-        Some(Reply::Answer(400, UNKNOWN_PARAMETER))
-    } else if request.path == "/v1/stock:batch" {
-        Some(Reply::Refuse(404, "not-found", None))
-    } else {
-        (request.path.ends_with("/stock") && request.key.is_some()).then_some(Reply::Refuse(
-            405,
-            "method-not-allowed",
-            None,
-        ))
-    }
 }
 
 impl Backend for Shared {
@@ -256,9 +222,8 @@ impl StoreState {
     fn receive(&mut self, request: Received) -> Reply {
         // Many commands read the currency besides the request that a test is about.
         if request.path == "/v1/shop" && request.key.is_none() {
-            return if self.has_old_front_end { Reply::Refuse(404, "not-found", None) } else { Reply::Serve };
+            return Reply::Serve;
         }
-        let refusal = old_refusal(&request).filter(|_| self.has_old_front_end);
         if matches!(self.replies.front(), Some(Reply::ServeReads)) {
             let next = if request.key.is_some() {
                 self.replies.pop_front().and_then(|_| self.replies.pop_front())
@@ -266,10 +231,10 @@ impl StoreState {
                 None
             };
             self.received.push(request);
-            return next.or(refusal).unwrap_or(Reply::Serve);
+            return next.unwrap_or(Reply::Serve);
         }
         self.received.push(request);
-        self.replies.pop_front().or(refusal).unwrap_or(Reply::Serve)
+        self.replies.pop_front().unwrap_or(Reply::Serve)
     }
 
     fn submit(&mut self, id: CommandId, origin: KeyOrigin, action: Action) -> Answer {

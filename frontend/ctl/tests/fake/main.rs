@@ -28,7 +28,6 @@ mod retry_hints;
 mod review;
 mod selling;
 mod skus;
-mod stock;
 mod usage;
 
 use std::{

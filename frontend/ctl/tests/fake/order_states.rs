@@ -92,19 +92,3 @@ fn keys_that_a_proxy_would_rewrite_stay_out_of_paths() {
     }
     assert!(store.state().received.iter().all(|request| !request.path.contains('%')));
 }
-
-#[test]
-fn new_options_are_refused_until_the_upgrade_is_finished() {
-    let store = FakeStore::before_upgrade(1);
-    for line in [
-        "hold 1 --replaces a",
-        "hold 1 --grace 5",
-        "cancel a --unless-bought",
-        "withdraw 1 --end-holds",
-        "set-stock 1 5 --key a",
-        "add --title a --topic t --cost 1 --quantity 1 --per-customer 1",
-    ] {
-        run(&store, line).expect(1).says("catalogctl upgrade finish");
-    }
-    assert_eq!(store.state().stock(1), (100, 0, None));
-}

@@ -45,14 +45,3 @@ fn the_name_is_set_shown_as_text_and_removed() {
     assert_eq!(run(&store, "shop").expect(0).out, "name      Ada\\n\\u{1b}[2J\ncurrency  USD\n");
     assert_eq!(run(&store, "shop --name= -o json").expect(0).json(), [json!({"currency": "USD", "decimals": 2})]);
 }
-
-#[test]
-fn older_servers_have_plain_costs() {
-    let store = FakeStore::before_upgrade(1);
-    run(&store, "currency EUR").expect(1).says("catalogctl upgrade finish");
-    store.state().has_old_front_end = true;
-    assert_eq!(run(&store, "buy 1").expect(0).prints("total 5\n").err, "");
-    run(&store, "add --title a --topic b --cost 1 --quantity 2").expect(0);
-    let sent = store.state().received.iter().find(|request| request.path == "/v1/items").cloned();
-    assert_eq!(sent.expect("a request").body, json!({"title": "a", "topic": "b", "cost": 1, "quantity": 2}));
-}

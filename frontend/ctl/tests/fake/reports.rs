@@ -93,26 +93,6 @@ fn a_search_waits_for_the_index_and_shows_its_progress() {
 }
 
 #[test]
-fn older_stores_refuse_filters_instead_of_ignoring_them() {
-    let store = FakeStore::before_upgrade(1);
-    run(&store, "buy 1 --key a").expect(0);
-    for line in ["journal", "sales", "orders --customer a", "orders --to today", "cancel a --reason b"] {
-        assert_eq!(run(&store, line).expect(1).says("catalogctl upgrade finish").out, "");
-    }
-    store.reply_with([Reply::Answer(400, r#"{"type": "/problems/bad-request", "detail": "there is no argument"}"#)]);
-    assert_eq!(run(&store, "orders --item 2 -o csv").expect(1).says("too old").out, "");
-}
-
-#[test]
-fn sales_by_month_advise_to_upgrade_a_front_end_of_1_4_0() {
-    let store = FakeStore::open(1);
-    store.reply_with([Reply::Answer(400, r#"{"type": "/problems/bad-request", "detail": "by must be day or item"}"#)]);
-    run(&store, "sales --by month --period 2026").expect(1).says("too old").says("upgrade the servers");
-    let query = store.state().received[0].query.clone();
-    assert!(query.contains("from=2026-01-01") && !query.contains("period"), "1.4.0 knows no period: {query}");
-}
-
-#[test]
 fn wrong_arguments_send_nothing() {
     let store = FakeStore::open(1);
     for (line, words) in [

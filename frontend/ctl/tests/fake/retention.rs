@@ -101,11 +101,3 @@ fn a_release_by_token_takes_all_its_steps_and_says_if_it_stops() {
     store.reply_with([Reply::Serve, Reply::Refuse(403, "not-permitted", None)]);
     run(&store, "release --by partner").expect(4).says("run it again to finish");
 }
-
-#[test]
-fn an_earlier_level_is_told_to_finish_its_upgrade() {
-    let store = FakeStore::before_upgrade(1);
-    for line in ["shop --erase-after-days 30 --yes", "release --by shop"] {
-        run(&store, line).expect(1).says("upgrade finish");
-    }
-}

@@ -9,7 +9,7 @@ use crate::{
 
 const ORDER: &str = r#"{"id": "0198c5e0-0000-7000-8000-000000000001", "lines": [{"item_number": 4, "title": "Four", "quantity": 3,
     "unit_cost": 2}], "total": 6, "revision": 11, "time": "2026-01-01T00:00:00.000Z", "customer": "ada\u001b[2J", "note": "a gift",
-    "returned": [{"item_number": 4, "quantity": 1}]}"#;
+    "state": "partly-returned", "returned": [{"item_number": 4, "quantity": 1}]}"#;
 
 fn refusal(status: u16, code: &str, members: Value) -> Reply {
     Reply::Answer(status, problem(status, code, members).to_string().leak())
@@ -63,7 +63,7 @@ fn a_release_whose_answer_was_lost_is_no_error() {
     store.reply_with([Reply::LoseAnswer]);
     assert_eq!(ctl(&store, &["release", "some-id"]).expect(0).err, "");
     store.reply_with([Reply::LoseAnswer]);
-    ctl(&store, &["release", "other-id"]).expect(0).says("unknown whether there was one");
+    ctl(&store, &["release", "other-id"]).expect(1).says("no such hold was found");
     ctl(&store, &["release", "some-id"]).expect(1).says("see catalogctl holds");
 }
 

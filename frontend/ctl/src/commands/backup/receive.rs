@@ -25,8 +25,8 @@ const WAITING: usize = 8;
 /// How many bytes are written between two syncs. The amount is small because a replica on the same disk has to wait for
 /// each sync.
 const SYNC_BYTES: u64 = 1 << 20;
-/// How long to wait for a replica to write its snapshot. The limit is needed because replicas of older releases do not
-/// report a failure to write it.
+/// How long to wait for a replica to write its snapshot. The limit is needed because a replica with a stalled disk
+/// reports no failure.
 const WRITE_LIMIT: Duration = Duration::from_secs(30 * 60);
 
 /// A backup that has been received, verified and synced to disk.

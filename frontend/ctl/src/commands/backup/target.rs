@@ -22,7 +22,7 @@ use crate::{failure::Failure, output::note};
 const DRAFT: &str = ".backup-";
 const DRAFT_RANDOM: usize = 6;
 /// An unlocked temporary file counts as abandoned once it has not changed for this long. The age is needed because
-/// earlier releases do not lock their temporary files.
+/// a file is unlocked for a moment after its creation.
 const ABANDONED_AFTER: Duration = Duration::from_secs(10 * 60);
 /// The most symbolic links to follow in a row. Linux has the same limit.
 const MAX_LINKS: usize = 40;

@@ -72,7 +72,7 @@ pub(super) struct Status {
     pub committed: u64,
     pub applied: u64,
     pub state_hash: String,
-    /// The cluster's feature level. Earlier releases report neither this nor `last_backup`.
+    /// The cluster's feature level.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub level: Option<u8>,
     pub last_backup: Option<LastBackup>,

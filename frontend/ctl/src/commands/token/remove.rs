@@ -127,7 +127,7 @@ async fn ask<'a>(layout: &'a Layout, digest: &str, own_token: Option<&str>) -> R
         match report.map(|report| report.tokens) {
             Ok(Some(tokens)) if tokens == digest => rollout.current.push(node),
             Ok(Some(_)) => rollout.outdated.push(node),
-            Ok(None) => _ = rollout.unknown.insert(node, "it runs without [roles], or an earlier release".to_owned()),
+            Ok(None) => _ = rollout.unknown.insert(node, "it runs without [roles]".to_owned()),
             Err(error) => _ = rollout.unknown.insert(node, error.to_string()),
         }
     }
