@@ -94,7 +94,6 @@ enum Command {
         node: String,
     },
     /// Checks the configuration, restarts a server with its data, and waits until it serves and has caught up.
-    #[command(alias = "start")]
     Restart {
         /// A server's name, such as catalog-2, or `leader` or `all`.
         node: String,

@@ -19,7 +19,3 @@ pub use self::{
     principal::{Principal, is_server_name, role_name},
     validity::{CertificateKind, Validity},
 };
-
-/// An alias of [`Principal`], kept because programs can use it through catalog-client.
-#[doc(hidden)]
-pub type Holder = Principal;
