@@ -44,10 +44,8 @@ const KNOWS: &str = "knows() { [ -e $1/cluster-config ] || return 1; \
     if findmnt -no OPTIONS -T $1 | grep -qw noexec; then \
     echo \"$(findmnt -no TARGET -T $1) is mounted noexec: remount it with exec, or mount another folder at $cache\"; fi; exit 1; }; \
     $1/cluster-config machine --help >/dev/null 2>&1; }";
-/// A script that caches a `cluster-config` that supports the subcommand `machine`. It falls back to the installed
-/// program, because in a rollback to release 1.2.0 the package's program lacks that subcommand.
-const KEEP_PROGRAM: &str = "for at in $bin /usr/local/bin /usr/bin; do if knows $at; \
-    then cp --remove-destination $at/cluster-config $cache/cluster-config; break; fi; done";
+/// A script that caches the package's `cluster-config`, which runs the steps of an `apply` with that package.
+const KEEP_PROGRAM: &str = "rm -f $cache/cluster-config; if knows $bin; then cp $bin/cluster-config $cache; fi";
 /// A marker line in a remote script's output. Everything after it is the script's error message.
 const FAILURE: &str = "cluster-config-failure";
 /// A marker line in a remote script's output. Everything after it is the bytes of a backup.
@@ -84,9 +82,7 @@ pub fn remove_upload(host: &str) -> anyhow::Result<()> {
 pub fn ask<T: DeserializeOwned>(host: &str, request: &Request, rest: impl Read + Send) -> anyhow::Result<T> {
     let places = match request {
         Request::Step { package: Some(_), .. } => "$cache",
-        Request::Step { .. } => "/usr/local/bin /usr/bin",
-        // Also try the cached program: these requests must work even after a refused upgrade from release 1.2.0.
-        Request::Export | Request::Retire { .. } => "/usr/local/bin /usr/bin $cache",
+        _ => "/usr/local/bin /usr/bin",
     };
     let script =
         format!("{KNOWS}; for at in {places}; do if knows $at; then exec $at/cluster-config machine; fi; done");

@@ -134,7 +134,7 @@ async fn export() -> anyhow::Result<Option<Export>> {
     let names = installed.hashes.keys().cloned().chain([bundle::FIREWALL.into()]);
     let files =
         names.filter_map(|name| Some((name.clone(), fs::read_to_string(Path::new(ETC).join(name)).ok()?))).collect();
-    let removals = Some(tokens::with_those_of_data(installed.removed_tokens.clone(), Some(&layout)).await);
+    let removals = tokens::with_those_of_data(installed.removed_tokens.clone(), Some(&layout)).await;
     let tokens = layout.roles.map(|roles| {
         let hashes = token_file::read(&roles.tokens)?.into_iter().map(|token| token.sha256).collect();
         anyhow::Ok((roles.tokens.strip_prefix(ETC)?.to_owned(), hashes))

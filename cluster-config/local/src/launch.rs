@@ -32,7 +32,6 @@ use cluster_config::{
     hint::{NODE, TOOL},
     layout::{self, Layout},
 };
-use http_api::older_peers::lacks_option;
 
 pub const BINARIES: [&str; 3] = ["catalog-raft", "order", "frontend"];
 /// The node name of the archiver, `catalogctl archive run`. It is started and stopped like a server, but has no port
@@ -160,30 +159,25 @@ impl Cluster {
         Ok(process)
     }
 
-    /// Runs `--check-config` for `node`, using the program in the folder `from` or else the installed program. Returns
-    /// false if the program is too old for that option, as after a rollback of an upgrade.
-    pub fn check_config(&self, node: &str, from: Option<&Path>) -> anyhow::Result<bool> {
-        const OPTION: &str = "--check-config";
+    /// Runs `--check-config` for `node`, using the program in the folder `from` or else the installed program.
+    pub fn check_config(&self, node: &str, from: Option<&Path>) -> anyhow::Result<()> {
         let Node { binary, id, .. } = self.find(node)?;
         let program = from.map_or_else(|| self.program(binary), |from| from.join(binary));
         let mut command = Command::new(&program);
-        command.args(self.arguments(&self.selector, id)).arg(OPTION);
+        command.args(self.arguments(&self.selector, id)).arg("--check-config");
         let output = spawn(command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped()))
             .and_then(Child::wait_with_output)
             .with_context(|| {
                 format!("cannot run {}; name the folder of the programs with --from", program.display())
             })?;
         let why = String::from_utf8_lossy(&output.stderr);
-        if output.status.code() == Some(2) && lacks_option(&why, OPTION) {
-            return Ok(false);
-        }
         ensure!(
             output.status.success(),
             "{node} would not start ({}): {}\ncorrect that, and run this again",
             output.status,
             why.trim()
         );
-        Ok(true)
+        Ok(())
     }
 
     /// Waits until the ports of a node are free.

@@ -125,8 +125,7 @@ enum Command {
         /// On this machine: a folder of built programs to use and install. Default: the folder of this program.
         #[arg(long)]
         from: Option<PathBuf>,
-        /// Over ssh: a Debian package or tarball to use and install. Required for new machines and those that run
-        /// 1.4.0.
+        /// Over ssh: a Debian package or tarball to use and install. Required for new machines.
         #[arg(long, value_name = "FILE", conflicts_with = "from")]
         package: Option<PathBuf>,
     },

@@ -78,7 +78,7 @@ fn make_readable(path: &Path) -> std::io::Result<()> {
 
 fn first_token(layout: &Layout) -> anyhow::Result<Option<String>> {
     let missing = layout.roles.as_ref().filter(|roles| !roles.tokens.exists());
-    // Leave out `browse`: `read` includes it, and older releases cannot parse that right.
+    // Leave out `browse`, because `read` includes it.
     let all = [Right::Read, Right::Buy, Right::Edit, Right::Operate];
     missing.map(|roles| token_file::add(&roles.tokens, "admin", &all, None, None)).transpose()
 }

@@ -15,7 +15,6 @@ pub(super) struct RawLayout {
     insecure: bool,
     items: Option<std::path::PathBuf>,
     currency: Option<String>,
-    /// Serialized only if false, because older releases reject unknown keys.
     allow_new_store: Option<bool>,
     #[serde(default)]
     raft: RawRaft,

@@ -63,7 +63,6 @@ impl Layout {
         if let Some(own) = catalogs.iter().find(|it| it.name == node) {
             let guarded = if webhooks.allow.is_empty() { BTreeSet::new() } else { self.own_addresses().collect() };
             let rules = (raft, webhooks, guarded, holds_upgrades, archive.is_some(), preferred_leaders);
-            // With no blocked requests, the text equals that of release 1.4.0.
             format!("{:?}{}", (&of_servers, own, rules), blocked_requests.join(","))
         } else if let Some(own) = edge(frontends) {
             let orders = Vec::from_iter(orders.iter().map(|it| (it.id, &it.address)));

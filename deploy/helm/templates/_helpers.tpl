@@ -1,4 +1,4 @@
-{{/* `helm upgrade --reuse-values` keeps the defaults of the old chart, so each value that was added after 1.1.0 may be missing. */}}
+{{/* `helm upgrade --reuse-values` keeps the defaults of the old chart, so a value that the previous release lacks may be missing. */}}
 
 {{/* The prefix of all objects. Names of pods and their labels must stay within 63 characters. */}}
 {{- define "store.name" -}}
@@ -23,7 +23,7 @@ app.kubernetes.io/component: {{ last . }}
 
 {{/* The labels of a role's pods: (list $ "order"). The chart's own win, because selectors need them. */}}
 {{- define "store.podLabels" -}}
-{{ toJson (merge (include "store.labels" . | fromYaml) ((first .).Values.podLabels | default dict)) }}
+{{ toJson (merge (include "store.labels" . | fromYaml) (first .).Values.podLabels) }}
 {{- end -}}
 
 {{/* An image: (list $ "order"). */}}
@@ -53,7 +53,7 @@ securityContext: {{ toJson $security }}
 {{- with $values.priorityClassName }}
 priorityClassName: {{ quote . }}
 {{- end }}
-{{- with ($values.serviceAccount).name }}
+{{- with $values.serviceAccount.name }}
 serviceAccountName: {{ quote . }}
 {{- end }}
 {{- with $values.image.pullSecrets }}

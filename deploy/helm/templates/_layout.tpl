@@ -30,7 +30,7 @@
 {{- define "store.layout" -}}
 {{- $ids := last . -}}
 {{- $ := first . -}}
-{{- $any := ternary "[::]" "0.0.0.0" (not (empty $.Values.ipv6)) -}}
+{{- $any := ternary "[::]" "0.0.0.0" $.Values.ipv6 -}}
 cluster = {{ toJson $.Values.cluster }}
 allow_new_store = false
 items = "no-items.csv"

@@ -1,4 +1,4 @@
-{{- if (.Values.drill).schedule }}
+{{- if .Values.drill.schedule }}
 {{- if not .Values.archive.url }}{{ fail "the drill needs archive.url" }}{{ end }}
 {{- if not (or .Values.tls.generate .Values.archive.certificateSecret) }}
 {{- fail "with tls.generate=false, the drill needs archive.certificateSecret" }}

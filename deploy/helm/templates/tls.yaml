@@ -36,7 +36,7 @@ data:
 
 {{- range $role, $holders := $secrets }}
 {{- $old := lookup "v1" "Secret" $.Release.Namespace (printf "%s-tls-%s" $name $role) }}
-{{- /* In the checksum too, which reissues a certificate of 1.1.0 that has them as DNS names. */}}
+{{- /* The addresses are part of the checksum that existing Secrets have stored. */}}
 {{- $own := ternary $addresses list (eq $role "frontend") }}
 {{- $issued := concat (list $ca.Cert $.Values.tls $.Values.cluster $.Values.clusterDomain $.Values.frontend.names) $own | toJson | sha256sum }}
 {{- /* Those of former ids stay: the pod of such an id reads its certificate until it learns the new one. */}}

@@ -46,8 +46,7 @@ pub fn is_missing() -> bool {
 
 /// Whether [`load`] is needed: a firewall table is not loaded, or a firewall unit is disabled or stopped.
 pub fn needs_loading() -> bool {
-    let has = |unit| systemctl(["cat", unit]).is_ok();
-    is_missing() || (has(UNIT) && systemctl(["is-enabled", UNIT]).is_err()) || (has(WATCH) && !runs(WATCH))
+    is_missing() || systemctl(["is-enabled", UNIT]).is_err() || !runs(WATCH)
 }
 
 /// Deletes the nftables table `inet catalog_store`, and returns whether it existed. A table that `firewall.nft` gave
@@ -58,17 +57,10 @@ pub fn unload() -> bool {
 
 /// Loads the installed `firewall.nft`, now and at each boot. If there is no such file, removes the store's firewall.
 pub fn load() -> anyhow::Result<()> {
-    let file = Path::new(ETC).join(FIREWALL);
-    let has_unit = systemctl(["cat", UNIT]).is_ok();
-    match (file.exists(), has_unit) {
-        (true, true) => return systemctl(["enable", UNIT]).and_then(|_| systemctl(["restart", UNIT])).map(drop),
-        (true, false) => {
-            say!("WARNING: release 1.2.0 does not load {FIREWALL} at a boot");
-            return output(Command::new("nft").arg("--file").arg(file)).map(drop);
-        }
-        (false, true) => drop(systemctl(["disable", "--now", UNIT])?),
-        (false, false) => {}
+    if Path::new(ETC).join(FIREWALL).exists() {
+        return systemctl(["enable", UNIT]).and_then(|_| systemctl(["restart", UNIT])).map(drop);
     }
+    systemctl(["disable", "--now", UNIT])?;
     if runs(WATCH) {
         systemctl(["stop", WATCH])?;
     }

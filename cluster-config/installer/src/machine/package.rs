@@ -72,9 +72,6 @@ impl Package {
         if self == Self::Debian {
             command.args(["install", "--yes", "--reinstall", "--allow-downgrades", "-o", "DPkg::Lock::Timeout=300"]);
             command.arg(Path::new(FOLDER).join("package.deb")).env("DEBIAN_FRONTEND", "noninteractive");
-            // Stop needrestart from restarting the servers: the packages of older releases do not exempt their units
-            // from it.
-            command.env("NEEDRESTART_SUSPEND", "1");
         }
         output(command.stdin(Stdio::null()))?;
         let folder = self.destination().display();

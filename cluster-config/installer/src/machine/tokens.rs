@@ -73,8 +73,8 @@ impl TokenChange {
     pub fn removals(&self) -> Removals {
         let mut removals = self.record.removed_tokens.clone();
         removals.extend(self.file.iter().chain(&self.wanted).flat_map(|file| file.contents.removed.clone()));
-        // `token remove` of release 1.3.0 records no removal. It only drops the token: from a bundle of that release,
-        // or from both this machine and the operator's folder.
+        // Files that release 1.3.0 has stored record no removal. They only lack the token: a bundle of that release, or
+        // the token files of both this machine and the operator's folder.
         let is_removed = |hash: &&String| self.bundle_lacks(hash) && (!self.records_removals || self.file_lacks(hash));
         let had = self.record.tokens.iter().flatten().chain(self.accepted().map(|token| &token.sha256));
         removals.extend(had.filter(is_removed).cloned());
@@ -102,7 +102,8 @@ impl TokenChange {
         );
         let Some(file) = &self.file else { return Ok(()) };
         let is_edited = self.record.hashes.get(&file.name).is_some_and(|hash| *hash != file.hash);
-        // Release 1.2.0 did not record the machine's tokens, so any edit of the file may have removed one.
+        // A record that release 1.2.0 has stored lacks the machine's tokens, so any edit of the file may have removed
+        // one.
         let may_have_had = |hash: &str| self.record.tokens.as_ref().map_or(is_edited, |all| all.contains(hash));
         let deleted = names(&|hash| may_have_had(hash) && self.file_lacks(hash));
         ensure!(

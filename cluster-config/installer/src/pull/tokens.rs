@@ -22,15 +22,10 @@ pub(crate) fn merge(exports: &[Export], own: &Contents, path: &Path) -> anyhow::
     let newest = Contents::parse(&text, path)?;
     let mut sources = texts.map(|text| Contents::parse(text, path)).collect::<anyhow::Result<Vec<_>>>()?;
     let machines = sources.len();
-    // A machine of release 1.3.0 does not report its removals, so a token that only the operator has might be a removed
-    // one.
-    if exports.iter().all(|export| export.removals.is_some()) {
-        sources.push(own.clone());
-    }
+    sources.push(own.clone());
     // Merge the removals first, so that the names of removed tokens become free.
-    let recorded = exports.iter().filter_map(|export| export.removals.as_ref());
-    let removed =
-        sources.iter().chain([own]).map(|source| &source.removed).chain(recorded).flatten().cloned().collect();
+    let recorded = exports.iter().map(|export| &export.removals);
+    let removed = sources.iter().map(|source| &source.removed).chain(recorded).flatten().cloned().collect();
     for source in [&Contents { tokens: Vec::new(), removed }].into_iter().chain(&sources) {
         text = token_file::merge(&text, source, path)?;
     }
@@ -43,9 +38,7 @@ pub(crate) fn merge(exports: &[Export], own: &Contents, path: &Path) -> anyhow::
         notes.push(format!("the token {} is kept: only {holder} it, and no removal of it is known", token.name));
     }
     for token in own.tokens.iter().filter(|token| !merged.has(&token.sha256)) {
-        let why =
-            if merged.removed.contains(&token.sha256) { "it was removed" } else { "no machine that was read has it" };
-        notes.push(format!("the token {} is left out: {why}", token.name));
+        notes.push(format!("the token {} is left out: it was removed", token.name));
     }
     Ok(Merged { text, notes })
 }

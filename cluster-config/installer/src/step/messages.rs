@@ -121,7 +121,6 @@ pub struct Report {
     pub changes_firewall: bool,
     pub removed_tokens: Vec<String>,
     /// The hashes of all removed tokens known to the machine, the bundle or the replicated data.
-    #[serde(default)]
     pub removals: Removals,
     /// Whether the bundle is fully installed, so that installing it would not even change the machine's record.
     pub is_current: bool,
@@ -143,6 +142,6 @@ pub struct Export {
     pub bundle: Bundle,
     /// The name of the machine's token file, and the hashes of the tokens in it.
     pub tokens: Option<(PathBuf, Vec<String>)>,
-    /// The token removals in the machine's record and in the replicated data. Release 1.3.0 does not send this field.
-    pub removals: Option<Removals>,
+    /// The token removals in the machine's record and in the replicated data.
+    pub removals: Removals,
 }

@@ -22,7 +22,7 @@ pub fn is_missing(cluster: &Cluster) -> bool {
 
 /// Validates the archiver's settings, using the program in the folder `from` or else the installed program.
 pub fn check(cluster: &Cluster, from: Option<&Path>) -> anyhow::Result<()> {
-    if is_wanted(cluster) { cluster.check_config(ARCHIVER, from).map(drop) } else { Ok(()) }
+    if is_wanted(cluster) { cluster.check_config(ARCHIVER, from) } else { Ok(()) }
 }
 
 /// Starts the archiver if it should run here and does not, and registers it with the supervisor for restarts.

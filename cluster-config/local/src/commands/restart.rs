@@ -33,9 +33,7 @@ pub async fn restart(cluster: &Cluster, name: &str, from: Option<&Path>) -> anyh
     // Check the files first: a running server keeps its last valid tokens and certificates, but a restarted one needs
     // the files.
     for node in &nodes {
-        if !cluster.check_config(node, from).context("nothing was restarted")? {
-            say!("the program of {node} is too old to check its configuration first");
-        }
+        cluster.check_config(node, from).context("nothing was restarted")?;
     }
     if let Some(from) = from {
         up::install(cluster, from)?;

@@ -357,9 +357,3 @@ fn a_restore_remembers_its_layout_for_the_next_start() {
     let next = local_cluster::run_folder::create(None, &test.cluster.run_dir).expect("a cluster");
     assert_eq!(next.layout.catalogs, test.cluster.layout.catalogs);
 }
-
-#[test]
-fn a_program_without_check_config_can_still_be_rolled_back_to() {
-    let test = TestFolder::new("echo \"error: unexpected argument '$7' found\" >&2; exit 2");
-    assert!(!test.cluster.check_config("order-1", Some(&test.built())).expect("no obstacle"));
-}

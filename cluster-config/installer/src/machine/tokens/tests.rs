@@ -5,7 +5,6 @@ use std::fs;
 use server_kit::security::token_file;
 
 use super::world::{ALL, Folder, Store};
-use crate::{pull, step::messages::Export};
 
 /// A store with the tokens `shop` and `till`, its folder, and the hash of `till`.
 fn installed() -> (Store, Folder, String) {
@@ -79,14 +78,4 @@ fn a_removal_in_the_record_of_1_3_0_reaches_the_folder_and_all_machines() {
     record.write(store.machines[2].path()).unwrap();
     store.apply(&mut folder, &ALL).unwrap();
     assert!(store.machines.iter().chain([&folder]).all(|it| it.contents().removed == record.removed_tokens));
-}
-
-#[test]
-fn a_pull_from_1_3_0_leaves_out_what_it_may_have_removed() {
-    let (store, folder, _) = installed();
-    let packer = folder.add("packer").unwrap();
-    let export = Export { removals: None, ..store.export(0).unwrap() };
-    let merged = pull::tokens::merge(&[export], &folder.contents(), &folder.file()).unwrap();
-    assert!(!merged.text.contains(&packer));
-    assert_eq!(merged.notes, ["the token packer is left out: no machine that was read has it"]);
 }

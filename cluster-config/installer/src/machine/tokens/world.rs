@@ -154,7 +154,7 @@ impl Store {
             files: [(TOKENS.into(), self.machines[at].text())].into(),
             records_removals: true,
         };
-        let removals = Some(&record.removed_tokens | &self.data);
+        let removals = &record.removed_tokens | &self.data;
         Some(Export { bundle, tokens: Some((TOKENS.into(), Vec::new())), removals })
     }
 
