@@ -5,6 +5,7 @@
 //!
 //! - No machine is changed before all machines have checked their bundles. The only exception is the removal of a
 //!   token, which is applied even if a check fails.
+//! - Nothing is changed, not even a token, while the store serves at a level that this release cannot join.
 //! - Firewall rules are installed only after a new ssh connection has passed through them.
 //! - Nothing is changed from an outdated copy of the operator's folder.
 //! - While the store is serving, one machine restarts at a time, and only if the others form a majority without it.
@@ -12,6 +13,7 @@
 mod aside;
 mod firewall;
 mod fleet;
+mod level;
 mod plan;
 mod replacement;
 mod rescue;
@@ -90,6 +92,7 @@ impl Apply {
         self.restore.url()?;
 
         let _sharing = Sharing::begin();
+        level::refuse_old_store(&self.replica_hosts(loaded))?;
         let original = fs::read_to_string(path)?;
         let mut has_begun = false;
         let applied = self.survey(loaded, path, package).and_then(|fleet| {
@@ -110,6 +113,14 @@ impl Apply {
             bundle::refresh(loaded)?;
         }
         applied
+    }
+
+    /// The machines that have a replica, except those that may be down.
+    fn replica_hosts<'a>(&self, layout: &'a Layout) -> Vec<&'a str> {
+        let moved = self.replace.iter().filter(|it| it.new.is_some()).map(|it| &it.old);
+        let absent = Vec::from_iter(self.without.iter().chain(moved).map(String::as_str));
+        let hosts = layout.catalogs.iter().map(|node| bundle::host_of(layout, &node.name));
+        hosts.filter(|host| !absent.contains(host)).collect()
     }
 
     fn survey(&self, layout: &Layout, path: &Path, package: Option<(Package, &Path)>) -> anyhow::Result<Fleet> {

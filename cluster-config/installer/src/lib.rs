@@ -14,6 +14,7 @@ pub mod host;
 pub mod init;
 pub mod install;
 mod machine;
+pub mod old_store;
 pub mod pull;
 pub mod rescue;
 #[cfg(test)]

@@ -4,6 +4,7 @@ mod archiver;
 pub mod clean;
 pub mod compose;
 pub mod down;
+mod level;
 pub mod logs;
 pub mod machines;
 mod majority;

@@ -12,7 +12,7 @@ use local_cluster::launch::{ARCHIVER, Cluster};
 use server_kit::say;
 
 use super::{
-    archiver, down, majority, resolve,
+    archiver, down, level, majority, resolve,
     serving::{self, Progress, log_end},
     signals::STOP_TIMEOUT,
     supervisor, up,
@@ -26,10 +26,14 @@ const POLL: Duration = Duration::from_millis(10);
 /// leader last.
 ///
 /// # Errors
-/// If a configuration is invalid, or a node cannot be started, or does not serve or catch up in time. When restarting
-/// several nodes, also if stopping the next node would cost the store its majority.
+/// If the store is too old for new programs, or a configuration is invalid, or a node cannot be started, or does not
+/// serve or catch up in time. When restarting several nodes, also if stopping the next node would cost the store its
+/// majority.
 pub async fn restart(cluster: &Cluster, name: &str, from: Option<&Path>) -> anyhow::Result<()> {
     let nodes = resolve(cluster, name).await?;
+    if from.is_some() {
+        level::refuse_old_store(cluster).await?;
+    }
     // Check the files first: a running server keeps its last valid tokens and certificates, but a restarted one needs
     // the files.
     for node in &nodes {

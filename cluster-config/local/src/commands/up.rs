@@ -11,7 +11,7 @@ use local_cluster::{
 use server_kit::{say, table::table};
 use tokio::signal::unix::{SignalKind, signal};
 
-use super::{archiver, down::stop_together, serving, supervisor};
+use super::{archiver, down::stop_together, level, serving, supervisor};
 use crate::probe;
 
 /// Exit code of `up --check` if a node has to be started.
@@ -40,6 +40,9 @@ pub async fn up(cluster: &Cluster, from: Option<&Path>, check: bool) -> anyhow::
     }
     if check {
         return Ok(ExitCode::from(INCOMPLETE));
+    }
+    if from.is_some() {
+        level::refuse_old_store(cluster).await?;
     }
     // Check all ports before starting anything, so that a failure leaves nothing to clean up.
     for &node in &down {

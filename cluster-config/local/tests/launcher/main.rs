@@ -2,5 +2,6 @@
 
 mod compose;
 mod init;
+mod old_store;
 mod processes;
 mod program;

@@ -2,7 +2,8 @@
 //! its exit codes and the files that it leaves.
 
 use std::{
-    io::pipe,
+    io::{BufRead, BufReader, Write, pipe},
+    net::TcpListener,
     os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
@@ -356,4 +357,34 @@ fn a_restore_remembers_its_layout_for_the_next_start() {
     assert_eq!(restore.status, Some(0), "{restore:?}");
     let next = local_cluster::run_folder::create(None, &test.cluster.run_dir).expect("a cluster");
     assert_eq!(next.layout.catalogs, test.cluster.layout.catalogs);
+}
+
+/// Answers in place of the replica `catalog-1`: it is ready, and its store has the feature level `level`.
+fn serve_level(test: &TestFolder, level: u8) {
+    let listener = TcpListener::bind(&test.cluster.layout.catalogs[0].client).expect("a free port");
+    let body = format!(r#"{{"level": {level}}}"#);
+    std::thread::spawn(move || {
+        for mut stream in listener.incoming().flatten() {
+            BufReader::new(&stream).lines().map_while(Result::ok).find(String::is_empty);
+            let _ = write!(stream, "HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n{body}", body.len());
+        }
+    });
+}
+
+#[test]
+fn new_programs_are_not_installed_into_a_running_store_below_the_previous_level() {
+    let test = TestFolder::running(&["catalog-1"]);
+    serve_level(&test, 10);
+    let pid = test.cluster.pid("catalog-1");
+    let installed = || std::fs::read(test.cluster.run_dir.join("bin/order")).expect("a file");
+    let before = installed();
+    std::fs::write(test.built().join("order"), "#!/bin/sh\n").expect("a file");
+    for run in [test.run(&["restart", "all", "--from", "run/built"]), test.up()] {
+        assert_eq!(run.status, Some(1), "{run:?}");
+        for words in ["level 10", "bin/catalogctl upgrade finish", "make backup\n  make down\n  make up\n"] {
+            assert!(run.err.contains(words), "{run:?}");
+        }
+        assert_eq!((test.runs(), test.cluster.pid("catalog-1")), (vec!["catalog-1".to_owned()], pid));
+        assert_eq!(installed(), before);
+    }
 }
