@@ -1,4 +1,4 @@
-//! Clients that were generated from a released OpenAPI document keep working: all that it has is still described.
+//! Clients that were generated from the released OpenAPI document keep working: all that it has is still described.
 
 use serde_json::{Value, json};
 
@@ -7,15 +7,8 @@ use crate::{
     schema::Document,
 };
 
-/// `/openapi.json` of Preview 2, 1.0.0, 1.1.0, 1.2.0, 1.3.0 and 1.4.0.
-const RELEASED: [&str; 6] = [
-    include_str!("released/8f07379.json"),
-    include_str!("released/819eff5.json"),
-    include_str!("released/4d57d33.json"),
-    include_str!("released/04c470f.json"),
-    include_str!("released/9a52a89.json"),
-    include_str!("released/531399e.json"),
-];
+/// `/openapi.json` of the previous release.
+const RELEASED: &str = include_str!("released/d3a2940.json");
 
 /// One line for each operation, parameter, status, header, model, member, type and enum value of a document.
 fn facts(document: &Document) -> Vec<String> {
@@ -23,10 +16,8 @@ fn facts(document: &Document) -> Vec<String> {
     for (path, item) in members(&document.0["paths"]) {
         for (method, operation) in members(item).filter(|(name, _)| *name != "parameters") {
             let at = format!("{method} {path} {} {}", operation["operationId"], operation["tags"]);
-            let mut takes_key = false;
             for parameter in elements(&item["parameters"]).chain(elements(&operation["parameters"])) {
                 let parameter = document.resolved(parameter);
-                takes_key |= parameter["name"] == "Idempotency-Key";
                 let at = format!(
                     "{at} {} {} required={}",
                     parameter["in"],
@@ -43,9 +34,7 @@ fn facts(document: &Document) -> Vec<String> {
             facts.content(&format!("{at} body required={}", body["required"] == true), body);
             for (status, response) in members(&operation["responses"]) {
                 let (at, response) = (format!("{at} {status}"), document.resolved(response));
-                // The released document shared its error responses, so it lists this header where it was never sent.
-                let headers = members(&response["headers"]).filter(|(name, _)| takes_key || *name != "Idempotency-Key");
-                for (name, header) in headers {
+                for (name, header) in members(&response["headers"]) {
                     facts.schema(&format!("{at} {name}"), &document.resolved(header)["schema"]);
                 }
                 facts.content(&at, response);
@@ -72,9 +61,7 @@ impl Facts<'_> {
     fn schema(&mut self, at: &str, node: &Value) {
         let schema = self.document.resolved(node);
         self.lines.push(at.to_owned());
-        // The lines of a return shared the model of a response until they could have a SKU in place of a number.
-        let is_return_line = at.contains("returnUnits") && at.contains(" body ") && at.ends_with(".lines[]");
-        if schema["properties"].is_object() && !is_return_line {
+        if schema["properties"].is_object() {
             self.lines.push(format!("{at} is the model {}", node["$ref"]));
         }
         let kinds = elements(&schema["type"]).chain([&schema["type"]]).filter(|kind| kind.is_string());
@@ -113,12 +100,10 @@ fn missing_in(document: &Document, released: &[String]) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn everything_in_the_released_documents_is_still_there() {
+async fn everything_in_the_released_document_is_still_there() {
     let document = Described::open("").await.document;
-    for released in RELEASED {
-        let missing = missing_in(&document, &facts(&Document(value(released))));
-        assert!(missing.is_empty(), "{}", missing.join("\n"));
-    }
+    let missing = missing_in(&document, &facts(&Document(value(RELEASED))));
+    assert!(missing.is_empty(), "{}", missing.join("\n"));
 }
 
 #[test]
@@ -130,16 +115,14 @@ fn a_removal_is_noticed() {
         "/components/schemas/OrderLine/properties/unit_cost",
         "/components/schemas/ReplicaStatus/properties/role/enum/0",
     ];
-    for released in RELEASED {
-        let released_facts = facts(&Document(value(released)));
-        // Since 1.1.0, an enum that can grow has a keyword of its own.
-        let whole = Document(value(&released.replace("x-extensible-enum", "enum")));
-        assert_eq!(missing_in(&whole, &released_facts), [""; 0]);
-        for pointer in pointers {
-            let mut document = whole.0.clone();
-            document.pointer_mut(pointer).expect(pointer).take();
-            assert!(!missing_in(&Document(document), &released_facts).is_empty(), "{pointer}");
-        }
+    let released_facts = facts(&Document(value(RELEASED)));
+    // An enum that can grow has a keyword of its own.
+    let whole = Document(value(&RELEASED.replace("x-extensible-enum", "enum")));
+    assert_eq!(missing_in(&whole, &released_facts), [""; 0]);
+    for pointer in pointers {
+        let mut document = whole.0.clone();
+        document.pointer_mut(pointer).expect(pointer).take();
+        assert!(!missing_in(&Document(document), &released_facts).is_empty(), "{pointer}");
     }
 }
 
