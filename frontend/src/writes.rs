@@ -70,7 +70,7 @@ impl Writes {
         isolation: Arc<Isolation>,
         queue: usize,
     ) -> Self {
-        let limits = Limits { queued: queue, batch: BATCH, in_flight: IN_FLIGHT, gather: false, few: 0 };
+        let limits = Limits { queued: queue, batch: BATCH, in_flight: IN_FLIGHT, gather: false };
         let client = catalog.clone();
         let changes = Batcher::pipelined(limits, move |commands: Vec<Command>, deadline| {
             let catalog = client.clone();

@@ -95,7 +95,7 @@ impl Checkout {
     /// Creates a checkout whose queue holds at most `queue` orders. Must be called within a Tokio runtime.
     pub(crate) fn new(catalog: CatalogClient, queue: usize) -> Self {
         let seen = Arc::new(Seen::default());
-        let limits = Limits { queued: queue, batch: MAX_SUBMIT, in_flight: IN_FLIGHT, gather: false, few: 0 };
+        let limits = Limits { queued: queue, batch: MAX_SUBMIT, in_flight: IN_FLIGHT, gather: false };
         let sold = Arc::<SalesLog>::default();
         let batcher = Batcher::pipelined(limits, {
             let submitter = Submitter { catalog: catalog.clone(), seen: seen.clone(), sold: sold.clone() };

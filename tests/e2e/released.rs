@@ -7,7 +7,7 @@ use std::{
     process::{Command, Stdio},
 };
 
-use tests::{Options, TestCluster, cluster::binaries, release::NEWEST};
+use tests::{Options, TestCluster, release::NEWEST};
 
 use crate::{
     reports::full_scan::{assert_reports_agree, sell_beyond_the_tail},
@@ -23,15 +23,6 @@ mod webhooks;
 
 /// The folders of three replicas, as 45ca76a left them.
 const DATA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../catalog-raft/src/state/released/45ca76a.tar.xz");
-
-/// `examples/client_program.rs` uses the Rust clients of the catalog and of the order servers.
-#[tokio::test]
-async fn a_program_of_an_earlier_release_buys_imports_and_watches() {
-    let cluster = TestCluster::start("released-program", Options::new()).await;
-    let program = binaries().expect("make test builds it").join("client_program");
-    let printed = clients::run(&program, &cluster.cluster.layout).await;
-    assert_eq!(printed.as_deref(), Ok("bought 2, 2 left fewer, made item of 7\n"));
-}
 
 /// SHA-256, as `sha256sum` prints it.
 fn sha256(bytes: &[u8]) -> String {

@@ -1,4 +1,4 @@
-//! Pins the encoding of the frozen messages and stored types. Each variant of an enum has a line.
+//! Pins the encoding of the stored types and of the messages that are not records. Each variant of an enum has a line.
 
 #[path = "../../model/src/golden.rs"]
 mod keep;
@@ -6,14 +6,15 @@ mod keep;
 use std::sync::Arc;
 
 use bytes::BytesMut;
-
-use self::keep::{hex, keeps, variants_keep};
-use crate::{
+use catalog_model::{
     Action, Answer, Buyer, Change, Command, CommandId, Event, Existing, FullOrder, GuardedLine, Hold, Item, KeyOrigin,
     Line, NewItem, Order, OrderLine, Outcome, Purchase, Stock, TakenRow, Version,
-    frame::{self, Hello, MAGIC, Purpose, Welcome},
+    frame::put_frame,
     protocol::{self, *},
 };
+use catalog_net::frame::{self, Hello, MAGIC, Purpose, Welcome};
+
+use self::keep::{hex, keeps, variants_keep};
 
 const VERSION: Version = Version { revision: 300, n: 5 };
 const ID: CommandId = CommandId(0xABCD);
@@ -191,7 +192,7 @@ fn handshakes_keep_their_bytes() {
         (BackupStep::Refused("no".into()), "03026e6f"),
     ]);
     let mut framed = BytesMut::new();
-    frame::put_frame(&mut framed, 3, b"payload");
+    put_frame(&mut framed, 3, b"payload");
     assert_eq!(hex(&framed), "07000000e16ded34037061796c6f6164");
     assert_eq!([frame::HANDSHAKE, REQUEST, RESPONSE, WATCH_FROM, protocol::WATCH], [0, 1, 2, 3, 4]);
     assert_eq!([BACKUP, BACKUP_STEP, BACKUP_BYTES], [5, 6, 7]);

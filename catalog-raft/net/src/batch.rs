@@ -20,11 +20,7 @@ use self::{
     flights::Room,
     queue::{InFlight, Next, Queue, QueuedItem, Ticket},
 };
-pub use self::{
-    limits::{APART, Limits},
-    pace::MAX_IN_FLIGHT,
-    queue::NoResult,
-};
+pub use self::{limits::Limits, pace::MAX_IN_FLIGHT, queue::NoResult};
 use crate::timing::{Stage, Timing};
 
 /// Sends items of type `T` in batches. Sending a batch yields one `R` for each item, or one `E` for the whole batch.

@@ -158,6 +158,50 @@ impl CatalogClient {
         Self(Arc::new(Inner { shared, _health: health }))
     }
 
+    /// Reads data. If `replica` is given, only that replica is tried, once. Otherwise reads rotate among the nearest
+    /// reachable replicas, and a failed read is retried at the next replica until `deadline`. Lists that arrive in
+    /// parts are joined.
+    ///
+    /// # Errors
+    /// [`Error::Refused`] with the reason.
+    pub async fn read(
+        &self,
+        replica: Option<NodeId>,
+        view: &ReadScope,
+        at: ReadAt,
+        deadline: Instant,
+    ) -> Result<ReadAnswer, Error> {
+        let v2::ReadAnswer { revision, replica, data } =
+            self.read_v2(replica, &view.clone().into(), at, deadline).await?;
+        Ok(ReadAnswer { revision, replica, data: data.into_stored(OrderForm::of_scope(view)) })
+    }
+
+    /// Reads data as [`CatalogClient::read`] does, using the [`v2`] types.
+    ///
+    /// # Errors
+    /// [`Error::Refused`] with the reason.
+    pub async fn read_v2(
+        &self,
+        replica: Option<NodeId>,
+        scope: &v2::ReadScope,
+        at: ReadAt,
+        deadline: Instant,
+    ) -> Result<v2::ReadAnswer, Error> {
+        reads::read(&self.0.shared, replica, scope, at, deadline).await
+    }
+
+    /// A revision that includes every write acknowledged before the call.
+    ///
+    /// # Errors
+    /// [`Error::Refused`] if no leader with a majority answered by `deadline`.
+    pub async fn read_index(&self, deadline: Instant) -> Result<Revision, Error> {
+        self.read_index_with(None, deadline).await
+    }
+}
+
+// Only the store's own programs use these methods, so catalog-client does not promise them.
+#[doc(hidden)]
+impl CatalogClient {
     /// The options that the client was created with.
     pub fn options(&self) -> &Options {
         &self.0.shared.options
@@ -191,7 +235,6 @@ impl CatalogClient {
     }
 
     /// Whether a replica is reachable and does not lag behind the other replicas.
-    #[doc(hidden)]
     pub fn is_current(&self, id: NodeId) -> bool {
         self.link(id).is_some_and(|link| link.is_live() && !link.is_lagging())
     }
@@ -244,38 +287,6 @@ impl CatalogClient {
         &self.0.shared.deliveries
     }
 
-    /// Reads data. If `replica` is given, only that replica is tried, once. Otherwise reads rotate among the nearest
-    /// reachable replicas, and a failed read is retried at the next replica until `deadline`. Lists that arrive in
-    /// parts are joined.
-    ///
-    /// # Errors
-    /// [`Error::Refused`] with the reason.
-    pub async fn read(
-        &self,
-        replica: Option<NodeId>,
-        view: &ReadScope,
-        at: ReadAt,
-        deadline: Instant,
-    ) -> Result<ReadAnswer, Error> {
-        let v2::ReadAnswer { revision, replica, data } =
-            self.read_v2(replica, &view.clone().into(), at, deadline).await?;
-        Ok(ReadAnswer { revision, replica, data: data.into_stored(OrderForm::of_scope(view)) })
-    }
-
-    /// Reads data as [`CatalogClient::read`] does, using the [`v2`] types.
-    ///
-    /// # Errors
-    /// [`Error::Refused`] with the reason.
-    pub async fn read_v2(
-        &self,
-        replica: Option<NodeId>,
-        scope: &v2::ReadScope,
-        at: ReadAt,
-        deadline: Instant,
-    ) -> Result<v2::ReadAnswer, Error> {
-        reads::read(&self.0.shared, replica, scope, at, deadline).await
-    }
-
     /// Reads a long list in parts, choosing the replica as [`CatalogClient::read`] does. Returns as soon as the first
     /// part has arrived. The other parts follow on the channel, which closes after the last part or after an `Err`.
     /// `deadline` applies only to the first part.
@@ -294,17 +305,8 @@ impl CatalogClient {
         reads::read_parts(&self.0.shared, replica, view, at, deadline).await
     }
 
-    /// A revision that includes every write acknowledged before the call.
-    ///
-    /// # Errors
-    /// [`Error::Refused`] if no leader with a majority answered by `deadline`.
-    pub async fn read_index(&self, deadline: Instant) -> Result<Revision, Error> {
-        self.read_index_with(None, deadline).await
-    }
-
     /// Gets a read index as [`CatalogClient::read_index`] does. A replica that calls this can pass its own state as
     /// `witness`, which may save the leader a round trip to confirm its leadership.
-    #[doc(hidden)]
     pub async fn read_index_with(&self, witness: Option<Witness>, deadline: Instant) -> Result<Revision, Error> {
         let mut request = v2::Request::Control(Request::ReadIndex { wait_ms: 0 });
         let response = leader::ask(&self.0.shared, &mut request, witness, deadline, &mut Timing::default()).await;

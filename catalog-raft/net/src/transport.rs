@@ -42,29 +42,27 @@ impl Transport {
     }
 
     /// The transport's TLS certificates and key; `None` if it uses no TLS.
+    #[doc(hidden)]
     pub fn credentials(&self) -> Option<&Arc<Credentials>> {
         self.credentials.as_ref()
     }
 
     /// Whether plain connections must be refused.
+    #[doc(hidden)]
     pub fn is_tls_only(&self) -> bool {
         self.is_tls_only
     }
 
     /// The timeout for connecting, given the timeout `plain` for an unencrypted connection. It is doubled with TLS,
     /// which needs more round trips.
+    #[doc(hidden)]
     pub fn connect_timeout(&self, plain: Duration) -> Duration {
         if self.credentials.is_some() { plain * 2 } else { plain }
     }
 
-    /// The old name of [`Transport::connect_timeout`].
-    #[doc(hidden)]
-    pub fn patience(&self, plain: Duration) -> Duration {
-        self.connect_timeout(plain)
-    }
-
     /// Connects to the server named `server`, such as `order-1`, at `address` (`host:port`). With TLS, the peer's
     /// certificate must belong to that server.
+    #[doc(hidden)]
     pub async fn connect(&self, server: &str, address: &str) -> io::Result<(Stream, Option<Peer>)> {
         let open = async || {
             let socket = sockets::connect(address).await?;
@@ -84,6 +82,7 @@ impl Transport {
 
     /// Performs the TLS handshake if the client starts one, and otherwise returns a plain stream. The caller must apply
     /// a timeout, and must refuse unwanted plain connections with an error in the client's own protocol.
+    #[doc(hidden)]
     pub async fn accept(&self, mut socket: TcpStream, port: Port) -> io::Result<(Stream, Option<Peer>)> {
         // Disable Nagle's algorithm, which would delay a response by up to 40 ms until the client has acknowledged the
         // previous response.
@@ -95,6 +94,7 @@ impl Transport {
     }
 
     /// Waits until the certificate of `peer` is no longer trusted. Never returns if the peer presented no certificate.
+    #[doc(hidden)]
     pub async fn distrusts(&self, peer: Option<&Peer>) {
         match self.credentials.as_ref().zip(peer) {
             Some((credentials, peer)) => credentials.distrusts(peer).await,

@@ -104,7 +104,7 @@ impl Proposals {
         let raft = Arc::new(raft);
         let time = Arc::new(EntryTime { clocks, idle: IdleTime::default(), turn: Semaphore::new(1) });
         let shared = (raft.clone(), metrics.clone(), time.clone(), state.clone());
-        let limits = Limits { queued: MAX_WAITING, batch: MAX_SUBMIT, in_flight: IN_FLIGHT, gather: false, few: 0 };
+        let limits = Limits { queued: MAX_WAITING, batch: MAX_SUBMIT, in_flight: IN_FLIGHT, gather: false };
         let waiting = Batcher::pipelined(limits, move |submissions, _deadline| {
             let (raft, metrics, time, state) = shared.clone();
             async move { propose_all(&raft, &metrics, &time, state.level(), submissions).await }

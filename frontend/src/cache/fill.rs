@@ -84,8 +84,7 @@ pub struct Upstream {
 impl Upstream {
     /// Creates the reader and starts its background tasks. Must be called within a tokio runtime.
     pub fn new(catalog: CatalogClient, state: Arc<State>, isolation: Arc<Isolation>) -> Arc<Self> {
-        let limits =
-            Limits { queued: MAX_INDEX_WAITERS, batch: MAX_INDEX_WAITERS, in_flight: IN_FLIGHT, gather: true, few: 0 };
+        let limits = Limits { queued: MAX_INDEX_WAITERS, batch: MAX_INDEX_WAITERS, in_flight: IN_FLIGHT, gather: true };
         let asked = catalog.clone();
         let group = catalog.group();
         let indexes = Batcher::pipelined(limits, move |waiting: Vec<()>, deadline| {

@@ -89,21 +89,3 @@ pub struct Placed {
 pub fn parts_by_lines<T>(items: Vec<T>, command: impl Fn(&T) -> &Command) -> Vec<Vec<T>> {
     v2::split(items, MAX_BATCH_LINES, |item| Action::from(command(item).action.clone()).answered_lines())
 }
-
-/// The most common error codes of orders and holds. The list is frozen: `docs/api/errors.md` has all codes.
-pub const REFUSALS: [&str; 14] = [
-    "overloaded",
-    "unavailable",
-    "outcome-unknown",
-    "out-of-stock",
-    "no-such-item",
-    "price-changed",
-    "customer-needed",
-    "limit-reached",
-    "no-such-hold",
-    "already-bought",
-    "too-many-holds",
-    "no-such-order",
-    "not-bought",
-    "cancelled",
-];

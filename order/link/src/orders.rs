@@ -63,7 +63,7 @@ impl Orders {
             let servers = servers.clone();
             health.spawn(async move { servers.watch(index).await });
         }
-        let limits = Limits { queued: queue, batch: MAX_BATCH, in_flight: IN_FLIGHT, gather: true, few: 0 };
+        let limits = Limits { queued: queue, batch: MAX_BATCH, in_flight: IN_FLIGHT, gather: true };
         let to = servers.clone();
         let batcher = Batcher::pipelined(limits, move |groups: Vec<Vec<Item>>, deadline| {
             let servers = to.clone();
@@ -184,21 +184,25 @@ impl Orders {
     }
 
     /// Returns each order server, and whether it is live.
+    #[doc(hidden)]
     pub fn servers(&self) -> Vec<(Server, bool)> {
         self.0.servers.view()
     }
 
     /// Returns each order server, with the reason if it cannot take orders.
+    #[doc(hidden)]
     pub fn health(&self) -> Vec<(Server, Option<Trouble>)> {
         self.0.servers.health()
     }
 
     /// Returns the metrics of batch deliveries: their sizes, attempts and round-trip times.
+    #[doc(hidden)]
     pub fn deliveries(&self) -> &Deliveries {
         &self.0.servers.deliveries
     }
 
     /// Returns the number of orders in the queue.
+    #[doc(hidden)]
     pub fn queued(&self) -> usize {
         self.0.batcher.queued()
     }

@@ -1,4 +1,5 @@
-//! `examples/client_1_0.rs` against today's servers. The tests in `real_programs` run it as 1.0.0 compiled it.
+//! `examples/released_client.rs` against today's servers. The tests in `real_programs` run it as the previous release
+//! compiled it.
 
 use std::{fs, path::Path};
 
@@ -6,9 +7,9 @@ use cluster_config::Layout;
 use tests::{Client, Options, Request, TestCluster, cluster::binaries, shop::Shop};
 use tokio::process::Command;
 
-use super::later_replica::{self, Encodes};
+use super::later_replica;
 
-const PROGRAM: &str = "client_1_0";
+const PROGRAM: &str = "released_client";
 const PRINTED: &str = "\
 order: placed 2
 retry: placed 2
@@ -16,11 +17,12 @@ hold: held 3
 buy the hold: placed 3
 batch at an order server: placed 1, only 94 left, placed 4
 batch at the leader: placed 1, only 89 left, placed 4
+watch: item 1 changed
 journal: added +100, order -2, order -3, order -1, order -4, order -1, order -4
 ";
 
 /// Runs a client program. Returns what it printed, or its error.
-pub(super) async fn run(program: &Path, layout: &Layout) -> Result<String, String> {
+async fn run(program: &Path, layout: &Layout) -> Result<String, String> {
     let mut command = Command::new(program);
     command.arg(&layout.cluster).arg(&layout.orders[0].address);
     command.args(layout.catalogs.iter().map(|replica| &replica.peer));
@@ -30,13 +32,13 @@ pub(super) async fn run(program: &Path, layout: &Layout) -> Result<String, Strin
 }
 
 async fn assert_it_sells(programs: &Path) {
-    let cluster = TestCluster::start("client-1-0", Options::new()).await;
+    let cluster = TestCluster::start("released-client", Options::new()).await;
     assert_eq!(run(&programs.join(PROGRAM), &cluster.cluster.layout).await.as_deref(), Ok(PRINTED));
 }
 
 /// Item 1 is in three locations, and an order of it was shipped, corrected and shipped again.
 async fn assert_it_sells_in_a_warehouse(programs: &Path) {
-    let cluster = TestCluster::start("client-1-0-warehouse", Options::new()).await;
+    let cluster = TestCluster::start("released-client-warehouse", Options::new()).await;
     for command in [
         "shop --shipments yes",
         "location add north",
@@ -54,12 +56,10 @@ async fn assert_it_sells_in_a_warehouse(programs: &Path) {
         cluster.ctl(&command.split(' ').collect::<Vec<_>>()).await;
     }
     let printed = run(&programs.join(PROGRAM), &cluster.cluster.layout).await.expect("it works");
-    // Programs of 1.0.0 get the kinds that they do not know as adjustments by nothing.
-    let known = ["transfer", "shipment", "shipment-change", "shipment-cancel", "reallocation"]
-        .iter()
-        .fold(printed, |text, kind| text.replace(&format!("{kind} +0"), "adjustment +0"));
-    let journal = format!("+100, adjustment +0, adjustment +8, order -1,{}", " adjustment +0,".repeat(6));
-    assert_eq!(known, PRINTED.replace("+100,", &journal));
+    let corrections = ["shipment", "shipment-change", "shipment-cancel", "reallocation", "reallocation", "shipment"];
+    let corrections = corrections.map(|kind| format!(" {kind} +0,")).concat();
+    let journal = format!("+100, transfer +0, adjustment +8, order -1,{corrections}");
+    assert_eq!(printed, PRINTED.replace("+100,", &journal));
 
     let shop = Shop::new(&cluster);
     shop.buy(1).await.expect(200);
@@ -72,7 +72,7 @@ async fn assert_it_sells_in_a_warehouse(programs: &Path) {
 
 /// Item 1 has owed units for a channel's order. Then half of its free units are only promised.
 async fn assert_it_sells_beside_absent_units(programs: &Path) {
-    let cluster = TestCluster::start("client-1-0-absent", Options::new()).await;
+    let cluster = TestCluster::start("released-client-absent", Options::new()).await;
     let shop = Shop::new(&cluster);
     cluster.ctl(&["shop", "--shipments", "yes"]).await;
     let report = Request::new(reqwest::Method::PUT, cluster.front() + "/v1/channels/etsy/orders/1")
@@ -92,21 +92,21 @@ async fn assert_it_sells_beside_absent_units(programs: &Path) {
 }
 
 #[tokio::test]
-async fn a_program_of_1_0_0_and_the_compatible_routes_work_beside_absent_units() {
+async fn a_rust_client_and_the_compatible_routes_work_beside_absent_units() {
     assert_it_sells_beside_absent_units(&binaries().expect("make test builds it")).await;
 }
 
 #[tokio::test]
-async fn a_program_of_1_0_0_and_the_compatible_routes_work_in_a_warehouse() {
+async fn a_rust_client_and_the_compatible_routes_work_in_a_warehouse() {
     assert_it_sells_in_a_warehouse(&binaries().expect("make test builds it")).await;
 }
 
 /// Runs the program against a replica of a later version, and against one of today's order servers that uses that
 /// replica.
-async fn run_against_later_replica(programs: &Path, encodes: Encodes) -> Result<String, String> {
+async fn run_against_later_replica(programs: &Path) -> Result<String, String> {
     let cluster = TestCluster::start("later-replica", Options::single()).await;
     let real = &cluster.cluster.layout.catalogs[0].peer;
-    let (address, _relay) = later_replica::start(real, encodes).await;
+    let (address, _relay) = later_replica::start(real).await;
     let text = fs::read_to_string(&cluster.cluster.selector).expect("a layout");
     let file = format!("{}/later.toml", cluster.cluster.run_dir.display());
     fs::write(&file, text.replace(real, &address)).expect("a layout");
@@ -116,44 +116,36 @@ async fn run_against_later_replica(programs: &Path, encodes: Encodes) -> Result<
     run(&programs.join(PROGRAM), &Layout::load(&file).expect("a layout")).await
 }
 
-fn with_refusals() -> String {
-    PRINTED.replace("only 94 left", "refused").replace("only 89 left", "refused")
+fn with_unknown_variants() -> String {
+    PRINTED.replace("only 94 left", "refused").replace("only 89 left", "refused").replace("order -", "unrecognized -")
 }
 
 #[tokio::test]
 async fn todays_client_skips_an_outcome_and_a_journal_kind_that_it_does_not_know() {
-    let printed =
-        run_against_later_replica(&binaries().expect("make test builds it"), Encodes::ForTheClientsLevel).await;
-    assert_eq!(printed, Ok(with_refusals().replace("order -", "unrecognized -")));
+    let printed = run_against_later_replica(&binaries().expect("make test builds it")).await;
+    assert_eq!(printed, Ok(with_unknown_variants()));
 }
 
 #[tokio::test]
-async fn a_program_of_1_0_0_works_when_it_is_compiled_again() {
+async fn a_released_program_works_when_it_is_compiled_again() {
     assert_it_sells(&binaries().expect("make test builds it")).await;
 }
 
 mod real_programs {
-    use tests::release::client_of_1_0_0;
+    use tests::release::released_client;
 
-    use super::{Encodes, run_against_later_replica, with_refusals};
+    use super::{run_against_later_replica, with_unknown_variants};
 
     #[tokio::test]
-    async fn a_client_of_1_0_0_survives_an_outcome_and_a_journal_kind_that_it_does_not_know() {
-        let Some(programs) = client_of_1_0_0() else { return };
-        let printed = run_against_later_replica(&programs, Encodes::ForTheClientsLevel).await;
-        assert_eq!(printed, Ok(with_refusals().replace("order -", "adjustment -")));
+    async fn a_released_client_survives_an_outcome_and_a_journal_kind_that_it_does_not_know() {
+        let Some(programs) = released_client() else { return };
+        let printed = run_against_later_replica(&programs).await;
+        assert_eq!(printed, Ok(with_unknown_variants()));
     }
 
     #[tokio::test]
-    async fn a_client_of_1_0_0_would_lose_its_batch_to_such_an_outcome() {
-        let Some(programs) = client_of_1_0_0() else { return };
-        let printed = run_against_later_replica(&programs, Encodes::Carelessly).await.expect_err("it fails");
-        assert!(printed.contains("batch at an order server: placed 1, refused, placed 4\nError: Unknown"), "{printed}");
-    }
-
-    #[tokio::test]
-    async fn a_client_of_1_0_0_orders_holds_sends_batches_and_reads_the_journal() {
-        let Some(programs) = client_of_1_0_0() else { return };
+    async fn a_released_client_orders_holds_sends_batches_and_reads_the_journal() {
+        let Some(programs) = released_client() else { return };
         super::assert_it_sells(&programs).await;
         super::assert_it_sells_in_a_warehouse(&programs).await;
         super::assert_it_sells_beside_absent_units(&programs).await;

@@ -1,5 +1,5 @@
 //! Stands between clients and a real replica, and acts as a replica of a later version would: every "out of stock"
-//! becomes an outcome that 1.0.0 does not know, and every order in the journal gets such a kind.
+//! becomes an outcome that the client does not know, and every order in the journal gets such a kind.
 
 use std::io;
 
@@ -14,26 +14,19 @@ use tests::TIMEOUT;
 use tokio::net::{TcpListener, TcpStream};
 use tokio_util::task::AbortOnDropHandle;
 
-#[derive(Clone, Copy)]
-pub enum Encodes {
-    ForTheClientsLevel,
-    /// With the new variants as they are, which shows that the client does not know them.
-    Carelessly,
-}
-
 /// Returns its address, and its task.
-pub async fn start(replica: &str, encodes: Encodes) -> (String, AbortOnDropHandle<()>) {
+pub async fn start(replica: &str) -> (String, AbortOnDropHandle<()>) {
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     let (address, replica) = (listener.local_addr().expect("an address").to_string(), replica.to_owned());
     let task = tokio::spawn(async move {
         while let Ok((client, _)) = listener.accept().await {
-            tokio::spawn(relay(client, replica.clone(), encodes));
+            tokio::spawn(relay(client, replica.clone()));
         }
     });
     (address, AbortOnDropHandle::new(task))
 }
 
-async fn relay(client: TcpStream, replica: String, encodes: Encodes) -> io::Result<()> {
+async fn relay(client: TcpStream, replica: String) -> io::Result<()> {
     let (hello, mut requests, mut to_client) = frame::accept(client).await?;
     let Connected { id, incarnation, reader: mut responses, writer: mut to_replica } =
         frame::connect(&replica, &hello, TIMEOUT).await?;
@@ -47,14 +40,14 @@ async fn relay(client: TcpStream, replica: String, encodes: Encodes) -> io::Resu
             }
             response = responses.next() => {
                 let Some(response) = response? else { return Ok(()) };
-                let (kind, payload) = rewrite(response.kind, &response.payload, level, encodes)?;
+                let (kind, payload) = rewrite(response.kind, &response.payload, level)?;
                 write_frame(&mut to_client, kind, &payload).await?;
             }
         }
     }
 }
 
-fn rewrite(kind: u8, payload: &[u8], level: u8, encodes: Encodes) -> io::Result<(u8, Vec<u8>)> {
+fn rewrite(kind: u8, payload: &[u8], level: u8) -> io::Result<(u8, Vec<u8>)> {
     if ![v2::RESPONSE, SIZED_RESPONSE].contains(&kind) {
         return Ok((kind, payload.to_vec()));
     }
@@ -71,8 +64,5 @@ fn rewrite(kind: u8, payload: &[u8], level: u8, encodes: Encodes) -> io::Result<
         }
         _ => {}
     }
-    Ok(match encodes {
-        Encodes::ForTheClientsLevel => ResponseEncoding::Level(level).encode(id, body),
-        Encodes::Carelessly => (v2::RESPONSE, catalog_model::encoding::encode(&Envelope { id, body })),
-    })
+    Ok(ResponseEncoding::Level(level).encode(id, body))
 }

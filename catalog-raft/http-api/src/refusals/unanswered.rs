@@ -21,8 +21,7 @@ pub fn not_settled(why: &NotPlaced) -> Problem {
     })
 }
 
-/// Why a write was not attempted, or `None` if it may have taken effect. Routes send this as the field `reason`; the
-/// two functions above cannot, because order-client exports them and their fields are frozen.
+/// Why a write was not attempted, or `None` if it may have taken effect. Routes send this as the field `reason`.
 pub(crate) fn reason(why: &NotPlaced) -> Option<&str> {
     match why {
         NotPlaced::Overloaded => Some("too many orders are waiting"),

@@ -1,7 +1,5 @@
 //! The settings of a batcher.
 
-use std::time::Duration;
-
 /// The limits of a batcher. Items are counted by weight, which is 1 unless the caller specifies another weight.
 #[derive(Debug, Clone, Copy)]
 pub struct Limits {
@@ -15,9 +13,4 @@ pub struct Limits {
     /// Whether a batch is delayed briefly so that clients who have just received their results can add their next
     /// requests.
     pub gather: bool,
-    /// Unused, and kept only for compatibility. A batcher measures by itself whether a delay saves CPU time.
-    pub few: usize,
 }
-
-/// Unused. The constant is kept only because it is part of the released API.
-pub const APART: Duration = Duration::from_millis(12);

@@ -13,7 +13,7 @@ use super::{Batcher, Limits};
 
 type Hop = Batcher<(), (), ()>;
 
-const LIMITS: Limits = Limits { queued: 8_192, batch: 1_024, in_flight: 2, gather: false, few: 0 };
+const LIMITS: Limits = Limits { queued: 8_192, batch: 1_024, in_flight: 2, gather: false };
 const SLOW_SYNC: Duration = Duration::from_secs(1);
 /// A fast sync, and the way to the next hop.
 const MOMENT: Duration = Duration::from_millis(1);

@@ -14,7 +14,7 @@ use tokio::{
 
 use super::*;
 
-const LIMITS: Limits = Limits { queued: 100, batch: 64, in_flight: 1, gather: false, few: 0 };
+const LIMITS: Limits = Limits { queued: 100, batch: 64, in_flight: 1, gather: false };
 
 /// A call that the test answers: its items, their deadline, and where to send the result.
 type Call = (Vec<u32>, Instant, oneshot::Sender<Result<Vec<u32>, String>>);
@@ -164,7 +164,7 @@ proptest! {
             let times_sent: Arc<Vec<AtomicUsize>> = Arc::new(waiters.iter().map(|_| AtomicUsize::new(0)).collect());
             let sent = times_sent.clone();
             let start = if is_pipelined { Batcher::pipelined } else { Batcher::new };
-            let batcher = start(Limits { queued, batch, in_flight, gather: is_pipelined, few: 0 }, move |items: Vec<usize>, _| {
+            let batcher = start(Limits { queued, batch, in_flight, gather: is_pipelined }, move |items: Vec<usize>, _| {
                 assert!((1..=batch).contains(&items.len()));
                 for item in &items {
                     sent[*item].fetch_add(1, Ordering::SeqCst);
@@ -205,7 +205,7 @@ proptest! {
 
 #[tokio::test]
 async fn a_batch_is_limited_by_weight_and_a_heavier_item_is_sent_alone() {
-    let (batcher, mut calls) = controlled(Limits { queued: 10, batch: 4, in_flight: 1, gather: false, few: 0 });
+    let (batcher, mut calls) = controlled(Limits { queued: 10, batch: 4, in_flight: 1, gather: false });
     let weigh = |weight, item| {
         let batcher = batcher.clone();
         tokio::spawn(async move { batcher.run_weighing(weight, item, soon()).await })
@@ -304,7 +304,7 @@ async fn clients_that_do_not_return_delay_a_batch_only_briefly() {
     }
 }
 
-const PIPELINED: Limits = Limits { queued: 100, batch: 64, in_flight: 2, gather: true, few: 0 };
+const PIPELINED: Limits = Limits { queued: 100, batch: 64, in_flight: 2, gather: true };
 
 /// A batcher whose server is `distance` away, and then busy with each batch for `cost`. Each item learns the size of
 /// its batch.

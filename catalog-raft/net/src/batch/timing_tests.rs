@@ -11,7 +11,7 @@ const SECOND: Duration = Duration::from_secs(1);
 
 #[tokio::test(start_paused = true)]
 async fn the_time_in_the_queue_is_known_after_a_result_a_timeout_and_a_refusal() {
-    let limits = Limits { queued: 4, batch: 1, in_flight: 1, gather: false, few: 0 };
+    let limits = Limits { queued: 4, batch: 1, in_flight: 1, gather: false };
     let batcher = Batcher::new(limits, |_: Vec<()>, _| async {
         let mut timing = Timing::default();
         timing.add(Stage::Sync, SECOND * 2);

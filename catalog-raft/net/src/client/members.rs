@@ -18,6 +18,7 @@ use crate::{
 /// The timeout for connecting to a replica and receiving the group's members.
 const TIMEOUT: Duration = Duration::from_secs(1);
 
+#[doc(hidden)]
 impl CatalogClient {
     /// The members of the Raft group with their replication progress, as the leader sees them.
     ///

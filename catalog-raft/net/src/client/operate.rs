@@ -14,6 +14,7 @@ use super::{CatalogClient, Error, health, leader, pause_between_tries, reads};
 /// who the leader is.
 const HANDS_OVER_WITHIN: Duration = Duration::from_secs(8);
 
+#[doc(hidden)]
 impl CatalogClient {
     /// Starts a snapshot on one replica, and returns without waiting for it. The snapshot is complete when
     /// [`CatalogClient::status`] shows a snapshot at [`SnapshotAsked::applied`]. If the last snapshot is up to date

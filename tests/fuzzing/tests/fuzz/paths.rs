@@ -6,10 +6,10 @@ use http_api::{
     compat::{Operation, methods_of, parse_get},
     items::{ItemPage, parse_if_match, parse_number, parse_page, tags_match},
     journal,
+    key::Key,
     page::parse_order_search,
     sales::SalesRequest,
 };
-use order_client::json::{self, Key};
 use proptest::{collection::vec, prelude::*, sample::Index};
 
 const WORDS: [&str; 10] =
@@ -84,9 +84,10 @@ fn arguments_and_headers() {
             if let Ok(Some(version)) = parse_if_match(some) {
                 assert_eq!(parse_if_match(Some(&format!("\"{version}\""))), Ok(Some(version)));
             }
-            if let Ok(page) = json::parse_page(None, some) {
+            let page_after = |after: Option<&str>| parse_order_search(|name| after.filter(|_| name == "after"));
+            if let Ok(page) = page_after(some) {
                 let after = page.after.map(|version| version.to_string());
-                assert_eq!(json::parse_page(None, after.as_deref()), Ok(page));
+                assert_eq!(page_after(after.as_deref()), Ok(page));
             }
             if let Ok(key) = Key::of_header(Some(&bytes)) {
                 assert_eq!(Key::of_header(Some(key.text.as_bytes())), Ok(key));

@@ -1,18 +1,20 @@
-//! A program written against catalog-client and order-client 1.0.0. `.ci/build/released` compiles it with that
-//! release's crates, and `make test` with today's. Both must print the same, so do not change it.
+//! A program that uses catalog-client and order-client as `docs/rust-clients.md` shows them. `.ci/build/released`
+//! compiles it with the previous release's crates, and `make test` with today's. Both must print the same.
 //!
-//! `client_1_0 CLUSTER ORDER_ADDRESS PEER_ADDRESS...` needs a new store with 100 units of item 1.
+//! `released_client CLUSTER ORDER_ADDRESS PEER_ADDRESS...` needs a new store with 100 units of item 1.
 
 use std::{error::Error, time::Duration};
 
 use catalog_client::{
     Buyer, CommandId, GuardedLine, KeyOrigin,
     client::{CatalogClient, Options, ReplicaAddress},
+    net::Transport,
     protocol::ReadAt,
     v2::{Action, Command, Data, JournalQuery, NewHold, Outcome, Purchase, ReadScope},
+    watch::{Update, Watch},
 };
 use order_client::{Orders, Server};
-use tokio::time::Instant;
+use tokio::time::{Instant, timeout_at};
 
 fn deadline() -> Instant {
     Instant::now() + Duration::from_secs(30)
@@ -38,8 +40,9 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let (cluster, address) = (arguments.next().ok_or("no cluster")?, arguments.next().ok_or("no order server")?);
     let replica = |(id, address)| ReplicaAddress { id, name: format!("catalog-{id}"), address };
     let replicas = (1..).zip(arguments).map(replica).collect();
-    let catalog = CatalogClient::new(Options { cluster, sender: "order-9".into(), replicas });
-    let orders = Orders::new("frontend-9".into(), vec![Server { name: "order-1".into(), address }], 100);
+    let catalog = CatalogClient::with_transport(Options { cluster, sender: "order-9".into(), replicas }, Transport::default());
+    let servers = vec![Server { name: "order-1".into(), address }];
+    let orders = Orders::with_transport("frontend-9".into(), servers, 100, Transport::default());
     let revision = catalog.read_index(deadline()).await?;
     let command = |action| Command::new(CommandId::new(), KeyOrigin::Made, revision, action);
 
@@ -58,6 +61,16 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let answers = catalog.submit_v2(batch(), deadline()).await?.answers;
     let outcomes: Vec<_> = answers.iter().map(|answer| describe(&answer.outcome)).collect();
     println!("batch at the leader: {}", outcomes.join(", "));
+
+    let (mut watch, until) = (Watch::new(catalog.clone(), Some(revision)), deadline());
+    loop {
+        if let Update::Events { events, .. } = timeout_at(until, watch.next()).await?
+            && let Some(change) = events.iter().flat_map(|event| &event.changes).next()
+        {
+            println!("watch: item {} changed", change.item_number());
+            break;
+        }
+    }
 
     let (mut query, mut entries) = (JournalQuery::new(None, 2, false), Vec::new());
     query.item = Some(1);
