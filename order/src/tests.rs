@@ -8,11 +8,15 @@ mod selling;
 use std::time::Duration;
 
 use catalog_model::{
-    Action, Command, CommandId, KeyOrigin, Line, Outcome,
-    encoding::{decode, encode},
+    Buyer, CommandId, KeyOrigin, Line,
+    levels::NEWEST_LEVEL,
+    v2::{Action, Command, Outcome, Purchase, Return, Withdrawal},
 };
-use order_link::{BATCH_CONTENT_TYPE, BATCH_PATH, BatchAnswer, NotPlaced, Orders, PlaceBatch, Server};
-use reqwest::{Method, Response, StatusCode};
+use order_link::{
+    BATCH_CONTENT_TYPE, BATCH_PATH, NotPlaced, Orders, PlaceBatch, Server,
+    v2::{LEVEL_HEADER, decode_results, encode_batch},
+};
+use reqwest::{Method, RequestBuilder, Response, StatusCode};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
@@ -47,9 +51,18 @@ async fn problem(response: Response) -> (u16, String) {
     (status, body["type"].as_str().unwrap().trim_start_matches("/problems/").to_owned())
 }
 
+fn command(action: Action) -> Command {
+    Command::new(CommandId::new(), KeyOrigin::Made, 3, action)
+}
+
 fn order(item_number: u64) -> Command {
-    let action = Action::PlaceOrder { lines: vec![Line { item_number, quantity: 1 }] };
-    Command { id: CommandId::new(), origin: KeyOrigin::Made, born: 3, action }
+    command(Action::Buy(Purchase::new(vec![Line { item_number, quantity: 1 }.into()], Buyer::default())))
+}
+
+/// A request to the batch route, as a front end sends it.
+fn batch(shop: &Running, commands: &[Command], wait_ms: u32) -> RequestBuilder {
+    let body = encode_batch(&PlaceBatch { commands: commands.iter().collect(), wait_ms });
+    shop.request(Method::POST, BATCH_PATH).header(LEVEL_HEADER, NEWEST_LEVEL.to_string()).body(body)
 }
 
 #[tokio::test]
@@ -189,29 +202,26 @@ async fn refusals_of_orders_are_problems() {
 async fn a_batch_of_a_front_end_keeps_its_ids_and_births() {
     let shop = Running::start(20_000, 5000).await;
     let commands: Vec<Command> = (0..1000).map(|n| order(1 + n % 2)).collect();
-    let body = encode(&PlaceBatch { commands: commands.clone(), wait_ms: 20_000 });
-    let response = shop.request(Method::POST, BATCH_PATH).body(body).send().await.unwrap();
+    let response = batch(&shop, &commands, 20_000).send().await.unwrap();
     assert_eq!(header(&response, "content-type"), BATCH_CONTENT_TYPE);
-    let answer: BatchAnswer = decode(&response.bytes().await.unwrap()).unwrap();
+    let (answers, _) = decode_results(&response.bytes().await.unwrap()).unwrap();
     let placed = |item: u64| {
-        let answers = answer.answers.iter().skip(item as usize - 1).step_by(2);
+        let answers = answers.iter().skip(item as usize - 1).step_by(2);
         answers.filter(|answer| matches!(&answer.as_ref().unwrap().answer.outcome, Outcome::Placed(_))).count()
     };
     // Of item 1 there were three, of item 2 ten.
-    assert_eq!((answer.answers.len(), placed(1), placed(2)), (1000, 3, 10));
+    assert_eq!((answers.len(), placed(1), placed(2)), (1000, 3, 10));
     assert_eq!(shop.catalog.commands(), commands);
     assert!(shop.catalog.submits() < 20, "{} requests", shop.catalog.submits());
 
-    let change = Command { action: Action::WithdrawItem { item_number: 1, if_match: None }, ..order(1) };
-    let empty = Command { action: Action::PlaceOrder { lines: vec![] }, ..order(1) };
+    let change = command(Action::WithdrawItem(Withdrawal::new(1, None)));
+    let empty = command(Action::Buy(Purchase::new(vec![], Buyer::default())));
     let long = vec![Line { item_number: 1, quantity: 1 }; 101];
-    let long = Command { action: Action::Return { order: CommandId(1), lines: long, restock: true }, ..order(1) };
+    let long = command(Action::Return(Return::new(CommandId(1), long, true)));
     for bad in [vec![change], vec![empty], vec![long], vec![order(1); 1025]] {
-        let body = encode(&PlaceBatch { commands: bad, wait_ms: 1000 });
-        let response = shop.request(Method::POST, BATCH_PATH).body(body).send().await.unwrap();
-        assert_eq!(problem(response).await.0, 400);
+        assert_eq!(problem(batch(&shop, &bad, 1000).send().await.unwrap()).await.0, 422);
     }
-    assert_eq!(problem(shop.post(BATCH_PATH, "x").await).await.0, 400);
+    assert_eq!(problem(batch(&shop, &[], 1000).body("x").send().await.unwrap()).await.0, 400);
     let huge = shop.request(Method::POST, BATCH_PATH).body(vec![0; (8 << 20) + 1]).send().await.unwrap();
     assert_eq!(problem(huge).await.0, 413);
 }
@@ -224,7 +234,7 @@ async fn the_client_and_the_server_understand_each_other() {
     let placing: Vec<_> = (0..200)
         .map(|_| {
             let orders = orders.clone();
-            tokio::spawn(async move { orders.place(order(2), Instant::now() + Duration::from_secs(20)).await })
+            tokio::spawn(async move { orders.place_v2(order(2), Instant::now() + Duration::from_secs(20)).await })
         })
         .collect();
     let mut placed = 0;
@@ -308,13 +318,12 @@ async fn a_full_queue_refuses_at_once() {
     }
     assert_eq!((refused + others, refused >= 14), (20, true), "{refused} refused");
     // At most two are under way and one waits, however many orders it has: the others are refused whole.
-    let body = encode(&PlaceBatch { commands: vec![order(1); 100], wait_ms: 2000 });
-    let batches: Vec<_> =
-        (0..10).map(|_| tokio::spawn(shop.request(Method::POST, BATCH_PATH).body(body.clone()).send())).collect();
+    let commands = vec![order(1); 100];
+    let batches: Vec<_> = (0..10).map(|_| tokio::spawn(batch(&shop, &commands, 2000).send())).collect();
     let mut refused = 0;
     for batch in batches {
         let bytes = batch.await.unwrap().unwrap().bytes().await.unwrap();
-        let answers = decode::<BatchAnswer>(&bytes).unwrap().answers;
+        let answers = decode_results(&bytes).unwrap().0;
         let overloaded = answers.iter().filter(|answer| **answer == Err(NotPlaced::Overloaded)).count();
         assert!(answers.len() == 100 && matches!(overloaded, 0 | 100), "{overloaded} of {}", answers.len());
         refused += overloaded / 100;

@@ -2,7 +2,11 @@
 
 use std::{fs, time::Duration};
 
-use catalog_model::{Action, Command, CommandId, KeyOrigin, encoding::encode};
+use catalog_model::{Action, Command, CommandId, KeyOrigin, levels::NEWEST_LEVEL};
+use order_link::{
+    PlaceBatch,
+    v2::{LEVEL_HEADER, encode_batch},
+};
 use serde_json::{Value, json};
 use tests::{Options, TestCluster, eventually};
 
@@ -104,16 +108,15 @@ async fn a_cancellation_in_a_binary_batch_has_its_line() {
     let (http, till) = (client(&cluster), token(&cluster, "till", &["--can", "buy"]).await);
     let order = CommandId(7);
     let buy = Action::PlaceOrder { lines: vec![catalog_model::Line { item_number: 1, quantity: 1 }] };
-    let commands = [(order, buy), (CommandId(8), Action::Cancel { order })].map(|(id, action)| Command {
-        id,
-        origin: KeyOrigin::Client,
-        born: 1,
-        action,
-    });
+    let commands = [(order, buy), (CommandId(8), Action::Cancel { order })]
+        .map(|(id, action)| Command { id, origin: KeyOrigin::Client, born: 1, action })
+        .map(catalog_model::v2::Command::from);
     // The first batch has only a sale.
     for commands in [&commands[..1], &commands] {
-        let (url, wait_ms) = (cluster.url("order-1") + "/v1/orders:batch", 5000_u32);
-        assert_eq!(status(http.post(url).bearer_auth(&till).body(encode(&(commands, wait_ms)))).await, 200);
+        let body = encode_batch(&PlaceBatch { commands: commands.iter().collect(), wait_ms: 5000 });
+        let request =
+            http.post(cluster.url("order-1") + "/v1/orders:batch").header(LEVEL_HEADER, NEWEST_LEVEL.to_string());
+        assert_eq!(status(request.bearer_auth(&till).body(body)).await, 200);
     }
     let found = line(&cluster, "order-1.audit", json!({"who": "till"})).await;
     let entry = &found["change"]["batch"][0];

@@ -2,9 +2,13 @@
 
 use catalog_model::{
     Buyer, CommandId, GuardedLine, KeyOrigin,
+    levels::NEWEST_LEVEL,
     v2::{Action, Command, Purchase},
 };
-use order_link::{BATCH_PATH, PlaceBatch, v2::Batch};
+use order_link::{
+    BATCH_PATH, PlaceBatch,
+    v2::{LEVEL_HEADER, encode_batch},
+};
 use reqwest::RequestBuilder;
 use serde_json::{Value, json};
 use tests::{Options, TestCluster};
@@ -36,7 +40,7 @@ async fn every_write_has_its_token_in_the_journal() {
     let revision = before["revision"].as_u64().unwrap();
     let mut misnamed = Command::new(CommandId::new(), KeyOrigin::Made, revision, Action::Buy(purchase));
     misnamed.by = Some("admin".into());
-    let misnamed = Batch::encode(&PlaceBatch { commands: vec![&misnamed], wait_ms: 60_000 });
+    let misnamed = encode_batch(&PlaceBatch { commands: vec![&misnamed], wait_ms: 60_000 });
     let lines = json!({"lines": [{"item_number": 1, "quantity": 2}]});
     cluster.ctl(&["hold", "1", "--key", "held"]).await;
     for (kind, request) in [
@@ -45,7 +49,7 @@ async fn every_write_has_its_token_in_the_journal() {
         ("order", post(&front, "/v1/orders").header("idempotency-key", "a").json(&lines)),
         ("order", post(&order, "/v1/orders").json(&lines)),
         ("order", post(&front, "/v1/orders:batch").json(&json!({"orders": [lines]}))),
-        ("order", post(&order, BATCH_PATH).body(misnamed)),
+        ("order", post(&order, BATCH_PATH).header(LEVEL_HEADER, NEWEST_LEVEL.to_string()).body(misnamed)),
         ("order", post(&front, "/v1/holds/held/order")),
         ("return", post(&front, "/v1/orders/a/returns")),
         ("cancel", post(&order, "/v1/orders/held/cancel")),

@@ -293,7 +293,7 @@ async fn an_order_under_a_refused_certificate_is_known_not_to_be_placed() {
         eventually(why, || async {
             let action = Action::PlaceOrder { lines: vec![Line { item_number: 1, quantity: 1 }] };
             let command = Command { id: CommandId::new(), origin: KeyOrigin::Made, born: 1, action };
-            match orders.place(command, tokio::time::Instant::now() + Duration::from_secs(1)).await {
+            match orders.place_v2(command.into(), tokio::time::Instant::now() + Duration::from_secs(1)).await {
                 Err(NotPlaced::Unavailable(why)) if why.contains("refuses this server's certificate") => Ok(()),
                 other => Err(format!("{other:?}")),
             }

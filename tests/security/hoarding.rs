@@ -2,9 +2,13 @@
 
 use catalog_model::{
     CommandId, KeyOrigin,
+    levels::NEWEST_LEVEL,
     v2::{Action, Command},
 };
-use order_link::{BATCH_PATH, PlaceBatch, v2::Batch};
+use order_link::{
+    BATCH_PATH, PlaceBatch,
+    v2::{LEVEL_HEADER, encode_batch},
+};
 use reqwest::RequestBuilder;
 use serde_json::{Value, json};
 use tests::{Options, TestCluster};
@@ -43,8 +47,9 @@ async fn read_sees_who_holds_and_only_edit_releases_by_token() {
     let extension = Action::ExtendHold { hold: CommandId::from_key("ada").unwrap(), seconds: 900 };
     let revision = read("/v1/holds").await["revision"].as_u64().unwrap();
     let command = Command::new(CommandId::new(), KeyOrigin::Made, revision, extension);
-    let batch = Batch::encode(&PlaceBatch { commands: vec![&command], wait_ms: 60_000 });
-    let request = http.post(cluster.url("order-1") + BATCH_PATH).header("catalog-level", "10").body(batch);
+    let batch = encode_batch(&PlaceBatch { commands: vec![&command], wait_ms: 60_000 });
+    let request =
+        http.post(cluster.url("order-1") + BATCH_PATH).header(LEVEL_HEADER, NEWEST_LEVEL.to_string()).body(batch);
     let binary = request.bearer_auth(&partner).send().await.unwrap().text().await.unwrap();
     assert!(binary.contains("ada") && !binary.contains("web"), "{binary:?}");
 

@@ -30,7 +30,7 @@ use hyper::{server::conn::http1, service::service_fn};
 use hyper_util::rt::TokioIo;
 use order_link::{
     BATCH_PATH,
-    v2::{Batch, Placed},
+    v2::{Placed, decode_batch, encode_results},
 };
 use tokio::{
     net::{TcpListener, TcpStream},
@@ -239,11 +239,11 @@ impl FakeCatalog {
                         return io::Result::Ok(hyper::Response::new(Full::<Bytes>::default()));
                     }
                     let body = request.into_body().collect().await.map_err(io::Error::other)?.to_bytes();
-                    let batch = Batch::decode(&body)?;
+                    let batch = decode_batch(&body)?;
                     catalog.until(|state| state.quorum).await;
                     let answers = catalog.with(|state| state.apply(batch.commands));
                     let answers = answers.into_iter().map(|answer| Ok(Placed { leader: 1, answer })).collect();
-                    Ok(hyper::Response::new(Full::new(batch.encoding.for_level(NEWEST_LEVEL).encode(answers).into())))
+                    Ok(hyper::Response::new(Full::new(encode_results(answers, &Default::default()).into())))
                 }
             });
             tokio::spawn(http1::Builder::new().serve_connection(TokioIo::new(stream), service));

@@ -11,9 +11,8 @@ use std::{
 
 use catalog_model::{
     Version,
-    encoding::encode,
     levels::NEWEST_LEVEL,
-    v2::{Answer, Command, FIRST_LEVEL, Outcome},
+    v2::{Answer, Command, Outcome},
 };
 use catalog_net::{
     backoff::Backoff,
@@ -27,7 +26,7 @@ use crate::{
     attempts::{Attempt, Attempts, STUCK},
     exchange::Failure,
     servers::Servers,
-    v2::{Batch, Placed, Results, parts_by_lines},
+    v2::{Placed, Results, encode_batch, parts_by_lines},
 };
 
 /// How long an order server is chosen last after a batch was stuck there. Its health checks are small requests, so they
@@ -200,12 +199,8 @@ impl Delivery {
         let wait = timeout - HEARD_BEFORE.min(timeout / 4);
         let wait_ms = u32::try_from(wait.as_millis()).unwrap_or(u32::MAX);
         let commands = sent.iter().map(|&i| &self.items[i].command);
-        let level = commands.clone().map(|command| command.action.min_level()).fold(known.min(FIRST_LEVEL), u8::max);
-        let body = if level < FIRST_LEVEL {
-            encode(&PlaceBatch { commands: commands.filter_map(Command::to_stored).collect(), wait_ms })
-        } else {
-            Batch::encode(&PlaceBatch { commands: commands.collect(), wait_ms })
-        };
+        let level = commands.clone().map(|command| command.action.min_level()).fold(0, u8::max);
+        let body = encode_batch(&PlaceBatch { commands: commands.collect(), wait_ms });
         let servers = self.servers.clone();
         self.under_way[server] = true;
         self.next_try = Some(now + servers.reissue_after());
@@ -217,9 +212,8 @@ impl Delivery {
     /// queued behind them. The `chosen` server counts as live, since it may have started after its last health check.
     fn refuse_unsupported(&mut self, chosen: usize) {
         let live = (0..self.servers.len()).filter(|i| *i == chosen || self.servers.is_live(*i));
-        let known = live.map(|i| self.servers.level(i)).fold(FIRST_LEVEL - 1, u8::max);
-        for (Item { command, tries }, result) in self.items.iter_mut().zip(&mut self.results) {
-            command.action.drop_hints_above(known);
+        let known = live.map(|i| self.servers.level(i)).fold(0, u8::max);
+        for (Item { command, tries }, result) in self.items.iter().zip(&mut self.results) {
             let level = command.action.min_level();
             if result.is_none() && level > known {
                 let version = Version { revision: command.issued_at, n: 0 };

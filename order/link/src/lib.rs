@@ -15,7 +15,6 @@ pub mod v2;
 
 use std::convert::Infallible;
 
-use catalog_model::{Answer, Command, NodeId, v2::Action};
 use catalog_net::batch::NoResult;
 use serde::{Deserialize, Serialize};
 
@@ -44,8 +43,8 @@ pub struct Server {
     pub address: String,
 }
 
-/// The path of the batch route. The request body is a bincode-encoded [`PlaceBatch`], and the response body a
-/// bincode-encoded [`BatchAnswer`]. A 4xx or 503 means that nothing in this request took or will take effect. It says
+/// The path of the batch route. The module [`v2`] encodes the bodies of its requests and responses.
+/// A 4xx or 503 means that nothing in this request took or will take effect. It says
 /// nothing about earlier requests with the same orders.
 pub const BATCH_PATH: &str = "/v1/orders:batch";
 /// The content type of the batch route's requests and responses.
@@ -62,30 +61,9 @@ pub const MAX_BATCH_ANSWER: usize = 32 << 20;
 
 /// The request of the batch route: many orders at once. This is a wire format, so it may only be extended at its end.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PlaceBatch<C = Command> {
-    /// The commands. Each must [concern an order or a hold](catalog_model::Action::is_order).
+pub struct PlaceBatch<C> {
+    /// The commands. Each must [concern an order or a hold](catalog_model::v2::Action::is_order).
     pub commands: Vec<C>,
     /// How much longer the sender waits for the response, in milliseconds.
     pub wait_ms: u32,
-}
-
-/// The response of the batch route.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct BatchAnswer {
-    /// One result for each command of the request, in the same order.
-    pub answers: Vec<Result<Placed, NotPlaced>>,
-}
-
-/// The result of a command that the replicas have committed.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Placed {
-    /// The id of the leader that committed the command.
-    pub leader: NodeId,
-    /// The command's outcome: the order, or why it was refused.
-    pub answer: Answer,
-}
-
-/// Splits a batch, in order, into parts of at most [`MAX_BATCH_LINES`] lines. An order is never split.
-pub fn parts_by_lines<T>(items: Vec<T>, command: impl Fn(&T) -> &Command) -> Vec<Vec<T>> {
-    v2::split(items, MAX_BATCH_LINES, |item| Action::from(command(item).action.clone()).answered_lines())
 }

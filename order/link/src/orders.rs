@@ -2,10 +2,7 @@
 
 use std::{convert::Infallible, fmt, sync::Arc};
 
-use catalog_model::{
-    Command,
-    v2::{self, legacy::OrderForm},
-};
+use catalog_model::v2;
 use catalog_net::{
     Transport,
     batch::{Batcher, Limits, NoResult},
@@ -16,7 +13,7 @@ use futures::future::join_all;
 use tokio::{task::JoinSet, time::Instant};
 
 use crate::{
-    MAX_BATCH, NotPlaced, Placed, Server,
+    MAX_BATCH, NotPlaced, Server,
     delivery::{Item, Tries, deliver},
     servers::{Servers, Trouble},
     v2::Results,
@@ -78,17 +75,8 @@ impl Orders {
     }
 
     /// Places one order. The order is batched with other waiting orders and sent to the nearest live server. If that
-    /// server fails, the order is retried at another server with the same id, until `deadline`.
-    ///
-    /// # Errors
-    /// [`NotPlaced`] says whether the order may have been placed.
-    pub async fn place(&self, command: Command, deadline: Instant) -> Result<Placed, NotPlaced> {
-        let form = OrderForm::of_action(&command.action);
-        Ok(crate::v2::into_stored(self.place_v2(command.into(), deadline).await?, form))
-    }
-
-    /// Like [`Orders::place`], for a [`v2`] command. A command that no order server supports gets the outcome
-    /// [`v2::Outcome::UpgradeRequired`].
+    /// server fails, the order is retried at another server with the same id, until `deadline`. A command that no order
+    /// server supports gets the outcome [`v2::Outcome::UpgradeRequired`].
     ///
     /// # Errors
     /// [`NotPlaced`] says whether the command may have taken effect.
@@ -138,12 +126,7 @@ impl Orders {
         tries.iter().map(|tries| Err(why(tries))).collect()
     }
 
-    /// Places many orders, each independently as with [`Orders::place`]. They share batches as far as there is room.
-    pub async fn place_all(&self, commands: Vec<Command>, deadline: Instant) -> Vec<Result<Placed, NotPlaced>> {
-        join_all(commands.into_iter().map(|command| self.place(command, deadline))).await
-    }
-
-    /// Like [`Orders::place_all`], for [`v2`] commands.
+    /// Places many orders, each independently as with [`Orders::place_v2`]. They share batches as far as there is room.
     pub async fn place_all_v2(
         &self,
         commands: Vec<v2::Command>,

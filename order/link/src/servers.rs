@@ -9,7 +9,6 @@ use std::{
 };
 
 use bytes::Bytes;
-use catalog_model::{encoding::decode, v2::FIRST_LEVEL};
 use catalog_net::{
     Transport,
     deliveries::Deliveries,
@@ -21,9 +20,9 @@ use hyper::{Method, StatusCode};
 use tokio::time::Instant;
 
 use crate::{
-    BATCH_PATH, BatchAnswer, Server,
+    BATCH_PATH, Server,
     exchange::{Failure, Http},
-    v2::{Placed, Results, decode_results},
+    v2::{Results, decode_results},
 };
 
 /// The interval between health checks of each order server.
@@ -124,8 +123,7 @@ impl Servers {
         *self.entries[index].live.lock().unwrap_or_else(PoisonError::into_inner) == Some(true)
     }
 
-    /// Returns the highest feature level that a server may support. Below [`FIRST_LEVEL`], it understands only the
-    /// original (v1) command types.
+    /// Returns the highest feature level that a server may support.
     pub(crate) fn level(&self, index: usize) -> u8 {
         let outdated = *self.entries[index].outdated.lock().unwrap_or_else(PoisonError::into_inner);
         outdated.filter(|(at, _)| at.elapsed() < OUTDATED_FOR).map_or(u8::MAX, |(_, level)| level)
@@ -188,9 +186,8 @@ impl Servers {
         timeout: Duration,
     ) -> Result<(Results, Option<Timing>), Failure> {
         let begun = Instant::now();
-        let is_legacy = level < FIRST_LEVEL;
         let exchanged = self.http.request(Method::POST, &self.entries[index].server, BATCH_PATH, body, timeout).await;
-        if !is_legacy && matches!(exchanged, Ok((StatusCode::BAD_REQUEST, _))) {
+        if level > 0 && matches!(exchanged, Ok((StatusCode::BAD_REQUEST, _))) {
             *self.entries[index].outdated.lock().unwrap_or_else(PoisonError::into_inner) =
                 Some((Instant::now(), level - 1));
             return Err(Failure::Encoding);
@@ -203,9 +200,6 @@ impl Servers {
             let no_effect = status.is_client_error() || status == StatusCode::SERVICE_UNAVAILABLE;
             return Err(if no_effect { Failure::NoEffect(why) } else { Failure::Lost(why) });
         }
-        let converted = |batch: BatchAnswer| batch.answers.into_iter().map(|result| result.map(Placed::from)).collect();
-        let results =
-            if is_legacy { decode(&body).map(|batch| (converted(batch), None)) } else { decode_results(&body) };
-        results.map_err(|e| Failure::Lost(format!("sent an invalid response: {e}")))
+        decode_results(&body).map_err(|e| Failure::Lost(format!("sent an invalid response: {e}")))
     }
 }

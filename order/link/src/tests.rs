@@ -17,13 +17,20 @@ use axum::{
     response::IntoResponse,
     routing::{get, post},
 };
-use catalog_model::{Action, Command, CommandId, KeyOrigin, Line, MAX_LINES, Outcome, Version, encoding::decode};
+use catalog_model::{
+    Buyer, CommandId, KeyOrigin, Line, MAX_LINES, Version,
+    v2::{Action, Answer, Cancellation, Command, HoldRelease, Outcome, Purchase, Return},
+};
+use catalog_net::timing::Timing;
 use tokio::{
     net::{TcpListener, TcpSocket},
     time::Instant,
 };
 
-use super::*;
+use super::{
+    v2::{Placed, decode_batch, encode_results, parts_by_lines},
+    *,
+};
 
 /// What a fake does with a batch.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -35,10 +42,10 @@ enum Mode {
     Refuse,
     Overloaded,
     Unknown,
-    /// Answers as a release that knows only the frozen types.
-    Legacy,
-    /// Answers as a release of level 9 that has not passed a health check yet.
-    StartingAtLevelNine,
+    /// Answers as an earlier release, which cannot decode [`later_command`].
+    Earlier,
+    /// Like `Earlier`, but has not passed a health check yet.
+    EarlierAndStarting,
 }
 
 const MODES: [Mode; 8] = [
@@ -48,8 +55,8 @@ const MODES: [Mode; 8] = [
     Mode::Refuse,
     Mode::Overloaded,
     Mode::Unknown,
-    Mode::Legacy,
-    Mode::StartingAtLevelNine,
+    Mode::Earlier,
+    Mode::EarlierAndStarting,
 ];
 
 #[derive(Debug, Default)]
@@ -89,25 +96,23 @@ impl Fake {
 async fn ready(State(fake): State<Arc<Fake>>) -> StatusCode {
     match fake.mode() {
         Mode::Hang => std::future::pending().await,
-        Mode::Refuse | Mode::StartingAtLevelNine => StatusCode::SERVICE_UNAVAILABLE,
+        Mode::Refuse | Mode::EarlierAndStarting => StatusCode::SERVICE_UNAVAILABLE,
         _ => StatusCode::OK,
     }
 }
 
 async fn batch(State(fake): State<Arc<Fake>>, body: Bytes) -> impl IntoResponse {
-    if fake.mode() == Mode::Legacy && decode::<PlaceBatch>(&body).is_err() {
-        return (StatusCode::BAD_REQUEST, vec![]);
-    }
-    let batch = v2::Batch::decode(&body).unwrap();
-    if fake.mode() == Mode::StartingAtLevelNine && batch.commands.iter().any(|command| command.action.min_level() > 9) {
+    let batch = decode_batch(&body).unwrap();
+    let is_later = |command: &Command| command.action == later_command().action;
+    if matches!(fake.mode(), Mode::Earlier | Mode::EarlierAndStarting) && batch.commands.iter().any(is_later) {
         return (StatusCode::BAD_REQUEST, vec![]);
     }
     let ids: Vec<CommandId> = batch.commands.iter().map(|command| command.id).collect();
     fake.batches.lock().unwrap().push(ids);
-    let answer = |command: catalog_model::v2::Command| match fake.mode() {
+    let answer = |command: Command| match fake.mode() {
         Mode::Overloaded => Err(NotPlaced::Overloaded),
         Mode::Unknown => Err(NotPlaced::Unknown),
-        _ => Ok(placed(&command.to_stored().unwrap_or_else(|| order(0))).into()),
+        _ => Ok(placed(&command)),
     };
     match fake.mode() {
         Mode::Hang => std::future::pending().await,
@@ -117,21 +122,33 @@ async fn batch(State(fake): State<Arc<Fake>>, body: Bytes) -> impl IntoResponse 
             // Long enough for others to queue up behind.
             tokio::time::sleep(Duration::from_millis(5)).await;
             let answers = batch.commands.into_iter().map(answer).collect();
-            (StatusCode::OK, batch.encoding.encode(answers))
+            (StatusCode::OK, encode_results(answers, &Timing::default()))
         }
     }
 }
 
 /// An answer that can be told from that to any other command: it names the command's item.
 fn placed(command: &Command) -> Placed {
-    let Action::PlaceOrder { lines } = &command.action else { panic!("only orders are placed") };
-    let outcome = Outcome::NoSuchItem { item_number: lines[0].item_number };
+    let item_number = if let Action::Buy(purchase) = &command.action { purchase.lines[0].item_number } else { 0 };
+    let outcome = Outcome::NoSuchItem { item_number };
     Placed { leader: 1, answer: Answer { version: Version { revision: 7, n: 0 }, outcome } }
 }
 
+fn command(action: Action) -> Command {
+    Command::new(CommandId::new(), KeyOrigin::Made, 1, action)
+}
+
+fn order_of_lines(item_number: u64, lines: usize) -> Command {
+    command(Action::Buy(Purchase::new(vec![Line { item_number, quantity: 1 }.into(); lines], Buyer::default())))
+}
+
 fn order(item_number: u64) -> Command {
-    let action = Action::PlaceOrder { lines: vec![Line { item_number, quantity: 1 }] };
-    Command { id: CommandId::new(), origin: KeyOrigin::Made, born: 1, action }
+    order_of_lines(item_number, 1)
+}
+
+/// Stands for a command that an earlier release lacks. It needs level 10, more than any other command of these tests.
+fn later_command() -> Command {
+    command(Action::ReleaseHolds(HoldRelease::new("till".into())))
 }
 
 fn client(servers: &[&Server]) -> Orders {
@@ -186,7 +203,7 @@ async fn buys_one_after_another_alternate_between_the_servers() {
     until("both are live", || live(&orders) == [true, true]).await;
     for n in 1..=10 {
         let command = order(n);
-        assert_eq!(orders.place(command.clone(), within(10_000)).await, Ok(placed(&command)));
+        assert_eq!(orders.place_v2(command.clone(), within(10_000)).await, Ok(placed(&command)));
     }
     assert_eq!((one.batches().len(), two.batches().len()), (5, 5));
 }
@@ -198,7 +215,7 @@ async fn buys_at_once_share_batches_and_each_gets_its_own_answer() {
     let placing = (1..=3000).map(|n| {
         let (orders, command) = (orders.clone(), order(n));
         tokio::spawn(
-            async move { assert_eq!(orders.place(command.clone(), within(20_000)).await, Ok(placed(&command))) },
+            async move { assert_eq!(orders.place_v2(command.clone(), within(20_000)).await, Ok(placed(&command))) },
         )
     });
     for place in placing.collect::<Vec<_>>() {
@@ -215,7 +232,7 @@ async fn a_dead_server_is_masked_and_returns_to_the_rotation() {
     let (socket, server_2) = dead("order-2");
     let orders = client(&[&server_1, &server_2]);
     for n in 1..=10 {
-        assert!(orders.place(order(n), within(10_000)).await.is_ok());
+        assert!(orders.place_v2(order(n), within(10_000)).await.is_ok());
     }
     assert_eq!(one.batches().len(), 10);
     until("the dead one is seen", || live(&orders) == [true, false]).await;
@@ -223,7 +240,7 @@ async fn a_dead_server_is_masked_and_returns_to_the_rotation() {
     let two = Fake::serve(socket.listen(1024).unwrap(), Mode::Answer);
     until("it is back", || live(&orders) == [true, true]).await;
     for n in 1..=10 {
-        assert!(orders.place(order(n), within(10_000)).await.is_ok());
+        assert!(orders.place_v2(order(n), within(10_000)).await.is_ok());
     }
     assert_eq!(two.batches().len(), 5);
 }
@@ -237,7 +254,7 @@ async fn a_silent_server_does_not_swallow_the_deadline_and_the_id_stays() {
     one.set(Mode::Hang);
     let (a, b) = (order(1), order(2));
     for command in [a.clone(), b.clone()] {
-        assert_eq!(orders.place(command.clone(), within(20_000)).await, Ok(placed(&command)));
+        assert_eq!(orders.place_v2(command.clone(), within(20_000)).await, Ok(placed(&command)));
     }
     // One of the two went to the silent server first.
     let silent = one.batches().concat();
@@ -255,7 +272,7 @@ async fn a_lost_answer_is_asked_for_again_elsewhere() {
         let command = order(1);
         let place = tokio::spawn({
             let (orders, command) = (orders.clone(), command.clone());
-            async move { orders.place(command, within(20_000)).await }
+            async move { orders.place_v2(command, within(20_000)).await }
         });
         until("both were tried", || !one.batches().is_empty() && !two.batches().is_empty()).await;
         two.set(Mode::Answer);
@@ -271,17 +288,17 @@ async fn what_may_have_been_placed_is_unknown_and_what_was_not_is_unavailable() 
     let (_, hangs) = Fake::start("order-1", Mode::Hang).await;
     let (_, unknown) = Fake::start("order-1", Mode::Unknown).await;
     for server in [&fails, &hangs, &unknown] {
-        assert_eq!(client(&[server]).place(order(1), within(400)).await, Err(NotPlaced::Unknown));
+        assert_eq!(client(&[server]).place_v2(order(1), within(400)).await, Err(NotPlaced::Unknown));
     }
     let (_reserved, nobody) = dead("order-9");
     let (_, refuses) = Fake::start("order-2", Mode::Refuse).await;
     for servers in [&[][..], &[&nobody], &[&refuses], &[&nobody, &refuses]] {
-        let result = client(servers).place(order(1), within(400)).await;
+        let result = client(servers).place_v2(order(1), within(400)).await;
         assert!(matches!(result, Err(NotPlaced::Unavailable(_))), "{result:?}");
     }
     // One try that may have had an effect is enough.
-    assert_eq!(client(&[&refuses, &fails]).place(order(1), within(400)).await, Err(NotPlaced::Unknown));
-    assert_eq!(client(&[&fails, &nobody]).place(order(1), within(400)).await, Err(NotPlaced::Unknown));
+    assert_eq!(client(&[&refuses, &fails]).place_v2(order(1), within(400)).await, Err(NotPlaced::Unknown));
+    assert_eq!(client(&[&fails, &nobody]).place_v2(order(1), within(400)).await, Err(NotPlaced::Unknown));
 }
 
 #[tokio::test]
@@ -293,7 +310,7 @@ async fn a_broken_connection_leaves_the_outcome_unknown() {
             stream.readable().await.unwrap();
         }
     });
-    assert_eq!(client(&[&server]).place(order(1), within(400)).await, Err(NotPlaced::Unknown));
+    assert_eq!(client(&[&server]).place_v2(order(1), within(400)).await, Err(NotPlaced::Unknown));
 }
 
 #[tokio::test]
@@ -303,11 +320,11 @@ async fn overload_is_said_at_once_but_only_when_no_server_has_room() {
     let orders = client(&[&server_1, &server_2]);
     until("both are live", || live(&orders) == [true, true]).await;
     // A client that waited for this deadline would never finish the test.
-    assert_eq!(orders.place(order(1), within(3_600_000)).await, Err(NotPlaced::Overloaded));
+    assert_eq!(orders.place_v2(order(1), within(3_600_000)).await, Err(NotPlaced::Overloaded));
     assert_eq!((one.batches().len(), two.batches().len()), (1, 1));
     two.set(Mode::Answer);
     for n in 1..=4 {
-        assert!(orders.place(order(n), within(10_000)).await.is_ok());
+        assert!(orders.place_v2(order(n), within(10_000)).await.is_ok());
     }
 }
 
@@ -317,30 +334,26 @@ async fn a_full_queue_refuses_and_a_closed_client_finishes_what_it_has() {
     let orders = Orders::new("test".to_owned(), vec![server_1], 1);
     let place = |deadline| {
         let orders = orders.clone();
-        tokio::spawn(async move { orders.place(order(1), deadline).await })
+        tokio::spawn(async move { orders.place_v2(order(1), deadline).await })
     };
     let under_way = place(within(3000));
     until("it is under way", || one.batches().concat().len() == 1).await;
     let queued = place(within(1000));
     until("one waits", || orders.queued() == 1).await;
-    assert_eq!(orders.place(order(1), within(60_000)).await, Err(NotPlaced::Overloaded));
+    assert_eq!(orders.place_v2(order(1), within(60_000)).await, Err(NotPlaced::Overloaded));
     tokio::join!(orders.close(), async {
         assert_eq!(under_way.await.unwrap(), Err(NotPlaced::Unknown));
         assert!(matches!(queued.await.unwrap(), Err(NotPlaced::Unavailable(_))));
     });
-    assert!(matches!(orders.place(order(1), within(60_000)).await, Err(NotPlaced::Unavailable(_))));
+    assert!(matches!(orders.place_v2(order(1), within(60_000)).await, Err(NotPlaced::Unavailable(_))));
 }
 
 #[test]
 fn a_batch_is_cut_by_lines_and_never_within_an_order() {
-    let of_lines = |lines: usize| Command {
-        action: Action::PlaceOrder { lines: vec![Line { item_number: 1, quantity: 1 }; lines] },
-        ..order(1)
-    };
-    let commands: Vec<Command> = (0..400).map(|i| of_lines(1 + i % 100)).collect();
+    let commands: Vec<Command> = (0..400).map(|i| order_of_lines(1, 1 + i % 100)).collect();
     let parts = parts_by_lines(commands.clone(), |command| command);
     let lines = |command: &Command| match &command.action {
-        Action::PlaceOrder { lines } => lines.len(),
+        Action::Buy(purchase) => purchase.lines.len(),
         _ => 0,
     };
     assert!(parts.iter().all(|part| part.iter().map(lines).sum::<usize>() <= MAX_BATCH_LINES));
@@ -351,16 +364,15 @@ fn a_batch_is_cut_by_lines_and_never_within_an_order() {
 
 #[test]
 fn answers_with_unknown_lines_count_as_if_they_had_the_most() {
-    let of = |action: Action| Command { action, ..order(1) };
-    let parts = |action: Action| parts_by_lines(vec![of(action); MAX_BATCH], |command| command).len();
+    let parts = |action: Action| parts_by_lines(vec![command(action); MAX_BATCH], |command| command).len();
     let hold = CommandId(7);
     assert_eq!(parts(Action::ReleaseHold { hold }), 1);
-    let most = (MAX_BATCH * MAX_LINES).div_ceil(MAX_BATCH_LINES);
+    let most = MAX_BATCH.div_ceil(MAX_BATCH_LINES * 3 / 4 / MAX_LINES);
     for action in [
         Action::BuyHold { hold },
         Action::ExtendHold { hold, seconds: 1 },
-        Action::Cancel { order: hold },
-        Action::Return { order: hold, lines: vec![Line { item_number: 1, quantity: 1 }], restock: true },
+        Action::Cancel(Cancellation::new(hold)),
+        Action::Return(Return::new(hold, vec![Line { item_number: 1, quantity: 1 }], true)),
     ] {
         assert_eq!(parts(action), most);
     }
@@ -368,19 +380,13 @@ fn answers_with_unknown_lines_count_as_if_they_had_the_most() {
 
 #[tokio::test]
 async fn a_new_command_goes_to_a_new_server_or_is_refused_alone() {
-    use catalog_model::v2::{Action, Cancellation, Command, Outcome};
-    let mut cancellation = Cancellation::new(CommandId(1));
-    cancellation.unless_bought = true;
-    let mut new = Command::from(order(0));
-    new.action = Action::Cancel(cancellation);
     let served = |item_number| Outcome::NoSuchItem { item_number };
-    for (second, expected) in [(Mode::Legacy, Outcome::UpgradeRequired { level: 6 }), (Mode::Answer, served(0))] {
-        let ((_, one), (_, two)) = (Fake::start("order-1", Mode::Legacy).await, Fake::start("order-2", second).await);
+    for (second, expected) in [(Mode::Earlier, Outcome::UpgradeRequired { level: 10 }), (Mode::Answer, served(0))] {
+        let ((_, one), (_, two)) = (Fake::start("order-1", Mode::Earlier).await, Fake::start("order-2", second).await);
         let orders = client(&[&one, &two]);
         until("both are live", || live(&orders) == [true, true]).await;
         for _ in 0..4 {
-            let results =
-                orders.place_all_v2(vec![order(1).into(), new.clone(), order(2).into()], within(10_000)).await;
+            let results = orders.place_all_v2(vec![order(1), later_command(), order(2)], within(10_000)).await;
             let outcomes: Vec<_> = results.into_iter().map(|result| result.unwrap().answer.outcome).collect();
             assert_eq!(outcomes, [served(1), expected.clone(), served(2)]);
         }
@@ -389,12 +395,11 @@ async fn a_new_command_goes_to_a_new_server_or_is_refused_alone() {
 
 #[tokio::test]
 async fn an_earlier_release_that_has_just_started_gets_the_commands_that_it_knows() {
-    use catalog_model::v2::{Action, Command, Outcome, SkuLine};
-    let mut command = Command::from(order(1));
-    let Action::Buy(purchase) = &mut command.action else { panic!("not an order") };
-    purchase.sku_lines.push(SkuLine::new("a".into(), 1, None));
-    purchase.positions = vec![1, 0];
-    let (_, server) = Fake::start("order-1", Mode::StartingAtLevelNine).await;
-    let result = client(&[&server]).place_all_v2(vec![command], within(10_000)).await.remove(0);
-    assert_eq!(result.unwrap().answer.outcome, Outcome::NoSuchItem { item_number: 0 });
+    let mut cancellation = Cancellation::new(CommandId(1));
+    cancellation.unless_bought = true;
+    let commands = vec![command(Action::Cancel(cancellation)), later_command()];
+    let (_, server) = Fake::start("order-1", Mode::EarlierAndStarting).await;
+    let results = client(&[&server]).place_all_v2(commands, within(10_000)).await;
+    let outcomes: Vec<_> = results.into_iter().map(|result| result.unwrap().answer.outcome).collect();
+    assert_eq!(outcomes, [Outcome::NoSuchItem { item_number: 0 }, Outcome::UpgradeRequired { level: 10 }]);
 }

@@ -6,21 +6,21 @@ use std::{sync::Arc, time::Duration};
 use axum::{
     Extension,
     extract::{Request, State},
-    http::{HeaderName, HeaderValue, header},
+    http::{HeaderValue, header},
     response::Response,
 };
 use catalog_model::{
     MAX_LINES,
-    v2::{Command, FIRST_LEVEL, Outcome},
+    v2::{Command, Outcome},
 };
 use http_api::{
     backend::{Author, request::Call},
-    refusals::{BAD_REQUEST, NOT_PERMITTED},
+    refusals::{BAD_REQUEST, INVALID, NOT_PERMITTED},
     response::{Handled, Refused},
 };
 use order_link::{
     BATCH_CONTENT_TYPE, MAX_BATCH, MAX_BATCH_BODY,
-    v2::{Batch, LEVEL_HEADER, encode_timed},
+    v2::{decode_batch, encode_results},
 };
 use server_kit::security::audit;
 use tokio::time::Instant;
@@ -35,12 +35,13 @@ pub(super) async fn place(
 ) -> Handled {
     let mut call = Call::new(shop.clone(), request);
     let body = call.body_within(MAX_BATCH_BODY).await?;
-    let mut batch = Batch::decode(&body).map_err(|error| bad(error.to_string()))?;
+    // Only this refusal has the status 400, from which a sender concludes that this server lacks a feature level.
+    let mut batch = decode_batch(&body).map_err(|error| Refused::new(&BAD_REQUEST, error.to_string()))?;
     if batch.commands.len() > MAX_BATCH {
-        return Err(bad(format!("{} commands in one batch: send at most {MAX_BATCH}", batch.commands.len())));
+        return Err(invalid(format!("{} commands in one batch: send at most {MAX_BATCH}", batch.commands.len())));
     }
     if !batch.commands.iter().all(is_order) {
-        return Err(bad(format!("each command must be about an order or a hold, of 1 to {MAX_LINES} lines")));
+        return Err(invalid(format!("each command must be about an order or a hold, of 1 to {MAX_LINES} lines")));
     }
     // Only front ends may set the authors of their commands. For any other sender, authentication supplies `author`,
     // which overrides them.
@@ -65,9 +66,7 @@ pub(super) async fn place(
     if author.is_some() {
         answers.iter_mut().flatten().for_each(|placed| hide_holder(&mut placed.answer.outcome));
     }
-    let level = call.header(HeaderName::from_static(LEVEL_HEADER)).and_then(|text| text.parse().ok());
-    let encoding = batch.encoding.for_level(level.unwrap_or(FIRST_LEVEL));
-    let mut response = Response::new(encode_timed(&encoding, answers, &timing).into());
+    let mut response = Response::new(encode_results(answers, &timing).into());
     response.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static(BATCH_CONTENT_TYPE));
     Ok(response)
 }
@@ -89,6 +88,6 @@ fn is_order(Command { action, .. }: &Command) -> bool {
     action.is_order() && (least..=MAX_LINES).contains(&action.line_count())
 }
 
-fn bad(detail: String) -> Refused {
-    Refused::new(&BAD_REQUEST, detail)
+fn invalid(detail: String) -> Refused {
+    Refused::new(&INVALID, detail)
 }

@@ -6,7 +6,7 @@ use catalog_model::{
 };
 use catalog_net::frame::{Hello, Welcome};
 use fuzzing::fuzz_encoded;
-use order_link::{BatchAnswer, PlaceBatch};
+use order_link::{NotPlaced, PlaceBatch};
 
 #[test]
 fn hellos() {
@@ -40,12 +40,12 @@ fn watch_events() {
 
 #[test]
 fn batches_of_orders() {
-    fuzz_encoded::<PlaceBatch>("batches of orders");
+    fuzz_encoded::<PlaceBatch<v2::Command>>("batches of orders");
 }
 
 #[test]
 fn answers_to_batches() {
-    fuzz_encoded::<BatchAnswer>("answers to batches");
+    fuzz_encoded::<Vec<Result<(u64, v2::Answer), NotPlaced>>>("answers to batches");
 }
 
 #[test]
