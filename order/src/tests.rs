@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use catalog_model::{
     Buyer, CommandId, KeyOrigin, Line,
-    levels::NEWEST_LEVEL,
+    levels::{NEWEST_LEVEL, OLDEST_LIVE_LEVEL},
     v2::{Action, Command, Outcome, Purchase, Return, Withdrawal},
 };
 use order_link::{
@@ -224,6 +224,28 @@ async fn a_batch_of_a_front_end_keeps_its_ids_and_births() {
     assert_eq!(problem(batch(&shop, &[], 1000).body("x").send().await.unwrap()).await.0, 400);
     let huge = shop.request(Method::POST, BATCH_PATH).body(vec![0; (8 << 20) + 1]).send().await.unwrap();
     assert_eq!(problem(huge).await.0, 413);
+}
+
+#[tokio::test]
+async fn a_batch_of_too_old_a_release_is_refused_with_what_to_install() {
+    let shop = Running::start(20_000, 100).await;
+    let send = async |level: Option<u8>| {
+        let body = encode_batch(&PlaceBatch { commands: vec![&order(1)], wait_ms: 20_000 });
+        let request = shop.request(Method::POST, BATCH_PATH).body(body);
+        level
+            .iter()
+            .fold(request, |request, level| request.header(LEVEL_HEADER, level.to_string()))
+            .send()
+            .await
+            .unwrap()
+    };
+    for level in [None, Some(OLDEST_LIVE_LEVEL - 1)] {
+        let refused = send(level).await;
+        assert_eq!(refused.status(), 409);
+        assert!(refused.text().await.unwrap().contains("docs/operations/upgrade.md"));
+    }
+    assert_eq!(shop.catalog.commands(), []);
+    assert_eq!(send(Some(OLDEST_LIVE_LEVEL)).await.status(), 200);
 }
 
 #[tokio::test]

@@ -4,11 +4,14 @@ use std::{io::ErrorKind, time::Duration};
 
 use bytes::BytesMut;
 use catalog_model::{
-    encoding::{decode, encode},
+    encoding::encode,
     frame::{MAX_PAYLOAD, put_frame},
-    protocol::{Envelope, REQUEST, Refusal, Request, Response},
+    levels::OLDEST_LIVE_LEVEL,
+    protocol::{Envelope, Refusal, Request, Response},
+    v2::{self, REQUEST},
+    wire::decode_response,
 };
-use catalog_net::frame::{HANDSHAKE, Hello, MAGIC, Purpose, VERSION, connect, write_frame};
+use catalog_net::frame::{HANDSHAKE, Hello, MAGIC, Purpose, ReplicaProgram, VERSION, connect, write_frame};
 use cluster_config::Layout;
 use order_link::BATCH_PATH;
 use tests::{Client, Options, TestCluster, eventually};
@@ -59,6 +62,13 @@ async fn the_peer_port_refuses_wrong_handshakes() {
         cluster.say(&format!("{what}: {refused}"));
         assert!(matches!(refused.kind(), ErrorKind::PermissionDenied), "{what}: {refused:?}");
     }
+    let old = ReplicaProgram { newest_level: OLDEST_LIVE_LEVEL - 1, ..ReplicaProgram::of_client() };
+    let too_old = Purpose::ALL.map(|purpose| (purpose, Some(old.clone())));
+    for (purpose, program) in too_old.into_iter().chain([(Purpose::RaftVote, None), (Purpose::Probe, None)]) {
+        let hello = Hello { program, ..replica(purpose, 4711) };
+        let refused = connect(&node.peer, &hello, TIMEOUT).await.expect_err("too old a release");
+        assert!(refused.to_string().contains("docs/operations/upgrade.md"), "{purpose:?}: {refused}");
+    }
     let magic = Hello { magic: *b"HTTP", ..good };
     connect(&node.peer, &magic, TIMEOUT).await.expect_err("another protocol");
 }
@@ -73,7 +83,7 @@ fn client_of(layout: &Layout, receiver: u64) -> Hello {
         sender_replica: None,
         receiver,
         purpose: Purpose::Client,
-        program: None,
+        program: Some(ReplicaProgram::of_client()),
     }
 }
 
@@ -87,7 +97,7 @@ async fn internal_requests_are_answered_only_at_internal_ports() {
     let hello = client_of(layout, node.id);
     connect(&node.peer, &hello, TIMEOUT).await.expect("a hello that is right");
     let mut frame = BytesMut::new();
-    put_frame(&mut frame, HANDSHAKE, &encode(&hello));
+    put_frame(&mut frame, HANDSHAKE, &hello.encode());
     for (what, address) in
         [("catalog", &node.client), ("order", &layout.orders[0].address), ("frontend", &layout.frontends[0].address)]
     {
@@ -131,7 +141,7 @@ async fn the_purpose_of_a_connection_limits_its_frames() {
         sender_replica,
         receiver,
         purpose,
-        program: None,
+        program: Some(ReplicaProgram::of_client()),
     };
     let probed = connect(&other.peer, &hello(other.id, None, Purpose::Probe), TIMEOUT).await.expect("it is up");
     let member = Some((other.id, probed.incarnation));
@@ -158,11 +168,13 @@ async fn an_unknown_request_is_refused_without_closing_the_connection() {
     let hello = client_of(&cluster.cluster.layout, node.id);
     let mut connected = connect(&node.peer, &hello, TIMEOUT).await.expect("a hello that is right");
     let unknown = [encode(&7_u64), vec![250, 1, 2, 3]].concat();
-    for (request, is_known) in [(unknown, false), (encode(&Envelope { id: 8_u64, body: Request::Status }), true)] {
+    for (request, is_known) in
+        [(unknown, false), (encode(&Envelope { id: 8_u64, body: v2::Request::Control(Request::Status) }), true)]
+    {
         write_frame(&mut connected.writer, REQUEST, &request).await.expect("the connection is open");
         let frame = connected.reader.next().await.expect("an answer").expect("not the end");
-        let Envelope { id, body } = decode::<Envelope<Response>>(&frame.payload).expect("a response");
-        match body {
+        let Envelope { id, body } = decode_response(frame.kind, &frame.payload).expect("a response");
+        match body.into_control() {
             Response::Status(_) => assert!(is_known && id == 8),
             Response::Refused(Refusal::Invalid(why)) => {
                 assert!(!is_known && id == 7 && why.contains("does not know this request"), "{why}");

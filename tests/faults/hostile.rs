@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use bytes::BytesMut;
-use catalog_model::{encoding::encode, frame::put_frame};
-use catalog_net::frame::{HANDSHAKE, Hello, MAGIC, Purpose};
+use catalog_model::frame::put_frame;
+use catalog_net::frame::{HANDSHAKE, Hello, MAGIC, Purpose, ReplicaProgram};
 use futures::future::join_all;
 use rand::{Rng, SeedableRng, rngs::StdRng};
 use tests::{Client, Options, TestCluster, eventually, try_eventually};
@@ -209,10 +209,10 @@ fn hello(cluster: &str, sender_replica: Option<(u64, u128)>, purpose: Purpose) -
         sender_replica,
         receiver: 1,
         purpose,
-        program: None,
+        program: Some(ReplicaProgram::of_client()),
     };
     let mut bytes = BytesMut::new();
-    put_frame(&mut bytes, HANDSHAKE, &encode(&hello));
+    put_frame(&mut bytes, HANDSHAKE, &hello.encode());
     bytes.to_vec()
 }
 
@@ -248,7 +248,7 @@ async fn garbage_at_the_peer_port_does_no_harm() {
         let good = hello(&name, None, purpose);
         attacks.push(hello(&name, Some((2, 0xbad)), purpose));
         attacks.push(hello(&name, Some((77, 1)), purpose));
-        for kind in [0, 1, 2, 5, 200, 255] {
+        for kind in [0, 1, 2, 5, 40, 200, 255] {
             attacks.push([good.clone(), frame(kind, b"")].concat());
             attacks.push([good.clone(), frame(kind, &[0xff; 200])].concat());
             let payload: Vec<u8> = (0..rng.random_range(1..5000)).map(|_| rng.random()).collect();

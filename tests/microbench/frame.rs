@@ -5,7 +5,8 @@ use catalog_model::{
     Action, Command, CommandId, KeyOrigin, Line,
     encoding::{decode, encode},
     frame::{put_frame, take_frame},
-    protocol::{Envelope, REQUEST, Request},
+    protocol::Envelope,
+    v2::{REQUEST, Request},
 };
 use criterion::{Criterion, Throughput, criterion_group, criterion_main};
 
@@ -13,7 +14,7 @@ fn submission(count: u64) -> Envelope<Request> {
     let buy = |n: u64| {
         let lines = vec![Line { item_number: 1 + n % 100, quantity: 1 }];
         let action = Action::PlaceOrder { lines };
-        Command { id: CommandId::new(), origin: KeyOrigin::Made, born: 1_000_000, action }
+        Command { id: CommandId::new(), origin: KeyOrigin::Made, born: 1_000_000, action }.into()
     };
     let commands = (0..count).map(buy).collect();
     Envelope { id: 1_000_000, body: Request::Submit { commands, wait_ms: 3_000 } }

@@ -8,12 +8,14 @@ use std::{
 
 use catalog_model::{
     Action, Command, CommandId, KeyOrigin, Line,
-    encoding::{decode, encode},
-    protocol::{Envelope, MemberChange, REQUEST, Refusal, Request, Response, UpgradeStep},
+    encoding::encode,
+    protocol::{Envelope, MemberChange, Refusal, Request, UpgradeStep},
+    v2::{self, REQUEST, Request::Control, Response},
+    wire::decode_response,
 };
 use catalog_net::{
     Port, TcpListener, Transport,
-    frame::{Connected, Hello, MAGIC, Purpose, connect_over, write_frame},
+    frame::{Connected, Hello, MAGIC, Purpose, ReplicaProgram, connect_over, write_frame},
 };
 use cluster_authority::{Authority, Signer};
 use cluster_tls::{Credentials, Pems, role_name};
@@ -66,7 +68,7 @@ async fn connect(
         sender_replica: replica,
         receiver: 1,
         purpose,
-        program: None,
+        program: Some(ReplicaProgram::of_client()),
     };
     connect_over(by, &layout.catalogs[0].peer, &hello, TIMEOUT).await
 }
@@ -155,28 +157,28 @@ async fn each_role_may_ask_only_its_own_and_only_while_its_authority_is_trusted(
             born: 1,
             action: (*action).clone(),
         };
-        Request::Submit { commands: actions.iter().map(command).collect(), wait_ms: 5000 }
+        v2::Request::Submit { commands: actions.iter().map(command).map(Into::into).collect(), wait_ms: 5000 }
     };
     let buy = Action::PlaceOrder { lines: vec![Line { item_number: 1, quantity: 1 }] };
     let change = Action::WithdrawItem { item_number: 7, if_match: None };
     let requests = [
-        (Request::Status, "order-1 frontend-1 operator archiver"),
-        (Request::Members { of_leader: true }, "order-1 frontend-1 operator archiver"),
+        (Control(Request::Status), "order-1 frontend-1 operator archiver"),
+        (Control(Request::Members { of_leader: true }), "order-1 frontend-1 operator archiver"),
         (submit(&[&buy]), "order-1 operator"),
         (submit(&[&change]), "frontend-1 operator"),
         (submit(&[&buy, &change]), "operator"),
-        (Request::Snapshot, "operator"),
-        (Request::TransferLeader { to: None }, "operator"),
-        (Request::Upgrade(UpgradeStep::Hold), "operator"),
-        (Request::ChangeMembers { based_on: 0, change: MemberChange::RemoveLearner(9) }, "operator"),
+        (Control(Request::Snapshot), "operator"),
+        (Control(Request::TransferLeader { to: None }), "operator"),
+        (Control(Request::Upgrade(UpgradeStep::Hold)), "operator"),
+        (Control(Request::ChangeMembers { based_on: 0, change: MemberChange::RemoveLearner(9) }), "operator"),
     ];
     let mut stolen = Vec::new();
     for holder in ["order-1", "frontend-1", "operator", "archiver"] {
         let mut open = connect(&cluster, &valid(&cluster, holder), (holder, None), Purpose::Client).await.unwrap();
         for (body, permitted) in &requests {
             write_frame(&mut open.writer, REQUEST, &encode(&Envelope { id: 1, body })).await.unwrap();
-            let answer =
-                decode::<Envelope<Response>>(&open.reader.next().await.unwrap().unwrap().payload).unwrap().body;
+            let frame = open.reader.next().await.unwrap().unwrap();
+            let answer = decode_response(frame.kind, &frame.payload).unwrap().body;
             let is_refused =
                 matches!(&answer, Response::Refused(Refusal::Invalid(why)) if why.ends_with("nothing else"));
             assert_eq!(is_refused, !permitted.contains(holder), "{holder}: {body:?}: {answer:?}");
@@ -269,8 +271,11 @@ async fn a_retired_replica_is_refused_on_every_port_and_learns_of_its_removal() 
     }
     assert!(!matches!(timeout(TIMEOUT, open.reader.next()).await.expect("it is closed"), Ok(Some(_))));
     let mut open = connect(&cluster, &old_key, ("catalog-2", None), Purpose::Client).await.unwrap();
-    write_frame(&mut open.writer, REQUEST, &encode(&Envelope { id: 1, body: Request::Snapshot })).await.unwrap();
-    let answer = decode::<Envelope<Response>>(&open.reader.next().await.unwrap().unwrap().payload).unwrap().body;
+    write_frame(&mut open.writer, REQUEST, &encode(&Envelope { id: 1, body: Control(Request::Snapshot) }))
+        .await
+        .unwrap();
+    let frame = open.reader.next().await.unwrap().unwrap();
+    let answer = decode_response(frame.kind, &frame.payload).unwrap().body;
     assert!(matches!(&answer, Response::Refused(Refusal::Invalid(why)) if why.contains("is retired")), "{answer:?}");
 
     let mut old_replica = tokio::process::Command::new(tests::cluster::binaries().unwrap().join("catalog-raft"));

@@ -4,8 +4,9 @@ use std::{collections::BTreeMap, time::Duration};
 
 use anyhow::{Context, bail, ensure};
 use catalog_model::{
-    FullOrder, OrderLine,
-    protocol::{Data, ReadAt, ReadScope},
+    OrderLine,
+    protocol::ReadAt,
+    v2::{Data, HoldQuery, OrderDetails, OrderQuery, ReadScope},
 };
 use catalog_net::client::{CatalogClient, Options, ReplicaAddress};
 use cluster_config::{CatalogNode, Layout};
@@ -207,21 +208,21 @@ pub async fn replica(
     let options = Options { cluster: layout.cluster.clone(), sender: "tests".to_owned(), replicas: vec![peer] };
     let catalog = CatalogClient::with_transport(options, crate::secure::operator(layout));
     let read = async |view| {
-        let read = catalog.read(Some(node.id), &view, ReadAt::Local, Instant::now() + READ_TIMEOUT).await?;
+        let read = catalog.read_v2(Some(node.id), &view, ReadAt::Local, Instant::now() + READ_TIMEOUT).await?;
         anyhow::Ok(read.data)
     };
     let mut ledgers = Ledgers::default();
     let mut after = None;
     loop {
-        let data = read(ReadScope::FullOrders { after, limit: PAGE }).await?;
-        let Data::FullOrders { orders, more } = data else { bail!("{} answered another view", node.name) };
+        let data = read(ReadScope::Orders(OrderQuery::new(after, PAGE, false))).await?;
+        let Data::Orders { orders, more, .. } = data else { bail!("{} answered another view", node.name) };
         after = orders.last().map(|order| order.order.version);
         orders.iter().filter(|order| !order.order.lines.is_empty()).for_each(|order| ledgers.add(sale(order)));
         if !more {
             break;
         }
     }
-    let data = read(ReadScope::Holds { after: None, limit: PAGE }).await?;
+    let data = read(ReadScope::Holds(HoldQuery::new(None, PAGE))).await?;
     let Data::Holds { holds, .. } = data else { bail!("{} answered another view", node.name) };
     let mut stock = BTreeMap::new();
     for item in items.keys().copied().filter(|item| is_held(*item) && !is_variant(*item) && !is_office_item(*item)) {
@@ -243,8 +244,8 @@ pub async fn replica(
     })
 }
 
-fn sale(full: &FullOrder) -> Sale {
-    let FullOrder { order, buyer, returned } = full;
+fn sale(full: &OrderDetails) -> Sale {
+    let OrderDetails { order, buyer, returned, .. } = full;
     let line = |line: &OrderLine| Priced { item: line.item_number, units: line.quantity, cost: line.unit_cost };
     Sale {
         id: Uuid::from_u128(order.id.0),

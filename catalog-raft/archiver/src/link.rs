@@ -11,7 +11,7 @@ use catalog_model::{
 };
 use catalog_net::{
     client::{CatalogClient, ReplicaAddress},
-    frame::{Connected, Hello, MAGIC, Purpose, connect_over, write_frame},
+    frame::{Connected, Hello, MAGIC, Purpose, ReplicaProgram, connect_over, write_frame},
 };
 use tokio::time::timeout;
 
@@ -128,7 +128,7 @@ async fn connect(catalog: &CatalogClient, to: &ReplicaAddress) -> std::io::Resul
         sender_replica: None,
         receiver: to.id,
         purpose: Purpose::Backup,
-        program: None,
+        program: Some(ReplicaProgram::of_client()),
     };
     connect_over(catalog.transport(), &to.address, &hello, CONNECT_TIMEOUT).await
 }

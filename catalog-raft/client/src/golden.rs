@@ -194,7 +194,7 @@ fn handshakes_keep_their_bytes() {
     let mut framed = BytesMut::new();
     put_frame(&mut framed, 3, b"payload");
     assert_eq!(hex(&framed), "07000000e16ded34037061796c6f6164");
-    assert_eq!([frame::HANDSHAKE, REQUEST, RESPONSE, WATCH_FROM, protocol::WATCH], [0, 1, 2, 3, 4]);
+    assert_eq!([frame::HANDSHAKE, WATCH_FROM, protocol::WATCH], [0, 3, 4]);
     assert_eq!([BACKUP, BACKUP_STEP, BACKUP_BYTES], [5, 6, 7]);
 }
 
@@ -202,8 +202,8 @@ fn handshakes_keep_their_bytes() {
 fn requests_keep_their_bytes() {
     keeps(&Envelope { id: 300, body: Request::Status }, "fb2c0103");
     variants_keep(&[
-        (Request::Submit { commands: vec![command()], wait_ms: 1000 }, "0001fbcdab0109020700fbe803"),
-        (Request::Read { view: ReadScope::Item(7), at: ReadAt::Local, wait_ms: 1000 }, "01000700fbe803"),
+        (Request::Unused0, "00"),
+        (Request::Unused1, "01"),
         (Request::ReadIndex { wait_ms: 1000 }, "02fbe803"),
         (Request::Status, "03"),
         (Request::Members { of_leader: true }, "0401"),
@@ -211,21 +211,6 @@ fn requests_keep_their_bytes() {
         (Request::Snapshot, "06"),
         (Request::TransferLeader { to: Some(2) }, "070102"),
         (Request::Upgrade(UpgradeStep::Hold), "0802"),
-    ]);
-    let topic = Some("Dist".into());
-    let words = Some("rpc".into());
-    variants_keep(&[
-        (ReadScope::Item(7), "0007"),
-        (ReadScope::Items { topic, words, after: Some(1), limit: Some(300) }, "010104446973740103727063010101fb2c01"),
-        (ReadScope::Order(ID), "02fbcdab"),
-        (ReadScope::Orders { after: Some(VERSION), limit: 300 }, "0301fb2c0105fb2c01"),
-        (ReadScope::NewestOrders { before: None, limit: 300 }, "0400fb2c01"),
-        (ReadScope::FullOrder(ID), "05fbcdab"),
-        (ReadScope::FullOrders { after: Some(VERSION), limit: 300 }, "0601fb2c0105fb2c01"),
-        (ReadScope::NewestFullOrders { before: None, limit: 300 }, "0700fb2c01"),
-        (ReadScope::Hold(ID), "08fbcdab"),
-        (ReadScope::Holds { after: Some(ID), limit: 300 }, "0901fbcdabfb2c01"),
-        (ReadScope::Stock(7), "0a07"),
     ]);
     variants_keep(&[(ReadAt::Local, "00"), (ReadAt::AtLeast(300), "01fb2c01"), (ReadAt::Linearizable, "02")]);
     variants_keep(&[
@@ -237,7 +222,6 @@ fn requests_keep_their_bytes() {
 
 #[test]
 fn responses_keep_their_bytes() {
-    let answer = Answer { version: VERSION, outcome: Outcome::Withdrawn };
     let status = Status {
         node: "catalog-1".into(),
         id: 1,
@@ -270,8 +254,8 @@ fn responses_keep_their_bytes() {
         client: "d:8".into(),
     };
     variants_keep(&[
-        (Response::Submitted { leader: 1, answers: vec![answer] }, "000101fb2c010502"),
-        (Response::Read { revision: 300, data: Data::Item(None), last: true }, "01fb2c01000001"),
+        (Response::Unused0, "00"),
+        (Response::Unused1, "01"),
         (Response::ReadIndex(300), "02fb2c01"),
         (
             Response::Status(Box::new(status)),
@@ -292,32 +276,7 @@ fn responses_keep_their_bytes() {
         ),
         (Response::NotUpgraded("no".into()), "0b026e6f"),
     ]);
-    variants_keep(&[
-        (Data::Item(Some(item())), "0001070452504373044469737433fbe803fb2c0105"),
-        (Data::Items { items: vec![item()], more: true }, "0101070452504373044469737433fbe803fb2c010501"),
-        (Data::Order(Some(order())), "0201fbcdabfb2c0105fd0068e5cf8b010000010704525043730233"),
-        (
-            Data::Orders { orders: vec![order()], more: false },
-            "0301fbcdabfb2c0105fd0068e5cf8b01000001070452504373023300",
-        ),
-        (
-            Data::FullOrder(Some(Box::new(full_order()))),
-            "0401fbcdabfb2c0105fd0068e5cf8b010000010704525043730233010361646100010701",
-        ),
-        (
-            Data::FullOrders { orders: vec![full_order()], more: true },
-            "0501fbcdabfb2c0105fd0068e5cf8b01000001070452504373023301036164610001070101",
-        ),
-        (
-            Data::Hold(Some(Box::new(hold()))),
-            "0601fbcdabfb2c0105fd0068e5cf8b010000010704525043730233010361646100fb2c01",
-        ),
-        (
-            Data::Holds { holds: vec![hold()], more: false },
-            "0701fbcdabfb2c0105fd0068e5cf8b010000010704525043730233010361646100fb2c0100",
-        ),
-        (Data::Stock(Some(Stock { available: 98, held: 2, per_customer: Some(4) })), "080162020104"),
-    ]);
+    keeps(&Stock { available: 98, held: 2, per_customer: Some(4) }, "62020104");
     variants_keep(&[
         (Refusal::NotLeader { leader: Some(2) }, "000102"),
         (Refusal::Overloaded, "01"),

@@ -11,7 +11,7 @@ pub mod serve;
 mod tests;
 
 use bytes::Bytes;
-use catalog_model::{Action, Item, ItemNumber, Line, Outcome};
+use catalog_model::{Action, Item, ItemNumber, Line, Outcome, v2::ItemQuery};
 
 pub(crate) use self::parse::route_of;
 pub use self::parse::{methods_of, parse_get, parse_post, path_writes};
@@ -249,4 +249,11 @@ fn string_body(text: &str) -> Bytes {
     let mut out = Writer::default();
     out.string(text);
     out.finish()
+}
+
+/// The query for `/list`, or for `/search` with a `topic`. It leaves out the items' profiles, which these lists lack.
+pub fn list_query(topic: Option<String>, limit: Option<u32>) -> ItemQuery {
+    let mut query = ItemQuery::new(topic, None, None, limit);
+    query.without_profiles = true;
+    query
 }

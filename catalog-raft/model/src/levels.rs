@@ -7,8 +7,19 @@
 pub const NEWEST_LEVEL: u8 = 12;
 /// The feature level of the previous release: the lowest level of a store that serves, or of a peer that is accepted.
 pub const OLDEST_LIVE_LEVEL: u8 = 11;
+/// The release whose feature level is [`OLDEST_LIVE_LEVEL`].
+const PREVIOUS_RELEASE: &str = "1.5.0";
 
 const _: () = assert!(OLDEST_LIVE_LEVEL + 1 >= NEWEST_LEVEL, "only two levels are live: raise OLDEST_LIVE_LEVEL");
+
+/// The reason for refusing `peer`, which has announced a `level` below [`OLDEST_LIVE_LEVEL`], or none.
+pub fn too_old(peer: &str, level: Option<u8>) -> String {
+    let level = level.map(|level| format!(", of level {level}")).unwrap_or_default();
+    format!(
+        "{peer} runs a release before {PREVIOUS_RELEASE}{level}: upgrade to {PREVIOUS_RELEASE} first, or stop all \
+         servers and start them with the new version; see docs/operations/upgrade.md"
+    )
+}
 
 /// A difference between the two live levels. Code that treats a store or a peer of the previous release differently
 /// declares a gate as a constant, and never compares levels itself.

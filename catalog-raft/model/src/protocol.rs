@@ -1,7 +1,7 @@
-//! The messages between a replica and its clients and watchers.
+//! The control requests of a replica's clients, the messages of its watchers, and the parts that all requests share.
 //!
-//! A client sends frames of kind [`REQUEST`], each with an [`Envelope`] of a [`Request`]. The replica responds in any
-//! order with frames of kind [`RESPONSE`], whose envelopes repeat the request's `id`. New enum variants go at the end.
+//! A client sends frames with an [`Envelope`] of a [`v2::Request`](crate::v2::Request). The replica responds in any
+//! order, with envelopes that repeat the request's `id`. New enum variants go at the end.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,27 +10,20 @@ pub use self::{
     members::{Member, MemberChange, Members, Progress},
     upgrade::{Release, Rise, Upgrade, UpgradeStep},
 };
-use crate::{
-    Answer, Command, Event, FullOrder, Hold, Item, ItemNumber, NodeId, Order, OrderId, Revision, Stock, Version,
-    encoding::encode,
-};
+use crate::{Event, NodeId, Revision, encoding::encode};
 
 mod backup;
 mod members;
 mod upgrade;
 
-/// The kind of a frame that holds `Envelope<Request>`.
-pub const REQUEST: u8 = 1;
-/// The kind of a frame that holds `Envelope<Response>`.
-pub const RESPONSE: u8 = 2;
 /// The kind of a frame that holds a [`WatchFrom`].
 pub const WATCH_FROM: u8 = 3;
 /// The kind of a frame that holds a [`WatchFrame`].
 pub const WATCH: u8 = 4;
 
-/// The maximum number of commands in a [`Request::Submit`].
+/// The maximum number of commands in one request.
 pub const MAX_SUBMIT: usize = 4096;
-/// The maximum number of items or orders in one [`Response::Read`]. Longer lists are sent in parts.
+/// The maximum number of items or orders in one response frame. Longer lists are sent in parts.
 pub const CHUNK: usize = 1000;
 
 /// Wraps a request or a response with the id that matches the two to each other.
@@ -42,25 +35,14 @@ pub struct Envelope<T> {
     pub body: T,
 }
 
-/// A request to a replica. The encoding depends on the order of the variants, so add variants only at the end.
+/// A request that neither submits commands nor reads data. The encoding depends on the order of the variants, so add
+/// variants only at the end.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Request {
-    /// Appends commands to the Raft log, in order. Only the leader accepts this request.
-    Submit {
-        /// 1 to [`MAX_SUBMIT`] commands.
-        commands: Vec<Command>,
-        /// The time until the client's deadline, in milliseconds.
-        wait_ms: u32,
-    },
-    /// Reads items, orders, holds or other data without changing anything.
-    Read {
-        /// What to read.
-        view: ReadScope,
-        /// How recent the data must be.
-        at: ReadAt,
-        /// How long the replica may wait to catch up to the required revision, in milliseconds.
-        wait_ms: u32,
-    },
+    /// Never sent. It only keeps the positions of the later variants.
+    Unused0,
+    /// Never sent. It only keeps the positions of the later variants.
+    Unused1,
     /// Requests a revision that includes every write acknowledged so far (ReadIndex, Raft dissertation 6.4). Only the
     /// leader responds, after it has confirmed with a majority that it is still the leader.
     ReadIndex {
@@ -97,68 +79,6 @@ pub enum Request {
     Upgrade(UpgradeStep),
 }
 
-/// Selects the data that a read request returns.
-#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum ReadScope {
-    /// Reads one item by its number.
-    Item(ItemNumber),
-    /// Items, sorted by number.
-    Items {
-        /// Lists only items of this topic (category).
-        topic: Option<String>,
-        /// Only items whose title matches a search: for each [word](crate::words()) of the search, the title has a word
-        /// that starts with it. [`check_query`](crate::check_query) limits its length.
-        words: Option<String>,
-        /// For paging: lists only items with a greater item number.
-        after: Option<ItemNumber>,
-        /// The maximum number of items; `None` for all.
-        limit: Option<u32>,
-    },
-    /// Reads one order by its id.
-    Order(OrderId),
-    /// Orders, oldest first.
-    Orders {
-        /// For paging: lists only orders placed after the order with this version.
-        after: Option<Version>,
-        /// The maximum number of orders.
-        limit: u32,
-    },
-    /// Orders, newest first.
-    NewestOrders {
-        /// For paging: lists only orders placed before the order with this version.
-        before: Option<Version>,
-        /// The maximum number of orders.
-        limit: u32,
-    },
-    /// Reads one order together with its buyer and its returns.
-    FullOrder(OrderId),
-    /// Lists orders together with their buyers and returns, oldest first.
-    FullOrders {
-        /// For paging: lists only orders placed after the order with this version.
-        after: Option<Version>,
-        /// The maximum number of orders.
-        limit: u32,
-    },
-    /// Lists orders together with their buyers and returns, newest first.
-    NewestFullOrders {
-        /// For paging: lists only orders placed before the order with this version.
-        before: Option<Version>,
-        /// The maximum number of orders.
-        limit: u32,
-    },
-    /// Reads one hold (reservation) by its id.
-    Hold(OrderId),
-    /// Holds that have not ended, sorted by id.
-    Holds {
-        /// For paging: lists only holds with a greater id.
-        after: Option<OrderId>,
-        /// The maximum number of holds.
-        limit: u32,
-    },
-    /// The stock of an item.
-    Stock(ItemNumber),
-}
-
 /// How recent the data of a read must be.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ReadAt {
@@ -175,22 +95,10 @@ pub enum ReadAt {
 /// the end.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Response {
-    /// Answers a [`Request::Submit`].
-    Submitted {
-        /// The leader that committed the commands.
-        leader: NodeId,
-        /// The result of each submitted command, in the order of the commands.
-        answers: Vec<Answer>,
-    },
-    /// Answers a [`Request::Read`], completely or in part.
-    Read {
-        /// The revision (log index) at which the data was read. All parts of one response have the same revision.
-        revision: Revision,
-        /// The result of the read, or the next part of a list that is sent in several frames.
-        data: Data,
-        /// Whether this frame is the last part of the response.
-        last: bool,
-    },
+    /// Never sent. It only keeps the positions of the later variants.
+    Unused0,
+    /// Never sent. It only keeps the positions of the later variants.
+    Unused1,
     /// Answers a [`Request::ReadIndex`].
     ReadIndex(Revision),
     /// Answers a [`Request::Status`].
@@ -227,49 +135,6 @@ impl SnapshotAsked {
     pub fn is_there(&self) -> bool {
         self.snapshot >= self.applied
     }
-}
-
-/// The data of a read.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Data {
-    /// The result of [`ReadScope::Item`]; `None` if the item does not exist.
-    Item(Option<Item>),
-    /// The result of [`ReadScope::Items`].
-    Items {
-        /// The list entries in this frame: at most [`CHUNK`].
-        items: Vec<Item>,
-        /// Whether more items exist beyond the query's limit. Only meaningful in the last part of a response.
-        more: bool,
-    },
-    /// The result of [`ReadScope::Order`]; `None` if the order does not exist.
-    Order(Option<Order>),
-    /// The result of [`ReadScope::Orders`] or [`ReadScope::NewestOrders`].
-    Orders {
-        /// The list entries in this frame: at most [`CHUNK`].
-        orders: Vec<Order>,
-        /// Whether more orders exist beyond the query's limit. Only meaningful in the last part of a response.
-        more: bool,
-    },
-    /// The result of [`ReadScope::FullOrder`]; `None` if the order does not exist.
-    FullOrder(Option<Box<FullOrder>>),
-    /// The result of [`ReadScope::FullOrders`] or [`ReadScope::NewestFullOrders`].
-    FullOrders {
-        /// The list entries in this frame: at most [`CHUNK`].
-        orders: Vec<FullOrder>,
-        /// Whether more orders exist beyond the query's limit. Only meaningful in the last part of a response.
-        more: bool,
-    },
-    /// The result of [`ReadScope::Hold`]; `None` if the hold does not exist.
-    Hold(Option<Box<Hold>>),
-    /// The result of [`ReadScope::Holds`].
-    Holds {
-        /// The list entries in this frame: at most [`CHUNK`].
-        holds: Vec<Hold>,
-        /// Whether more holds exist beyond the query's limit. Only meaningful in the last part of a response.
-        more: bool,
-    },
-    /// The result of [`ReadScope::Stock`]; `None` if the item does not exist.
-    Stock(Option<Stock>),
 }
 
 /// Why a request was refused. Except after [`Refusal::Unknown`], the request has no effect, now or later.

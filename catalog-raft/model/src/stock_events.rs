@@ -1,7 +1,6 @@
 //! Stock events: changes of stock that no [`Event`](crate::Event) shows, such as a shipment. Only caches need them.
 //!
-//! They are appended to the payload of a [`WatchFrame::Events`], and cover the same revisions. A replica adds them only
-//! for a watcher that has announced [`STOCK_LEVEL`], because older watchers reject trailing bytes. If a frame has no
+//! They are appended to the payload of a [`WatchFrame::Events`], and cover the same revisions. If a frame has no
 //! list of stock events, the stock of any item may have changed.
 
 use std::io;
@@ -14,9 +13,6 @@ use crate::{
     frame::MAX_PAYLOAD,
     protocol::WatchFrame,
 };
-
-/// The first feature level whose watchers can receive stock events.
-pub const STOCK_LEVEL: u8 = 10;
 
 /// The items whose stock a log entry may have changed, in addition to the items in its [`Event`](crate::Event). The
 /// stock of a kit also changes with the stock of its parts.

@@ -11,10 +11,10 @@ mod baskets;
 mod changes;
 mod channels;
 mod corrections;
+mod downgrade;
 mod hold_release;
 mod journal;
 mod kits;
-pub mod legacy;
 mod locations;
 mod message;
 mod notes;
@@ -48,6 +48,7 @@ pub use self::{
         is_channel_order_id,
     },
     corrections::{Reallocation, ShipmentChange},
+    downgrade::Downgrade,
     hold_release::{HoldRelease, Holder, HoldsReleased},
     journal::{Cursor, EntryKind, InvalidCursor, JournalEntry, JournalLine, JournalPage, JournalQuery, ShelfChange},
     kits::{KitPart, MAX_KITS_OF_PART, MAX_PARTS, NewPart},
@@ -93,7 +94,7 @@ pub use self::{
     },
 };
 
-/// The first feature level whose replicas support the `v2` types.
+/// The first feature level whose log entries contain the `v2` types instead of the stored encodings.
 pub const FIRST_LEVEL: u8 = 6;
 /// The maximum and default grace period of a hold, in seconds: three days. An expired hold can still be read and bought
 /// during its grace period.

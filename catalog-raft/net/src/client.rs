@@ -47,12 +47,9 @@ mod tests;
 
 pub use backup::{BackupPart, BackupStream};
 use catalog_model::{
-    Answer, NodeId, Revision,
-    protocol::{Data, ReadAt, ReadScope, Refusal, Request, Response, Status},
-    v2::{
-        self,
-        legacy::{OrderForm, ResponseForm},
-    },
+    NodeId, Revision,
+    protocol::{ReadAt, Refusal, Request, Response, Status},
+    v2::{self, Data, ReadAnswer, ReadScope},
 };
 use leadership::Leadership;
 use link::ReplicaLink;
@@ -64,26 +61,6 @@ pub use options::{MAX_REPLICAS, Options, ReplicaAddress};
 
 /// The range of the random pause between two attempts, in milliseconds.
 const TRY_PAUSE_MS: std::ops::RangeInclusive<u64> = 3..=20;
-
-/// The result of [`CatalogClient::submit`].
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Submitted {
-    /// The leader that committed the commands.
-    pub leader: NodeId,
-    /// The result of each submitted command, in the order of the commands.
-    pub answers: Vec<Answer>,
-}
-
-/// The result of [`CatalogClient::read`].
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ReadAnswer {
-    /// The revision (log index) at which the data was read.
-    pub revision: Revision,
-    /// The replica that served the read.
-    pub replica: NodeId,
-    /// The data that was read.
-    pub data: Data,
-}
 
 /// Why a request to the catalog returned no result.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -164,29 +141,13 @@ impl CatalogClient {
     ///
     /// # Errors
     /// [`Error::Refused`] with the reason.
-    pub async fn read(
-        &self,
-        replica: Option<NodeId>,
-        view: &ReadScope,
-        at: ReadAt,
-        deadline: Instant,
-    ) -> Result<ReadAnswer, Error> {
-        let v2::ReadAnswer { revision, replica, data } =
-            self.read_v2(replica, &view.clone().into(), at, deadline).await?;
-        Ok(ReadAnswer { revision, replica, data: data.into_stored(OrderForm::of_scope(view)) })
-    }
-
-    /// Reads data as [`CatalogClient::read`] does, using the [`v2`] types.
-    ///
-    /// # Errors
-    /// [`Error::Refused`] with the reason.
     pub async fn read_v2(
         &self,
         replica: Option<NodeId>,
-        scope: &v2::ReadScope,
+        scope: &ReadScope,
         at: ReadAt,
         deadline: Instant,
-    ) -> Result<v2::ReadAnswer, Error> {
+    ) -> Result<ReadAnswer, Error> {
         reads::read(&self.0.shared, replica, scope, at, deadline).await
     }
 
@@ -282,14 +243,14 @@ impl CatalogClient {
         self.0.shared.links.group.may_be_in_group(id, incarnation)
     }
 
-    /// Counters for [`CatalogClient::submit`].
+    /// Counters for [`CatalogClient::submit_v2`].
     pub fn deliveries(&self) -> &Deliveries {
         &self.0.shared.deliveries
     }
 
-    /// Reads a long list in parts, choosing the replica as [`CatalogClient::read`] does. Returns as soon as the first
-    /// part has arrived. The other parts follow on the channel, which closes after the last part or after an `Err`.
-    /// `deadline` applies only to the first part.
+    /// Reads a long list in parts, choosing the replica as [`CatalogClient::read_v2`] does. Returns as soon as the
+    /// first part has arrived. The other parts follow on the channel, which closes after the last part or after an
+    /// `Err`. `deadline` applies only to the first part.
     ///
     /// The list uses its own connection, so a slow reader does not delay other requests.
     ///
@@ -298,11 +259,11 @@ impl CatalogClient {
     pub async fn read_parts(
         &self,
         replica: Option<NodeId>,
-        view: &ReadScope,
+        scope: &ReadScope,
         at: ReadAt,
         deadline: Instant,
     ) -> Result<(ReadAnswer, mpsc::Receiver<Result<Data, Error>>), Error> {
-        reads::read_parts(&self.0.shared, replica, view, at, deadline).await
+        reads::read_parts(&self.0.shared, replica, scope, at, deadline).await
     }
 
     /// Gets a read index as [`CatalogClient::read_index`] does. A replica that calls this can pass its own state as
@@ -310,7 +271,7 @@ impl CatalogClient {
     pub async fn read_index_with(&self, witness: Option<Witness>, deadline: Instant) -> Result<Revision, Error> {
         let mut request = v2::Request::Control(Request::ReadIndex { wait_ms: 0 });
         let response = leader::ask(&self.0.shared, &mut request, witness, deadline, &mut Timing::default()).await;
-        match response.map(|response| ResponseForm::default().response(response)) {
+        match response.map(v2::Response::into_control) {
             Ok(Response::ReadIndex(revision)) => Ok(revision),
             // A read index request changes nothing, so an unknown outcome can safely be reported as a refusal.
             Ok(_) | Err(Error::Unknown) => {

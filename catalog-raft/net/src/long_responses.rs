@@ -8,12 +8,9 @@ use catalog_model::{
     encoding::encode_onto,
     frame::MAX_PAYLOAD,
     v2::{Answer, Data, ItemDetails, JournalEntry, Outcome, Response, Submitted},
-    wire::ResponseEncoding,
 };
 use serde::Serialize;
 
-/// The first feature level whose clients can join the answers to one batch from several frames.
-pub(crate) const JOINING_LEVEL: u8 = 10;
 /// The maximum total size of the encoded values in one frame, in bytes. The rest of the frame is reserved for their
 /// length prefixes and the envelope.
 const MAX_BYTES: usize = MAX_PAYLOAD - (1 << 20);
@@ -54,11 +51,9 @@ pub fn first_beyond_frame<T: Serialize>(values: &[T], may_be_long: impl Fn(&T) -
 
 /// Shortens `response` so that it fits into one frame, and returns the remainder to send next. A page with a cursor has
 /// no remainder: it just ends earlier.
-pub fn cut(response: &mut Response, encoding: &ResponseEncoding) -> Option<Response> {
+pub fn cut(response: &mut Response) -> Option<Response> {
     match response {
-        Response::Submitted(Submitted { leader, answers })
-            if matches!(encoding, ResponseEncoding::Level(JOINING_LEVEL..)) =>
-        {
+        Response::Submitted(Submitted { leader, answers }) => {
             let at = first_beyond_frame(answers, may_be_long)?;
             Some(Response::Submitted(Submitted { leader: *leader, answers: answers.split_off(at) }))
         }

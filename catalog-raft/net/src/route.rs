@@ -6,9 +6,6 @@ use serde::{Deserialize, Serialize};
 /// The kind of a frame that holds a request id, a [`Route`] and a [`Request`](catalog_model::v2::Request). The response
 /// is an ordinary response frame.
 pub const ROUTED_REQUEST: u8 = 62;
-/// The first feature level that supports [`ROUTED_REQUEST`] frames. A replica of a lower level would close the
-/// connection on receiving one.
-pub const ROUTING_LEVEL: u8 = 10;
 
 /// Which hop a relayed request is on: from the client to the relay, or from the relay to the leader. Add variants only
 /// at the end.

@@ -125,7 +125,7 @@ mod tests {
     async fn a_snapshot_connection_outlasts_a_receiver_that_stalls() {
         use crate::{
             client::Options,
-            frame::{self, Purpose, Welcome},
+            frame::{self, Purpose},
         };
         use tokio::io::AsyncWriteExt;
 
@@ -139,7 +139,7 @@ mod tests {
             let (connected, receiver) =
                 tokio::join!(frame::connect(&address, &hello, Duration::from_secs(30)), async {
                     let (_, reader, mut writer) = frame::accept(listener.accept().await.unwrap().0).await.unwrap();
-                    frame::answer_hello(&mut writer, &Welcome::Accepted { id: 1, incarnation: 1 }).await.unwrap();
+                    frame::welcome(&mut writer, 1, 1, catalog_model::levels::NEWEST_LEVEL).await.unwrap();
                     (reader, writer)
                 });
             let sending = tokio::spawn(async move {

@@ -19,8 +19,8 @@ use crate::{
     next_tick,
 };
 
-/// The frame kind of the empty request for sick replicas, and of its response. Releases up to 1.2.0 close the
-/// connection on this frame, so the request uses a separate connection.
+/// The frame kind of the empty request for sick replicas, and of its response. The request uses a
+/// separate connection.
 pub const SYMPTOMS: u8 = 60;
 /// The interval between two polls for sick replicas, and also the timeout of each poll.
 const INTERVAL: Duration = Duration::from_secs(2);
@@ -80,6 +80,11 @@ async fn ask(
         }
     };
     write_frame(&mut connected.writer, SYMPTOMS, &[]).await?;
-    let response = connected.reader.next().await?.filter(|frame| frame.kind == SYMPTOMS);
-    Ok((replica.id, connected, decode(&response.ok_or(io::ErrorKind::UnexpectedEof)?.payload)?))
+    loop {
+        let frame = connected.reader.next().await?.ok_or(io::ErrorKind::UnexpectedEof)?;
+        // A frame of another kind is a keep-alive.
+        if frame.kind == SYMPTOMS {
+            return Ok((replica.id, connected, decode(&frame.payload)?));
+        }
+    }
 }

@@ -9,9 +9,6 @@ use catalog_model::NodeId;
 
 /// The kind of a frame that holds the id of a submit request and its [`Timing`] so far. It is sent before the response.
 pub const TIMING: u8 = 63;
-/// The first feature level whose clients receive [`TIMING`] frames. Older clients would treat such a frame as an
-/// invalid response.
-pub const TIMING_LEVEL: u8 = 10;
 
 const STAGES: usize = Stage::ALL.len();
 /// The number of bytes before the stage times in an encoded [`Timing`]: 8 for the leader's id, and 1 for the queue that

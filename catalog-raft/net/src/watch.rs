@@ -8,7 +8,6 @@ use catalog_model::{
     Event, NodeId, Revision,
     encoding::encode,
     frame::invalid,
-    levels::NEWEST_LEVEL,
     protocol::{WATCH, WATCH_FROM, WATCH_IDLE_MS, WatchFrame, WatchFrom},
     stock_events::{StockEvent, decode_frame},
 };
@@ -18,7 +17,7 @@ use tokio_util::task::AbortOnDropHandle;
 use crate::{
     OwnedReadHalf, OwnedWriteHalf,
     client::{CatalogClient, MAX_REPLICAS, ReplicaAddress, pause},
-    frame::{FrameReader, Hello, Purpose, ReplicaProgram, connect_over, progress::next_with_progress, write_frame},
+    frame::{FrameReader, Hello, Purpose, connect_over, progress::next_with_progress, write_frame},
     round_trips::{Distance, nearest},
 };
 
@@ -93,7 +92,6 @@ pub struct Watch {
     /// When to look for a nearer replica.
     look_at: Instant,
     stream: Stream,
-    wants_stock: bool,
 }
 
 #[derive(Debug)]
@@ -136,16 +134,7 @@ impl Watch {
             may_leave_at: Instant::now() + STAY,
             look_at: Instant::now(),
             stream: Stream::Closed(Instant::now()),
-            wants_stock: false,
         }
-    }
-
-    /// Also requests stock events, which report stock changes that item events do not show.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_stock(mut self) -> Self {
-        self.wants_stock = true;
-        self
     }
 
     /// The stock events of the [`Update::Events`] that was just returned. `None` if the replica does not report them.
@@ -265,11 +254,7 @@ impl Watch {
         let index = index.or_else(|| rotated.clone().find(|index| is_live(index) && may_resume(index)));
         let index = index.or_else(|| rotated.clone().find(is_live)).unwrap_or(self.turn % replicas.len());
         let replica = replicas[index];
-        let mut hello = self.catalog.hello(replica.id, Purpose::Watch);
-        if self.wants_stock {
-            let version = env!("CARGO_PKG_VERSION").to_owned();
-            hello.program = Some(ReplicaProgram { version, newest_level: NEWEST_LEVEL, since_ms: 0, group: 0 });
-        }
+        let hello = self.catalog.hello(replica.id, Purpose::Watch);
         let from = WatchFrom { after: self.position };
         let attempt = tokio::spawn(OpenStream::new(self.catalog.clone(), replica.address.clone(), hello, from));
         self.stream = Stream::Opening(replica.id, AbortOnDropHandle::new(attempt));

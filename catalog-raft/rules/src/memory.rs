@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, io, sync::Arc};
 
 use catalog_model::{
     CommandId, KeyOrigin, Order, OrderId, Revision,
-    v2::{Action, Command, Data, PastStockQuery, ReadScope, legacy::Downgrade},
+    v2::{Action, Command, Data, Downgrade, PastStockQuery, ReadScope},
 };
 
 use crate::{

@@ -64,7 +64,7 @@ use catalog_model::{
     Action, Answer, Command, CommandId, Event, ItemNumber, KeyOrigin, Line, NewItem, Order, OrderId, Outcome, Revision,
     Version,
     encoding::decode,
-    v2::{self, legacy::ResponseForm},
+    v2::{self, stored::OrderForm},
 };
 
 pub(super) use self::histories::record;
@@ -319,7 +319,8 @@ impl Replica {
     /// Like [`Replica::entry`], with the time of the proposal.
     fn entry_at(&mut self, time_ms: u64, commands: &[Command]) -> Applied {
         let super::Applied { answers, event, rows, placed, .. } = self.apply(time_ms, &converted(commands));
-        Applied { answers: ResponseForm::of_commands(commands).answers(answers), event, rows, placed }
+        let answers = answers.into_iter().zip(commands).map(|(answer, command)| stored_answer(answer, command));
+        Applied { answers: answers.collect(), event, rows, placed }
     }
 
     fn apply(&mut self, time_ms: u64, commands: &[v2::Command]) -> super::Applied {
@@ -385,4 +386,13 @@ fn withdraw(item_number: ItemNumber) -> Action {
 
 fn add(item_number: Option<ItemNumber>, topic: &str) -> Action {
     Action::AddItem { item_number, title: "A Title".into(), topic: topic.into(), cost: 5, quantity: 5 }
+}
+
+/// Converts `answer` to the stored encoding in which the tests of `command` state what they expect.
+fn stored_answer(answer: v2::Answer, command: &Command) -> Answer {
+    let form = if matches!(command.action, Action::PlaceOrder { .. }) { OrderForm::Plain } else { OrderForm::Full };
+    let outcome = answer.outcome.into_stored(form);
+    // A plain order shows no later changes, so its answer has the version at which it was placed.
+    let version = if let Outcome::Placed(order) = &outcome { order.version } else { answer.version };
+    Answer { version, outcome }
 }

@@ -21,7 +21,7 @@ use std::{
 use catalog_model::{
     NodeId,
     protocol::{MAX_SUBMIT, Refusal},
-    v2::{Action, Answer, Command, Secret, legacy::Downgrade},
+    v2::{Action, Answer, Command, Downgrade, Secret},
 };
 use catalog_net::{
     batch::{Batcher, Limits, NoResult},

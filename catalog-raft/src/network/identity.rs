@@ -63,7 +63,7 @@ impl Identity {
             program: Some(self.program()),
         };
         let (connected, level) = frame::connect_for_level(&self.transport, address, &hello, timeout).await?;
-        self.transfers.connected(receiver, level);
+        self.transfers.connected(receiver, Some(level));
         Ok(connected)
     }
 

@@ -10,7 +10,6 @@ mod watchers;
 
 use std::{io, net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
-use catalog_model::v2::FIRST_LEVEL;
 use catalog_net::{
     Port, Stream, TcpListener, TcpStream,
     frame::{self, HELLO_TIMEOUT, Hello, Purpose, Welcome},
@@ -143,7 +142,7 @@ impl Peers {
             }
             return frame::answer_hello(&mut writer, &Welcome::Refused(reason)).await;
         }
-        frame::welcome(&mut writer, &hello, self.identity.id, self.identity.incarnation, newest_level() as u8).await?;
+        frame::welcome(&mut writer, self.identity.id, self.identity.incarnation, newest_level() as u8).await?;
         let _connection = self.reads.metrics().peers.enter();
         match hello.purpose {
             Purpose::Probe => {
@@ -161,13 +160,13 @@ impl Peers {
                 }
             }
             Purpose::Client => {
-                let announced = hello.program.as_ref().map_or(FIRST_LEVEL, |program| program.newest_level);
-                self.requests(&actor, holder, announced.min(newest_level() as u8), reader, writer).await
+                let announced = hello.program.as_ref().map(|program| program.newest_level);
+                self.requests(&actor, holder, announced, reader, writer).await
             }
             Purpose::Watch => {
                 let _watcher = self.reads.metrics().watchers.enter();
                 tokio::select! {
-                    end = watchers::serve(&self.reads, &hello, reader, writer) => end,
+                    end = watchers::serve(&self.reads, reader, writer) => end,
                     why = self.reads.fault().wait() => Err(io::Error::other(why.clone())),
                 }
             }
@@ -176,7 +175,8 @@ impl Peers {
     }
 
     /// Returns why a connection must be refused, for example because it is meant for another cluster or replica, does
-    /// not name its sender, or comes from a different disk than the one that joined the group under its id.
+    /// not name its sender, comes from too old a release, or comes from a different disk than the one that joined the
+    /// group under its id.
     ///
     /// An unknown replica is not refused: there are no members before the group is founded, and a replica that has
     /// missed a membership change must follow, and vote for, a replica that has joined since (Raft dissertation 4.1).
@@ -190,6 +190,9 @@ impl Peers {
         }
         if !is_name(&hello.sender) {
             return Some("a connection must name its sender".to_owned());
+        }
+        if let Some(why) = hello.why_too_old() {
+            return Some(why);
         }
         if let (Purpose::Watch, Some(why)) = (hello.purpose, self.reads.fault().get()) {
             return Some(why.clone());

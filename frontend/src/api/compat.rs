@@ -1,7 +1,7 @@
 //! Serves the compatible routes (`/lookup/1`, `/buy/1`, …), which clients that predate `/v1` use.
 
 use bytes::Bytes;
-use catalog_model::protocol::Data;
+use catalog_model::v2::Data;
 use catalog_net::client;
 use futures::{Stream, stream};
 use http_api::{
@@ -101,7 +101,8 @@ impl List {
         };
         match part {
             Some(Ok(Data::Items { items, .. })) => {
-                self.pool.clone().resume(move || (Ok(self.writer.part(&items)), Some(self))).await
+                let pool = self.pool.clone();
+                pool.resume(move || (Ok(self.writer.part(items.iter().map(|details| &details.item))), Some(self))).await
             }
             Some(Ok(_)) => (Err(CutShort("a replica sent data of another kind within a list".to_owned())), None),
             Some(Err(error)) => (Err(CutShort(error.to_string())), None),

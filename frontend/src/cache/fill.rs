@@ -8,12 +8,12 @@ use std::{sync::Arc, time::Duration};
 
 use catalog_model::{
     Revision,
-    protocol::{Data, ReadAt, Refusal},
+    protocol::{ReadAt, Refusal},
     v2::{self, ReadScope},
 };
 use catalog_net::{
     batch::{Batcher, Limits, NoResult},
-    client::{self, CatalogClient, ReadAnswer},
+    client::{self, CatalogClient},
 };
 use http_api::backend::ReadOptions;
 use hyper::header::HeaderValue;
@@ -198,7 +198,7 @@ impl Upstream {
         key: &CacheKey,
         options: ReadOptions,
         deadline: Instant,
-    ) -> Result<(ReadAnswer, mpsc::Receiver<Result<Data, client::Error>>, Source), Refusal> {
+    ) -> Result<(v2::ReadAnswer, mpsc::Receiver<Result<v2::Data, client::Error>>, Source), Refusal> {
         let (required, source) = self.required_revision(options.linearizable, deadline).await?;
         let at = ReadAt::AtLeast(required.max(options.min_revision));
         let parts = self.catalog.read_parts(None, &whole_view_of(key), at, deadline).await;

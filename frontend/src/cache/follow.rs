@@ -84,7 +84,7 @@ async fn prove(upstream: &Upstream, freshness: Duration) {
 }
 
 async fn follow(catalog: CatalogClient, state: &State, broadcast: &Broadcast, from: Revision) {
-    let mut watch = Watch::new(catalog.clone(), Some(from)).with_stock();
+    let mut watch = Watch::new(catalog.clone(), Some(from));
     let mut log = DropLog::new();
     loop {
         match watch.next().await {

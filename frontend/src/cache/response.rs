@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use catalog_model::{
-    Item, Revision, protocol,
+    Item, Revision,
     v2::{Data, ItemDetails, ItemQuery, ReadScope},
 };
 use http_api::{compat, items, selling};
@@ -175,11 +175,8 @@ fn tagged(number: u64, found: Option<(impl Into<Bytes>, String)>) -> (Bytes, Opt
 
 /// The read request to send to a replica to fill `key`.
 pub fn view_of(key: &CacheKey) -> ReadScope {
-    // Request one item more than the limit, to detect a list that is too long. The legacy `protocol::ReadScope` omits
-    // item profiles, which these lists do not need.
-    let list = |topic| {
-        protocol::ReadScope::Items { topic, words: None, after: None, limit: Some(MAX_CACHED_ITEMS as u32 + 1) }.into()
-    };
+    // Request one item more than the limit, to detect a list that is too long.
+    let list = |topic| ReadScope::Items(compat::list_query(topic, Some(MAX_CACHED_ITEMS as u32 + 1)));
     match key {
         CacheKey::Lookup(n) | CacheKey::Quantity(n) | CacheKey::V1Item(n) => ReadScope::Item(*n),
         CacheKey::WaitingList(n) => ReadScope::WaitingList(*n),
@@ -224,7 +221,7 @@ pub fn page_key(mut page: ItemQuery) -> Option<CacheKey> {
 }
 
 /// The read request for a whole `/list` or `/search` result, without a limit. Used for lists that are streamed.
-pub fn whole_view_of(key: &CacheKey) -> protocol::ReadScope {
+pub fn whole_view_of(key: &CacheKey) -> ReadScope {
     let topic = if let CacheKey::Search(topic) = key { Some(topic.to_string()) } else { None };
-    protocol::ReadScope::Items { topic, words: None, after: None, limit: None }
+    ReadScope::Items(compat::list_query(topic, None))
 }

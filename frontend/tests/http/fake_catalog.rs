@@ -11,14 +11,13 @@ use bytes::Bytes;
 use catalog_model::{
     Event, Item, Revision,
     encoding::{decode, encode},
-    levels::NEWEST_LEVEL,
     protocol::{self, CHUNK, Envelope, ReadAt, Refusal, Status, WATCH, WatchFrame, WatchFrom},
     stock_events::{self, StockEvent},
     v2::{
-        self, Action, Answer, Attempt, Command, Data, ItemDetails, NewItem, ReadScope, Request, Response, Submitted,
-        WebhookProgress, legacy::ResponseForm,
+        Action, Answer, Attempt, Command, Data, ItemDetails, NewItem, ReadScope, Request, Response, Submitted,
+        WebhookProgress,
     },
-    wire::ResponseEncoding,
+    wire::encode_response,
 };
 use catalog_net::{
     OwnedReadHalf, OwnedWriteHalf,
@@ -139,7 +138,7 @@ impl FakeCatalog {
 
     async fn serve(self, stream: TcpStream) -> io::Result<()> {
         let (hello, mut reader, mut writer) = accept(stream).await?;
-        welcome(&mut writer, &hello, hello.receiver, 1, Level::NEWEST as u8).await?;
+        welcome(&mut writer, hello.receiver, 1, Level::NEWEST as u8).await?;
         if hello.purpose == Purpose::Watch {
             return self.send_changes(reader, writer).await;
         }
@@ -151,17 +150,11 @@ impl FakeCatalog {
             io::Result::Ok(())
         });
         while let Some(frame) = reader.next().await? {
-            let (id, encoding, body) = if frame.kind == v2::REQUEST {
-                let Envelope { id, body } = decode(&frame.payload)?;
-                (id, ResponseEncoding::Level(NEWEST_LEVEL), body)
-            } else {
-                let Envelope::<protocol::Request> { id, body } = decode(&frame.payload)?;
-                (id, ResponseEncoding::Frozen(ResponseForm::of(&body)), body.into())
-            };
+            let Envelope { id, body } = decode(&frame.payload)?;
             let (catalog, answers) = (self.clone(), answers.clone());
             tokio::spawn(async move {
                 for body in catalog.answer(body).await {
-                    let _ = answers.send(encoding.encode(id, body));
+                    let _ = answers.send(encode_response(id, body));
                 }
             });
         }

@@ -6,21 +6,22 @@ use std::{sync::Arc, time::Duration};
 use axum::{
     Extension,
     extract::{Request, State},
-    http::{HeaderValue, header},
+    http::{HeaderName, HeaderValue, header},
     response::Response,
 };
 use catalog_model::{
     MAX_LINES,
+    levels::{OLDEST_LIVE_LEVEL, too_old},
     v2::{Command, Outcome},
 };
 use http_api::{
     backend::{Author, request::Call},
-    refusals::{BAD_REQUEST, INVALID, NOT_PERMITTED},
+    refusals::{BAD_REQUEST, INVALID, NOT_PERMITTED, UPGRADE_REQUIRED},
     response::{Handled, Refused},
 };
 use order_link::{
     BATCH_CONTENT_TYPE, MAX_BATCH, MAX_BATCH_BODY,
-    v2::{decode_batch, encode_results},
+    v2::{LEVEL_HEADER, decode_batch, encode_results},
 };
 use server_kit::security::audit;
 use tokio::time::Instant;
@@ -35,6 +36,10 @@ pub(super) async fn place(
 ) -> Handled {
     let mut call = Call::new(shop.clone(), request);
     let body = call.body_within(MAX_BATCH_BODY).await?;
+    let level = call.header(HeaderName::from_static(LEVEL_HEADER)).and_then(|text| text.parse().ok());
+    if level < Some(OLDEST_LIVE_LEVEL) {
+        return Err(Refused::new(&UPGRADE_REQUIRED, too_old("the sender of this batch", level)));
+    }
     // Only this refusal has the status 400, from which a sender concludes that this server lacks a feature level.
     let mut batch = decode_batch(&body).map_err(|error| Refused::new(&BAD_REQUEST, error.to_string()))?;
     if batch.commands.len() > MAX_BATCH {

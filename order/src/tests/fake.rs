@@ -1,4 +1,4 @@
-//! A catalog of one replica, with the real rules in memory. It speaks the released protocol, as during an upgrade.
+//! A catalog of one replica, with the real rules in memory. It announces the previous level, as during an upgrade.
 
 use std::{
     sync::{Arc, Mutex},
@@ -6,15 +6,14 @@ use std::{
 };
 
 use catalog_model::{
-    Command, CommandId, KeyOrigin,
-    encoding::{decode, encode},
-    protocol::{Envelope, RESPONSE, ReadAt, Refusal, Request, Response, Status},
-    v2::{
-        self, Action, NewItem,
-        legacy::{OrderForm, ResponseForm},
-    },
+    CommandId, KeyOrigin,
+    encoding::decode,
+    levels::OLDEST_LIVE_LEVEL,
+    protocol::{self, Envelope, ReadAt, Refusal, Status},
+    v2::{Action, Command, NewItem, Request, Response, Submitted},
+    wire::encode_response,
 };
-use catalog_net::frame::{Welcome, accept, answer_hello, write_frame};
+use catalog_net::frame::{accept, welcome, write_frame};
 use catalog_rules::MemoryStore;
 use tokio::net::{TcpListener, TcpStream};
 
@@ -59,7 +58,7 @@ impl Fake {
             |(number, quantity)| NewItem::new(Some(number), format!("Item {number}").into(), "x".into(), 10, quantity);
         let action = Action::LoadItems { items: [(1, 3), (2, 10)].map(item).into() };
         let mut store = MemoryStore::new();
-        store.submit(0, vec![v2::Command::new(CommandId::new(), KeyOrigin::Made, 0, action)]);
+        store.submit(0, vec![Command::new(CommandId::new(), KeyOrigin::Made, 0, action)]);
         while store.catalogue().applied() < START {
             store.submit(0, Vec::new());
         }
@@ -102,8 +101,7 @@ impl Fake {
 async fn serve(stream: TcpStream, state: Arc<Mutex<State>>) {
     let Ok((hello, mut reader, mut writer)) = accept(stream).await else { return };
     let incarnation = state.lock().unwrap().incarnation;
-    let welcome = Welcome::Accepted { id: hello.receiver, incarnation };
-    if answer_hello(&mut writer, &welcome).await.is_err() {
+    if welcome(&mut writer, hello.receiver, incarnation, OLDEST_LIVE_LEVEL).await.is_err() {
         return;
     }
     let writer = Arc::new(tokio::sync::Mutex::new(writer));
@@ -123,8 +121,9 @@ async fn serve(stream: TcpStream, state: Arc<Mutex<State>>) {
             while held && state.lock().unwrap().mode == Mode::HoldSubmits {
                 tokio::time::sleep(Duration::from_millis(5)).await;
             }
+            let (kind, payload) = encode_response(id, body);
             // The asker may have gone.
-            drop(write_frame(&mut *writer.lock().await, RESPONSE, &encode(&Envelope { id, body })).await);
+            drop(write_frame(&mut *writer.lock().await, kind, &payload).await);
         });
     }
 }
@@ -133,29 +132,23 @@ impl State {
     fn answer(&mut self, request: Request) -> Option<Response> {
         let leads = self.mode != Mode::NoLeader;
         match request {
-            Request::Status => Some(Response::Status(Box::new(self.status()))),
-            Request::Read { view, at, .. } => {
+            Request::Control(protocol::Request::Status) => {
+                Some(protocol::Response::Status(Box::new(self.status())).into())
+            }
+            Request::Read { scope, at, .. } => {
                 self.last_read = Some(at);
-                let form = OrderForm::of_scope(&view);
-                let data = self.store.read(&view.into()).into_stored(form);
-                Some(Response::Read { revision: self.revision(), data, last: true })
+                Some(Response::Read { revision: self.revision(), data: self.store.read(&scope), last: true })
             }
             // Its group never changes.
-            Request::Members { .. }
-            | Request::ChangeMembers { .. }
-            | Request::Snapshot
-            | Request::TransferLeader { .. }
-            | Request::Upgrade(_) => None,
+            Request::Control(control) if !matches!(control, protocol::Request::ReadIndex { .. }) => None,
             _ if !leads => Some(Response::Refused(Refusal::NotLeader { leader: None })),
-            Request::ReadIndex { .. } if self.mode == Mode::SilentReadIndex => None,
-            Request::ReadIndex { .. } => Some(Response::ReadIndex(self.revision())),
+            Request::Control(_) if self.mode == Mode::SilentReadIndex => None,
+            Request::Control(_) => Some(protocol::Response::ReadIndex(self.revision()).into()),
             Request::Submit { commands, .. } => {
                 self.submits += 1;
                 self.commands.extend(commands.iter().cloned());
-                let form = ResponseForm::of_commands(&commands);
-                let answers =
-                    form.answers(self.store.submit(0, commands.into_iter().map(Into::into).collect()).answers);
-                (self.mode != Mode::SilentSubmits).then_some(Response::Submitted { leader: 1, answers })
+                let answers = self.store.submit(0, commands).answers;
+                (self.mode != Mode::SilentSubmits).then_some(Response::Submitted(Submitted { leader: 1, answers }))
             }
         }
     }

@@ -6,7 +6,7 @@ use std::{
 };
 
 use anyhow::{bail, ensure};
-use catalog_model::{Action, Command, CommandId, KeyOrigin, Line, MAX_LINES, OrderId, Outcome, Revision};
+use catalog_model::{Action, Command, CommandId, KeyOrigin, Line, MAX_LINES, OrderId, Revision, v2::Outcome};
 use catalog_net::client::CatalogClient;
 use futures::{StreamExt, stream};
 
@@ -65,7 +65,7 @@ async fn submit(catalog: &CatalogClient, orders: Vec<Vec<Line>>, newest: &Cell<R
     let ids = std::iter::once(id).chain(std::iter::repeat_with(CommandId::new));
     let command =
         |(id, lines)| Command { id, origin: KeyOrigin::Made, born: newest.get(), action: Action::PlaceOrder { lines } };
-    let submitted = catalog.submit(ids.zip(orders).map(command).collect(), deadline()).await?;
+    let submitted = catalog.submit_v2(ids.zip(orders).map(command).map(Into::into).collect(), deadline()).await?;
     for answer in &submitted.answers {
         let Outcome::Placed(_) = &answer.outcome else { bail!("an order was refused: {:?}", answer.outcome) };
         newest.set(newest.get().max(answer.version.revision));

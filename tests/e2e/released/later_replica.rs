@@ -7,7 +7,7 @@ use catalog_model::{
     levels::NEWEST_LEVEL,
     protocol::Envelope,
     v2::{self, Data, EntryKind, Outcome, Response, UnrecognizedOutcome},
-    wire::{ResponseEncoding, SIZED_RESPONSE, decode_response},
+    wire::{SIZED_RESPONSE, decode_response, encode_response},
 };
 use catalog_net::frame::{self, Connected, write_frame};
 use tests::TIMEOUT;
@@ -30,8 +30,7 @@ async fn relay(client: TcpStream, replica: String) -> io::Result<()> {
     let (hello, mut requests, mut to_client) = frame::accept(client).await?;
     let Connected { id, incarnation, reader: mut responses, writer: mut to_replica } =
         frame::connect(&replica, &hello, TIMEOUT).await?;
-    frame::welcome(&mut to_client, &hello, id, incarnation, NEWEST_LEVEL).await?;
-    let level = hello.program.map_or(0, |program| program.newest_level);
+    frame::welcome(&mut to_client, id, incarnation, NEWEST_LEVEL).await?;
     loop {
         tokio::select! {
             request = requests.next() => {
@@ -40,14 +39,14 @@ async fn relay(client: TcpStream, replica: String) -> io::Result<()> {
             }
             response = responses.next() => {
                 let Some(response) = response? else { return Ok(()) };
-                let (kind, payload) = rewrite(response.kind, &response.payload, level)?;
+                let (kind, payload) = rewrite(response.kind, &response.payload)?;
                 write_frame(&mut to_client, kind, &payload).await?;
             }
         }
     }
 }
 
-fn rewrite(kind: u8, payload: &[u8], level: u8) -> io::Result<(u8, Vec<u8>)> {
+fn rewrite(kind: u8, payload: &[u8]) -> io::Result<(u8, Vec<u8>)> {
     if ![v2::RESPONSE, SIZED_RESPONSE].contains(&kind) {
         return Ok((kind, payload.to_vec()));
     }
@@ -64,5 +63,5 @@ fn rewrite(kind: u8, payload: &[u8], level: u8) -> io::Result<(u8, Vec<u8>)> {
         }
         _ => {}
     }
-    Ok(ResponseEncoding::Level(level).encode(id, body))
+    Ok(encode_response(id, body))
 }

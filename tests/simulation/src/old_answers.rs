@@ -16,7 +16,8 @@ use std::{
 use anyhow::{Context, ensure};
 use catalog_model::{
     Action, Command, CommandId, KeyOrigin, Line, NodeId,
-    protocol::{Data, ReadAt, ReadScope},
+    protocol::ReadAt,
+    v2::{Data, ReadScope},
 };
 use catalog_net::client::{CatalogClient, Options, ReplicaAddress};
 use cluster_config::Layout;
@@ -221,16 +222,16 @@ pub fn catalogs(layout: &Layout, which: impl Fn(NodeId) -> bool) -> CatalogClien
 pub async fn buy(catalog: &CatalogClient, quantity: u64) -> anyhow::Result<()> {
     let action = Action::PlaceOrder { lines: vec![Line { item_number: ITEM, quantity }] };
     let command = Command { id: CommandId::new(), origin: KeyOrigin::Made, born: 0, action };
-    catalog.submit(vec![command], Instant::now() + Duration::from_secs(10)).await?;
+    catalog.submit_v2(vec![command.into()], Instant::now() + Duration::from_secs(10)).await?;
     Ok(())
 }
 
 /// Units left, by a linearizable read.
 pub async fn left(catalog: &CatalogClient, replica: Option<NodeId>) -> anyhow::Result<u64> {
     let deadline = Instant::now() + Duration::from_secs(2);
-    let answer = catalog.read(replica, &ReadScope::Item(ITEM), ReadAt::Linearizable, deadline).await?;
+    let answer = catalog.read_v2(replica, &ReadScope::Item(ITEM), ReadAt::Linearizable, deadline).await?;
     match answer.data {
-        Data::Item(Some(item)) => Ok(item.quantity),
+        Data::Item(Some(details)) => Ok(details.item.quantity),
         other => anyhow::bail!("no item: {other:?}"),
     }
 }

@@ -10,8 +10,8 @@ use std::{
 };
 
 use bytes::BytesMut;
-use catalog_model::{encoding::encode, frame::put_frame};
-use catalog_net::frame::{HANDSHAKE, Hello, MAGIC, Purpose};
+use catalog_model::frame::put_frame;
+use catalog_net::frame::{HANDSHAKE, Hello, MAGIC, Purpose, ReplicaProgram};
 use rand::{Rng, RngCore, SeedableRng, rngs::StdRng, seq::IndexedRandom};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
@@ -110,9 +110,9 @@ fn to_a_peer(cluster: &str, rng: &mut StdRng) -> Vec<u8> {
             sender_replica: replica,
             receiver: rng.random_range(1..4),
             purpose,
-            program: None,
+            program: Some(ReplicaProgram::of_client()),
         };
-        frame(HANDSHAKE, &encode(&hello))
+        frame(HANDSHAKE, &hello.encode())
     };
     let (known, unknown) = (hello(cluster), hello("another-shop"));
     match rng.random_range(0..7) {

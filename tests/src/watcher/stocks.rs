@@ -10,7 +10,8 @@ use std::{
 
 use catalog_model::{
     NodeId,
-    protocol::{Data, ReadAt, ReadScope},
+    protocol::ReadAt,
+    v2::{Data, ReadScope},
 };
 use catalog_net::client::CatalogClient;
 use tokio::time::{Instant, sleep};
@@ -34,7 +35,7 @@ pub(super) async fn look(catalog: CatalogClient, replicas: Vec<NodeId>, enough: 
     'looks: for (item, _) in HELD.iter().cycle() {
         for node in &replicas {
             let until = Instant::now() + TIMEOUT;
-            let Ok(read) = catalog.read(Some(*node), &ReadScope::Stock(*item), ReadAt::Local, until).await else {
+            let Ok(read) = catalog.read_v2(Some(*node), &ReadScope::Stock(*item), ReadAt::Local, until).await else {
                 continue;
             };
             let Data::Stock(Some(stock)) = read.data else { break 'looks };

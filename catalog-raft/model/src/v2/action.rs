@@ -200,9 +200,8 @@ impl Action {
         }
     }
 
-    /// Clears [`Purchase::positions`] and [`ChannelLine::none_shipped`](super::ChannelLine::none_shipped) if a replica
-    /// of feature level `level` could not decode them. The rules of that level give the same result without those
-    /// fields.
+    /// Clears [`Purchase::positions`] and [`ChannelLine::none_shipped`](super::ChannelLine::none_shipped) if `level`
+    /// lacks them. Stored fingerprints leave them out.
     #[doc(hidden)]
     pub fn drop_hints_above(&mut self, level: u8) {
         if level >= 10 {

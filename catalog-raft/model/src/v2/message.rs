@@ -1,5 +1,4 @@
-//! Requests and responses in the `v2` types. A client sends these requests only to a replica that has announced its
-//! feature level in the handshake. The replica responds in the encoding that each request used.
+//! The requests that clients send to a replica, and its responses.
 
 use serde::{Deserialize, Serialize};
 
@@ -57,6 +56,27 @@ pub enum Response {
     Refused(Refusal),
     /// The response to a [`Request::Control`].
     Control(protocol::Response),
+}
+
+impl From<protocol::Response> for Response {
+    fn from(response: protocol::Response) -> Self {
+        match response {
+            protocol::Response::Refused(refusal) => Self::Refused(refusal),
+            control => Self::Control(control),
+        }
+    }
+}
+
+impl Response {
+    /// The response to a [`Request::Control`], which may be a refusal. A response of any other kind counts as
+    /// [`Refusal::Unknown`].
+    pub fn into_control(self) -> protocol::Response {
+        match self {
+            Self::Control(response) => response,
+            Self::Refused(refusal) => protocol::Response::Refused(refusal),
+            Self::Submitted(_) | Self::Read { .. } => protocol::Response::Refused(Refusal::Unknown),
+        }
+    }
 }
 
 /// The result of `CatalogClient::submit_v2`.

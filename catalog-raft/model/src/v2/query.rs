@@ -64,26 +64,29 @@ pub enum ReadScope {
 }
 
 impl ReadScope {
-    /// The lowest feature level whose replicas can decode this read; 0 if the read uses no optional field or later
-    /// feature.
+    /// The feature level that a replica needs to decode this read. A kind of read that every live replica has adds no
+    /// level of its own.
     pub fn min_level(&self) -> u8 {
         match self {
             Self::Items(query) => query.min_level(),
             Self::Orders(query) => query.min_level(),
             Self::Holds(query) => query.min_level(),
-            Self::Journal(query) => {
-                let levels = query.kinds.iter().filter(|kind| **kind > EntryKind::Withdrawn).map(|kind| kind.level());
-                levels.fold(query.min_level(), u8::max)
-            }
+            Self::Journal(query) => query.kinds.iter().map(|kind| kind.level()).fold(query.min_level(), u8::max),
             Self::Sales(query) => query.min_level(),
-            Self::Changes(query) => query.min_level().max(7),
-            Self::Webhooks => 7,
-            Self::RemovedTokens(query) => query.min_level().max(10),
-            Self::ErasurePreview(query) => query.min_level().max(10),
-            Self::Retention | Self::Holders => 10,
-            Self::PastStock(query) => query.min_level().max(11),
-            Self::ItemSummary(query) => query.min_level().max(7),
-            Self::Item(_) | Self::Order(_) | Self::Hold(_) | Self::Stock(_) | Self::Shop | Self::WaitingList(_) => 0,
+            Self::Changes(query) => query.min_level(),
+            Self::RemovedTokens(query) => query.min_level(),
+            Self::ErasurePreview(query) => query.min_level(),
+            Self::PastStock(query) => query.min_level(),
+            Self::ItemSummary(query) => query.min_level(),
+            Self::Item(_)
+            | Self::Order(_)
+            | Self::Hold(_)
+            | Self::Stock(_)
+            | Self::Shop
+            | Self::WaitingList(_)
+            | Self::Webhooks
+            | Self::Retention
+            | Self::Holders => 0,
         }
     }
 }
@@ -104,8 +107,8 @@ record! {
         limit: Option<u32>,
     }
     optional {
-        /// Fills in [`ItemDetails::stock`](super::ItemDetails::stock), unless the replica's release is too old to
-        /// support that. A list with stock is limited to one response part.
+        /// Fills in [`ItemDetails::stock`](super::ItemDetails::stock). A list with stock is limited to one response
+        /// part.
         with_stock: bool = (tag 1, level 6),
         /// Only the item with this SKU.
         sku: Option<String> = (tag 2, level 6),

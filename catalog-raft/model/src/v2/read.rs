@@ -175,8 +175,7 @@ impl Terms {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Absence {
-    /// The id never existed, its hold has been deleted, or the server is below feature level 6 and cannot give a
-    /// reason.
+    /// The id never existed, or its hold has been deleted.
     Unknown,
     /// The hold was released or replaced, or it was ended by a stock count or by the withdrawal of its item.
     Released,

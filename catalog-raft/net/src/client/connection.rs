@@ -11,8 +11,8 @@ use catalog_model::{
     NodeId,
     encoding::encode,
     levels::NEWEST_LEVEL,
-    protocol::{self, Envelope},
-    v2::{self, Request, Response, legacy::Downgrade},
+    protocol::Envelope,
+    v2::{self, Downgrade, Request, Response},
     wire::decode_response,
 };
 use tokio::sync::oneshot;
@@ -23,8 +23,7 @@ use self::calls::{Calls, Reply};
 use crate::{
     OwnedReadHalf, OwnedWriteHalf,
     frame::{Connected, FrameReader, MAX_REQUEST, progress::next_with_progress},
-    long_responses::JOINING_LEVEL,
-    route::{ROUTED_REQUEST, ROUTING_LEVEL, Route},
+    route::{ROUTED_REQUEST, Route},
     send,
     timing::{TIMING, Timing},
 };
@@ -38,19 +37,15 @@ pub(super) struct Connection {
     calls: Arc<Calls>,
     replica: NodeId,
     pub(super) incarnation: u128,
-    /// The newest feature level that the replica supports; `None` if it supports only the frozen v1 types.
-    pub(super) newest_level: Option<u8>,
+    /// The newest feature level that the replica supports.
+    pub(super) newest_level: u8,
     _task: AbortOnDropHandle<()>,
 }
 
 impl Connection {
     /// Starts the task that reads from and writes to an established connection. `on_end` is called with the reason when
     /// the connection ends, but not if the `Connection` is dropped.
-    pub(super) fn start(
-        connected: Connected,
-        newest_level: Option<u8>,
-        on_end: impl FnOnce(&str) + Send + 'static,
-    ) -> Self {
+    pub(super) fn start(connected: Connected, newest_level: u8, on_end: impl FnOnce(&str) + Send + 'static) -> Self {
         let calls = Arc::new(Calls::new());
         let Connected { id: replica, incarnation, .. } = connected;
         let task = tokio::spawn(run(calls.clone(), connected, on_end));
@@ -62,37 +57,22 @@ impl Connection {
         self.send_by(None, request)
     }
 
-    pub(super) fn knows_routes(&self) -> bool {
-        self.newest_level >= Some(ROUTING_LEVEL)
-    }
-
-    /// Queues a request with an optional relay `route`. The route is omitted if the replica's release does not support
-    /// routing.
+    /// Queues a request with an optional relay `route`.
     pub(super) fn send_by(&self, route: Option<Route>, request: &Request) -> Result<OpenRequest, NotSent> {
         let id = self.calls.next_id();
-        let (kind, payload, downgrade) = if let Some(level) = self.newest_level {
-            let (older, downgrade) =
-                (level < NEWEST_LEVEL).then(|| request_for_level(request, level)).flatten().unzip();
-            let body = older.as_ref().unwrap_or(request);
-            let downgrade = downgrade.unwrap_or_default();
-            match route {
-                Some(route) if self.knows_routes() => (ROUTED_REQUEST, encode(&(id, route, body)), downgrade),
-                _ => (v2::REQUEST, encode(&Envelope { id, body }), downgrade),
-            }
-        } else {
-            let (body, downgrade) = Downgrade::request(request.clone());
-            (protocol::REQUEST, encode(&Envelope { id, body }), downgrade)
+        let level = self.newest_level;
+        let downgraded = (level < NEWEST_LEVEL).then(|| Downgrade::request_for_level(request, level));
+        let (older, downgrade) = downgraded.flatten().unzip();
+        let body = older.as_ref().unwrap_or(request);
+        let (kind, payload) = match route {
+            Some(route) => (ROUTED_REQUEST, encode(&(id, route, body))),
+            None => (v2::REQUEST, encode(&Envelope { id, body })),
         };
         if payload.len() > MAX_REQUEST {
             return Err(NotSent::TooLong(payload.len()));
         }
-        let expected_answers = match (request, self.newest_level) {
-            (Request::Submit { commands, .. }, Some(NEWEST_LEVEL..)) => commands.len(),
-            (Request::Submit { commands, .. }, Some(level)) if level >= JOINING_LEVEL => {
-                commands.iter().filter(|command| command.action.min_level() <= level).count()
-            }
-            _ => 0,
-        };
+        let expected_answers = if let Request::Submit { commands, .. } = body { commands.len() } else { 0 };
+        let downgrade = downgrade.unwrap_or_default();
         let answer = self.calls.open(id, kind, &payload, expected_answers)?;
         Ok(OpenRequest { calls: self.calls.clone(), id, answer, timing: None, replica: self.replica, downgrade })
     }
@@ -142,16 +122,6 @@ impl Drop for OpenRequest {
     fn drop(&mut self) {
         self.calls.forget(self.id);
     }
-}
-
-/// Rewrites `request` for a replica of feature level `level`, as [`Downgrade::request_for_level`] does. Optional hint
-/// fields are dropped first, so that no command is refused only because of them.
-fn request_for_level(request: &Request, level: u8) -> Option<(Request, Downgrade)> {
-    let downgraded = Downgrade::request_for_level(request, level)?;
-    let mut request = request.clone();
-    let Request::Submit { commands, .. } = &mut request else { return Some(downgraded) };
-    commands.iter_mut().for_each(|command| command.action.drop_hints_above(level));
-    Some(Downgrade::request_for_level(&request, level).unwrap_or((request, Downgrade::default())))
 }
 
 async fn run(calls: Arc<Calls>, connected: Connected, on_end: impl FnOnce(&str)) {

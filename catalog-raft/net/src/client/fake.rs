@@ -5,7 +5,10 @@ use std::{io, net::SocketAddr, sync::Arc};
 use catalog_model::{
     NodeId,
     encoding::{decode, encode},
-    protocol::{Envelope, RESPONSE, Request, Response, Status, WATCH, WatchFrame, WatchFrom},
+    levels::NEWEST_LEVEL,
+    protocol::{self, Envelope, Status, WATCH, WatchFrame, WatchFrom},
+    v2::{Request, Response},
+    wire::encode_response,
 };
 use tokio::{
     net::{TcpListener, TcpStream},
@@ -14,7 +17,7 @@ use tokio::{
 use tokio_util::task::AbortOnDropHandle;
 
 use super::{Options, ReplicaAddress};
-use crate::frame::{FrameReader, Purpose, Welcome, accept, answer_hello, write_frame};
+use crate::frame::{FrameReader, Purpose, Welcome, accept, answer_hello, welcome, write_frame};
 
 /// How a fake replica handles a request.
 pub(crate) enum Reply {
@@ -61,7 +64,7 @@ impl FakeReplica {
     pub(crate) async fn watched(id: NodeId, on_watch: impl Fn(WatchFrom) -> Script + Send + Sync + 'static) -> Self {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let on_request = move |request| match request {
-            Request::Status => Reply::status(id, 1, None),
+            Request::Control(protocol::Request::Status) => Reply::status(id, 1, None),
             _ => Reply::Silence,
         };
         Self::run(id, listener, Arc::new(on_request), Arc::new(on_watch))
@@ -80,8 +83,8 @@ impl FakeReplica {
 }
 
 impl Reply {
-    pub(crate) fn one(response: Response) -> Self {
-        Self::Answer(vec![response])
+    pub(crate) fn one(response: impl Into<Response>) -> Self {
+        Self::Answer(vec![response.into()])
     }
 
     pub(crate) fn status(id: NodeId, term: u64, leader: Option<NodeId>) -> Self {
@@ -90,7 +93,7 @@ impl Reply {
 
     /// As [`Reply::status`], with the voters of the group.
     pub(crate) fn status_in(id: NodeId, term: u64, leader: Option<NodeId>, voters: &[NodeId]) -> Self {
-        Self::one(Response::Status(Box::new(Status {
+        Self::one(protocol::Response::Status(Box::new(Status {
             node: format!("catalog-{id}"),
             id,
             role: if leader == Some(id) { "leader" } else { "follower" }.to_owned(),
@@ -136,7 +139,7 @@ async fn serve(id: NodeId, stream: TcpStream, on_request: OnRequest, on_watch: O
     if (hello.receiver, hello.cluster.as_str()) != (id, "test") {
         return answer_hello(&mut writer, &Welcome::Refused("this is another replica".to_owned())).await;
     }
-    answer_hello(&mut writer, &Welcome::Accepted { id, incarnation: 1 }).await?;
+    welcome(&mut writer, id, 1, NEWEST_LEVEL).await?;
     if hello.purpose == Purpose::Watch {
         let from = decode(&reader.next().await?.unwrap().payload)?;
         let script = on_watch(from);
@@ -150,7 +153,8 @@ async fn serve(id: NodeId, stream: TcpStream, on_request: OnRequest, on_watch: O
         match on_request(body) {
             Reply::Answer(responses) => {
                 for body in responses {
-                    write_frame(&mut writer, RESPONSE, &encode(&Envelope { id, body })).await?;
+                    let (kind, payload) = encode_response(id, body);
+                    write_frame(&mut writer, kind, &payload).await?;
                 }
             }
             Reply::Silence => {}

@@ -12,9 +12,11 @@ use std::{
 
 use catalog_model::{
     NodeId,
-    encoding::{decode, encode},
+    encoding::encode,
     frame::invalid,
-    protocol::{Envelope, REQUEST, RESPONSE, Request, Response},
+    protocol::{Envelope, Request, Response},
+    v2,
+    wire::decode_response,
 };
 use tokio::{sync::watch, time::timeout};
 
@@ -89,9 +91,14 @@ impl Group {
 
 /// Sends one request on a connection that has no other pending request, and waits for the response.
 pub(super) async fn request_once(connected: &mut Connected, body: Request) -> io::Result<Response> {
-    write_frame(&mut connected.writer, REQUEST, &encode(&Envelope { id: 0, body })).await?;
-    match connected.reader.next().await? {
-        Some(frame) if frame.kind == RESPONSE => Ok(decode::<Envelope<Response>>(&frame.payload)?.body),
-        _ => Err(io::ErrorKind::UnexpectedEof.into()),
+    let request = Envelope { id: 0, body: v2::Request::Control(body) };
+    write_frame(&mut connected.writer, v2::REQUEST, &encode(&request)).await?;
+    loop {
+        let frame = connected.reader.next().await?.ok_or(io::ErrorKind::UnexpectedEof)?;
+        let response = decode_response(frame.kind, &frame.payload)?;
+        // A response with another id is a keep-alive.
+        if response.id == request.id {
+            return Ok(response.body.into_control());
+        }
     }
 }

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use catalog_model::{
     protocol::{DIFFERS, Request, Response, Status},
-    v2::legacy::ResponseForm,
+    v2,
 };
 use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 use tokio_util::task::AbortOnDropHandle;
@@ -120,7 +120,7 @@ async fn check(link: &Arc<ReplicaLink>) -> Result<Status, String> {
 
 /// Requests a replica's status. The error describes why the request failed.
 pub(super) async fn status(link: &Arc<ReplicaLink>, deadline: Instant) -> Result<Status, String> {
-    match ask(link, &Request::Status, deadline).await? {
+    match ask(link, Request::Status, deadline).await? {
         Response::Status(status) => Ok(*status),
         Response::Refused(refusal) => Err(refusal.to_string()),
         _ => Err("it sent an unexpected answer".to_owned()),
@@ -128,12 +128,12 @@ pub(super) async fn status(link: &Arc<ReplicaLink>, deadline: Instant) -> Result
 }
 
 /// Sends a request to one replica, without retries. The error describes why no response arrived.
-pub(super) async fn ask(link: &Arc<ReplicaLink>, request: &Request, deadline: Instant) -> Result<Response, String> {
+pub(super) async fn ask(link: &Arc<ReplicaLink>, request: Request, deadline: Instant) -> Result<Response, String> {
     let answer = timeout_at(deadline, async {
         let connection = link.open().await.map_err(|why| why.to_string())?;
-        let mut pending = connection.send(&request.clone().into()).map_err(|why| why.to_string())?;
+        let mut pending = connection.send(&v2::Request::Control(request)).map_err(|why| why.to_string())?;
         let response = pending.answer().await.ok_or_else(|| "the connection was lost".to_owned())?;
-        Ok(ResponseForm::of(request).response(response))
+        Ok(response.into_control())
     });
     answer.await.unwrap_or_else(|_| Err("it does not answer".to_owned()))
 }

@@ -6,7 +6,7 @@ use std::{pin::pin, time::Duration};
 use catalog_model::{
     NodeId,
     protocol::{self, Refusal},
-    v2::{Request, Response, legacy::ResponseForm},
+    v2::{Request, Response},
 };
 use tokio::time::{Instant, sleep_until, timeout_at};
 
@@ -37,7 +37,7 @@ pub(super) async fn control(
     deadline: Instant,
 ) -> Result<protocol::Response, Error> {
     let response = ask(shared, &mut Request::Control(request), None, deadline, &mut Timing::default()).await?;
-    Ok(ResponseForm::default().response(response))
+    Ok(response.into_control())
 }
 
 /// Sends `request` to the leader, and retries until `deadline`. The returned response is never a refusal. If the

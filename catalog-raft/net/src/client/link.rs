@@ -9,14 +9,14 @@ use std::{
     time::Duration,
 };
 
-use catalog_model::{NodeId, levels::NEWEST_LEVEL, protocol::Status};
+use catalog_model::{NodeId, protocol::Status};
 use tokio::{sync::watch, time::Instant};
 
 use super::{connection::Connection, group::Group, options::ReplicaAddress};
 use crate::{
     Transport,
     backoff::Backoff,
-    frame::{Connected, Hello, ReplicaProgram, connect_for_level},
+    frame::{Connected, Hello, connect_for_level},
     is_certificate_error,
     round_trips::RoundTrips,
 };
@@ -87,9 +87,6 @@ const DOWN: u8 = 2;
 impl ReplicaLink {
     pub(super) fn new(replica: ReplicaAddress, hello: Hello, transport: Transport, group: Arc<Group>) -> Self {
         let state = State::Down { until: Instant::now(), failures: 0, why: "never tried".into() };
-        let version = env!("CARGO_PKG_VERSION").to_owned();
-        let program = ReplicaProgram { version, newest_level: NEWEST_LEVEL, since_ms: 0, group: 0 };
-        let hello = Hello { program: Some(program), ..hello };
         Self {
             replica,
             hello,
@@ -147,10 +144,10 @@ impl ReplicaLink {
         }
     }
 
-    /// Whether this replica can relay a request to `leader`: it is reachable, supports relaying, follows that leader,
+    /// Whether this replica can relay a request to `leader`: it is reachable, follows that leader,
     /// and has not recently failed to reach it.
     pub(super) fn may_relay_to(&self, leader: NodeId) -> bool {
-        if self.is_cut() || !self.opened().is_some_and(|connection| connection.knows_routes()) {
+        if self.is_cut() || self.opened().is_none() {
             return false;
         }
         let failure = *self.relay_failure.lock().unwrap_or_else(PoisonError::into_inner);
@@ -260,7 +257,7 @@ impl ReplicaLink {
         }
     }
 
-    fn set_connected(self: &Arc<Self>, attempt: io::Result<(Connected, Option<u8>)>) {
+    fn set_connected(self: &Arc<Self>, attempt: io::Result<(Connected, u8)>) {
         match attempt {
             Ok((connected, level)) => {
                 let link = Arc::downgrade(self);

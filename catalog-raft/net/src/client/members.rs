@@ -68,8 +68,7 @@ impl Shared {
     }
 }
 
-/// Requests the group's members from `replica`, which need not be the leader. Uses a separate connection, because a
-/// replica of an older release closes the connection on this request.
+/// Requests the group's members from `replica`, which need not be the leader. Uses a separate connection.
 ///
 /// # Errors
 /// A connection error, or `InvalidData` if the replica sends an unexpected response.

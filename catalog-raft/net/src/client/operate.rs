@@ -25,7 +25,7 @@ impl CatalogClient {
     /// started, which is harmless.
     pub async fn snapshot(&self, replica: NodeId, deadline: Instant) -> Result<SnapshotAsked, Error> {
         let link = self.link(replica).ok_or_else(|| Error::Refused(reads::no_such_replica(replica)))?;
-        let why = match health::ask(link, &Request::Snapshot, deadline).await {
+        let why = match health::ask(link, Request::Snapshot, deadline).await {
             Ok(Response::SnapshotAsked(asked)) => return Ok(asked),
             Ok(Response::Refused(refusal)) => return Err(Error::Refused(refusal)),
             Ok(_) => "it sent an unexpected answer".to_owned(),
@@ -63,15 +63,9 @@ impl CatalogClient {
             }
             let Some(link) = self.link(leader) else { continue };
             let until = deadline.min(Instant::now() + HANDS_OVER_WITHIN);
-            match health::ask(link, &Request::TransferLeader { to }, until).await {
+            match health::ask(link, Request::TransferLeader { to }, until).await {
                 Ok(Response::Transferred(leader)) => {
                     self.0.shared.set_leader(Some(leader));
-                    // Releases up to 1.3.0 report any new leader as a success.
-                    if let Some(wanted) = to.filter(|wanted| *wanted != leader) {
-                        return Ok(Err(format!(
-                            "replica {wanted} did not take over in time, and replica {leader} was elected instead: try again"
-                        )));
-                    }
                     return Ok(Ok(leader));
                 }
                 Ok(Response::NotTransferred(why)) => return Ok(Err(why)),
@@ -93,9 +87,7 @@ impl CatalogClient {
     /// `deadline`.
     pub async fn newest_level_of(&self, replica: NodeId, deadline: Instant) -> Option<u8> {
         let connection = timeout_at(deadline, self.link(replica)?.open()).await.ok()?.ok()?;
-        // A replica that announces no level supports level 5: only that release both omits its level and can be in a
-        // group with this release.
-        Some(connection.newest_level.unwrap_or(catalog_model::v2::FIRST_LEVEL - 1))
+        Some(connection.newest_level)
     }
 
     /// Performs an upgrade `step`, and returns the resulting state of the upgrade. Returns `Ok(Err(reason))`, with

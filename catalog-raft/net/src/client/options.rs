@@ -2,7 +2,7 @@
 
 use catalog_model::NodeId;
 
-use crate::frame::{Hello, MAGIC, Purpose, VERSION};
+use crate::frame::{Hello, MAGIC, Purpose, ReplicaProgram, VERSION};
 
 /// The maximum number of replicas that a client can know, including replacements that join while it runs.
 pub const MAX_REPLICAS: usize = 64;
@@ -40,7 +40,7 @@ impl Options {
             sender_replica: None,
             receiver,
             purpose,
-            program: None,
+            program: Some(ReplicaProgram::of_client()),
         }
     }
 }

@@ -4,16 +4,17 @@ use std::{io, sync::Arc, time::Duration};
 
 use catalog_model::{
     NodeId, Revision,
-    encoding::{decode, encode},
-    protocol::{Data, Envelope, REQUEST, RESPONSE, ReadAt, ReadScope, Refusal, Request, Response},
-    v2,
+    encoding::encode,
+    protocol::{Envelope, ReadAt, Refusal},
+    v2::{Data, REQUEST, ReadAnswer, ReadScope, Request, Response},
+    wire::decode_response,
 };
 use tokio::{
     sync::mpsc,
     time::{Instant, timeout_at},
 };
 
-use super::{Error, ReadAnswer, Shared, link::ReplicaLink, links::bit, millis_until, pause_between_tries};
+use super::{Error, Shared, link::ReplicaLink, links::bit, millis_until, pause_between_tries};
 use crate::{
     frame::{Connected, Purpose, connect_over, write_frame},
     round_trips::nearest,
@@ -35,22 +36,24 @@ const PART_BUFFER: usize = 4;
 const READER_TIMEOUT: Duration = Duration::from_secs(10);
 /// The maximum time without any data from the replica after the first part of a list.
 const PART_TIMEOUT: Duration = Duration::from_secs(5);
+/// The id of the only request on the connection of a long list.
+const LIST_ID: u64 = 1;
 
 pub(super) async fn read(
     shared: &Shared,
     replica: Option<NodeId>,
-    scope: &v2::ReadScope,
+    scope: &ReadScope,
     at: ReadAt,
     deadline: Instant,
-) -> Result<v2::ReadAnswer, Error> {
+) -> Result<ReadAnswer, Error> {
     let mut attempts = ReadAttempts::new(shared, replica, deadline)?;
-    if matches!(scope, v2::ReadScope::PastStock(_)) {
+    if matches!(scope, ReadScope::PastStock(_)) {
         // A replica keeps its work between the pages of such a report, and each other replica would repeat that work.
         attempts.turn = 0;
     }
     while let Some(link) = attempts.next().await {
         match read_from(link, scope, at, attempts.until(), deadline).await {
-            Ok((revision, data)) => return Ok(v2::ReadAnswer { revision, replica: link.replica.id, data }),
+            Ok((revision, data)) => return Ok(ReadAnswer { revision, replica: link.replica.id, data }),
             Err(refusal) => attempts.failed(link, refusal)?,
         }
     }
@@ -60,14 +63,14 @@ pub(super) async fn read(
 pub(super) async fn read_parts(
     shared: &Shared,
     replica: Option<NodeId>,
-    view: &ReadScope,
+    scope: &ReadScope,
     at: ReadAt,
     deadline: Instant,
 ) -> Result<(ReadAnswer, mpsc::Receiver<Result<Data, Error>>), Error> {
     let mut attempts = ReadAttempts::new(shared, replica, deadline)?;
     while let Some(link) = attempts.next().await {
         let until = attempts.until();
-        let first = timeout_at(deadline + GRACE, PartStream::open(shared, link, view, at, until)).await;
+        let first = timeout_at(deadline + GRACE, PartStream::open(shared, link, scope, at, until)).await;
         match first.unwrap_or_else(|_| Err(no_answer(link))) {
             Ok((stream, data, last)) => {
                 let answer = ReadAnswer { revision: stream.revision, replica: link.replica.id, data };
@@ -163,22 +166,22 @@ impl<'a> ReadAttempts<'a> {
 
 async fn read_from(
     link: &Arc<ReplicaLink>,
-    scope: &v2::ReadScope,
+    scope: &ReadScope,
     at: ReadAt,
     until: Instant,
     deadline: Instant,
-) -> Result<(Revision, v2::Data), Refusal> {
+) -> Result<(Revision, Data), Refusal> {
     let connection = timeout_at(until, link.open())
         .await
         .map_err(|_| no_answer(link))?
         .map_err(|why| unavailable(link, &why.to_string()))?;
-    let request = v2::Request::Read { scope: scope.clone(), at, wait_ms: millis_until(until) };
+    let request = Request::Read { scope: scope.clone(), at, wait_ms: millis_until(until) };
     let mut pending = connection.send(&request).map_err(|why| unavailable(link, &why.to_string()))?;
     let mut until = deadline.min(until + GRACE);
     loop {
         match timeout_at(until, pending.answer()).await {
-            Ok(Some(v2::Response::Read { revision, data, .. })) => return Ok((revision, data)),
-            Ok(Some(v2::Response::Refused(refusal))) => return Err(refusal),
+            Ok(Some(Response::Read { revision, data, .. })) => return Ok((revision, data)),
+            Ok(Some(Response::Refused(refusal))) => return Err(refusal),
             Ok(Some(_)) => return Err(unavailable(link, "it sent an unexpected answer")),
             Ok(None) => return Err(unavailable(link, "the connection was lost")),
             Err(_) => {
@@ -201,7 +204,7 @@ impl PartStream {
     async fn open(
         shared: &Shared,
         link: &ReplicaLink,
-        view: &ReadScope,
+        scope: &ReadScope,
         at: ReadAt,
         until: Instant,
     ) -> Result<(Self, Data, bool), Refusal> {
@@ -209,8 +212,8 @@ impl PartStream {
         let hello = shared.options.hello(link.replica.id, Purpose::Client);
         let connecting = connect_over(&shared.transport, &link.replica.address, &hello, ATTEMPT_TIMEOUT);
         let mut connected = timeout_at(until + GRACE, connecting).await.map_err(|_| no_answer(link))?.map_err(fail)?;
-        let body = Request::Read { view: view.clone(), at, wait_ms: millis_until(until) };
-        write_frame(&mut connected.writer, REQUEST, &encode(&Envelope { id: 1, body })).await.map_err(fail)?;
+        let body = Request::Read { scope: scope.clone(), at, wait_ms: millis_until(until) };
+        write_frame(&mut connected.writer, REQUEST, &encode(&Envelope { id: LIST_ID, body })).await.map_err(fail)?;
         let silence = until.saturating_duration_since(Instant::now()) + GRACE;
         let (revision, data, last) = part(&mut connected, silence).await?;
         Ok((Self { connected, revision }, data, last))
@@ -233,17 +236,17 @@ impl PartStream {
 
 async fn part(connected: &mut Connected, silence: Duration) -> Result<(Revision, Data, bool), Refusal> {
     let broken = |why: String| Refusal::Unavailable(format!("replica {}: {why}", connected.id));
-    let frame = match connected.reader.next_unless_silent(silence).await {
-        Ok(Some(frame)) if frame.kind == RESPONSE => frame,
-        Ok(Some(_)) => return Err(broken("expected a response frame".to_owned())),
-        Ok(None) => return Err(broken("the connection was closed".to_owned())),
-        Err(error) => return Err(broken(error.to_string())),
-    };
-    match decode(&frame.payload) {
-        Ok(Envelope { body: Response::Read { revision, data, last }, .. }) => Ok((revision, data, last)),
-        Ok(Envelope { body: Response::Refused(refusal), .. }) => Err(refusal),
-        Ok(_) => Err(broken("it sent an unexpected answer".to_owned())),
-        Err(error) => Err(broken(error.to_string())),
+    loop {
+        let frame = connected.reader.next_unless_silent(silence).await.map_err(|error| broken(error.to_string()))?;
+        let frame = frame.ok_or_else(|| broken("the connection was closed".to_owned()))?;
+        let response = decode_response(frame.kind, &frame.payload).map_err(|error| broken(error.to_string()))?;
+        match response.body {
+            // A response with another id is a keep-alive.
+            _ if response.id != LIST_ID => {}
+            Response::Read { revision, data, last } => return Ok((revision, data, last)),
+            Response::Refused(refusal) => return Err(refusal),
+            _ => return Err(broken("it sent an unexpected answer".to_owned())),
+        }
     }
 }
 

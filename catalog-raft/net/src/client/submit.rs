@@ -1,29 +1,20 @@
 //! Commits commands through the leader.
 
 use catalog_model::{
-    Command,
     protocol::{MAX_SUBMIT, Refusal},
-    v2::{self, legacy::ResponseForm},
+    v2,
 };
 use tokio::time::Instant;
 
-use super::{CatalogClient, Error, Submitted, leader};
+use super::{CatalogClient, Error, leader};
 use crate::timing::Timing;
 
 impl CatalogClient {
     /// Commits 1 to [`MAX_SUBMIT`] commands, in order. Finds the leader, follows redirects, and retries with the same
     /// command ids after elections and lost responses, until `deadline`.
     ///
-    /// # Errors
-    /// [`Error::Refused`] only if no attempt can have taken effect; otherwise [`Error::Unknown`].
-    pub async fn submit(&self, commands: Vec<Command>, deadline: Instant) -> Result<Submitted, Error> {
-        let form = ResponseForm::of_commands(&commands);
-        let submitted = self.submit_v2(commands.into_iter().map(Into::into).collect(), deadline).await?;
-        Ok(Submitted { leader: submitted.leader, answers: form.answers(submitted.answers) })
-    }
-
-    /// Commits [`v2`] commands as [`CatalogClient::submit`] does. A command that the group's feature level does not
-    /// support yet gets [`v2::Outcome::UpgradeRequired`], and the other commands are still executed.
+    /// A command that the group's feature level does not support yet gets [`v2::Outcome::UpgradeRequired`], and the
+    /// other commands are still executed.
     ///
     /// # Errors
     /// [`Error::Refused`] only if no attempt can have taken effect; otherwise [`Error::Unknown`].

@@ -6,7 +6,14 @@ use std::sync::{
     atomic::{AtomicBool, AtomicU64},
 };
 
-use catalog_model::{Action, Command, CommandId, Item, KeyOrigin, Line, Outcome, Version};
+use catalog_model::{
+    Buyer, CommandId, Item, KeyOrigin, Line, Version,
+    v2::{
+        Action, Answer, Command, ItemDetails, Outcome, Purchase,
+        Request::{Control, Read, Submit},
+        Submitted,
+    },
+};
 use tokio::task::JoinSet;
 
 use super::{
@@ -15,7 +22,6 @@ use super::{
 };
 
 mod gone;
-mod legacy;
 mod lost_entries;
 mod members;
 mod narrow;
@@ -28,34 +34,34 @@ fn within(seconds: f64) -> Instant {
 }
 
 fn order() -> Command {
-    let lines = vec![Line { item_number: 1, quantity: 1 }];
-    Command { id: CommandId::new(), origin: KeyOrigin::Made, born: 0, action: Action::PlaceOrder { lines } }
+    let lines = vec![Line { item_number: 1, quantity: 1 }.into()];
+    Command::new(CommandId::new(), KeyOrigin::Made, 0, Action::Buy(Purchase::new(lines, Buyer::default())))
 }
 
-fn submitted(leader: NodeId, request: &Request) -> Reply {
-    let Request::Submit { commands, .. } = request else { panic!("{request:?}") };
-    let answer = Answer { version: Version { revision: 7, n: 0 }, outcome: Outcome::Withdrawn };
-    Reply::one(Response::Submitted { leader, answers: vec![answer; commands.len()] })
+fn submitted(leader: NodeId, request: &v2::Request) -> Reply {
+    let Submit { commands, .. } = request else { panic!("{request:?}") };
+    let answer = Answer { version: Version { revision: 7, n: 0 }, outcome: Outcome::Released };
+    Reply::one(v2::Response::Submitted(Submitted { leader, answers: vec![answer; commands.len()] }))
 }
 
 fn refused(refusal: Refusal) -> Reply {
     Reply::one(Response::Refused(refusal))
 }
 
-fn item(item_number: u64) -> Item {
+fn item(item_number: u64) -> ItemDetails {
     let version = Version { revision: 1, n: 0 };
-    Item { item_number, title: "t".into(), topic: "o".into(), cost: 1, quantity: 1, version }
+    ItemDetails::new(Item { item_number, title: "t".into(), topic: "o".into(), cost: 1, quantity: 1, version })
 }
 
-fn items(from: u64, to: u64, last: bool) -> Response {
+fn items(from: u64, to: u64, last: bool) -> v2::Response {
     let data = Data::Items { items: (from..to).map(item).collect(), more: last };
-    Response::Read { revision: 5, data, last }
+    v2::Response::Read { revision: 5, data, last }
 }
 
 /// A follower that names `leader`.
 async fn follower(id: NodeId, leader: Option<NodeId>) -> FakeReplica {
     FakeReplica::start(id, move |request| match request {
-        Request::Status => Reply::status(id, 1, None),
+        Control(Request::Status) => Reply::status(id, 1, None),
         _ => refused(Refusal::NotLeader { leader }),
     })
     .await
@@ -94,7 +100,7 @@ async fn a_redirect_is_followed_and_remembered() {
     let asked = Arc::new(AtomicU64::new(0));
     let counted = asked.clone();
     let one = FakeReplica::start(1, move |request| match request {
-        Request::Status => Reply::status(1, 1, None),
+        Control(Request::Status) => Reply::status(1, 1, None),
         _ => {
             counted.fetch_add(1, Ordering::SeqCst);
             refused(Refusal::NotLeader { leader: Some(2) })
@@ -102,20 +108,20 @@ async fn a_redirect_is_followed_and_remembered() {
     })
     .await;
     let two = FakeReplica::start(2, |request| match request {
-        Request::Status => Reply::status(2, 1, Some(2)),
-        Request::ReadIndex { .. } => Reply::one(Response::ReadIndex(9)),
+        Control(Request::Status) => Reply::status(2, 1, Some(2)),
+        Control(Request::ReadIndex { .. }) => Reply::one(Response::ReadIndex(9)),
         request => submitted(2, &request),
     })
     .await;
     let catalog = CatalogClient::new(options(&[&one, &two]));
     for _ in 0..5 {
-        let done = catalog.submit(vec![order(), order()], within(20.0)).await.unwrap();
+        let done = catalog.submit_v2(vec![order(), order()], within(20.0)).await.unwrap();
         assert_eq!((done.leader, done.answers.len()), (2, 2));
     }
     assert!(asked.load(Ordering::SeqCst) <= 1, "the leader is remembered");
     assert_eq!(catalog.leader(), Some(2));
     assert_eq!(catalog.read_index(within(20.0)).await, Ok(9));
-    assert!(catalog.submit(vec![], within(20.0)).await.is_err());
+    assert!(catalog.submit_v2(vec![], within(20.0)).await.is_err());
 }
 
 #[tokio::test]
@@ -123,7 +129,7 @@ async fn a_lost_answer_is_retried_under_the_same_ids() {
     let seen = Arc::new(Mutex::new(Vec::new()));
     let tries = seen.clone();
     let leader = FakeReplica::start(1, move |request| {
-        let Request::Submit { commands, .. } = &request else { return Reply::status(1, 1, Some(1)) };
+        let Submit { commands, .. } = &request else { return Reply::status(1, 1, Some(1)) };
         let mut seen = tries.lock().unwrap();
         seen.push(commands[0].id);
         match seen.len() {
@@ -137,7 +143,7 @@ async fn a_lost_answer_is_retried_under_the_same_ids() {
     let catalog = CatalogClient::new(options(&[&leader]));
     let command = order();
     let id = command.id;
-    catalog.submit(vec![command], within(20.0)).await.unwrap();
+    catalog.submit_v2(vec![command], within(20.0)).await.unwrap();
     assert_eq!(*seen.lock().unwrap(), [id; 4]);
 }
 
@@ -146,16 +152,16 @@ async fn overload_is_reported_at_once_unless_an_attempt_is_in_doubt() {
     let closed = Arc::new(AtomicBool::new(true));
     let once = closed.clone();
     let leader = FakeReplica::start(1, move |request| match request {
-        Request::Status => Reply::status(1, 1, Some(1)),
+        Control(Request::Status) => Reply::status(1, 1, Some(1)),
         _ if !once.swap(true, Ordering::SeqCst) => Reply::Close,
         _ => refused(Refusal::Overloaded),
     })
     .await;
     let catalog = CatalogClient::new(options(&[&leader]));
     let overloaded = Err(Error::Refused(Refusal::Overloaded));
-    assert_eq!(catalog.submit(vec![order()], within(20.0)).await, overloaded);
+    assert_eq!(catalog.submit_v2(vec![order()], within(20.0)).await, overloaded);
     closed.store(false, Ordering::SeqCst);
-    assert_eq!(catalog.submit(vec![order()], within(0.3)).await, Err(Error::Unknown));
+    assert_eq!(catalog.submit_v2(vec![order()], within(0.3)).await, Err(Error::Unknown));
 }
 
 #[tokio::test]
@@ -163,23 +169,23 @@ async fn unreachable_leaders_mean_refused_and_silent_ones_unknown() {
     let [(_one, first), (_two, second)] = [nowhere(), nowhere()];
     let catalog = CatalogClient::new(options_at([(1, first), (2, second)]));
     let began = Instant::now();
-    let error = catalog.submit(vec![order()], within(0.3)).await.unwrap_err();
+    let error = catalog.submit_v2(vec![order()], within(0.3)).await.unwrap_err();
     assert!(matches!(&error, Error::Refused(Refusal::Unavailable(why)) if why.contains("catalog-")), "{error:?}");
     assert!(began.elapsed() >= Duration::from_millis(300), "it went on trying");
     assert!(!catalog.is_live(1));
 
     let silent = FakeReplica::start(1, |_| Reply::Silence).await;
     let catalog = CatalogClient::new(options(&[&silent]));
-    assert_eq!(catalog.submit(vec![order()], within(0.3)).await, Err(Error::Unknown));
+    assert_eq!(catalog.submit_v2(vec![order()], within(0.3)).await, Err(Error::Unknown));
     assert!(matches!(catalog.read_index(within(0.3)).await, Err(Error::Refused(Refusal::Unavailable(_)))));
 
     let unsure = FakeReplica::start(1, |_| refused(Refusal::Unknown)).await;
     let catalog = CatalogClient::new(options(&[&unsure]));
-    assert_eq!(catalog.submit(vec![order()], within(0.2)).await, Err(Error::Unknown));
+    assert_eq!(catalog.submit_v2(vec![order()], within(0.2)).await, Err(Error::Unknown));
 
     let (one, two) = (follower(1, None).await, follower(2, Some(1)).await);
     let catalog = CatalogClient::new(options(&[&one, &two]));
-    let error = catalog.submit(vec![order()], within(0.2)).await;
+    let error = catalog.submit_v2(vec![order()], within(0.2)).await;
     assert_eq!(error, Err(Error::Refused(Refusal::Unavailable("no leader was found".into()))));
 }
 
@@ -188,12 +194,12 @@ async fn no_attempt_starts_just_before_the_deadline() {
     let waits = Arc::new(Mutex::new(Vec::new()));
     let seen = waits.clone();
     let replica = FakeReplica::start(1, move |request| {
-        let Request::Submit { wait_ms, .. } = request else { return Reply::status(1, 1, None) };
+        let Submit { wait_ms, .. } = request else { return Reply::status(1, 1, None) };
         seen.lock().unwrap().push(wait_ms);
         refused(Refusal::NotLeader { leader: None })
     })
     .await;
-    CatalogClient::new(options(&[&replica])).submit(vec![order()], within(2.0)).await.unwrap_err();
+    CatalogClient::new(options(&[&replica])).submit_v2(vec![order()], within(2.0)).await.unwrap_err();
     let waits = waits.lock().unwrap();
     assert!(waits.len() > 1 && waits.iter().all(|wait| *wait >= 50), "{waits:?}");
 }
@@ -205,8 +211,8 @@ async fn a_silent_leader_is_left_for_the_next_one() {
     let elected = Arc::new(AtomicBool::new(false));
     let now = elected.clone();
     let next = FakeReplica::start(2, move |request| match (request, now.load(Ordering::SeqCst)) {
-        (Request::Status, false) => Reply::status(2, 1, Some(1)),
-        (Request::Status, true) => Reply::status(2, 2, Some(2)),
+        (Control(Request::Status), false) => Reply::status(2, 1, Some(1)),
+        (Control(Request::Status), true) => Reply::status(2, 2, Some(2)),
         (_, false) => refused(Refusal::NotLeader { leader: Some(1) }),
         (request, true) => submitted(2, &request),
     })
@@ -215,7 +221,7 @@ async fn a_silent_leader_is_left_for_the_next_one() {
     until(|| catalog.leader() == Some(1)).await;
     let under_way = tokio::spawn({
         let catalog = catalog.clone();
-        async move { catalog.submit(vec![order()], within(20.0)).await }
+        async move { catalog.submit_v2(vec![order()], within(20.0)).await }
     });
     tokio::time::sleep(Duration::from_millis(100)).await;
     elected.store(true, Ordering::SeqCst);
@@ -227,15 +233,15 @@ async fn a_silent_leader_is_left_for_the_next_one() {
 async fn a_replica_that_never_sends_a_handshake_does_not_use_up_the_deadline() {
     let mute = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let leader = FakeReplica::start(2, |request| match request {
-        Request::Status => Reply::status(2, 1, Some(2)),
-        Request::Read { .. } => Reply::one(items(0, 1, true)),
+        Control(Request::Status) => Reply::status(2, 1, Some(2)),
+        Read { .. } => Reply::one(items(0, 1, true)),
         request => submitted(2, &request),
     })
     .await;
     let catalog = CatalogClient::new(options_at([(1, mute.local_addr().unwrap()), (2, leader.address)]));
     for _ in 0..4 {
-        catalog.submit(vec![order()], within(3.0)).await.unwrap();
-        catalog.read(None, &ReadScope::Item(1), ReadAt::Local, within(3.0)).await.unwrap();
+        catalog.submit_v2(vec![order()], within(3.0)).await.unwrap();
+        catalog.read_v2(None, &ReadScope::Item(1), ReadAt::Local, within(3.0)).await.unwrap();
     }
 }
 
@@ -259,17 +265,17 @@ async fn liveness_follows_a_replica_that_stops_and_restarts() {
 #[tokio::test]
 async fn closing_a_connection_ends_its_requests_and_it_is_reopened() {
     let replica = FakeReplica::start(1, |request| match request {
-        Request::Status => Reply::status(1, 1, None),
+        Control(Request::Status) => Reply::status(1, 1, None),
         _ => Reply::Silence,
     })
     .await;
     let catalog = CatalogClient::new(options(&[&replica]));
     let link = catalog.0.shared.links.at(0);
     let connection = link.open().await.unwrap();
-    let mut pending = connection.send(&Request::ReadIndex { wait_ms: 1 }.into()).unwrap();
+    let mut pending = connection.send(&Control(Request::ReadIndex { wait_ms: 1 })).unwrap();
     connection.close();
     assert_eq!(pending.answer().await, None);
-    assert!(connection.send(&Request::Status.into()).is_err());
+    assert!(connection.send(&Control(Request::Status)).is_err());
     until(|| link.opened().is_some_and(|anew| !Arc::ptr_eq(&anew, &connection))).await;
     until(|| catalog.is_live(1)).await;
 }

@@ -10,6 +10,7 @@ use catalog_model::{
     NodeId,
     encoding::{decode_first, encode, encode_onto},
     frame::{MAX_PAYLOAD, invalid},
+    levels::{Gate, NEWEST_LEVEL, OLDEST_LIVE_LEVEL, too_old},
 };
 use cluster_tls::Principal;
 use serde::{Deserialize, Serialize};
@@ -35,6 +36,9 @@ pub const HANDSHAKE: u8 = 0;
 pub const MAX_HANDSHAKE: usize = 4 << 10;
 /// How long a replica waits for a [`Hello`].
 pub const HELLO_TIMEOUT: Duration = Duration::from_secs(1);
+/// A program that passes this gate announces its level in every hello. 1.5.0 announces none when it asks for members,
+/// symptoms, a long list or a backup, when it archives, and when a Rust client watches.
+const LEVEL_IN_EVERY_HELLO: Gate = Gate::since(12);
 
 /// The purpose of a connection to a replica. Add variants only at the end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -49,7 +53,7 @@ pub enum Purpose {
     RaftSnapshot,
     /// The connection queries a replica's identity before the Raft group is founded.
     Probe,
-    /// The connection carries `protocol::Request`s from order servers, front ends or other replicas.
+    /// The connection carries `v2::Request`s from order servers, front ends or other replicas.
     Client,
     /// The connection streams item changes as they are committed: see `protocol::WatchFrom` and `protocol::WatchFrame`.
     Watch,
@@ -108,13 +112,12 @@ pub struct Hello {
     pub receiver: NodeId,
     /// The purpose of the connection.
     pub purpose: Purpose,
-    /// The sender's release and feature level. Replicas send it, and so do clients that want the receiver's feature
-    /// level in return. It is encoded after the other fields, because earlier releases do not know it.
+    /// The sender's release and feature level. [`Hello::encode`] puts it after the other fields.
     #[serde(skip)]
     pub program: Option<ReplicaProgram>,
 }
 
-/// A replica's release, feature level and Raft group, as sent in the handshake. This struct must not change: later
+/// A program's release, feature level and Raft group, as sent in the handshake. This struct must not change: later
 /// releases append their additions after it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReplicaProgram {
@@ -130,8 +133,28 @@ pub struct ReplicaProgram {
     pub group: u128,
 }
 
+impl ReplicaProgram {
+    /// Describes this release's program to a replica, for a sender that is no replica itself.
+    pub fn of_client() -> Self {
+        Self { version: env!("CARGO_PKG_VERSION").to_owned(), newest_level: NEWEST_LEVEL, since_ms: 0, group: 0 }
+    }
+}
+
 impl Hello {
-    fn encode(&self) -> Vec<u8> {
+    /// Why the sender's release is too old to be served, and what to install. `None` if it is recent enough.
+    pub fn why_too_old(&self) -> Option<String> {
+        let Some(ReplicaProgram { version, newest_level, .. }) = &self.program else {
+            let is_of_client = matches!(self.purpose, Purpose::Client | Purpose::Watch | Purpose::Backup);
+            let may_omit_level = is_of_client && !LEVEL_IN_EVERY_HELLO.is_open_at(OLDEST_LIVE_LEVEL);
+            return (!may_omit_level).then(|| too_old(&self.sender, None));
+        };
+        // The version is escaped because the reason is logged.
+        let sender = || format!("{} (version {})", self.sender, version.escape_debug());
+        (*newest_level < OLDEST_LIVE_LEVEL).then(|| too_old(&sender(), Some(*newest_level)))
+    }
+
+    /// The payload of the handshake frame.
+    pub fn encode(&self) -> Vec<u8> {
         let mut bytes = encode(self);
         if let Some(program) = &self.program {
             encode_onto(&mut bytes, program);
@@ -177,8 +200,8 @@ pub struct Connected {
 /// resolved on each call.
 ///
 /// # Errors
-/// An error of the socket; `TimedOut`; `PermissionDenied` with the replica's reason if it refuses; `InvalidData` if the
-/// peer is not a replica or not the expected one.
+/// An error of the socket; `TimedOut`; `PermissionDenied` with the reason if the replica refuses or its release is too
+/// old; `InvalidData` if the peer is not a replica or not the expected one.
 pub async fn connect_over(
     transport: &Transport,
     address: &str,
@@ -188,14 +211,13 @@ pub async fn connect_over(
     Ok(connect_for_level(transport, address, hello, time_limit).await?.0)
 }
 
-/// Connects as [`connect_over`] does, and also returns the newest feature level that the replica supports, if the
-/// replica [announces it](welcome).
+/// Connects as [`connect_over`] does, and also returns the newest feature level that the replica supports.
 pub async fn connect_for_level(
     transport: &Transport,
     address: &str,
     hello: &Hello,
     time_limit: Duration,
-) -> io::Result<(Connected, Option<u8>)> {
+) -> io::Result<(Connected, u8)> {
     let began = tokio::time::Instant::now();
     timeout(transport.connect_timeout(time_limit), shake_hands(transport, address, hello))
         .await
@@ -226,7 +248,7 @@ pub async fn connect(address: &str, hello: &Hello, time_limit: Duration) -> io::
     connect_over(&Transport::default(), address, hello, time_limit).await
 }
 
-async fn shake_hands(transport: &Transport, address: &str, hello: &Hello) -> io::Result<(Connected, Option<u8>)> {
+async fn shake_hands(transport: &Transport, address: &str, hello: &Hello) -> io::Result<(Connected, u8)> {
     let (stream, _) = transport.connect(&Principal::Catalog(hello.receiver).to_string(), address).await?;
     crate::sockets::prepare(stream.socket())?;
     if hello.purpose == Purpose::Client {
@@ -238,9 +260,10 @@ async fn shake_hands(transport: &Transport, address: &str, hello: &Hello) -> io:
     let payload = read_handshake(&mut reader).await?;
     let (welcome, rest) = decode_first(&payload)?;
     match welcome {
-        Welcome::Accepted { id, incarnation } if id == hello.receiver => {
-            Ok((Connected { id, incarnation, reader, writer }, rest.first().copied()))
-        }
+        Welcome::Accepted { id, incarnation } if id == hello.receiver => match rest.first().copied() {
+            Some(level @ OLDEST_LIVE_LEVEL..) => Ok((Connected { id, incarnation, reader, writer }, level)),
+            level => Err(io::Error::new(io::ErrorKind::PermissionDenied, too_old(&format!("replica {id}"), level))),
+        },
         Welcome::Accepted { id, .. } => Err(invalid(format!(
             "replica {id} answered instead of replica {}: check the addresses in the layout",
             hello.receiver
@@ -293,18 +316,10 @@ pub async fn answer_hello(writer: &mut OwnedWriteHalf, welcome: &Welcome) -> io:
     write_frame(writer, HANDSHAKE, &encode(welcome)).await
 }
 
-/// Sends the [`Welcome`] that accepts a connection, followed by the replica's newest feature level, which signals
-/// support for [`v2`](catalog_model::v2) requests. The level is omitted if `hello` has no [`Hello::program`], because
-/// the first release rejects any bytes after a [`Welcome`].
-pub async fn welcome(
-    writer: &mut OwnedWriteHalf,
-    hello: &Hello,
-    id: NodeId,
-    incarnation: u128,
-    newest_level: u8,
-) -> io::Result<()> {
+/// Sends the [`Welcome`] that accepts a connection, followed by the replica's newest feature level.
+pub async fn welcome(writer: &mut OwnedWriteHalf, id: NodeId, incarnation: u128, newest_level: u8) -> io::Result<()> {
     let mut payload = encode(&Welcome::Accepted { id, incarnation });
-    payload.extend(hello.program.is_some().then_some(newest_level));
+    payload.push(newest_level);
     write_frame(writer, HANDSHAKE, &payload).await
 }
 

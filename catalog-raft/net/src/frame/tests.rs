@@ -7,7 +7,9 @@ use catalog_model::{
     Action, Command, CommandId, KeyOrigin, Line, MAX_LINES, MAX_NUMBER,
     encoding::encode,
     frame::{HEADER, MAX_PAYLOAD, put_frame},
-    protocol::{Envelope, MAX_SUBMIT, Request},
+    levels::{NEWEST_LEVEL, OLDEST_LIVE_LEVEL},
+    protocol::{Envelope, MAX_SUBMIT},
+    v2::Request,
 };
 use tokio::io::AsyncWriteExt;
 
@@ -49,30 +51,72 @@ fn the_longest_orders_fit_one_request() {
     let line = Line { item_number: MAX_NUMBER, quantity: MAX_NUMBER };
     let action = Action::PlaceOrder { lines: vec![line; MAX_LINES] };
     let command = Command { id: CommandId(u128::MAX), origin: KeyOrigin::Client, born: u64::MAX, action };
-    let body = Request::Submit { commands: vec![command; MAX_SUBMIT], wait_ms: u32::MAX };
+    let body = Request::Submit { commands: vec![command.into(); MAX_SUBMIT], wait_ms: u32::MAX };
     assert!(encode(&Envelope { id: u64::MAX, body }).len() <= MAX_REQUEST);
+}
+
+fn hello(purpose: Purpose, level: Option<u8>) -> Hello {
+    Hello {
+        magic: MAGIC,
+        version: purpose.version(),
+        cluster: "test".into(),
+        sender: "here".into(),
+        sender_replica: None,
+        receiver: 2,
+        purpose,
+        program: level.map(|newest_level| ReplicaProgram {
+            version: "0.7.0".into(),
+            newest_level,
+            since_ms: 0,
+            group: 0,
+        }),
+    }
+}
+
+#[test]
+fn a_hello_of_too_old_a_release_gets_the_steps() {
+    for purpose in Purpose::ALL {
+        let why = hello(purpose, Some(OLDEST_LIVE_LEVEL - 1)).why_too_old().unwrap();
+        assert!(why.starts_with("here (version 0.7.0)") && why.ends_with("docs/operations/upgrade.md"), "{why}");
+        assert_eq!(hello(purpose, Some(OLDEST_LIVE_LEVEL)).why_too_old(), None);
+        let is_of_client = matches!(purpose, Purpose::Client | Purpose::Watch | Purpose::Backup);
+        assert_eq!(hello(purpose, None).why_too_old().is_none(), is_of_client, "{purpose:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_replica_of_too_old_a_release_is_not_used() {
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap().to_string();
+    for level in [None, Some(OLDEST_LIVE_LEVEL - 1), Some(OLDEST_LIVE_LEVEL)] {
+        let replica = async {
+            let (_, _, mut writer) = accept(listener.accept().await.unwrap().0).await.unwrap();
+            match level {
+                Some(level) => welcome(&mut writer, 2, 9, level).await.unwrap(),
+                None => answer_hello(&mut writer, &Welcome::Accepted { id: 2, incarnation: 9 }).await.unwrap(),
+            }
+        };
+        let hello = hello(Purpose::RaftVote, Some(NEWEST_LEVEL));
+        let (connected, ()) = tokio::join!(connect(&address, &hello, Duration::from_secs(10)), replica);
+        assert_eq!(connected.is_ok(), level == Some(OLDEST_LIVE_LEVEL));
+        if let Err(error) = connected {
+            assert_eq!(error.kind(), io::ErrorKind::PermissionDenied);
+            assert!(error.to_string().starts_with("replica 2 runs a release before"), "{error}");
+        }
+    }
 }
 
 #[tokio::test]
 async fn frames_right_after_the_handshake_are_not_lost() {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
-    let hello = Hello {
-        magic: MAGIC,
-        version: VERSION,
-        cluster: "test".into(),
-        sender: "here".into(),
-        sender_replica: None,
-        receiver: 2,
-        purpose: Purpose::Probe,
-        program: None,
-    };
+    let hello = hello(Purpose::Probe, Some(NEWEST_LEVEL));
     let expected = hello.clone();
     let server = tokio::spawn(async move {
         let (hello, mut reader, mut writer) = accept(listener.accept().await.unwrap().0).await.unwrap();
         assert_eq!(hello, expected);
         let mut both = BytesMut::new();
-        put_frame(&mut both, HANDSHAKE, &encode(&Welcome::Accepted { id: 2, incarnation: 9 }));
+        put_frame(&mut both, HANDSHAKE, &encode(&(Welcome::Accepted { id: 2, incarnation: 9 }, NEWEST_LEVEL)));
         put_frame(&mut both, 5, &vec![1; MAX_HANDSHAKE + 1]);
         writer.write_all(&both).await.unwrap();
         assert_eq!(reader.next().await.unwrap().unwrap().payload.len(), MAX_HANDSHAKE);

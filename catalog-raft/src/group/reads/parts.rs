@@ -2,8 +2,8 @@
 
 use catalog_model::{
     Revision, check_query,
-    protocol::{self, CHUNK, Refusal},
-    v2::{Data, ItemQuery, ReadScope, legacy::OrderForm},
+    protocol::{CHUNK, Refusal},
+    v2::{Data, ItemQuery, ReadScope},
 };
 use server_kit::bulk::{BulkPool, SHORT_PAGE};
 use tokio::time::Instant;
@@ -134,11 +134,6 @@ impl Parts {
         };
         let (revision, data) = read.map_err(unavailable)?;
         Ok(Self { revision, first: Some(data), rest: None })
-    }
-
-    /// Like [`Parts::next_v2`], but converts the data to the older, frozen protocol.
-    pub fn next_part(&mut self) -> Option<(protocol::Data, bool)> {
-        self.next_v2().map(|(data, last)| (data.into_stored(OrderForm::Full), last))
     }
 
     /// The next part, and whether it is the last.

@@ -6,8 +6,8 @@ use std::sync::{
 };
 
 use bytes::BytesMut;
-use catalog_model::frame::put_frame;
-use catalog_net::frame::{Welcome, accept, answer_hello, write_frame};
+use catalog_model::{frame::put_frame, levels::NEWEST_LEVEL};
+use catalog_net::frame::{accept, welcome, write_frame};
 use futures::{StreamExt, stream};
 use openraft::network::{RPCOption, RaftNetworkFactory, v2::RaftNetworkV2};
 use tokio::{net::TcpListener, sync::Semaphore, time::sleep};
@@ -44,7 +44,7 @@ async fn echo(purpose: Purpose, accepts_after: Duration, closes_after: usize) ->
             tokio::spawn(async move {
                 let (_, mut reader, mut writer) = accept(stream).await.unwrap();
                 sleep(accepts_after).await;
-                answer_hello(&mut writer, &Welcome::Accepted { id: 2, incarnation: 7 }).await.unwrap();
+                welcome(&mut writer, 2, 7, NEWEST_LEVEL).await.unwrap();
                 for question in 0..closes_after {
                     let Ok(Some(frame)) = reader.next().await else { break };
                     counted.fetch_add(usize::from(question == 0), Ordering::SeqCst);

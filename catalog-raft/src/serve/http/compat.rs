@@ -10,7 +10,8 @@ use axum::{
 };
 use catalog_model::{
     Item, Revision,
-    protocol::{Data, ReadAt, ReadScope},
+    protocol::ReadAt,
+    v2::{Data, ItemDetails, ReadScope},
 };
 use http_api::{
     backend::request::Call,
@@ -55,17 +56,19 @@ impl Api {
     }
 
     async fn read_items(&self, at: ReadAt, operation: &Operation) -> Handled {
-        let items = |topic| ReadScope::Items { topic, words: None, after: None, limit: None };
+        let items = |topic| ReadScope::Items(compat::list_query(topic, None));
         let view = match operation {
             Operation::Search(topic) => items(Some(topic.clone())),
             Operation::Lookup(n) | Operation::Quantity(n) | Operation::Name(n) => ReadScope::Item(*n),
             _ => items(None),
         };
-        let mut parts = self.reads.read_v2(&view.into(), at, self.deadline).await?;
+        let mut parts = self.reads.read_v2(&view, at, self.deadline).await?;
         let revision = parts.revision;
-        let mut response = match parts.next_part() {
-            Some((Data::Item(item), _)) => json(StatusCode::OK, item_body(operation, item.as_ref())),
-            Some((Data::Items { items, .. }, last)) => list(operation, items, last, parts, self.reads.bulk().clone()),
+        let mut response = match parts.next_v2() {
+            Some((Data::Item(item), _)) => {
+                json(StatusCode::OK, item_body(operation, item.as_ref().map(|details| &details.item)))
+            }
+            Some((Data::Items { items, .. }, last)) => list(operation, &items, last, parts, self.reads.bulk().clone()),
             _ => return Err(Refused::unexpected_data()),
         };
         response.headers_mut().insert(header::CACHE_CONTROL, NO_CACHE);
@@ -83,12 +86,12 @@ fn item_body(operation: &Operation, item: Option<&Item>) -> Bytes {
 }
 
 /// Responds with a list of items: a short list in one piece, and a long list streamed as the client reads it.
-fn list(operation: &Operation, first: Vec<Item>, last: bool, mut rest: Parts, pool: BulkPool) -> Response {
+fn list(operation: &Operation, first: &[ItemDetails], last: bool, mut rest: Parts, pool: BulkPool) -> Response {
     let mut writer = match operation {
         Operation::Search(_) => ListWriter::search(),
         _ => ListWriter::list(),
     };
-    let first = writer.part(&first);
+    let first = writer.part(first.iter().map(|details| &details.item));
     if last {
         return json(StatusCode::OK, [first, writer.end()].concat());
     }
@@ -96,8 +99,10 @@ fn list(operation: &Operation, first: Vec<Item>, last: bool, mut rest: Parts, po
     tokio::spawn(async move {
         loop {
             let next = move || {
-                let part = match rest.next_part() {
-                    Some((Data::Items { items, .. }, _)) => Some(writer.part(&items)),
+                let part = match rest.next_v2() {
+                    Some((Data::Items { items, .. }, _)) => {
+                        Some(writer.part(items.iter().map(|details| &details.item)))
+                    }
                     _ => None,
                 };
                 (part, rest, writer)

@@ -23,8 +23,8 @@ pub(super) fn name(request: &v2::Request) -> Option<String> {
         Request::Upgrade(UpgradeStep::Finish) => "finish the upgrade".to_owned(),
         Request::Upgrade(UpgradeStep::Hold) => "hold the upgrade".to_owned(),
         Request::Upgrade(UpgradeStep::Look)
-        | Request::Submit { .. }
-        | Request::Read { .. }
+        | Request::Unused0
+        | Request::Unused1
         | Request::ReadIndex { .. }
         | Request::Status
         | Request::Members { .. } => return None,

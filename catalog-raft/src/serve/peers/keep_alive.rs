@@ -4,26 +4,24 @@
 
 use std::{io, time::Duration};
 
-use catalog_model::{frame::Frame, protocol::Refusal, v2::Response, wire::ResponseEncoding};
+use catalog_model::{frame::Frame, protocol::Refusal, v2::Response, wire::encode_response};
 use catalog_net::frame::{FrameReader, progress::next_with_progress};
 use tokio::{io::AsyncRead, sync::mpsc, time::Instant};
 
 const INTERVAL: Duration = Duration::from_millis(100);
-/// The lowest feature level at which clients tolerate unsolicited keep-alive responses.
-const KEEP_ALIVE_LEVEL: u8 = 10;
 
-/// Reads the next frame from a client of feature level `level`, sending keep-alives to `responses` while the frame is
+/// Reads the next frame from a client. If it `expects_keep_alives`, sends them to `responses` while the frame is
 /// arriving.
 pub(super) async fn next_request<R: AsyncRead + Unpin>(
     reader: &mut FrameReader<R>,
-    level: u8,
+    expects_keep_alives: bool,
     responses: &mpsc::Sender<(u8, Vec<u8>)>,
 ) -> io::Result<Option<Frame>> {
     let mut quiet_since = None;
     let keep_alive = |_: &[u8]| {
-        if level >= KEEP_ALIVE_LEVEL && quiet_since.get_or_insert_with(Instant::now).elapsed() >= INTERVAL {
+        if expects_keep_alives && quiet_since.get_or_insert_with(Instant::now).elapsed() >= INTERVAL {
             quiet_since = Some(Instant::now());
-            let response = ResponseEncoding::Level(level).encode(u64::MAX, Response::Refused(Refusal::Unknown));
+            let response = encode_response(u64::MAX, Response::Refused(Refusal::Unknown));
             // If the queue is full, its responses already show that this replica is alive.
             let _ = responses.try_send(response);
         }
@@ -41,12 +39,12 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_client_hears_from_the_replica_only_while_its_request_advances() {
-        for (level, wanted) in [(KEEP_ALIVE_LEVEL, 4), (KEEP_ALIVE_LEVEL - 1, 0)] {
+        for (expects, wanted) in [(true, 4), (false, 0)] {
             let (mut client, socket) = tokio::io::duplex(1000);
             let (responses, sent) = mpsc::channel(100);
             let mut request = BytesMut::new();
             put_frame(&mut request, 1, &[0; 500]);
-            tokio::spawn(async move { next_request(&mut FrameReader::new(socket), level, &responses).await });
+            tokio::spawn(async move { next_request(&mut FrameReader::new(socket), expects, &responses).await });
             for part in request.chunks(10).take(9) {
                 client.write_all(part).await.unwrap();
                 sleep(INTERVAL / 2).await;

@@ -6,9 +6,10 @@ use bytes::BytesMut;
 use catalog_model::{
     encoding::{decode, decode_first, encode, encode_with_room},
     frame::{MAX_PAYLOAD, put_frame},
+    levels::{OLDEST_LIVE_LEVEL, too_old},
     protocol::{self, Refusal},
-    v2::{self, Request, Response, Submitted, legacy::ResponseForm},
-    wire::ResponseEncoding,
+    v2::{self, Request, Response, Submitted},
+    wire::{self, bare},
 };
 use catalog_net::{
     OwnedReadHalf, OwnedWriteHalf,
@@ -16,7 +17,7 @@ use catalog_net::{
     long_responses::cut,
     route::{ROUTED_REQUEST, Route},
     symptoms::SYMPTOMS,
-    timing::{TIMING, TIMING_LEVEL, Timing},
+    timing::{TIMING, Timing},
 };
 use cluster_tls::Principal;
 use server_kit::security::audit::Actor;
@@ -44,21 +45,23 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
 const MAX_WAIT: Duration = Duration::from_secs(60);
 
 impl Peers {
-    /// Serves the requests of one client, encoding the responses for feature level `level`.
+    /// Serves the requests of one client, which has `announced` this feature level in its hello.
     pub(super) async fn requests(
         self: &Arc<Self>,
         actor: &Actor,
         holder: Option<Principal>,
-        level: u8,
+        announced: Option<u8>,
         mut reader: FrameReader<OwnedReadHalf>,
         writer: OwnedWriteHalf,
     ) -> io::Result<()> {
         let (answers, queue) = mpsc::channel(MAX_ANSWERS);
         let writing = tokio::spawn(write_answers(queue, writer));
         let permits = Arc::new(Semaphore::new(MAX_REQUESTS));
+        // 1.5.0 announces no level on a connection that carries one request at a time, and expects no keep-alive there.
+        let takes_bare_frames = !bare::ONLY_V2_FRAMES.is_open_at(announced.unwrap_or(OLDEST_LIVE_LEVEL));
         // Stop reading once the writer has given up: with TLS, the client notices that only when the reader is dropped
         // too.
-        while let Some(frame) = next_request(&mut reader, level, &answers).await?
+        while let Some(frame) = next_request(&mut reader, announced.is_some(), &answers).await?
             && !answers.is_closed()
         {
             if frame.kind == SYMPTOMS {
@@ -73,21 +76,23 @@ impl Peers {
             // connection.
             let (id, body) = decode_first::<u64>(&frame.payload)?;
             let mut route = None;
-            let (encoding, body) = match frame.kind {
+            let is_bare = frame.kind == bare::REQUEST && takes_bare_frames;
+            let body = match frame.kind {
                 ROUTED_REQUEST => {
                     let routed = decode::<(Route, Request)>(body);
                     route = routed.as_ref().ok().map(|(route, _)| *route);
-                    (ResponseEncoding::Level(level), routed.map(|(_, body)| body))
+                    routed.map(|(_, body)| body)
                 }
-                v2::REQUEST => (ResponseEncoding::Level(level), decode::<Request>(body)),
-                protocol::REQUEST => {
-                    let body = decode::<protocol::Request>(body);
-                    let form = body.as_ref().map(ResponseForm::of).unwrap_or_default();
-                    (ResponseEncoding::Frozen(form), body.map(Request::from))
-                }
+                v2::REQUEST => decode::<Request>(body),
+                _ if is_bare => bare::decode_request(body),
                 kind => return Err(crate::network::unexpected_frame(kind)),
             };
+            let encoding = if is_bare { bare::encode_response } else { wire::encode_response };
             let reply = Reply { id, encoding, answers: answers.clone() };
+            if is_bare && body.is_err() {
+                reply.send(Response::Refused(Refusal::Invalid(too_old("this client", None)))).await;
+                continue;
+            }
             let Ok(body) = body else {
                 let own = &self.identity.name;
                 let version = server_kit::version::text();
@@ -159,7 +164,7 @@ async fn control(peers: &Peers, request: protocol::Request) -> protocol::Respons
         Request::Snapshot => snapshots.request().map_or_else(Response::Refused, Response::SnapshotAsked),
         Request::TransferLeader { to } => membership.transfer(to).await,
         Request::Upgrade(step) => upgrades.answer(step).await,
-        Request::Submit { .. } | Request::Read { .. } => {
+        Request::Unused0 | Request::Unused1 => {
             Response::Refused(Refusal::Invalid("this is not a control request: report this bug".to_owned()))
         }
     }
@@ -171,6 +176,8 @@ fn wait(wait_ms: u32) -> Duration {
 
 /// The kind and the payload of a frame.
 type EncodedResponse = (u8, Vec<u8>);
+/// Encodes the response to the request with the given id.
+type ResponseEncoding = fn(u64, Response) -> EncodedResponse;
 
 struct Reply {
     id: u64,
@@ -219,12 +226,10 @@ impl Reply {
     }
 
     fn report(&self, timing: &Timing) {
-        if matches!(self.encoding, ResponseEncoding::Level(TIMING_LEVEL..)) {
-            let mut payload = encode_with_room(&self.id, 2 * Timing::BYTES);
-            timing.encode_onto(&mut payload);
-            // If the queue is full, drop the timing report in favour of responses.
-            let _ = self.answers.try_send((TIMING, payload));
-        }
+        let mut payload = encode_with_room(&self.id, 2 * Timing::BYTES);
+        timing.encode_onto(&mut payload);
+        // If the queue is full, drop the timing report in favour of responses.
+        let _ = self.answers.try_send((TIMING, payload));
     }
 
     /// Sends all parts of a read's result. Returns false if the connection is closed.
@@ -234,10 +239,10 @@ impl Reply {
             Err(refusal) => return self.send(Response::Refused(refusal)).await,
         };
         let id = self.id;
-        let encoding = self.encoding.clone();
+        let encoding = self.encoding;
         let revision = parts.revision;
-        let encode = move |data, last| encode_response(id, &encoding, Response::Read { revision, data, last });
-        while let Some((frame, rest)) = parts.encode_next(reads.bulk(), encode.clone()).await {
+        let encode = move |data, last| encode_response(id, encoding, Response::Read { revision, data, last });
+        while let Some((frame, rest)) = parts.encode_next(reads.bulk(), encode).await {
             if !self.send_frames(frame, rest).await {
                 return false;
             }
@@ -246,14 +251,14 @@ impl Reply {
     }
 
     async fn send(&self, body: Response) -> bool {
-        let (frame, rest) = encode_response(self.id, &self.encoding, body);
+        let (frame, rest) = encode_response(self.id, self.encoding, body);
         self.send_frames(frame, rest).await
     }
 
     async fn send_frames(&self, mut frame: EncodedResponse, mut rest: Option<Box<Response>>) -> bool {
         while self.answers.send(frame).await.is_ok() {
             let Some(body) = rest else { return true };
-            (frame, rest) = encode_response(self.id, &self.encoding, *body);
+            (frame, rest) = encode_response(self.id, self.encoding, *body);
         }
         false
     }
@@ -262,12 +267,12 @@ impl Reply {
 /// Encodes the first frame of a response, and returns it with the rest of the response if that did not fit.
 fn encode_response(
     id: u64,
-    encoding: &ResponseEncoding,
+    encoding: ResponseEncoding,
     mut body: Response,
 ) -> (EncodedResponse, Option<Box<Response>>) {
-    let rest = cut(&mut body, encoding).map(Box::new);
+    let rest = cut(&mut body).map(Box::new);
     let is_committed = matches!(body, Response::Submitted(_));
-    let (kind, bytes) = encoding.encode(id, body);
+    let (kind, bytes) = encoding(id, body);
     if bytes.len() <= MAX_PAYLOAD {
         return ((kind, bytes), rest);
     }
@@ -278,7 +283,7 @@ fn encode_response(
     } else {
         Refusal::Unavailable("the answer is too long: ask for less at a time".to_owned())
     };
-    (encoding.encode(id, Response::Refused(refusal)), None)
+    (encoding(id, Response::Refused(refusal)), None)
 }
 
 async fn write_answers(mut queue: mpsc::Receiver<EncodedResponse>, mut writer: OwnedWriteHalf) -> io::Result<()> {

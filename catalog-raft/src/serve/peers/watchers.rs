@@ -5,11 +5,11 @@ use std::{io, time::Duration};
 use catalog_model::{
     encoding::{decode, encode},
     protocol::{WATCH, WATCH_FROM, WATCH_IDLE_MS, WatchFrame, WatchFrom, events_frame},
-    stock_events::{self, STOCK_LEVEL},
+    stock_events,
 };
 use catalog_net::{
     OwnedReadHalf, OwnedWriteHalf,
-    frame::{FrameReader, Hello, write_frame_unless_stalled},
+    frame::{FrameReader, write_frame_unless_stalled},
     next_tick,
 };
 
@@ -25,7 +25,6 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Serves a watcher until it closes the connection or falls behind the buffer, or the replica stops.
 pub(super) async fn serve(
     reads: &Reads,
-    hello: &Hello,
     mut reader: FrameReader<OwnedReadHalf>,
     mut writer: OwnedWriteHalf,
 ) -> io::Result<()> {
@@ -40,7 +39,6 @@ pub(super) async fn serve(
     let mut is_idle = true;
     // Whether the log is known to reach the requested position.
     let mut is_in_log = false;
-    let wants_stock = hello.program.as_ref().is_some_and(|program| program.newest_level >= STOCK_LEVEL);
     loop {
         let reached = *progress.borrow_and_update();
         is_in_log |= position <= reached;
@@ -59,11 +57,7 @@ pub(super) async fn serve(
             Err(Compacted { oldest }) => return write(&mut writer, &encode(&WatchFrame::Compacted { oldest })).await,
         };
         if upto > position || is_idle {
-            // Send stock events only from `STOCK_LEVEL` on. Below it, a cache might keep an older replica's incomplete
-            // stock response.
-            if wants_stock && reads.state().level() as u8 >= STOCK_LEVEL {
-                stock_events::append(&mut frame, &buffer.stock.between(position, upto), upto);
-            }
+            stock_events::append(&mut frame, &buffer.stock.between(position, upto), upto);
             write(&mut writer, &frame).await?;
             position = upto;
             is_idle = false;

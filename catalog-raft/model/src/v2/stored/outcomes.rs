@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use crate::{
-    self as stored, Buyer, FullOrder, Order, protocol,
-    v2::{Absence, Answer, HoldDetails, ItemDetails, OrderDetails, Outcome},
+    self as stored, Buyer, FullOrder, Order,
+    v2::{Absence, HoldDetails, ItemDetails, OrderDetails, Outcome},
 };
 
 /// Which of the two stored encodings of an order a caller expects.
@@ -14,19 +14,6 @@ pub enum OrderForm {
     Plain,
     /// The caller expects a [`FullOrder`], with buyer and returns.
     Full,
-}
-
-impl OrderForm {
-    /// The order type that the outcome of the v1 `action` must use.
-    pub fn of_action(action: &stored::Action) -> Self {
-        if matches!(action, stored::Action::PlaceOrder { .. }) { Self::Plain } else { Self::Full }
-    }
-
-    /// The order type that the result of a v1 read of `scope` must use.
-    pub fn of_scope(scope: &protocol::ReadScope) -> Self {
-        use protocol::ReadScope::{NewestOrders, Order, Orders};
-        if matches!(scope, Order(_) | Orders { .. } | NewestOrders { .. }) { Self::Plain } else { Self::Full }
-    }
 }
 
 impl From<Arc<Order>> for OrderDetails {
@@ -133,22 +120,5 @@ impl Outcome {
     /// Converts the outcome to its stored encoding. Returns `None` if the conversion would lose information.
     pub fn to_stored(&self) -> Option<stored::Outcome> {
         Some(self.clone().into_stored(OrderForm::Full)).filter(|stored| Self::from(stored.clone()) == *self)
-    }
-}
-
-impl From<stored::Answer> for Answer {
-    fn from(stored::Answer { version, outcome }: stored::Answer) -> Self {
-        Self { version, outcome: outcome.into() }
-    }
-}
-
-impl Answer {
-    /// Converts the answer to a v1 command to the frozen v1 type.
-    pub fn into_stored(self, form: OrderForm) -> stored::Answer {
-        let outcome = self.outcome.into_stored(form);
-        // A v1 `Order` shows no changes made after it was placed, so the answer gets the version at which it was
-        // placed.
-        let version = if let Stored::Placed(order) = &outcome { order.version } else { self.version };
-        stored::Answer { version, outcome }
     }
 }

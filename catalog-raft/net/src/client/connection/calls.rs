@@ -76,7 +76,7 @@ struct Waiting {
     has_advanced: bool,
     /// The answers received so far for the submitted commands.
     answers: Vec<Answer>,
-    /// The number of answers to collect before the response is complete; 0 if all answers arrive in one frame.
+    /// The number of answers to collect before the response is complete; 0 if the request submits no commands.
     expected_answers: usize,
 }
 

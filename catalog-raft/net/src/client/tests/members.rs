@@ -5,11 +5,11 @@ use catalog_model::protocol::{Member, Members};
 use super::*;
 
 /// The answers of a group with voters 1 and 4, led by 4. At first the client knows 1 and 2.
-fn said(id: NodeId, request: &Request, joined: (u64, String)) -> Reply {
+fn said(id: NodeId, request: &v2::Request, joined: (u64, String)) -> Reply {
     match request {
-        Request::Status => Reply::status_in(id, 5, Some(4), &[1, 4]),
-        Request::Members { of_leader: true } if id != 4 => refused(Refusal::NotLeader { leader: Some(4) }),
-        Request::Members { .. } => {
+        Control(Request::Status) => Reply::status_in(id, 5, Some(4), &[1, 4]),
+        Control(Request::Members { of_leader: true }) if id != 4 => refused(Refusal::NotLeader { leader: Some(4) }),
+        Control(Request::Members { .. }) => {
             let member = |id, address| Member { id, name: format!("catalog-{id}"), address, incarnation: 1 };
             Reply::one(Response::Members(Box::new(Members {
                 index: joined.0,
@@ -19,7 +19,7 @@ fn said(id: NodeId, request: &Request, joined: (u64, String)) -> Reply {
                 ..Members::default()
             })))
         }
-        Request::ChangeMembers { based_on: 9, .. } => Reply::one(Response::NotChanged("not now".to_owned())),
+        Control(Request::ChangeMembers { based_on: 9, .. }) => Reply::one(Response::NotChanged("not now".to_owned())),
         request => submitted(4, request),
     }
 }
@@ -45,7 +45,7 @@ async fn new_members_are_used_and_former_ones_are_not() {
     until(|| catalog.is_live(4) && catalog.client_address_of(4) == Some("client-4:80")).await;
     assert_eq!((catalog.name_of(4), catalog.name_of(2), catalog.is_live(2)), ("catalog-4", "catalog-2", false));
     assert_eq!(catalog.replicas().next().unwrap().address, one.address.to_string(), "the layout's way to it holds");
-    assert_eq!(catalog.submit(vec![order()], within(20.0)).await.unwrap().leader, 4);
+    assert_eq!(catalog.submit_v2(vec![order()], within(20.0)).await.unwrap().leader, 4);
     let before = asked.load(Ordering::SeqCst);
     tokio::time::sleep(Duration::from_millis(600)).await;
     assert_eq!(asked.load(Ordering::SeqCst), before, "two health checks were due");

@@ -40,14 +40,14 @@ async fn narrow_client(replica: SocketAddr) -> CatalogClient {
 #[tokio::test]
 async fn a_response_is_awaited_while_its_bytes_arrive() {
     let replica = FakeReplica::start(1, |request| match request {
-        Request::Status => Reply::status(1, 1, None),
+        Control(Request::Status) => Reply::status(1, 1, None),
         _ => Reply::one(items(0, 2000, true)),
     })
     .await;
     let catalog = narrow_client(replica.address).await;
-    let all = ReadScope::Items { topic: None, words: None, after: None, limit: None };
+    let all = ReadScope::Items(v2::ItemQuery::default());
     let (whole, in_parts) = tokio::join!(
-        catalog.read(None, &all, ReadAt::Local, within(30.0)),
+        catalog.read_v2(None, &all, ReadAt::Local, within(30.0)),
         catalog.read_parts(None, &all, ReadAt::Local, within(30.0))
     );
     assert_eq!(whole.unwrap(), in_parts.unwrap().0);

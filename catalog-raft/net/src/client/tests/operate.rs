@@ -5,11 +5,11 @@ use catalog_model::protocol::SnapshotAsked;
 use super::*;
 
 /// What replica `id` answers while the one in `leads` leads.
-fn said(id: NodeId, request: &Request, leads: &AtomicU64) -> Reply {
+fn said(id: NodeId, request: &v2::Request, leads: &AtomicU64) -> Reply {
     let leader = leads.load(Ordering::SeqCst);
     match request {
-        Request::Status => Reply::status(id, 1, Some(leader)),
-        Request::ReadIndex { .. } if id == leader => Reply::one(Response::ReadIndex(7)),
+        Control(Request::Status) => Reply::status(id, 1, Some(leader)),
+        Control(Request::ReadIndex { .. }) if id == leader => Reply::one(Response::ReadIndex(7)),
         _ => refused(Refusal::NotLeader { leader: Some(leader) }),
     }
 }
@@ -18,12 +18,12 @@ fn said(id: NodeId, request: &Request, leads: &AtomicU64) -> Reply {
 async fn the_named_replica_is_asked_for_a_snapshot() {
     let one = FakeReplica::start(1, |_| Reply::Silence).await;
     let two = FakeReplica::start(2, |request| match request {
-        Request::Snapshot => Reply::one(Response::SnapshotAsked(SnapshotAsked { snapshot: 3, applied: 9 })),
+        Control(Request::Snapshot) => Reply::one(Response::SnapshotAsked(SnapshotAsked { snapshot: 3, applied: 9 })),
         _ => Reply::status(2, 1, None),
     })
     .await;
     let three = FakeReplica::start(3, |request| match request {
-        Request::Snapshot => refused(Refusal::Unavailable("its disk is full".to_owned())),
+        Control(Request::Snapshot) => refused(Refusal::Unavailable("its disk is full".to_owned())),
         _ => Reply::Close,
     })
     .await;
@@ -42,11 +42,11 @@ async fn the_leader_hands_over_or_says_why_not() {
     let (of_one, of_two) = (leads.clone(), leads.clone());
     let one = FakeReplica::start(1, move |request| said(1, &request, &of_one)).await;
     let two = FakeReplica::start(2, move |request| match request {
-        Request::TransferLeader { to: Some(1) } => {
+        Control(Request::TransferLeader { to: Some(1) }) => {
             of_two.store(1, Ordering::SeqCst);
             Reply::one(Response::Transferred(1))
         }
-        Request::TransferLeader { .. } => Reply::one(Response::NotTransferred("not to that one".to_owned())),
+        Control(Request::TransferLeader { .. }) => Reply::one(Response::NotTransferred("not to that one".to_owned())),
         request => said(2, &request, &of_two),
     })
     .await;
@@ -58,25 +58,13 @@ async fn the_leader_hands_over_or_says_why_not() {
 }
 
 #[tokio::test]
-async fn another_leader_than_the_named_one_is_no_success() {
-    let leads = AtomicU64::new(1);
-    let released = FakeReplica::start(1, move |request: Request| match request {
-        Request::TransferLeader { .. } => Reply::one(Response::Transferred(3)),
-        request => said(1, &request, &leads),
-    })
-    .await;
-    let result = CatalogClient::new(options(&[&released])).transfer_leader(Some(2), within(20.0)).await;
-    assert!(result.unwrap().unwrap_err().contains("replica 3 was elected instead"));
-}
-
-#[tokio::test]
 async fn a_leader_that_hands_over_without_answering_is_asked_only_once() {
     let leads = Arc::new(AtomicU64::new(1));
     let asked = Arc::new(AtomicU64::new(0));
     let replica = |id: NodeId| {
         let (leads, asked) = (leads.clone(), asked.clone());
-        move |request: Request| match request {
-            Request::TransferLeader { .. } => {
+        move |request: v2::Request| match request {
+            Control(Request::TransferLeader { .. }) => {
                 asked.fetch_add(1, Ordering::SeqCst);
                 leads.store(3 - id, Ordering::SeqCst);
                 Reply::Close
@@ -94,8 +82,8 @@ async fn a_leader_that_hands_over_without_answering_is_asked_only_once() {
 #[tokio::test]
 async fn without_a_leader_a_transfer_is_refused() {
     let one = FakeReplica::start(1, |request| match request {
-        Request::TransferLeader { .. } => panic!("it does not lead"),
-        Request::Status => Reply::status(1, 1, None),
+        Control(Request::TransferLeader { .. }) => panic!("it does not lead"),
+        Control(Request::Status) => Reply::status(1, 1, None),
         _ => refused(Refusal::NotLeader { leader: None }),
     })
     .await;
