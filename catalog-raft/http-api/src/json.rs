@@ -1,7 +1,7 @@
 //! The JSON documents of `/v1`. Servers and catalogctl share them, and the OpenAPI schemas are derived from them.
 //!
-//! Doc comments here are the descriptions in `/openapi.json`. A response field that older servers do not send is an
-//! `Option`, so that a client can read both during an upgrade.
+//! Doc comments here are the descriptions in `/openapi.json`. A response field that the previous release does not send
+//! is an `Option`, so that a client can read both during an upgrade.
 
 #![warn(missing_docs)]
 

@@ -1,7 +1,6 @@
 //! Stock events: changes of stock that no [`Event`](crate::Event) shows, such as a shipment. Only caches need them.
 //!
-//! They are appended to the payload of a [`WatchFrame::Events`], and cover the same revisions. If a frame has no
-//! list of stock events, the stock of any item may have changed.
+//! They are appended to the payload of a [`WatchFrame::Events`], and cover the same revisions.
 
 use std::io;
 
@@ -42,13 +41,14 @@ pub fn append(frame: &mut Vec<u8>, events: &[StockEvent], upto: Revision) {
     }
 }
 
-/// Decodes a watch frame, and the list of stock events that may follow it.
+/// Decodes a watch frame, and the stock events that follow its changes.
 ///
 /// # Errors
 /// `InvalidData` if the payload is malformed.
-pub fn decode_frame(payload: &[u8]) -> io::Result<(WatchFrame, Option<Vec<StockEvent>>)> {
+pub fn decode_frame(payload: &[u8]) -> io::Result<(WatchFrame, Vec<StockEvent>)> {
     let (frame, rest) = decode_first(payload)?;
-    Ok((frame, if rest.is_empty() { None } else { Some(decode(rest)?) }))
+    let stock = if matches!(frame, WatchFrame::Events { .. }) { decode(rest)? } else { Vec::new() };
+    Ok((frame, stock))
 }
 
 #[cfg(test)]

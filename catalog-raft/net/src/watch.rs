@@ -115,7 +115,7 @@ struct OpenStream {
     timed_out_once: bool,
     has_delivered: bool,
     /// The stock events of the last frame.
-    stock: Option<Vec<StockEvent>>,
+    stock: Vec<StockEvent>,
 }
 
 impl Watch {
@@ -137,11 +137,11 @@ impl Watch {
         }
     }
 
-    /// The stock events of the [`Update::Events`] that was just returned. `None` if the replica does not report them.
+    /// The stock events of the [`Update::Events`] that was just returned.
     #[doc(hidden)]
-    pub fn stock_events(&self) -> Option<&[StockEvent]> {
-        let Stream::Open(_, open) = &self.stream else { return None };
-        open.stock.as_deref()
+    pub fn stock_events(&self) -> &[StockEvent] {
+        let Stream::Open(_, open) = &self.stream else { return &[] };
+        &open.stock
     }
 
     /// The revision up to which all changes were delivered.
@@ -312,7 +312,7 @@ impl OpenStream {
             silent_at,
             timed_out_once: false,
             has_delivered: false,
-            stock: None,
+            stock: Vec::new(),
         })
     }
 

@@ -116,7 +116,7 @@ fn cached_response(
     options: ReadOptions,
     deadline: Instant,
 ) -> Option<BoxFuture<'_, Handled>> {
-    if key.depends_on_stock() && !front.state().follows_stock() {
+    if key.depends_on_stock() && !front.state().has_cache() {
         return None;
     }
     Some(Box::pin(async move {

@@ -75,7 +75,6 @@ async fn has_any(front: &Front, min_revision: u64, filter: fn(&mut ItemQuery)) -
     let options = ReadOptions { linearizable: false, min_revision };
     match front.read(ReadScope::Items(query), options, front.deadline()).await?.data {
         Data::Items { items, .. } => Ok(!items.is_empty()),
-        Data::UpgradeRequired => Ok(false),
         _ => Err(Refused::unexpected_data()),
     }
 }

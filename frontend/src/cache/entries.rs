@@ -197,15 +197,9 @@ impl<V: Clone> Cache<V> {
         self.applied = self.applied.max(upto);
     }
 
-    /// Applies the stock events up to `upto`. `None` means that the events are unknown, which invalidates all cached
-    /// stock. Call this before [`Cache::apply`].
-    pub fn apply_stock(&mut self, events: Option<&[StockEvent]>, upto: Revision) {
-        self.stock.apply(events, upto, &mut self.tombstones);
-    }
-
-    /// Whether the stream of changes includes stock events, without which stock cannot be cached.
-    pub fn follows_stock(&self) -> bool {
-        self.stock.are_reported
+    /// Applies the stock events of a message of the stream of changes. Call this before [`Cache::apply`].
+    pub fn apply_stock(&mut self, events: &[StockEvent]) {
+        self.stock.apply(events, &mut self.tombstones);
     }
 
     /// Stops serving cached stock until the changes up to `revision` have been applied.

@@ -93,7 +93,7 @@ async fn follow(catalog: CatalogClient, state: &State, broadcast: &Broadcast, fr
                 tracing::info!(position = watch.position(), "following changes from {}", catalog.name_of(replica));
             }
             Update::Events { upto, events, .. } => {
-                state.apply_stock(watch.stock_events(), upto);
+                state.apply_stock(watch.stock_events());
                 let dropped = state.apply(&events, upto);
                 broadcast.publish(&events, upto);
                 log.add(dropped, upto);

@@ -120,11 +120,6 @@ impl State {
         self.cache.is_some()
     }
 
-    /// Whether responses with stock can be cached.
-    pub fn follows_stock(&self) -> bool {
-        self.cache().is_some_and(|cache| cache.follows_stock())
-    }
-
     pub fn coherence(&self) -> &Coherence {
         &self.coherence
     }
@@ -282,9 +277,9 @@ impl State {
 
     /// Applies the stock events of a message of the stream of changes. Call this before [`State::apply`] for the same
     /// message.
-    pub fn apply_stock(&self, events: Option<&[StockEvent]>, upto: Revision) {
+    pub fn apply_stock(&self, events: &[StockEvent]) {
         if let Some(mut cache) = self.cache() {
-            cache.apply_stock(events, upto);
+            cache.apply_stock(events);
         }
     }
 

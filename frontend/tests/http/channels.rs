@@ -4,7 +4,6 @@ use catalog_model::{
     encoding::encode,
     v2::{Action, ChannelLine, ChannelReport, channel_order_id},
 };
-use catalog_rules::Level;
 use serde_json::{Value, json};
 
 use crate::{
@@ -165,35 +164,6 @@ async fn a_malformed_report_is_refused_with_its_cause() {
         assert!(refused.body.contains(cause), "{refused:?}");
     }
     shop.play("GET /v1/channels/etsy/orders/1 => 404\nGET /v1/items/3/stock => 200 {\"available\": 5}").await;
-}
-
-#[tokio::test]
-async fn a_report_waits_for_the_upgrade() {
-    let shop = Described::open("").await;
-    shop.frontend.catalog.with(|state| state.reset(Level::Eight, vec![book(3, "x", 5)]));
-    shop.play(
-        r#"PUT /v1/channels/etsy/orders/1 {"version": 1, "lines": []} => 409 {"type": "/problems/upgrade-required"}"#,
-    )
-    .await;
-}
-
-#[tokio::test]
-async fn only_the_new_fields_of_a_report_wait_for_level_ten() {
-    let shop = Described::open("").await;
-    shop.frontend.catalog.with(|state| state.reset(Level::Nine, vec![book(3, "x", 5)]));
-    let line = json!({"item_number": 3, "quantity": 1, "shipped": 0});
-    let report = |line: Value| json!({"version": 1, "lines": [line]});
-    let request = "PUT /v1/channels/etsy/orders/1";
-    for body in [
-        with(report(line.clone()), "discount", json!(1)),
-        report(with(line.clone(), "id", json!("a"))),
-        report(with(line.clone(), "total", json!(1))),
-        report(with(line.clone(), "location", json!("main"))),
-        report(with(line.clone(), "quantity", json!(-1))),
-    ] {
-        shop.expect(request, body, 409, json!({"type": "/problems/upgrade-required"})).await;
-    }
-    shop.expect(request, report(line), 200, json!({"total": 50})).await;
 }
 
 #[tokio::test]

@@ -41,14 +41,13 @@ use tokio::{
 #[derive(Debug)]
 pub struct CatalogState {
     pub store: MemoryStore,
-    level: Level,
     pub revision: Revision,
     /// The time of new log entries.
     pub time_ms: u64,
     events: Vec<Event>,
     stock_events: Vec<StockEvent>,
-    /// Replicas of 1.3.0 do not.
-    pub sends_stock: bool,
+    /// Whether every read needs a higher feature level than the store has.
+    pub lacks_reads: bool,
     /// A write that is applied after the next read has selected its items, and whose revision that read then names.
     pub write_during_read: Option<Action>,
     /// While this is true, reads wait. They are answered from the state at which they arrived.
@@ -77,12 +76,11 @@ impl FakeCatalog {
     pub async fn start(items: Vec<Item>) -> (Self, String, String) {
         let mut state = CatalogState {
             store: MemoryStore::new(),
-            level: Level::NEWEST,
             revision: 0,
             time_ms: 0,
             events: Vec::new(),
             stock_events: Vec::new(),
-            sends_stock: true,
+            lacks_reads: false,
             write_during_read: None,
             hold_reads: false,
             stream: true,
@@ -259,7 +257,6 @@ impl CatalogState {
         let row = |item: Item| NewItem::new(Some(item.item_number), item.title, item.topic, item.cost, item.quantity);
         let load = command(Action::LoadItems { items: items.into_iter().map(row).collect() });
         self.store = MemoryStore::at_level(level);
-        self.level = level;
         for commands in [vec![], vec![load], vec![], vec![], vec![]] {
             self.apply(commands);
         }
@@ -276,9 +273,7 @@ impl CatalogState {
     }
 
     /// Applies one log entry. At time 0, its commands are numbered from 0.
-    fn apply(&mut self, mut commands: Vec<Command>) -> Vec<Answer> {
-        // A leader does this before it proposes them.
-        commands.iter_mut().for_each(|command| command.action.drop_hints_above(self.level as u8));
+    fn apply(&mut self, commands: Vec<Command>) -> Vec<Answer> {
         for command in commands.iter().filter(|command| !matches!(command.action, Action::ReportWebhook(_))) {
             self.last_action = Some(command.action.clone());
         }
@@ -315,9 +310,7 @@ impl CatalogState {
 
     fn payload_of(&self, frame: &WatchFrame) -> Vec<u8> {
         let mut payload = encode(frame);
-        if let WatchFrame::Events { prev, upto, .. } = *frame
-            && self.sends_stock
-        {
+        if let WatchFrame::Events { prev, upto, .. } = *frame {
             let events = self.stock_events.iter().filter(|event| event.revision > prev && event.revision <= upto);
             stock_events::append(&mut payload, &Vec::from_iter(events.cloned()), upto);
         }
@@ -325,7 +318,7 @@ impl CatalogState {
     }
 
     fn read(&mut self, view: &ReadScope) -> Vec<Response> {
-        let data = self.store.read(view);
+        let data = if self.lacks_reads { Data::UpgradeRequired } else { self.store.read(view) };
         if let Some(action) = self.write_during_read.take() {
             self.apply(vec![command(action)]);
         }

@@ -1,6 +1,5 @@
 //! The journal as a stream.
 
-use catalog_rules::Level;
 use frontend::front::MAX_JOURNAL_STREAMS;
 use reqwest::{Method, RequestBuilder};
 
@@ -53,7 +52,7 @@ async fn a_stream_that_can_never_start_is_refused() {
     for query in ["order=newest", "kind=hold", "kind=", "item=0", "after=4"] {
         described.send(400, Method::GET, JOURNAL, follow(frontend, query)).await;
     }
-    frontend.catalog.with(|state| state.reset(Level::Five, vec![book(1, "x", 1)]));
+    frontend.catalog.with(|state| state.lacks_reads = true);
     described.send(409, Method::GET, JOURNAL, follow(frontend, "")).await;
 }
 

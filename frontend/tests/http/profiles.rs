@@ -2,7 +2,6 @@
 //! document.
 
 use catalog_model::v2::Data;
-use catalog_rules::Level;
 use frontend::cache::{entries::CacheKey, response::view_of};
 use serde_json::{Value, json};
 
@@ -181,24 +180,6 @@ async fn the_shop_has_a_name_and_a_currency_and_no_cost_is_converted() {
         shop.expect(change, json!({"name": null, "currency": null}), 200, NONE).await.body,
         r#"{"former_currencies":{"EUR":2,"JPY":0,"KWD":3}}"#
     );
-}
-
-#[tokio::test]
-async fn before_an_upgrade_is_finished_reads_work_and_writes_ask_for_it() {
-    let shop = Described::open("").await;
-    shop.frontend.catalog.with(|state| state.reset(Level::Five, vec![book(1, "x", 5)]));
-    assert_eq!(shop.frontend.get("/v1/shop").await.body, "{}");
-    assert!(shop.listed("sku=A").await.is_empty());
-    let lines = json!({"lines": [{"sku": "A", "quantity": 1}]});
-    for (request, body) in [
-        ("PATCH /v1/shop", json!({"currency": "EUR"})),
-        ("PATCH /v1/items/1", json!({"sku": "A"})),
-        (BATCH, json!({"items": [{"item_number": 1, "cost": 1}], "existing": "update"})),
-        ("POST /v1/orders", lines.clone()),
-        ("POST /v1/orders/o/returns", lines),
-    ] {
-        shop.expect(request, body, 409, json!({"type": "/problems/upgrade-required"})).await;
-    }
 }
 
 #[tokio::test]

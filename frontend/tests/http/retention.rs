@@ -1,7 +1,5 @@
 //! Erasure by age and holds by token: the confirmation, bad input, and a store that lacks them.
 
-use catalog_rules::Level;
-
 use crate::{described::Described, script::play, test_frontend::book};
 
 #[tokio::test]
@@ -49,21 +47,4 @@ async fn bad_days_names_and_cursors_are_refused() {
         "#,
     )
     .await;
-}
-
-#[tokio::test]
-async fn erasure_by_age_and_holds_by_token_wait_for_the_upgrade() {
-    let shop = Described::open("").await;
-    shop.frontend.catalog.with(|state| state.reset(Level::Nine, vec![book(3, "x", 5)]));
-    shop.play(r#"POST /v1/holds {"lines": [{"item_number": 3, "quantity": 1}]} => 201"#).await;
-    // No hold names its token yet, and the filter must not be dropped.
-    shop.play(r#"GET /v1/holds?by=till => 200 {"holds": []}"#).await;
-    for request in [
-        r#"PATCH /v1/shop {"erase_after_days": 30}"#,
-        r#"PATCH /v1/shop {"erase_after_days": 30, "confirm_erasure": true}"#,
-        r#"POST /v1/holds:release {"by": "till"}"#,
-        "GET /v1/retention/30/preview",
-    ] {
-        shop.play(&format!(r#"{request} => 409 {{"type": "/problems/upgrade-required"}}"#)).await;
-    }
 }

@@ -13,7 +13,12 @@ use crate::{
 /// Plays `script` in a shop with shipments, whose item 1 is A, with no units, and whose item 3 is B, with 5. Both cost
 /// 50.
 pub async fn play(script: &str) -> Described {
-    let shop = Described::open("").await;
+    play_with("", script).await
+}
+
+/// Like [`play`], with `settings` as lines of the layout.
+pub async fn play_with(settings: &str, script: &str) -> Described {
+    let shop = Described::open(settings).await;
     let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_millis();
     shop.frontend.catalog.with(|state| state.time_ms = now_ms.try_into().unwrap());
     shop.play(

@@ -4,6 +4,7 @@ use std::{fs, panic::AssertUnwindSafe, path::Path};
 
 use catalog_rules::Level;
 use futures::FutureExt;
+use serde_json::json;
 
 use crate::{described::Described, script::play, test_frontend::book};
 
@@ -32,38 +33,9 @@ async fn every_script_gets_its_responses() {
     assert!(failed.is_empty(), "{failed:#?}");
 }
 
+/// `missing` at level 10 stands for a field that the next level adds.
 #[tokio::test]
-async fn baskets_refunds_and_kits_wait_for_the_upgrade_and_the_rest_does_not() {
-    let shop = Described::open("").await;
-    shop.frontend.catalog.with(|state| state.reset(Level::Nine, vec![book(3, "x", 5)]));
-    shop.play(
-        r#"
-        POST /v1/orders o {"lines": [{"item_number": 3, "quantity": 2, "unit_cost": 9}]} => 201 {"basket": null}
-        POST /v1/orders/o/returns {"lines": [{"item_number": 3, "quantity": 1}]} => 200 {"returned_total": 9}
-        POST /v1/webhooks {"url": "https://erp.example/hook", "types": ["*", "order.*"]} => 201
-        GET /v1/journal?kind=return,refund => 200 {"entries": [{"kind": "return"}]}
-        PATCH /v1/shop {"shipments": true} => 200
-        PUT /v1/items/3/stock {"on_shelf": 9} => 200
-        GET /v1/journal?kind=count => 200 {"entries": [{"lines": [{"quantity": 9, "on_shelf": null}]}]}
-        "#,
-    )
-    .await;
-    for request in [
-        r#"POST /v1/orders {"lines": [{"item_number": 3, "quantity": 1, "id": "a"}]}"#,
-        r#"POST /v1/holds {"lines": [{"item_number": 3, "quantity": 1}], "discount": 1}"#,
-        r#"POST /v1/orders/o/returns {"lines": [{"line": "1", "quantity": 1}]}"#,
-        r#"POST /v1/orders/o/refunds {"amount": 1}"#,
-        r#"POST /v1/orders/o/shipments {"if_shipped": 0}"#,
-        r#"POST /v1/items:batch {"existing": "update", "items": [{"item_number": 3, "if_unchanged": {"cost": 1}}]}"#,
-        r#"POST /v1/items {"title": "Pack", "topic": "x", "cost": 1, "parts": [{"item_number": 3, "quantity": 2}]}"#,
-        r#"POST /v1/webhooks {"url": "https://erp.example/hook", "types": ["order.refunded"]}"#,
-    ] {
-        shop.play(&format!(r#"{request} => 409 {{"type": "/problems/upgrade-required"}}"#)).await;
-    }
-}
-
-#[tokio::test]
-async fn missing_waits_for_the_upgrade_and_its_key_stays_free() {
+async fn a_new_field_waits_for_the_upgrade_and_its_key_stays_free() {
     let shop = Described::open("").await;
     shop.frontend.catalog.with(|state| state.reset(Level::Ten, vec![book(3, "x", 5)]));
     shop.play(
@@ -72,10 +44,12 @@ async fn missing_waits_for_the_upgrade_and_its_key_stays_free() {
         POST /v1/orders o {"lines": [{"item_number": 3, "quantity": 2}]} => 201
         POST /v1/orders/o/returns r {"restock": false, "missing": true} => 409 {"type": "/problems/upgrade-required"}
         POST /v1/orders/o/returns r {"restock": false} => 200 {"state": "returned"}
-        GET /v1/journal?kind=return => 200 {"entries": [{"lines": [{"shelves": null}]}]}
         "#,
     )
     .await;
+    let request = "POST /v1/orders/o/returns s";
+    let refused = shop.expect(request, json!({"restock": false, "missing": true}), 409, json!({})).await;
+    assert!(refused.body.contains("catalogctl upgrade finish"), "{refused:?}");
 }
 
 #[tokio::test]

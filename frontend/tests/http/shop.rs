@@ -1,7 +1,6 @@
 //! Stock counts, order states and what became of holds, on the real rules. Each response must match the OpenAPI
 //! document.
 
-use catalog_rules::Level;
 use serde_json::{Value, json};
 
 use crate::{
@@ -196,22 +195,6 @@ async fn ending_a_hold_invalidates_its_other_items_even_if_changes_do_not_arrive
         shop.expect(request, body, status, NONE).await;
         shop.expect("GET /v1/items/1", NONE, 200, json!({"quantity": 100})).await;
     }
-}
-
-#[tokio::test]
-async fn new_commands_wait_for_the_upgrade() {
-    let shop = Described::open("").await;
-    shop.frontend.catalog.with(|state| state.reset(Level::Five, vec![book(3, "y", 5)]));
-    for (request, body) in [
-        ("PUT /v1/items/3/stock k", json!({"on_hand": 1})),
-        ("DELETE /v1/items/3?end_holds=true k", NONE),
-        ("POST /v1/holds k", with(units(1), "grace_seconds", 0)),
-        ("POST /v1/orders/k/cancel", json!({"unless_bought": true})),
-    ] {
-        let reply = shop.expect(request, body, 409, json!({"type": "/problems/upgrade-required"})).await;
-        assert!(reply.body.contains("catalogctl upgrade finish"), "{reply:?}");
-    }
-    shop.expect("POST /v1/holds k", units(5), 201, NONE).await;
 }
 
 /// Proxies add a key to every request, and repeat it with that key.

@@ -6,7 +6,7 @@ use serde_json::Value;
 use crate::{
     described::value,
     fake_catalog::eventually,
-    script::play,
+    script::{play, play_with},
     test_frontend::{Reply, TestFrontend},
 };
 
@@ -42,11 +42,6 @@ async fn warm(frontend: &TestFrontend, path: &str) {
     eventually(path, async || frontend.get(path).await.is_hit()).await;
 }
 
-async fn stop_stock_events(frontend: &TestFrontend) {
-    frontend.catalog.with(|state| state.sends_stock = false);
-    eventually("stock bypasses the cache", async || frontend.get(STOCK).await.source.ends_with("bypass")).await;
-}
-
 /// While the stream is cut, the first response of a replica ends all hits. So each path is looked up before that.
 async fn read_at_once(frontend: &TestFrontend) -> Vec<Reply> {
     frontend.catalog.with(|state| {
@@ -70,12 +65,11 @@ fn content(reply: &Reply) -> (u16, Value) {
     (reply.status, body)
 }
 
-/// One front end takes each write while its stream is cut, one learns of it only from its stream, and one caches no
-/// stock.
+/// One front end takes each write while its stream is cut, one learns of it only from its stream, and one has no
+/// cache.
 #[tokio::test]
 async fn cached_stock_equals_uncached_stock_after_each_kind_of_change() {
-    let (writer, follower, uncached) = tokio::join!(play(KIT), play(KIT), play(KIT));
-    stop_stock_events(&uncached.frontend).await;
+    let (writer, follower, uncached) = tokio::join!(play(KIT), play(KIT), play_with("cache = false", KIT));
     for step in STEPS.lines() {
         for path in PATHS {
             tokio::join!(warm(&writer.frontend, path), warm(&follower.frontend, path));
@@ -111,21 +105,6 @@ async fn stock_stays_cached_while_other_items_sell_and_ship() {
         let reply = shop.frontend.get(path).await;
         assert!(reply.is_hit() && reply.revision == revision, "{path}: {reply:?}");
     }
-}
-
-#[tokio::test]
-async fn no_stock_survives_a_stream_without_stock_events() {
-    let shop = play(r#"POST /v1/orders ada {"lines": [{"sku": "B", "quantity": 1}]} => 201"#).await;
-    let frontend = &shop.frontend;
-    warm(frontend, STOCK).await;
-    stop_stock_events(frontend).await;
-    let other = play(r#"POST /v1/orders ada {"lines": [{"sku": "B", "quantity": 1}]} => 201"#).await;
-    other.play("POST /v1/orders/ada/shipments => 200").await;
-    frontend.catalog.repeat_last_entry_of(&other.frontend.catalog);
-    frontend.caught_up().await;
-    frontend.catalog.with(|state| state.sends_stock = true);
-    warm(frontend, STOCK).await;
-    assert_eq!(value(&frontend.get(STOCK).await.body)["committed"], 0);
 }
 
 #[tokio::test]

@@ -107,7 +107,6 @@ impl Call {
         for (index, (name, _)) in self.query.iter().enumerate() {
             if !known.contains(name) {
                 let known = if known.is_empty() { "none".to_owned() } else { known.join(", ") };
-                // Released versions of catalogctl recognise this refusal by its first words.
                 return Err(bad_request(format!("there is no argument {name:?} here; known are: {known}")));
             }
             let may_repeat = server == Server::Replica || ["sku", "product", "column"].contains(&name.as_str());
@@ -131,7 +130,7 @@ impl Call {
             }
             _ if !self.lacks.price || !action.sets_prices() => return Ok(()),
             _ if has_total_or_discount(action) => ("a total or a discount needs a token that may price", "price"),
-            // Released programs expect this refusal to name `edit`.
+            // `docs/security.md` promises that this refusal names `edit`.
             _ => ("a line with unit_cost needs a token that may edit, or the right price", "edit"),
         };
         let refuse = |refusal: &refusals::Refusal| {

@@ -45,23 +45,15 @@ async fn get(call: Call) -> Handled {
     if let Some(cached) = call.backend.cached_stock(&name, options, call.deadline()) {
         return cached.await;
     }
-    let read = |scope| call.backend.read(scope, options, call.deadline());
     let mut query = name.query();
     query.with_stock = true;
     query.without_profiles = true;
-    let Read { data: Data::Items { mut items, .. }, mut origin } = read(ReadScope::Items(query)).await? else {
+    let read = call.backend.read(ReadScope::Items(query), options, call.deadline()).await?;
+    let Read { data: Data::Items { mut items, .. }, origin } = read else {
         return Err(Refused::unexpected_data());
     };
-    let (mut stock, warehouse, sellable) =
+    let (stock, warehouse, sellable) =
         items.pop().map(|item| (item.stock, item.warehouse, item.sellable)).unwrap_or_default();
-    // A replica below feature level 6 omits the stock from item lists, so read the stock separately.
-    if let (None, ItemName::Number(number)) = (stock, &name) {
-        let Read { data: Data::Stock(found), origin: later } = read(ReadScope::Stock(*number)).await? else {
-            return Err(Refused::unexpected_data());
-        };
-        stock = found;
-        origin = later;
-    }
     let document =
         stock.map(|stock| Stock { sellable, ..Stock::new(stock, &warehouse.unwrap_or_default(), origin.revision) });
     Ok(call.read_response(origin, document.as_ref().map(ok).ok_or_else(|| name.unknown())))

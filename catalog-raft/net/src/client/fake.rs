@@ -7,6 +7,7 @@ use catalog_model::{
     encoding::{decode, encode},
     levels::NEWEST_LEVEL,
     protocol::{self, Envelope, Status, WATCH, WatchFrame, WatchFrom},
+    stock_events,
     v2::{Request, Response},
     wire::encode_response,
 };
@@ -144,7 +145,11 @@ async fn serve(id: NodeId, stream: TcpStream, on_request: OnRequest, on_watch: O
         let from = decode(&reader.next().await?.unwrap().payload)?;
         let script = on_watch(from);
         for frame in script.frames {
-            write_frame(&mut writer, WATCH, &encode(&frame)).await?;
+            let mut payload = encode(&frame);
+            if let WatchFrame::Events { upto, .. } = frame {
+                stock_events::append(&mut payload, &[], upto);
+            }
+            write_frame(&mut writer, WATCH, &payload).await?;
         }
         return if script.close { Ok(()) } else { until_closed(reader).await };
     }

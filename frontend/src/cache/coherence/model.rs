@@ -138,7 +138,6 @@ impl World {
     fn new(tombstones: usize) -> Self {
         let first = State { topic: 0, named: 1 };
         let mut cache = Cache::new(Bounds { entries: 8, weight: 1000, tombstones }, 1);
-        cache.apply_stock(Some(&[]), 1);
         Self {
             now: 100,
             step: 0,
@@ -282,7 +281,7 @@ impl World {
     fn deliver(&mut self) {
         let Some(event) = self.events.get(self.delivered).filter(|_| self.live) else { return };
         let stock_event = self.switches.get(&event.revision).copied().map(StockEvent::of_all);
-        self.cache.apply_stock(Some(stock_event.as_slice()), event.revision);
+        self.cache.apply_stock(stock_event.as_slice());
         self.cache.apply(std::slice::from_ref(event), event.revision);
         self.coherence.advance(event.revision);
         self.delivered += 1;

@@ -8,8 +8,6 @@ use super::tombstones::{Tag, Tombstones};
 
 #[derive(Debug, Default)]
 pub(super) struct StockChanges {
-    /// Whether the last message of the stream of changes included a list of stock events.
-    pub are_reported: bool,
     /// Cached stock is not served until the changes up to this revision have been applied.
     pub hidden_until: Revision,
     /// The last revision that may have changed the stock of every item.
@@ -19,9 +17,8 @@ pub(super) struct StockChanges {
 }
 
 impl StockChanges {
-    pub fn apply(&mut self, events: Option<&[StockEvent]>, upto: Revision, tombstones: &mut Tombstones) {
-        self.are_reported = events.is_some();
-        for StockEvent { revision, items } in events.unwrap_or(&[StockEvent::of_all(upto)]) {
+    pub fn apply(&mut self, events: &[StockEvent], tombstones: &mut Tombstones) {
+        for StockEvent { revision, items } in events {
             self.of_any = self.of_any.max(*revision);
             match items {
                 Some(items) => items.iter().for_each(|item| tombstones.note(Tag::Stock(*item), *revision)),
@@ -31,7 +28,7 @@ impl StockChanges {
     }
 
     pub fn may_be_served(&self, applied: Revision) -> bool {
-        self.are_reported && applied >= self.hidden_until
+        applied >= self.hidden_until
     }
 
     /// An upper bound for the revision of the last stock event for one of `items`, or for any item if `items` is

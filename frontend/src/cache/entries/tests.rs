@@ -171,11 +171,10 @@ fn a_list_that_is_filtered_by_stock_follows_stock_events() {
     let query = Arc::new(query);
     for key in [CacheKey::Page(query.clone()), CacheKey::Skus(query)] {
         let mut cache = Cache::new(ROOMY, 5);
-        cache.apply_stock(Some(&[]), 5);
         assert!(cache.fill(key.clone(), 5, 1, ()));
         assert!(cache.fill(page(Some("x"), 0), 5, 1, ()));
         assert_eq!(cache.get(&key), Some(()));
-        cache.apply_stock(Some(&[StockEvent::of_all(6)]), 6);
+        cache.apply_stock(&[StockEvent::of_all(6)]);
         cache.apply(&[], 6);
         assert_eq!(cache.get(&key), None);
         assert!(!cache.fill(key.clone(), 5, 1, ()), "read before the event");

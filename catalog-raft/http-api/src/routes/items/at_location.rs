@@ -21,7 +21,7 @@ pub(super) async fn narrow(call: &Call, query: &mut ItemQuery, code: &str) -> Re
     if !read_locations(call).await?.0.iter().any(|location| location.code == code) {
         return Err(no_such_location(&code).into());
     }
-    // Set `location` only if a filter needs it, so that replicas of release 1.1.0 can answer the other queries.
+    // Only the filters by stock depend on the location.
     query.location =
         (query.max_quantity.is_some() || query.in_stock || query.owed || query.promised).then(|| code.clone());
     Ok(code)
