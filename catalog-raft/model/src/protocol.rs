@@ -251,7 +251,7 @@ pub const WATCH_IDLE_MS: u64 = 100;
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Change;
+    use crate::{Change, Version};
 
     #[test]
     fn encoded_events_give_the_same_frame() {

@@ -10,7 +10,6 @@ use crate::{
     described::Described,
     script::play,
     shop::{NONE, with},
-    test_frontend::book,
 };
 
 #[tokio::test]

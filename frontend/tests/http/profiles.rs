@@ -8,7 +8,6 @@ use serde_json::{Value, json};
 use crate::{
     described::{Described, value},
     shop::NONE,
-    test_frontend::book,
 };
 
 const BATCH: &str = "POST /v1/items:batch";

@@ -1,6 +1,6 @@
 //! Erasure by age and holds by token: the confirmation, bad input, and a store that lacks them.
 
-use crate::{described::Described, script::play, test_frontend::book};
+use crate::script::play;
 
 #[tokio::test]
 async fn erasure_by_age_is_set_only_after_its_preview() {

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use crate::{
     described::{Described, value},
-    test_frontend::{Reply, TestFrontend, book},
+    test_frontend::{Reply, TestFrontend},
 };
 
 pub const NONE: Value = Value::Null;

@@ -11,7 +11,7 @@ use super::{Access, FRONTEND, Route, submit::ok};
 use crate::{
     backend::{Read, ReadOptions, request::Call},
     body::{MAX_BATCH_BODY, MAX_BODY},
-    items::{ItemName, parse_count, parse_counts},
+    items::{parse_count, parse_counts},
     json::{Counted, Stock, StockBatch, StockCount, StockWarning},
     notes::{count_warnings, notes_of},
     openapi::parameters::*,

@@ -40,6 +40,7 @@ pub enum Request {
 
 /// The response of a replica.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(clippy::large_enum_variant, reason = "a response lives briefly, and a box would cost each read an allocation")]
 pub enum Response {
     /// The response to a [`Request::Submit`].
     Submitted(Submitted),

@@ -5,15 +5,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    changes::ChangeQuery,
-    journal::{EntryKind, JournalQuery},
-    locations::LocationCode,
-    past_stock::PastStockQuery,
-    retention::ErasurePreviewQuery,
-    sales::SalesQuery,
-    sorting::Sort,
-    tokens::RemovedTokenQuery,
-    warehouse::Fulfilment,
+    changes::ChangeQuery, journal::JournalQuery, locations::LocationCode, past_stock::PastStockQuery,
+    retention::ErasurePreviewQuery, sales::SalesQuery, sorting::Sort, tokens::RemovedTokenQuery, warehouse::Fulfilment,
 };
 use crate::{Item, ItemNumber, OrderId, Version, record};
 

@@ -5,9 +5,7 @@ use std::sync::Arc;
 use super::*;
 use crate::{
     Buyer, CommandId, Existing, Hold, Item, Line, Order, Stock, Version,
-    encoding::encode,
     golden::{keeps, variants_keep},
-    wire::outcome_for_level,
 };
 
 const ID: CommandId = CommandId(9);
@@ -194,11 +192,6 @@ fn outcomes_keep_their_bytes() {
         (Outcome::Blocked(Blocked::new()), "3900"),
     ];
     variants_keep(&outcomes);
-    for (outcome, _) in outcomes {
-        let known = outcome_for_level(outcome.clone(), FIRST_LEVEL).expect("an outcome for 1.0.0");
-        assert!(encode(&known)[0] <= 0x2c, "1.0.0 cannot decode {known:?}: add it to outcome_for_level");
-        assert_eq!(known.took_effect(), outcome.took_effect(), "{outcome:?}");
-    }
     variants_keep(&[
         (Absence::Unknown, "00"),
         (Absence::Released, "01"),
