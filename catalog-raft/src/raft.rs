@@ -73,39 +73,37 @@ record! {
 const COMMAND_BYTES: usize = 48;
 
 impl Batch {
-    /// Encodes the commands of one entry. The first byte is the feature level whose rules apply to them. Below level 6
-    /// the rest uses the frozen legacy types, which replicas of earlier releases can read.
-    ///
-    /// # Panics
-    /// If a command needs level 6 and `level` is lower.
+    /// Encodes the commands of one entry. The first byte is the feature level whose rules apply to them.
     pub fn encode(level: Level, commands: &Commands) -> Self {
         let mut bytes = Vec::with_capacity(commands.commands.len() * COMMAND_BYTES + COMMAND_BYTES);
         bytes.push(level as u8);
-        if level >= Level::Six {
-            encode_onto(&mut bytes, commands);
-        } else {
-            let legacy: Option<Vec<_>> = commands.commands.iter().map(Command::to_stored).collect();
-            encode_onto(&mut bytes, &(commands.time_ms, legacy.expect("the proposer has checked their levels")));
-        }
+        encode_onto(&mut bytes, commands);
         Self(bytes.into())
     }
 
-    /// Decodes the entry's feature level and its commands.
-    pub fn decode(&self) -> std::io::Result<(Level, Commands)> {
+    /// The entry's feature level. Fails if this program does not know it.
+    pub fn level(&self) -> std::io::Result<Level> {
         let invalid = |what: String| std::io::Error::new(std::io::ErrorKind::InvalidData, what);
-        let (first, rest) = self.0.split_first().ok_or_else(|| invalid("an empty batch".to_owned()))?;
-        let level = Level::of(*first).filter(|level| *level <= newest_level()).ok_or_else(|| {
+        let first = self.0.first().ok_or_else(|| invalid("an empty batch".to_owned()))?;
+        Level::of(*first).filter(|level| *level <= newest_level()).ok_or_else(|| {
             let known = newest_level() as u8;
             invalid(format!(
                 "is of level {first}, and this program knows levels up to {known}: install the version that the other replicas run, or \
                  newer"
             ))
-        })?;
+        })
+    }
+
+    /// Decodes the entry's feature level and its commands. Stored entries from below level 6 have the first encoding of
+    /// commands.
+    pub fn decode(&self) -> std::io::Result<(Level, Commands)> {
+        let level = self.level()?;
+        let rest = &self.0[1..];
         if level >= Level::Six {
             return Ok((level, decode(rest)?));
         }
-        let (time_ms, legacy): (u64, Vec<catalog_model::Command>) = decode(rest)?;
-        Ok((level, Commands::new(time_ms, legacy.into_iter().map(Into::into).collect())))
+        let (time_ms, stored): (u64, Vec<catalog_model::Command>) = decode(rest)?;
+        Ok((level, Commands::new(time_ms, stored.into_iter().map(Into::into).collect())))
     }
 }
 

@@ -74,6 +74,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         }
         tokio::spawn(halt::note::remove_when_applied(data.clone(), note.entry.index, machine.state()));
     }
+    machine.keeps_way_back = true;
     // A dev store cannot restart, and a simulation runs all replicas in one process. So both just end with the error.
     if !layout.is_dev_store && !threads::IS_SIMULATED {
         machine.on_failed_entry = Some(halt::note_and_restart);

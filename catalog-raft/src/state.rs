@@ -23,6 +23,7 @@ mod snapshot_failures;
 mod status;
 mod stock_buffer;
 pub mod watch_buffer;
+mod way_back;
 
 #[cfg(test)]
 pub mod golden_tests;
@@ -145,10 +146,21 @@ impl State {
         self.read_lock().applied()
     }
 
-    /// The feature level whose rules apply to new entries.
+    /// The feature level of the applied state.
     pub fn level(&self) -> Level {
-        Level::of(self.level.load(Ordering::Relaxed))
-            .map_or(Level::LOWEST_WRITTEN, |level| level.max(Level::LOWEST_WRITTEN))
+        Level::of(self.level.load(Ordering::Relaxed)).unwrap_or_default()
+    }
+
+    /// Whether the state has a feature level that may be served. A new store lacks one until its first entry, and the
+    /// store of an old release until its leader has raised it.
+    pub fn is_live(&self) -> bool {
+        self.level() >= Level::OLDEST_LIVE
+    }
+
+    /// Whether the group is new: it has no id yet, and has never had an item.
+    pub fn is_unused(&self) -> bool {
+        let catalog = self.read_lock();
+        catalog.group() == 0 && !catalog.items().was_ever_filled()
     }
 
     pub(super) fn set_level(&self, level: Level) {
@@ -252,6 +264,12 @@ impl State {
     /// The length of the last snapshot in bytes; 0 before the first.
     pub fn snapshot_bytes(&self) -> u64 {
         self.current_snapshot.bytes()
+    }
+
+    /// Whether the disk has room for another snapshot. Orders accumulate, so it may be larger than the last, and twice
+    /// that size is a generous estimate.
+    pub fn has_room_for_snapshot(&self) -> bool {
+        self.db.space().has_room_for(self.snapshot_bytes().saturating_mul(2))
     }
 
     /// The record of failed attempts to write a snapshot.

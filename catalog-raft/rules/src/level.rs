@@ -4,6 +4,9 @@
 //! level. So a replica that applies an entry after an upgrade decides like the replicas that applied it before. The
 //! group moves to a level only when all members support it. Until then the previous release can read the stored data,
 //! so a replica can be rolled back.
+//!
+//! The rules of levels below [`Level::OLDEST_LIVE`] stay for stored data: logs and archives hold commands, not their
+//! effects.
 
 mod features;
 
@@ -61,12 +64,13 @@ pub enum Level {
 }
 
 const _: () = assert!(Level::NEWEST as u8 == catalog_model::levels::NEWEST_LEVEL);
+const _: () = assert!(Level::OLDEST_LIVE as u8 == catalog_model::levels::OLDEST_LIVE_LEVEL);
 
 impl Level {
     pub const NEWEST: Self = Self::Twelve;
-    /// The lowest feature level at which new log entries are written. Every release that can join the same Raft group
-    /// supports it.
-    pub const LOWEST_WRITTEN: Self = Self::Four;
+    /// The feature level of the previous release. No new log entry has a lower level, and a store that has one is
+    /// raised to this level before it serves.
+    pub const OLDEST_LIVE: Self = Self::Eleven;
 
     /// The feature level with this number, or `None` if this release does not support it.
     pub fn of(number: u8) -> Option<Self> {

@@ -19,7 +19,7 @@ use tokio::sync::oneshot;
 use super::{
     current_snapshot::SavedSnapshot,
     row_check::RowCheck,
-    snapshot::{self, SnapshotFile, SnapshotWriter},
+    snapshot::{self, Header, SnapshotFile, SnapshotWriter},
 };
 use crate::{
     disk::Db,
@@ -85,12 +85,17 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
     }
 }
 
-/// Writes a snapshot file. All iterators are opened before `frozen` is called, and nothing is applied until then, so
+fn write_snapshot(db: &Db, items: View, folder: &Path, frozen: impl FnOnce()) -> io::Result<SavedSnapshot> {
+    let (header, writer) = write_rows(db, items, folder, frozen)?;
+    Ok((header, writer.finish()?))
+}
+
+/// Writes and verifies the rows of a snapshot file, which the caller finishes. All iterators are opened before `frozen` is called, and nothing is applied until then, so
 /// they all see the same state.
 ///
 /// A RocksDB snapshot would do too, but on its release RocksDB rewrites all files that were moved to the last level
 /// without a compaction, which is most of the orders.
-fn write_snapshot(db: &Db, items: View, folder: &Path, frozen: impl FnOnce()) -> io::Result<SavedSnapshot> {
+pub(super) fn write_rows(db: &Db, items: View, folder: &Path, frozen: impl FnOnce()) -> io::Result<(Header, SnapshotWriter)> {
     let open = |table| {
         let mut options = ReadOptions::default();
         // The rows are read only once, and must not evict the data that orders need from the block cache.
@@ -118,7 +123,7 @@ fn write_snapshot(db: &Db, items: View, folder: &Path, frozen: impl FnOnce()) ->
     }
     // Verify the rows before the file gets its final name, so that a corrupt snapshot never replaces a good snapshot.
     check.finish(applied.revision(), applied.state.hashes).map_err(io::Error::other)?;
-    Ok((header, writer.finish()?))
+    Ok((header, writer))
 }
 
 #[cfg(test)]

@@ -35,6 +35,10 @@ pub fn membership() -> StoredMembership {
     (&Membership::new(vec![[1].into()], nodes).unwrap()).into()
 }
 
+fn unhex(text: &str) -> Vec<u8> {
+    (0..text.len()).step_by(2).map(|at| u8::from_str_radix(&text[at..at + 2], 16).unwrap()).collect()
+}
+
 fn applied() -> Applied {
     let hashes = Hashes { items: 1, orders: u128::MAX, dedup: 3, idempotency_keys: 5, selling: 10 };
     let clock = Clock { now_ms: 11, time_ms: 12 };
@@ -89,8 +93,9 @@ fn batches_keep_their_bytes() {
     let action = Action::WithdrawItem { item_number: 7, if_match: None };
     let command = Command { id: CommandId(0xABCD), origin: KeyOrigin::Made, born: 9, action };
     let commands = Commands::new(1_700_000_000_000, vec![command.into()]);
+    let of_level_5 = Batch(unhex("05fd0068e5cf8b01000001fbcdab0009020700").into());
+    assert_eq!(of_level_5.decode().unwrap(), (Level::Five, commands.clone()));
     for (level, idle_ms, bytes) in [
-        (Level::Five, 0, "05fd0068e5cf8b01000001fbcdab0009020700"),
         (Level::Six, 0, "06fd0068e5cf8b01000001fbcdab0009020700000000"),
         (Level::Six, 9, "06fd0068e5cf8b01000001fbcdab0009020700000001010109"),
     ] {
@@ -106,8 +111,8 @@ fn batches_keep_their_bytes() {
 /// A replica with an earlier program ends with this, rather than apply an entry by other rules.
 #[test]
 fn a_batch_of_an_unknown_level_says_what_to_install() {
-    let error = Batch(vec![12, 0, 0].into()).decode().unwrap_err().to_string();
-    assert!(error.starts_with("is of level 12, and this program knows levels up to 11: install"), "{error}");
+    let error = Batch(vec![13, 0, 0].into()).decode().unwrap_err().to_string();
+    assert!(error.starts_with("is of level 13, and this program knows levels up to 12: install"), "{error}");
 }
 
 #[test]
@@ -185,8 +190,7 @@ fn snapshots_of_format_4_are_read() {
     let bytes = "6c000000416a04e401040102fb2c0100010101020109636174616c6f672d3103613a31fe000000000000000000000000100000000409636174616c6f672d3403613a31fe00000000000000000000000010000000fb2c010201feffffffffffffffffffffffffffffffff03050406070801fb2c01091500000002c2d1b6020101000000030000006b65790500000076616c756515000000e140cfcd020201000000030000006b65790500000076616c7565150000007fc31552020301000000030000006b65790500000076616c756515000000b9c628a4020501000000030000006b65790500000076616c7565120000003140a2470304fea9b5a440be30d3aa33742221bd5da584";
     let dir = TempDir::new().unwrap();
     let path = dir.path().join("00000000000000000300-00000000000000000002.snap");
-    let byte = |at: usize| u8::from_str_radix(&bytes[at..at + 2], 16).unwrap();
-    fs::write(&path, (0..bytes.len()).step_by(2).map(byte).collect::<Vec<_>>()).unwrap();
+    fs::write(&path, unhex(bytes)).unwrap();
     let (header, _) = snapshot::newest(dir.path()).unwrap().unwrap();
     let Applied { state, .. } = applied();
     let hashes = Hashes { selling: 0, ..state.hashes };

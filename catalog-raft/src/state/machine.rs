@@ -25,6 +25,7 @@ use super::{
     guard, index, install,
     lookup::{DiskLedger, Pending},
     snapshot::{self, SnapshotFile},
+    way_back,
 };
 use crate::{
     disk::db::Db,
@@ -56,6 +57,8 @@ pub struct StateMachine {
     /// Called with the data folder after a panic in the rules, to end the process. If `None`, applying returns an error
     /// instead.
     pub on_failed_entry: Option<fn(&Path, &FailedEntry) -> !>,
+    /// Whether the state from before a rise of the feature level is kept as a backup. The recovery tools need none.
+    pub keeps_way_back: bool,
 }
 
 impl StateMachine {
@@ -69,7 +72,7 @@ impl StateMachine {
         let (state, applied) = State::open(db, current)?;
         let state = Arc::new(state);
         index::build_in_background(&state);
-        Ok(Self { state, applied, folder, next: None, on_failed_entry: None })
+        Ok(Self { state, applied, folder, next: None, on_failed_entry: None, keeps_way_back: false })
     }
 
     pub fn state(&self) -> Arc<State> {
@@ -80,6 +83,30 @@ impl StateMachine {
         if let (Some(failed), Some(end)) = (guard::failed_entry(error), self.on_failed_entry) {
             end(self.state.dir(), failed);
         }
+    }
+
+    /// The feature level to which `entry` raises the state, if it does.
+    fn rise_in(&self, (entry, _): &EntryToApply) -> Option<Level> {
+        let EntryPayload::Normal(batch) = &entry.payload else { return None };
+        batch.level().ok().filter(|level| *level > self.applied.state.level)
+    }
+
+    /// Applies `entries`, sends their answers, and writes their rows.
+    async fn apply_and_write(&mut self, entries: Vec<EntryToApply>) -> io::Result<()> {
+        let has_clients = entries.iter().any(|(_, responder)| responder.is_some());
+        let is_long = entries.len() > 1 || entries.iter().any(|(entry, _)| is_long(entry));
+        if is_long && !has_clients {
+            // No client waits for these entries on a follower, so let other threads go first.
+            let_others_run();
+        }
+        self.apply_together(entries)?;
+        if is_long || has_clients {
+            // Let the answers be sent before the rows are written.
+            tokio::task::yield_now().await;
+            let_others_run();
+        }
+        self.state.write_deferred();
+        Ok(())
     }
 
     fn apply_together(&mut self, entries: Vec<EntryToApply>) -> io::Result<()> {
@@ -133,9 +160,6 @@ impl StateMachine {
         let format = (level.format() != level_before.format()).then(|| level.format());
         self.state.defer(Unwritten { rows, applied: encode_applied(&self.applied), format });
         drop(catalog);
-        if format.is_some() {
-            self.keep_rollback_snapshot(level);
-        }
 
         self.state.watch_buffer().publish(events, self.applied.revision());
         self.state.db().metrics().stages.reached(Point::Applied, self.applied.revision());
@@ -188,20 +212,16 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     {
         let mut chunks = entries.ready_chunks(MAX_ENTRIES_PER_WRITE);
         while let Some(chunk) = chunks.next().await {
-            let chunk = chunk.into_iter().collect::<Result<Vec<_>, _>>()?;
-            let has_clients = chunk.iter().any(|(_, responder)| responder.is_some());
-            let is_long = chunk.len() > 1 || chunk.iter().any(|(entry, _)| is_long(entry));
-            if is_long && !has_clients {
-                // No client waits for these entries on a follower, so let other threads go first.
-                let_others_run();
+            let mut entries = chunk.into_iter().collect::<Result<Vec<_>, _>>()?;
+            while let Some((first, later)) = entries.split_first() {
+                // An entry that raises the feature level begins a batch, so that the state before it can be kept.
+                let length = 1 + later.iter().take_while(|entry| self.rise_in(entry).is_none()).count();
+                if let Some(level) = self.rise_in(first).filter(|_| self.keeps_way_back) {
+                    way_back::keep(&self.state, level).await;
+                }
+                let rest = entries.split_off(length);
+                self.apply_and_write(std::mem::replace(&mut entries, rest)).await?;
             }
-            self.apply_together(chunk)?;
-            if is_long || has_clients {
-                // Let the answers be sent before the rows are written.
-                tokio::task::yield_now().await;
-                let_others_run();
-            }
-            self.state.write_deferred();
         }
         Ok(())
     }
@@ -268,15 +288,6 @@ impl StateMachine {
         SnapshotBuilder::new(source, self.state.clone(), self.folder.clone())
     }
 
-    /// Keeps the last snapshot from before a feature level upgrade as a backup file, which older programs can restore.
-    fn keep_rollback_snapshot(&self, risen_to: Level) {
-        let Some((_, file)) = self.state.current_snapshot().get() else { return };
-        match snapshot::keep_before(risen_to as u8, &file, self.state.dir()) {
-            Ok(kept) => tracing::info!("the group has risen to level {}: kept {}", risen_to as u8, kept.display()),
-            Err(error) => tracing::warn!("the last snapshot before level {} is not kept: {error}", risen_to as u8),
-        }
-    }
-
     /// Removes the snapshots older than `newest` in the background, because large files are freed slowly.
     fn remove_older_in_background(&self, newest: SnapshotFile) {
         let folder = self.folder.clone();
@@ -289,13 +300,10 @@ impl StateMachine {
     }
 
     async fn start_next(&self) -> Option<oneshot::Receiver<io::Result<SavedSnapshot>>> {
-        let space = self.state.db().space();
-        // Orders accumulate, so the new snapshot may be larger than the last. Twice the last size is a generous
-        // estimate.
-        if space.has_room_for(self.state.snapshot_bytes().saturating_mul(2)) {
+        if self.state.has_room_for_snapshot() {
             Some(build::start(&self.state, &self.folder).await)
         } else {
-            self.state.snapshot_failures().add(format!("there is no room for it: {space}"));
+            self.state.snapshot_failures().add(format!("there is no room for it: {}", self.state.db().space()));
             None
         }
     }

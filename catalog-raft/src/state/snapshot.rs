@@ -10,7 +10,7 @@ use std::{
     fs::{self, File},
     io::{self, BufWriter, Write},
     os::unix::fs::FileExt,
-    os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt},
+    os::unix::fs::{MetadataExt, OpenOptionsExt},
     path::{Path, PathBuf},
     sync::{
         Arc,
@@ -29,7 +29,7 @@ pub use self::{reader::SnapshotReader, receiver::SnapshotReceiver};
 use crate::{
     disk::{
         codec::{StoredLogId, StoredMembership},
-        files_with_extension, removal,
+        files_with_extension, removal, sync_dir,
     },
     raft, threads,
 };
@@ -43,10 +43,6 @@ const SYNC_BYTES: u64 = 256 << 10;
 const PRIVATE: u32 = 0o600;
 /// The extension of complete snapshot files.
 const SUFFIX: &str = "snap";
-/// The extension of snapshots that are kept as backups.
-const KEPT: &str = "backup";
-/// The name prefix of the backup that is kept when the group's feature level is raised.
-const BEFORE: &str = "before-level-";
 /// The extension of snapshot files that are being written. Files left by a crash are removed at startup.
 pub const UNFINISHED: &str = "tmp";
 /// The name to which a damaged snapshot is renamed. Only the latest such file is kept.
@@ -196,13 +192,19 @@ impl SnapshotWriter {
     }
 
     /// Completes and syncs the file, and then renames it to its final name.
-    pub fn finish(mut self) -> io::Result<SnapshotFile> {
+    pub fn finish(self) -> io::Result<SnapshotFile> {
+        let path = path_of(&self.folder, &self.header);
+        self.finish_as(path)
+    }
+
+    /// Like [`SnapshotWriter::finish`], for a file that is not one of the replica's snapshots.
+    pub fn finish_as(mut self, path: PathBuf) -> io::Result<SnapshotFile> {
         self.flush_rows()?;
         let trailer = encode(&(self.rows, self.items));
         self.write(TRAILER, &trailer)?;
         self.file.flush()?;
         self.file.get_ref().sync_all()?;
-        self.unfinished.publish(&self.folder, &self.header)
+        self.unfinished.publish(path)
     }
 
     fn flush_rows(&mut self) -> io::Result<()> {
@@ -273,20 +275,10 @@ pub fn remove_older(folder: &Path, kept: &SnapshotFile) -> io::Result<()> {
         .try_for_each(|old| removal::remove(old))
 }
 
-/// Hard-links a snapshot as `before-level-LEVEL.backup` in `folder`, so that it survives newer snapshots. Removes
-/// earlier files with that prefix, but no other backups in the folder.
-pub fn keep_before(level: u8, file: &SnapshotFile, folder: &Path) -> io::Result<PathBuf> {
-    let kept = folder.join(format!("{BEFORE}{level}")).with_extension(KEPT);
-    for path in files_with_extension(folder, KEPT)? {
-        if path.file_name().and_then(|name| name.to_str()).is_some_and(|name| name.starts_with(BEFORE)) {
-            removal::remove(&path)?;
-        }
-    }
-    fs::hard_link(&file.path, &kept)?;
-    // An earlier release may have written the file with wider permissions.
-    fs::set_permissions(&kept, fs::Permissions::from_mode(PRIVATE))?;
-    File::open(folder)?.sync_all()?;
-    Ok(kept)
+/// The final path of the snapshot with this `header`. The names sort by log index.
+fn path_of(folder: &Path, header: &Header) -> PathBuf {
+    let id = header.last_log_id.unwrap_or(StoredLogId { term: 0, index: 0 });
+    folder.join(format!("{:020}-{:020}.{SUFFIX}", id.index, id.term))
 }
 
 /// A file with a temporary name, which is deleted on drop unless it has been published.
@@ -300,12 +292,10 @@ impl Unfinished {
         Ok((Self(path), file))
     }
 
-    fn publish(&mut self, folder: &Path, header: &Header) -> io::Result<SnapshotFile> {
-        let id = header.last_log_id.unwrap_or(StoredLogId { term: 0, index: 0 });
-        let path = folder.join(format!("{:020}-{:020}.{SUFFIX}", id.index, id.term));
+    fn publish(&mut self, path: PathBuf) -> io::Result<SnapshotFile> {
         fs::rename(&self.0, &path)?;
         self.0 = PathBuf::new();
-        File::open(folder)?.sync_all()?;
+        path.parent().map_or(Ok(()), sync_dir)?;
         SnapshotFile::open(path)
     }
 }

@@ -49,7 +49,7 @@ impl SnapshotReceiver {
             if meta_of(&header) != meta {
                 return Err(invalid(&self.unfinished.0, "is of another state than announced"));
             }
-            self.unfinished.publish(&self.folder, &header)
+            self.unfinished.publish(super::path_of(&self.folder, &header))
         })
         .await?
     }

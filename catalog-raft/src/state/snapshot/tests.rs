@@ -125,15 +125,3 @@ async fn a_received_file_gets_its_name_only_when_complete() {
         assert_eq!(newest(far.path()).unwrap().is_some(), whole);
     }
 }
-
-#[test]
-fn a_rise_of_the_level_leaves_the_backups_of_others_alone() {
-    let folder = tempfile::tempdir().unwrap();
-    let file = write(folder.path());
-    let has = |name: &str| folder.path().join(name).exists();
-    fs::write(folder.path().join("mine.backup"), "").unwrap();
-    keep_before(4, &file, folder.path()).unwrap();
-    let kept = keep_before(5, &file, folder.path()).unwrap();
-    assert!(has("mine.backup") && has("before-level-5.backup") && !has("before-level-4.backup"));
-    verify(&kept).unwrap();
-}
